@@ -15,8 +15,7 @@ examples-cargo:
 
 target/debug/libplasmid_ffi.a target/debug/gossip: examples-cargo ;
 
-# `import 'plasmid'` finds the package in js/, because examples/node_modules has a link to it.
-examples-js: examples-cargo
+examples-js: examples-cargo | examples/node_modules/plasmid
 	$(call install-binary,debug)
 
 target/examples/gossip_rs: target/debug/gossip

@@ -5,7 +5,7 @@
 
 NODE := $(shell command -v node)
 
-js: js/node_modules
+js: js/node_modules | examples/node_modules/plasmid
 	$(CARGO) build -q --release -p plasmid-js
 	$(call install-binary,release)
 	cd js && npx tsc
@@ -15,6 +15,10 @@ js: js/node_modules
 install-binary = mkdir -p js/prebuilt && \
 	install target/$(1)/libplasmid_js.$(if $(filter Darwin,$(shell uname)),dylib,so) \
 		js/prebuilt/$$(node -p 'process.platform + "-" + process.arch').node
+
+# With this link, `import 'plasmid'` in the examples finds the package.
+examples/node_modules/plasmid:
+	mkdir -p $(@D) && ln -s ../../js $@
 
 # Compilers and linters, for development. The package itself needs none of them.
 js/node_modules: js/package.json js/package-lock.json
