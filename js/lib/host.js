@@ -196,6 +196,7 @@ class Host extends Maps {
    * @param {object} [options]
    * @param {boolean} [options.end] Whether it ends after one round. Default: `false`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
+   * @param {number} [options.highWaterMark] As for every stream of Node.js.
    */
   exchange({ end = false, ...options } = {}) {
     return new Exchange(native.exchange(this.#host, typed('end', end, 'boolean')), options)
@@ -211,6 +212,7 @@ class Host extends Maps {
    * @param {'pull' | 'push-pull'} [options.mode] Whether only this host receives updates, or both
    *   hosts. Default: `'pull'`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
+   * @param {number} [options.highWaterMark] As for every stream of Node.js.
    */
   createStream({ end = true, mode = 'pull', ...options } = {}) {
     const isOneRound = typed('end', end, 'boolean')

@@ -2,47 +2,62 @@
 // The two ends of a connection, as streams of Node.js. A stream that is read sends the messages of
 // its host. A stream that is written to receives the messages of the peer.
 
-const { Transform } = require('node:stream')
+const { Transform, addAbortSignal } = require('node:stream')
 const { native, unpack } = require('./native.js')
 
 /** The most bytes that a reader gets at a time. */
 const PIECE = 65_536
 
-/** What both ends of a connection do. */
+/**
+ * @typedef {object} StreamOptions
+ * @property {AbortSignal} [signal]
+ * @property {number} [highWaterMark]
+ */
+
+/** The base class of both ends of a connection. */
 class End extends Transform {
-  /** The native half. @type {any} */
+  /** The addon's handle of this end. */
   #end
+  /**
+   * The values of the two getters, once the handle is freed.
+   * @type {{ rounds: number, finished: boolean } | undefined}
+   */
+  #final
   /** Whether the reader has room for more. */
   #isWanted = false
+  #isSending = false
   /** Whether the output has ended. */
   #isOver = false
   /**
-   * Called when the output has ended. It is there after the input has ended.
+   * The callback of `_flush`, while it waits for the end of the output.
    * @type {(() => void) | undefined}
    */
   #done
 
   /**
    * @param {any} end
-   * @param {import('node:stream').TransformOptions} options
+   * @param {StreamOptions} options
    */
-  constructor(end, options) {
-    super(options)
+  constructor(end, { highWaterMark, signal }) {
+    super({ highWaterMark })
     this.#end = end
+    // A signal that is aborted already destroys the stream at once, which needs the handle.
+    if (signal) addAbortSignal(signal, this)
   }
 
-  /** The number of complete rounds. */
+  /** The number of complete rounds. @returns {number} */
   get rounds() {
-    return native.endRounds(this.#end)
+    return this.#final?.rounds ?? native.endRounds(this.#end)
   }
 
-  /** Whether the last round is complete, and both hosts have got everything. */
+  /** Whether a stream with `end: true` has completed its round. @returns {boolean} */
   get finished() {
-    return native.endIsFinished(this.#end)
+    return this.#final?.finished ?? native.endIsFinished(this.#end)
   }
 
   /** @protected */
   _gossip() {
+    if (this.destroyed) return
     native.endGossip(this.#end)
     this.#send()
   }
@@ -60,10 +75,10 @@ class End extends Transform {
   _write(chunk, _encoding, done) {
     try {
       native.endReceive(this.#end, chunk)
-      this.#send()
     } catch (error) {
       return done(error)
     }
+    this.#send()
     done()
   }
 
@@ -76,11 +91,36 @@ class End extends Transform {
     this.#send()
   }
 
+  /**
+   * @param {Error | null} error
+   * @param {(error: Error | null) => void} done
+   */
+  _destroy(error, done) {
+    this.#final = { rounds: this.rounds, finished: this.finished }
+    native.endFree(this.#end)
+    done(error)
+  }
+
   #send() {
-    while (this.#isWanted) {
+    // `push` runs listeners, which can call this stream again. The chunk of a nested `push` would
+    // reach the other listeners first.
+    if (this.#isSending) return
+    this.#isSending = true
+    try {
+      this.#pushWhileWanted()
+    } catch (error) {
+      this.destroy(/** @type {Error} */ (error))
+    }
+    this.#isSending = false
+  }
+
+  #pushWhileWanted() {
+    while (this.#isWanted && !this.destroyed) {
       const bytes = unpack(native.endTransmit(this.#end, PIECE))
       if (bytes.length > 0) {
-        this.#isWanted = this.push(bytes)
+        // `_read` can set the flag during `push`.
+        this.#isWanted = false
+        if (this.push(bytes)) this.#isWanted = true
       } else if (this.finished || this.#done) {
         this.#isWanted = false
         this.#isOver = true
@@ -109,14 +149,17 @@ class GossipStream extends End {
   /**
    * @param {any} end
    * @param {boolean} isOneRound
-   * @param {import('node:stream').TransformOptions} options
+   * @param {StreamOptions} options
    */
   constructor(end, isOneRound, options) {
     super(end, options)
     this.#isOneRound = isOneRound
   }
 
-  /** Begin a round. If one is under way, the next one follows it. */
+  /**
+   * Begin a round. If one is under way, the next one follows it. This does nothing if the stream
+   * has `end: true`, or is destroyed.
+   */
   gossip() {
     this._gossip()
   }

@@ -20,6 +20,7 @@ mod options;
 mod promise;
 mod read;
 mod shared;
+mod slot;
 mod stream;
 mod value;
 mod write;

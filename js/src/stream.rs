@@ -1,7 +1,5 @@
 //! The two ends of a connection. JavaScript makes real streams of them.
 
-use std::sync::{Mutex, PoisonError};
-
 use napi::Result;
 use napi::bindgen_prelude::BufferSlice;
 use napi_derive::napi;
@@ -10,78 +8,76 @@ use crate::error::refused;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::{mode, rounds};
+use crate::slot::Slot;
 use crate::value::{Count, Raw};
 
 /// The initiator's or the responder's end of a connection.
-pub struct End(Mutex<Side>);
-
-enum Side {
+pub enum End {
     Initiator(plasmid::Stream),
     Responder(plasmid::Exchange),
 }
 
-impl End {
-    /// JavaScript uses an end in one thread only, so nobody waits here. After a panic, the host of
-    /// the end refuses every call.
-    fn with<R>(&self, work: impl FnOnce(&mut Side) -> R) -> R {
-        work(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-}
-
 #[napi(catch_unwind)]
-pub fn create_stream(host: Handle<Host>, one_round: bool, name: String) -> Result<Handle<End>> {
+pub fn create_stream(
+    host: Handle<Host>,
+    one_round: bool,
+    name: String,
+) -> Result<Handle<Slot<End>>> {
     let stream = host.host.create_stream(rounds(one_round), mode(&name)?).map_err(refused)?;
-    Ok(Handle::new(End(Mutex::new(Side::Initiator(stream)))))
+    Ok(Handle::new(Slot::new(End::Initiator(stream))))
 }
 
 #[napi(catch_unwind)]
-pub fn exchange(host: Handle<Host>, one_round: bool) -> Result<Handle<End>> {
+pub fn exchange(host: Handle<Host>, one_round: bool) -> Result<Handle<Slot<End>>> {
     let exchange = host.host.exchange(rounds(one_round)).map_err(refused)?;
-    Ok(Handle::new(End(Mutex::new(Side::Responder(exchange)))))
+    Ok(Handle::new(Slot::new(End::Responder(exchange))))
 }
 
 /// Ask for a round. Only the initiator can.
 #[napi(catch_unwind)]
-pub fn end_gossip(end: Handle<End>) {
-    end.with(|side| {
-        if let Side::Initiator(stream) = side {
+pub fn end_gossip(end: Handle<Slot<End>>) -> Result<()> {
+    end.with(|end| {
+        if let End::Initiator(stream) = end {
             stream.gossip();
         }
-    });
-}
-
-#[napi(catch_unwind)]
-pub fn end_receive(end: Handle<End>, bytes: BufferSlice<'_>) -> Result<()> {
-    let received = end.with(|side| match side {
-        Side::Initiator(stream) => stream.receive(&bytes),
-        Side::Responder(exchange) => exchange.receive(&bytes),
-    });
-    received.map_err(refused)
-}
-
-/// The next bytes for the peer, at most `max`. Empty: there are none now.
-#[napi(catch_unwind)]
-pub fn end_transmit(end: Handle<End>, max: u32) -> Result<Raw> {
-    let max = max as usize;
-    let bytes = end.with(|side| match side {
-        Side::Initiator(stream) => stream.transmit(max),
-        Side::Responder(exchange) => exchange.transmit(max),
-    });
-    bytes.map(Raw).map_err(refused)
-}
-
-#[napi(catch_unwind)]
-pub fn end_is_finished(end: Handle<End>) -> bool {
-    end.with(|side| match side {
-        Side::Initiator(stream) => stream.is_finished(),
-        Side::Responder(exchange) => exchange.is_finished(),
+        Ok(())
     })
 }
 
 #[napi(catch_unwind)]
-pub fn end_rounds(end: Handle<End>) -> Count {
-    Count(end.with(|side| match side {
-        Side::Initiator(stream) => stream.rounds(),
-        Side::Responder(exchange) => exchange.rounds(),
-    }))
+pub fn end_receive(end: Handle<Slot<End>>, bytes: BufferSlice<'_>) -> Result<()> {
+    end.with(|end| match end {
+        End::Initiator(stream) => stream.receive(&bytes),
+        End::Responder(exchange) => exchange.receive(&bytes),
+    })
+}
+
+/// The next bytes for the peer, at most `max`. Empty: there are none now.
+#[napi(catch_unwind)]
+pub fn end_transmit(end: Handle<Slot<End>>, max: u32) -> Result<Raw> {
+    end.with(|end| match end {
+        End::Initiator(stream) => stream.transmit(max as usize).map(Raw),
+        End::Responder(exchange) => exchange.transmit(max as usize).map(Raw),
+    })
+}
+
+#[napi(catch_unwind)]
+pub fn end_is_finished(end: Handle<Slot<End>>) -> Result<bool> {
+    end.with(|end| match end {
+        End::Initiator(stream) => Ok(stream.is_finished()),
+        End::Responder(exchange) => Ok(exchange.is_finished()),
+    })
+}
+
+#[napi(catch_unwind)]
+pub fn end_rounds(end: Handle<Slot<End>>) -> Result<Count> {
+    end.with(|end| match end {
+        End::Initiator(stream) => Ok(Count(stream.rounds())),
+        End::Responder(exchange) => Ok(Count(exchange.rounds())),
+    })
+}
+
+#[napi(catch_unwind)]
+pub fn end_free(end: Handle<Slot<End>>) {
+    end.free();
 }

@@ -8,7 +8,7 @@ const { Duplex, Transform } = require('node:stream')
 const { finished, pipeline } = require('node:stream/promises')
 const { test } = require('node:test')
 const { Host } = require('../lib/index.js')
-const { listen, run } = require('./helpers.js')
+const { listen, run, until } = require('./helpers.js')
 
 /** Start a server that answers for `host`. Returns a function that connects to it. */
 const serve = (t, host) =>
@@ -62,6 +62,9 @@ test('a signal destroys both kinds of streams', async () => {
     abort.abort()
     assert.equal((await failed)[0].name, 'AbortError')
     assert.ok(stream.destroyed)
+
+    const late = new Host()[make]({ signal: abort.signal })
+    assert.equal((await once(late, 'error'))[0].name, 'AbortError')
   }
 })
 
@@ -107,7 +110,7 @@ test('a connection that ends before its round is complete is an error', async (t
   })
 })
 
-test('a paused reader costs no memory, and gets everything later', async () => {
+test('a paused reader costs no memory, and gets everything later', async (t) => {
   const growth = await run(async (plasmid) => {
     const { connect, createServer } = require('node:net')
     const { once } = require('node:events')
@@ -139,12 +142,83 @@ test('a paused reader costs no memory, and gets everything later', async () => {
     await connectTo(small, () => {})
     await connectTo(large, async (peer) => {
       const before = process.memoryUsage.rss()
-      // The connection is full when nothing more is written to it.
+      // Wait until the responder stops writing.
       for (let written = -1; written < peer.bytesWritten || written === 0; await sleep(100)) {
         written = peer.bytesWritten
       }
       console.log(process.memoryUsage.rss() - before)
     })
   })
-  assert.ok(Number(growth) < 8 * 1024 * 1024, `${growth} bytes`)
+  t.diagnostic(`resident memory has grown by ${growth} bytes`)
+  assert.ok(Number.parseInt(growth) < 8 * 1024 * 1024, `${growth} bytes`)
+})
+
+test('a stream buffers only one chunk for a reader that does not read', async () => {
+  const host = new Host()
+  host.set('key', 'x'.repeat(1_000_000))
+  const exchange = new Host().createStream().pipe(host.exchange({ highWaterMark: 1024 }))
+  await once(exchange, 'readable')
+  assert.equal(exchange.readableLength, 65_536)
+})
+
+test('a destroyed stream frees its message without the garbage collector', async () => {
+  const growth = await run((plasmid) => {
+    const host = new plasmid.Host()
+    host.set('key', 'x'.repeat(1_000_000))
+    const syn = new plasmid.Host().createStream().read()
+    const before = process.memoryUsage.rss()
+    // The answers would take 100 MB.
+    for (let time = 0; time < 400; time += 1) {
+      const exchange = host.exchange()
+      exchange.write(syn)
+      exchange.destroy()
+    }
+    console.log(process.memoryUsage.rss() - before)
+  })
+  assert.ok(Number.parseInt(growth) < 20_000_000, `${growth} bytes`)
+})
+
+test('a listener for data can begin a round', async () => {
+  const [p, q] = [new Host(), new Host()]
+  p.set('key', 'x'.repeat(400_000))
+  const stream = p.createStream({ end: false, mode: 'push-pull' })
+  let calls = 0
+  stream.on('data', () => calls++ < 5 && stream.gossip())
+  stream.pipe(q.exchange()).pipe(stream)
+  await new Promise(setImmediate)
+  stream.gossip()
+  await until(() => stream.rounds >= 2)
+  assert.equal(q.get('key', { participant: p.id }), p.get('key'))
+})
+
+test('gossip destroys the stream of a closed host, and then does nothing', async () => {
+  const host = new Host()
+  const stream = host.createStream({ end: false })
+  stream.read()
+  host.close()
+  stream.gossip()
+  assert.equal((await once(stream, 'error'))[0].code, 'ERR_PLASMID_CLOSED')
+  stream.gossip()
+  assert.equal(stream.rounds, 0)
+})
+
+test('a round ends on sockets that can stay half open', async (t) => {
+  const server = createServer({ allowHalfOpen: true })
+  const socket = (await listen(t, server))({ allowHalfOpen: true })
+  const [peer] = await once(server, 'connection')
+  await Promise.all([
+    pipeline(peer, new Host().exchange(), peer),
+    pipeline(socket, new Host().createStream(), socket),
+  ])
+})
+
+test('a round runs over web streams', async () => {
+  const [p, q] = [new Host(), new Host()]
+  q.set('key', 'x'.repeat(400_000))
+  const stream = p.createStream()
+  const { readable, writable } = Duplex.toWeb(stream)
+  // In Node.js 20 and 22, this promise stays pending: `toWeb` does not pass on a half close.
+  readable.pipeThrough(Duplex.toWeb(q.exchange())).pipeTo(writable)
+  await once(stream, 'end')
+  assert.equal(p.get('key', { participant: q.id }), q.get('key'))
 })
