@@ -158,6 +158,15 @@ function whole(name, given) {
 }
 
 /**
+ * Check the option `signal`.
+ * @param {AbortSignal | undefined} given
+ */
+function checkSignal(given) {
+  if (given === undefined || typeof given?.aborted === 'boolean') return given
+  throw wrongType('signal', 'an AbortSignal', given)
+}
+
+/**
  * Check that something is one of the encodings.
  * @param {unknown} given
  * @returns {Encoding}
@@ -184,6 +193,7 @@ function kind(given) {
 
 exports.bytes = bytes
 exports.checkEncoding = checkEncoding
+exports.checkSignal = checkSignal
 exports.decode = decode
 exports.decodeAll = decodeAll
 exports.encode = encode

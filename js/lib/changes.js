@@ -1,11 +1,12 @@
 'use strict'
 
-const { Socket } = require('node:net')
 const { setImmediate } = require('node:timers/promises')
-const { bytes, decode, optional } = require('./arguments.js')
+const { bytes, checkSignal, decode, optional } = require('./arguments.js')
+const { throwIfAborted } = require('./errors.js')
 const { native, unpack } = require('./native.js')
 
 /** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./handle.js').Handle} Handle */
 /**
  * @template {Encoding} E
  * @typedef {import('./arguments.js').Name<E>} Name
@@ -59,15 +60,27 @@ const PAGE = 64
  */
 
 /**
- * Read some changes. Returns them, and the cursor behind them.
- * @param {any} host
- * @param {ChangesOptions & { limit?: any }} options
- * @param {Encoding} encoding
+ * Check the options that select changes.
+ * @param {ChangesOptions} options
+ * @returns {ChangesOptions}
+ */
+function select({ cursor, prefix, participant }) {
+  return {
+    cursor: cursor === undefined ? undefined : bytes('cursor', cursor),
+    prefix: optional(prefix),
+    participant: optional(participant),
+  }
+}
+
+/**
+ * Read some changes. Returns them, and the cursor after them.
+ * @param {Handle} handle
+ * @param {ChangesOptions} selection The result of `select`.
+ * @param {number | bigint | undefined} limit
  * @returns {{ changes: Change<any>[], cursor: Buffer }}
  */
-function read(host, { cursor, limit, prefix, participant }, encoding) {
-  const from = cursor === undefined ? undefined : bytes('cursor', cursor)
-  const page = native.changes(host, from, limit, optional(prefix), optional(participant))
+function read({ host, encoding }, { cursor, prefix, participant }, limit) {
+  const page = native.changes(host, cursor, limit, prefix, participant)
   for (const change of page.changes) {
     if (change.kind === 'set') change.value = decode(change.value, encoding)
   }
@@ -75,66 +88,58 @@ function read(host, { cursor, limit, prefix, participant }, encoding) {
 }
 
 /**
- * The changes of a host, for `for await`. `Host.changes` makes it.
+ * The changes of a host, as an async generator for `for await`. `Host.changes` makes it.
  * @template {Encoding} [E='utf8']
- * @implements {AsyncIterableIterator<Change<E>>}
  */
 class Changes {
+  #handle
+  #selection
   #changes
-  /** Is readable when there is news. @type {Socket | undefined} */
-  #pipe
-  #keepsRunning = false
+  #isStopped = false
 
   /**
-   * @param {any} host
+   * @param {Handle} handle
    * @param {ChangesOptions} options
-   * @param {Encoding} encoding
    */
-  constructor(host, options, encoding) {
-    /**
-     * Where to continue later, with `changes({ cursor })`. It covers the changes before the last
-     * one that the reader has got. So the reader can get some of them again, but misses none.
-     * @type {Uint8Array | undefined}
-     */
-    this.cursor = options.cursor
-    this.#changes = this.#follow(host, options, encoding)
+  constructor(handle, options) {
+    this.#handle = handle
+    this.#selection = select(options)
+    this.#changes = this.#follow(checkSignal(options.signal))
   }
 
   /**
-   * @param {any} host
-   * @param {ChangesOptions} options
-   * @param {Encoding} encoding
+   * The position from which `changes({ cursor })` continues this loop. The new loop can repeat the
+   * last changes of this one, but it misses none.
+   */
+  get cursor() {
+    return this.#selection.cursor
+  }
+
+  /**
+   * @param {AbortSignal} [signal]
    * @returns {AsyncGenerator<Change<E>, undefined>}
    */
-  async *#follow(host, options, encoding) {
-    const { signal } = options
-    const { descriptor, news } = native.news(host)
-    // Node.js closes the descriptor together with the socket.
-    this.#pipe = new Socket({ fd: descriptor, readable: true, writable: false, signal })
-    this.#pipe.on('close', () => native.endNews(news))
-    // There is something to read at the beginning, and after each change.
-    for await (const _ of this.#pipe) {
-      if (!this.#keepsRunning) this.#pipe.unref()
-      const isOpen = native.isOpen(host)
-      for (;;) {
-        const page = read(host, { ...options, cursor: this.cursor, limit: PAGE }, encoding)
-        for (const change of page.changes) {
-          signal?.throwIfAborted()
-          yield change
-        }
-        this.cursor = page.cursor
-        if (page.changes.length === 0) break
-        // Let the rest of the program run between two pages.
-        await setImmediate()
+  async *#follow(signal) {
+    while (!this.#isStopped) {
+      throwIfAborted(signal)
+      // Ask before reading: the thread of a node can make a last change and close in between.
+      const isOpen = native.isOpen(this.#handle.host)
+      const { changes, cursor } = read(this.#handle, this.#selection, PAGE)
+      for (const change of changes) {
+        yield change
+        throwIfAborted(signal)
       }
-      if (!isOpen) return
+      this.#selection.cursor = cursor
+      // Let the rest of the program run between two pages.
+      if (changes.length > 0) await setImmediate()
+      else if (isOpen) await this.#handle.news.wait(signal)
+      else return
     }
   }
 
-  /** Keep the process running while the loop waits. Call this before the loop. */
-  ref() {
-    this.#keepsRunning = true
-    return this
+  #stop() {
+    this.#isStopped = true
+    this.#handle.news.wake()
   }
 
   next() {
@@ -143,50 +148,25 @@ class Changes {
 
   /** End the loop, also while it waits. */
   return() {
-    this.#pipe?.push(null)
+    this.#stop()
     return this.#changes.return(undefined)
+  }
+
+  /** @param {unknown} error */
+  throw(error) {
+    this.#stop()
+    return this.#changes.throw(error)
   }
 
   [Symbol.asyncIterator]() {
     return this
   }
-}
 
-/**
- * Emit `change` for each change of a host, while the program listens.
- * @param {import('./host.js').Host<any>} host
- * @param {() => Uint8Array} latestCursor
- */
-function emitChanges(host, latestCursor) {
-  /** @type {Changes<any> | undefined} */
-  let changes
-  /** @param {Changes<any>} changes */
-  const emit = async (changes) => {
-    for await (const change of changes) {
-      try {
-        host.emit('change', change)
-      } catch (error) {
-        // As with all events, this ends the process, unless the program handles it.
-        process.nextTick(() => {
-          throw error
-        })
-      }
-    }
+  async [Symbol.asyncDispose]() {
+    await this.return()
   }
-  host.on('newListener', (event) => {
-    if (event === 'change' && !changes) {
-      changes = host.changes({ cursor: latestCursor() })
-      emit(changes)
-    }
-  })
-  host.on('removeListener', (event) => {
-    if (event === 'change' && host.listenerCount('change') === 0) {
-      changes?.return()
-      changes = undefined
-    }
-  })
 }
 
 exports.Changes = Changes
-exports.emitChanges = emitChanges
 exports.read = read
+exports.select = select

@@ -77,6 +77,17 @@ function invalid(Class, message) {
   return Object.assign(new Class(message), { code })
 }
 
+/**
+ * Throw the error that Node.js throws for an aborted signal.
+ * @param {AbortSignal | undefined} signal
+ */
+function throwIfAborted(signal) {
+  if (!signal?.aborted) return
+  const error = new Error('The operation was aborted', { cause: signal.reason })
+  throw Object.assign(error, { name: 'AbortError', code: 'ABORT_ERR' })
+}
+
 exports.PlasmidError = PlasmidError
 exports.explained = explained
 exports.invalid = invalid
+exports.throwIfAborted = throwIfAborted

@@ -1,10 +1,12 @@
 'use strict'
 
 const { randomUUID } = require('node:crypto')
-const { bytes, checkEncoding, encode, strings, typed, whole, word } = require('./arguments.js')
+const { bytes, encode, strings, typed, whole, word } = require('./arguments.js')
 const { Batch } = require('./batch.js')
-const { Changes, emitChanges, read } = require('./changes.js')
-const { Maps, Opened } = require('./maps.js')
+const { Changes, read, select } = require('./changes.js')
+const { emitChanges } = require('./events.js')
+const { Handle } = require('./handle.js')
+const { Maps } = require('./maps.js')
 const { native, unpack } = require('./native.js')
 const { openHost, restoreHost } = require('./options.js')
 const { HostPromises } = require('./promises.js')
@@ -33,26 +35,24 @@ const DATAGRAM = 1200
  * @extends {Maps<E>}
  */
 class Host extends Maps {
-  /** @type {any} */
-  #host
-  /** @type {Encoding} */
-  #encoding
+  #handle
+  /** @type {SharedMap<E>} */
+  #shared
+  #promises
+  #watchListeners
 
   /**
    * @param {Word} [id] The id of this participant, unique in the cluster. Default: a random one.
    * @param {import('./options.js').HostOptions<E>} [options] Unknown options are ignored.
    */
   constructor(id = randomUUID(), options = {}) {
-    const host = id instanceof Opened ? id.host : openHost(id, options)
-    const encoding = checkEncoding(options.encoding)
-    super(host, encoding)
-    this.#host = host
-    this.#encoding = encoding
-    this.#emitChanges()
-  }
-
-  #emitChanges() {
-    emitChanges(this, () => unpack(native.latestCursor(this.#host)))
+    // `Node` and `restore` pass a host that is open already.
+    const handle = id instanceof Handle ? id : openHost(id, options)
+    super(handle)
+    this.#handle = handle
+    this.#shared = new SharedMap(handle)
+    this.#promises = new HostPromises(handle)
+    this.#watchListeners = emitChanges(this, handle)
   }
 
   /**
@@ -62,7 +62,7 @@ class Host extends Maps {
   removeAllListeners(...events) {
     super.removeAllListeners(...events)
     // The host's own listeners are gone too. They notice when the program listens again.
-    if (events.length === 0) this.#emitChanges()
+    if (events.length === 0) this.#watchListeners()
     return this
   }
 
@@ -76,12 +76,12 @@ class Host extends Maps {
    * @returns {Host<E>}
    */
   static restore(snapshot, options = {}) {
-    return new Host(/** @type {any} */ (new Opened(restoreHost(snapshot, options))), options)
+    return new Host(/** @type {any} */ (restoreHost(snapshot, options)))
   }
 
   /** The map that every host can write. @returns {SharedMap<E>} */
   get shared() {
-    return new SharedMap(this.#host, this.#encoding)
+    return this.#shared
   }
 
   /**
@@ -94,10 +94,10 @@ class Host extends Maps {
    * @returns {number}
    */
   set(key, value, { ttl } = {}) {
-    const text = encode(value, this.#encoding)
+    const text = encode(value, this.#handle.encoding)
     return ttl === undefined
-      ? native.set(this.#host, word(key), text)
-      : native.setExpiring(this.#host, word(key), text, whole('ttl', ttl))
+      ? native.set(this.#handle.forChange(), word(key), text)
+      : native.setExpiring(this.#handle.forChange(), word(key), text, whole('ttl', ttl))
   }
 
   /**
@@ -106,7 +106,7 @@ class Host extends Maps {
    * @returns {number}
    */
   delete(key) {
-    return native.delete(this.#host, word(key))
+    return native.delete(this.#handle.forChange(), word(key))
   }
 
   /**
@@ -116,7 +116,7 @@ class Host extends Maps {
    * @returns {number}
    */
   batch(work) {
-    return native.commit(this.#host, Batch.collect(work, this.#encoding))
+    return native.commit(this.#handle.forChange(), Batch.collect(work, this.#handle.encoding))
   }
 
   /**
@@ -125,7 +125,7 @@ class Host extends Maps {
    * @param {number} [now] Milliseconds since 1970, for tests.
    */
   tick(now) {
-    native.tick(this.#host, whole('now', now))
+    native.tick(this.#handle.forChange(), whole('now', now))
   }
 
   /**
@@ -135,7 +135,7 @@ class Host extends Maps {
    * @returns {number}
    */
   compact(upTo) {
-    return native.compact(this.#host, whole('upTo', upTo))
+    return native.compact(this.#handle.forChange(), whole('upTo', upTo))
   }
 
   /**
@@ -143,7 +143,7 @@ class Host extends Maps {
    * @returns {number}
    */
   leave() {
-    return native.leave(this.#host)
+    return native.leave(this.#handle.forChange())
   }
 
   /**
@@ -152,7 +152,7 @@ class Host extends Maps {
    * @returns {bigint}
    */
   renew() {
-    return native.renew(this.#host)
+    return native.renew(this.#handle.forChange())
   }
 
   /**
@@ -161,7 +161,7 @@ class Host extends Maps {
    * @returns {number}
    */
   evict(participant) {
-    return native.evict(this.#host, word(participant))
+    return native.evict(this.#handle.forChange(), word(participant))
   }
 
   /**
@@ -171,7 +171,7 @@ class Host extends Maps {
    * @returns {Buffer}
    */
   initiate(budget = DATAGRAM) {
-    return unpack(native.initiate(this.#host, whole('budget', budget)))
+    return unpack(native.initiate(this.#handle.host, whole('budget', budget)))
   }
 
   /**
@@ -184,7 +184,7 @@ class Host extends Maps {
    */
   receive(message, budget = DATAGRAM) {
     const given = bytes('message', message)
-    const answer = native.receive(this.#host, given, whole('budget', budget))
+    const answer = native.receive(this.#handle.forChange(), given, whole('budget', budget))
     // The answer is in a list if the peer has more.
     const again = Array.isArray(answer)
     return Object.assign(unpack(again ? answer[0] : answer), { again })
@@ -199,7 +199,8 @@ class Host extends Maps {
    * @param {number} [options.highWaterMark] As for every stream of Node.js.
    */
   exchange({ end = false, ...options } = {}) {
-    return new Exchange(native.exchange(this.#host, typed('end', end, 'boolean')), options)
+    const exchange = native.exchange(this.#handle.host, typed('end', end, 'boolean'))
+    return new Exchange(exchange, this.#handle.news, options)
   }
 
   /**
@@ -216,8 +217,8 @@ class Host extends Maps {
    */
   createStream({ end = true, mode = 'pull', ...options } = {}) {
     const isOneRound = typed('end', end, 'boolean')
-    const stream = native.createStream(this.#host, isOneRound, typed('mode', mode, 'string'))
-    return new GossipStream(stream, isOneRound, options)
+    const stream = native.createStream(this.#handle.host, isOneRound, typed('mode', mode, 'string'))
+    return new GossipStream(stream, this.#handle.news, isOneRound, options)
   }
 
   /**
@@ -228,16 +229,17 @@ class Host extends Maps {
    * @returns {Changes<E>}
    */
   changes(options = {}) {
-    return new Changes(this.#host, options, this.#encoding)
+    return new Changes(this.#handle, options)
   }
 
   /**
    * Read the changes since `cursor`, without waiting.
-   * @param {ChangesOptions & { limit?: number }} [options] `limit` is about the most changes.
+   * @param {Omit<ChangesOptions, 'signal'> & { limit?: number }} [options] `limit` is the
+   *   approximate maximum number of changes. Default: 1,024.
    * @returns {{ changes: import('./changes.js').Change<E>[], cursor: Buffer }}
    */
   readChanges({ limit = 1024, ...options } = {}) {
-    return read(this.#host, { ...options, limit: whole('limit', limit) }, this.#encoding)
+    return read(this.#handle, select(options), whole('limit', limit))
   }
 
   /**
@@ -253,7 +255,7 @@ class Host extends Maps {
    */
   async waitSeen({ version, peers, timeout } = {}) {
     const limits = [whole('version', version), whole('peers', peers), whole('timeout', timeout)]
-    return native.waitSeen(this.#host, ...limits)
+    return native.waitSeen(this.#handle.host, ...limits)
   }
 
   /**
@@ -261,7 +263,7 @@ class Host extends Maps {
    * @returns {Buffer}
    */
   snapshot() {
-    return unpack(native.snapshot(this.#host))
+    return unpack(native.snapshot(this.#handle.host))
   }
 
   /**
@@ -270,7 +272,7 @@ class Host extends Maps {
    * @param {(string | Uint8Array)[]} secrets
    */
   setSecrets(secrets) {
-    native.setSecrets(this.#host, strings('secrets', secrets))
+    native.setSecrets(this.#handle.host, strings('secrets', secrets))
   }
 
   /**
@@ -279,7 +281,7 @@ class Host extends Maps {
    * things meanwhile. Changes that do not wait for each other can happen in any order.
    */
   get promises() {
-    return new HostPromises(this.#host, this.#encoding)
+    return this.#promises
   }
 
   /**
@@ -288,7 +290,7 @@ class Host extends Maps {
    * @returns {void}
    */
   close() {
-    native.close(this.#host)
+    native.close(this.#handle.forChange())
   }
 }
 

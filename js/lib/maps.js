@@ -20,14 +20,6 @@ const { native, unpack } = require('./native.js')
  * @typedef {import('./arguments.js').Update<E>} Update
  */
 
-/** The native half of a host that exists already: of a node, or of a restored host. */
-class Opened {
-  /** @param {any} host */
-  constructor(host) {
-    this.host = host
-  }
-}
-
 /**
  * The events of a host. The last two come from Node.js.
  * @template {Encoding} E
@@ -44,17 +36,12 @@ class Opened {
  * @extends {EventEmitter<Events<E>>}
  */
 class Maps extends EventEmitter {
-  #host
-  #encoding
+  #handle
 
-  /**
-   * @param {any} host
-   * @param {Encoding} encoding
-   */
-  constructor(host, encoding) {
+  /** @param {import('./handle.js').Handle} handle */
+  constructor(handle) {
     super()
-    this.#host = host
-    this.#encoding = encoding
+    this.#handle = handle
   }
 
   /** What `console.log` shows. */
@@ -64,12 +51,12 @@ class Maps extends EventEmitter {
 
   /** The id of the host's own participant. @returns {Name<E>} */
   get id() {
-    return native.id(this.#host)
+    return native.id(this.#handle.host)
   }
 
   /** The generation of the host's own participant. It grows with `renew`. @returns {bigint} */
   get generation() {
-    return native.generation(this.#host)
+    return native.generation(this.#handle.host)
   }
 
   /**
@@ -82,16 +69,16 @@ class Maps extends EventEmitter {
    * @returns {Value<F> | undefined}
    */
   get(key, { participant, encoding } = {}) {
-    const form = encoding === undefined ? this.#encoding : checkEncoding(encoding)
+    const form = encoding === undefined ? this.#handle.encoding : checkEncoding(encoding)
     const name = word(key)
     if (form === 'buffer') {
-      const bytes = native.getRaw(this.#host, name, optional(participant))
+      const bytes = native.getRaw(this.#handle.host, name, optional(participant))
       return /** @type {any} */ (bytes === null ? undefined : unpack(bytes))
     }
     const value =
       participant === undefined
-        ? native.get(this.#host, name)
-        : native.getFrom(this.#host, word(participant), name)
+        ? native.get(this.#handle.host, name)
+        : native.getFrom(this.#handle.host, word(participant), name)
     return decode(value, form)
   }
 
@@ -102,10 +89,10 @@ class Maps extends EventEmitter {
    */
   getFromAll(key) {
     /** @type {any[]} */
-    const all = native.getFromAll(this.#host, word(key))
+    const all = native.getFromAll(this.#handle.host, word(key))
     const values = new Map()
     for (let at = 0; at < all.length; at += 2) {
-      values.set(all[at], decode(all[at + 1], this.#encoding))
+      values.set(all[at], decode(all[at + 1], this.#handle.encoding))
     }
     return values
   }
@@ -118,7 +105,10 @@ class Maps extends EventEmitter {
    * @returns {Update<E>[]}
    */
   history(key, { participant } = {}) {
-    return decodeAll(native.history(this.#host, word(key), optional(participant)), this.#encoding)
+    return decodeAll(
+      native.history(this.#handle.host, word(key), optional(participant)),
+      this.#handle.encoding,
+    )
   }
 
   /**
@@ -128,7 +118,10 @@ class Maps extends EventEmitter {
    * @returns {[Name<E>, Value<E>][]}
    */
   entries(participant) {
-    const rows = decodeAll(native.entries(this.#host, optional(participant)), this.#encoding)
+    const rows = decodeAll(
+      native.entries(this.#handle.host, optional(participant)),
+      this.#handle.encoding,
+    )
     return rows.map(({ key, value }) => [key, value])
   }
 
@@ -138,7 +131,10 @@ class Maps extends EventEmitter {
    * @returns {Update<E>[]}
    */
   updates(participant) {
-    return decodeAll(native.updates(this.#host, optional(participant)), this.#encoding)
+    return decodeAll(
+      native.updates(this.#handle.host, optional(participant)),
+      this.#handle.encoding,
+    )
   }
 
   /**
@@ -148,7 +144,7 @@ class Maps extends EventEmitter {
    */
   participants(status = 'present') {
     return native.participants(
-      this.#host,
+      this.#handle.host,
       status === 'all' ? undefined : typed('status', status, 'string'),
     )
   }
@@ -159,7 +155,7 @@ class Maps extends EventEmitter {
    * @returns {'present' | 'left' | 'evicted' | undefined}
    */
   status(participant) {
-    return native.status(this.#host, word(participant)) ?? undefined
+    return native.status(this.#handle.host, word(participant)) ?? undefined
   }
 
   /**
@@ -169,7 +165,7 @@ class Maps extends EventEmitter {
    * @returns {number}
    */
   maxVersion(participant) {
-    return native.maxVersion(this.#host, optional(participant))
+    return native.maxVersion(this.#handle.host, optional(participant))
   }
 
   /**
@@ -178,7 +174,7 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   gcVersion(participant) {
-    return native.gcVersion(this.#host, optional(participant)) ?? undefined
+    return native.gcVersion(this.#handle.host, optional(participant)) ?? undefined
   }
 
   /**
@@ -187,7 +183,7 @@ class Maps extends EventEmitter {
    * @returns {bigint | undefined}
    */
   generationOf(participant) {
-    return native.generation(this.#host, word(participant)) ?? undefined
+    return native.generation(this.#handle.host, word(participant)) ?? undefined
   }
 
   /**
@@ -196,7 +192,7 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   lastHeard(participant) {
-    return native.lastHeard(this.#host, word(participant)) ?? undefined
+    return native.lastHeard(this.#handle.host, word(participant)) ?? undefined
   }
 
   /**
@@ -205,7 +201,7 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   staleness(participant) {
-    return native.staleness(this.#host, word(participant)) ?? undefined
+    return native.staleness(this.#handle.host, word(participant)) ?? undefined
   }
 
   /**
@@ -214,7 +210,7 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   ackedVersion(peer) {
-    return native.ackedVersion(this.#host, word(peer)) ?? undefined
+    return native.ackedVersion(this.#handle.host, word(peer)) ?? undefined
   }
 
   /**
@@ -223,34 +219,33 @@ class Maps extends EventEmitter {
    * @returns {number}
    */
   ackedBy(version) {
-    return native.ackedBy(this.#host, whole('version', version) ?? 0)
+    return native.ackedBy(this.#handle.host, whole('version', version) ?? 0)
   }
 
   /** The number of messages that brought news of another process under this host's id. */
   get conflicts() {
-    return native.counters(this.#host).conflicts
+    return native.counters(this.#handle.host).conflicts
   }
 
   /** The number of times that new updates could not be applied. The host asks for them again. */
   get skipped() {
-    return native.counters(this.#host).skipped
+    return native.counters(this.#handle.host).skipped
   }
 
   /** The number of departed participants that the host has forgotten: there were too many. */
   get forgotten() {
-    return native.counters(this.#host).forgotten
+    return native.counters(this.#handle.host).forgotten
   }
 
   /** The budget that the last answer would have needed for its largest update. 0: none waits. */
   get roomNeeded() {
-    return native.counters(this.#host).roomNeeded
+    return native.counters(this.#handle.host).roomNeeded
   }
 
   /** The number of messages that the host has refused, by reason. */
   get refusedMessages() {
-    return native.refusedMessages(this.#host)
+    return native.refusedMessages(this.#handle.host)
   }
 }
 
 exports.Maps = Maps
-exports.Opened = Opened

@@ -3,8 +3,8 @@
 const { native } = require('./native.js')
 const { checkEncoding, optional, strings, typed, whole, word } = require('./arguments.js')
 const { invalid } = require('./errors.js')
+const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
-const { Opened } = require('./maps.js')
 
 /** @typedef {import('./arguments.js').Word} Word */
 
@@ -69,7 +69,7 @@ process.once('exit', () => open.forEach(native.nodeEnd))
 class Node extends Host {
   /** @type {any} */
   #node
-  #isText
+  #handle
   #watch
   #lastEvent = 0
 
@@ -78,7 +78,7 @@ class Node extends Host {
    * @param {NodeOptions<E>} [options]
    */
   constructor(cluster, options = {}) {
-    const isText = checkEncoding(options.encoding) !== 'buffer'
+    const encoding = checkEncoding(options.encoding)
     // Ignored like other unknown options, this one would lose data.
     if ('state' in options) {
       throw invalid(TypeError, 'a node has no option state: pass path, if it needs a file')
@@ -95,10 +95,18 @@ class Node extends Host {
       network,
       options,
     )
-    super(/** @type {any} */ (new Opened(native.nodeHost(node, isText))), options)
+    const handle = new Handle(native.nodeHost(node, encoding !== 'buffer'), encoding)
+    try {
+      handle.news.openPipe(handle.host)
+    } catch (error) {
+      native.nodeEnd(node)
+      throw error
+    }
+    super(/** @type {any} */ (handle))
+    this.#handle = handle
     this.#node = node
     open.add(node)
-    this.#isText = isText
+    this.promises.close = () => this.close()
     this.#watch = setInterval(() => this.#warn(), LOOK_EVERY).unref()
   }
 
@@ -123,7 +131,7 @@ class Node extends Host {
    * @returns {Member<E>[]}
    */
   members() {
-    return native.nodeMembers(this.#node, this.#isText)
+    return native.nodeMembers(this.#node, this.#handle.encoding !== 'buffer')
   }
 
   /**
@@ -132,14 +140,6 @@ class Node extends Host {
    */
   join(...addresses) {
     native.nodeJoin(this.#node, strings('addresses', addresses))
-  }
-
-  /**
-   * Follow the changes, as with any host. The process keeps running while the loop waits.
-   * @param {import('./changes.js').ChangesOptions} [options]
-   */
-  changes(options) {
-    return super.changes(options).ref()
   }
 
   /**
@@ -162,14 +162,10 @@ class Node extends Host {
       await native.nodeClose(this.#node)
     } finally {
       open.delete(this.#node)
+      this.#handle.news.closePipe()
       this.#warn()
       clearInterval(this.#watch)
     }
-  }
-
-  /** As for any host, but `close` is that of the node. */
-  get promises() {
-    return Object.assign(super.promises, { close: () => this.close() })
   }
 
   /**

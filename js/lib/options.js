@@ -4,6 +4,7 @@
 const { native } = require('./native.js')
 const { bytes, checkEncoding, strings, word, wrongType } = require('./arguments.js')
 const { invalid } = require('./errors.js')
+const { Handle } = require('./handle.js')
 const { DurableState, LocalState } = require('./state.js')
 
 /** @typedef {import('./arguments.js').Word} Word */
@@ -66,23 +67,25 @@ const { DurableState, LocalState } = require('./state.js')
  */
 
 /**
- * Make the native half of a host from an id.
+ * Make a host in the addon, or open its file.
  * @param {Word} id
  * @param {HostOptions<Encoding>} options
  */
 function openHost(id, options) {
   const path = options.state instanceof DurableState ? options.state.path : undefined
-  return native.openHost(word(id), path, ...settings(options))
+  const host = native.openHost(word(id), path, ...settings(options))
+  return new Handle(host, checkEncoding(options.encoding))
 }
 
 /**
- * Make the native half of a host from a snapshot.
+ * Make a host in the addon from a snapshot.
  * @param {Uint8Array} snapshot
  * @param {HostOptions<Encoding>} options
  */
 function restoreHost(snapshot, options) {
   if (!(options.state instanceof DurableState)) {
-    return native.restoreHost(bytes('snapshot', snapshot), ...settings(options))
+    const host = native.restoreHost(bytes('snapshot', snapshot), ...settings(options))
+    return new Handle(host, checkEncoding(options.encoding))
   }
   throw invalid(
     TypeError,

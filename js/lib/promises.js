@@ -8,16 +8,11 @@ const { native } = require('./native.js')
 
 /** The writing methods of the shared map, as promises: `host.promises.shared`. */
 class SharedPromises {
-  #host
-  #encoding
+  #handle
 
-  /**
-   * @param {any} host
-   * @param {import('./arguments.js').Encoding} encoding
-   */
-  constructor(host, encoding) {
-    this.#host = host
-    this.#encoding = encoding
+  /** @param {import('./handle.js').Handle} handle */
+  constructor(handle) {
+    this.#handle = handle
   }
 
   /**
@@ -27,8 +22,10 @@ class SharedPromises {
    * @returns {Promise<bigint>}
    */
   async set(key, value, { ttl } = {}) {
-    const text = encode(value, this.#encoding)
-    return native.sharedSetLater(this.#host, word(key), text, whole('ttl', ttl))
+    const text = encode(value, this.#handle.encoding)
+    return this.#handle.changeLater(
+      native.sharedSetLater(this.#handle.host, word(key), text, whole('ttl', ttl)),
+    )
   }
 
   /**
@@ -36,22 +33,18 @@ class SharedPromises {
    * @returns {Promise<bigint | undefined>}
    */
   async delete(key) {
-    return (await native.sharedDeleteLater(this.#host, word(key))) ?? undefined
+    const deleted = native.sharedDeleteLater(this.#handle.host, word(key))
+    return (await this.#handle.changeLater(deleted)) ?? undefined
   }
 }
 
 /** The writing methods of a host, as promises: `host.promises`. */
 class HostPromises {
-  #host
-  #encoding
+  #handle
 
-  /**
-   * @param {any} host
-   * @param {import('./arguments.js').Encoding} encoding
-   */
-  constructor(host, encoding) {
-    this.#host = host
-    this.#encoding = encoding
+  /** @param {import('./handle.js').Handle} handle */
+  constructor(handle) {
+    this.#handle = handle
   }
 
   /**
@@ -61,7 +54,10 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async set(key, value, { ttl } = {}) {
-    return native.setLater(this.#host, word(key), encode(value, this.#encoding), whole('ttl', ttl))
+    const text = encode(value, this.#handle.encoding)
+    return this.#handle.changeLater(
+      native.setLater(this.#handle.host, word(key), text, whole('ttl', ttl)),
+    )
   }
 
   /**
@@ -69,7 +65,7 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async delete(key) {
-    return native.deleteLater(this.#host, word(key))
+    return this.#handle.changeLater(native.deleteLater(this.#handle.host, word(key)))
   }
 
   /**
@@ -77,12 +73,14 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async batch(work) {
-    return native.commitLater(this.#host, Batch.collect(work, this.#encoding))
+    return this.#handle.changeLater(
+      native.commitLater(this.#handle.host, Batch.collect(work, this.#handle.encoding)),
+    )
   }
 
   /** The same for the map that every host can write. */
   get shared() {
-    return new SharedPromises(this.#host, this.#encoding)
+    return new SharedPromises(this.#handle)
   }
 
   /**
@@ -90,12 +88,12 @@ class HostPromises {
    * @returns {Promise<void>}
    */
   async tick(now) {
-    return native.tickLater(this.#host, whole('now', now))
+    return this.#handle.changeLater(native.tickLater(this.#handle.host, whole('now', now)))
   }
 
   /** @returns {Promise<void>} */
   async close() {
-    return native.closeLater(this.#host)
+    return this.#handle.changeLater(native.closeLater(this.#handle.host))
   }
 }
 

@@ -26,16 +26,11 @@ const { native } = require('./native.js')
  * @template {Encoding} [E='utf8']
  */
 class SharedMap {
-  #host
-  #encoding
+  #handle
 
-  /**
-   * @param {any} host
-   * @param {Encoding} encoding
-   */
-  constructor(host, encoding) {
-    this.#host = host
-    this.#encoding = encoding
+  /** @param {import('./handle.js').Handle} handle */
+  constructor(handle) {
+    this.#handle = handle
   }
 
   /**
@@ -48,7 +43,12 @@ class SharedMap {
    * @returns {bigint}
    */
   set(key, value, { ttl } = {}) {
-    return native.sharedSet(this.#host, word(key), encode(value, this.#encoding), whole('ttl', ttl))
+    return native.sharedSet(
+      this.#handle.forChange(),
+      word(key),
+      encode(value, this.#handle.encoding),
+      whole('ttl', ttl),
+    )
   }
 
   /**
@@ -57,7 +57,7 @@ class SharedMap {
    * @returns {Value<E> | undefined}
    */
   get(key) {
-    return decode(native.sharedGet(this.#host, word(key)), this.#encoding)
+    return decode(native.sharedGet(this.#handle.host, word(key)), this.#handle.encoding)
   }
 
   /**
@@ -66,7 +66,7 @@ class SharedMap {
    * @returns {bigint | undefined}
    */
   delete(key) {
-    return native.sharedDelete(this.#host, word(key)) ?? undefined
+    return native.sharedDelete(this.#handle.forChange(), word(key)) ?? undefined
   }
 
   /**
@@ -74,12 +74,12 @@ class SharedMap {
    * @param {Word} key
    */
   has(key) {
-    return native.sharedGet(this.#host, word(key)) !== null
+    return native.sharedGet(this.#handle.host, word(key)) !== null
   }
 
   /** The number of keys. */
   get size() {
-    return native.sharedSize(this.#host)
+    return native.sharedSize(this.#handle.host)
   }
 
   /**
@@ -87,7 +87,7 @@ class SharedMap {
    * @returns {import('./arguments.js').Update<E>[]}
    */
   updates() {
-    return decodeAll(native.sharedEntries(this.#host), this.#encoding)
+    return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding)
   }
 
   /**
@@ -95,10 +95,9 @@ class SharedMap {
    * @returns {[Name<E>, Value<E>][]}
    */
   entries() {
-    return decodeAll(native.sharedEntries(this.#host), this.#encoding).map(({ key, value }) => [
-      key,
-      value,
-    ])
+    return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding).map(
+      ({ key, value }) => [key, value],
+    )
   }
 
   /** The keys, sorted, as they are at this moment. */
@@ -120,7 +119,7 @@ class SharedMap {
    * reached, or because the writer's clock is wrong.
    */
   get refusals() {
-    return native.sharedRefusals(this.#host)
+    return native.sharedRefusals(this.#handle.host)
   }
 
   /**
@@ -128,7 +127,7 @@ class SharedMap {
    * @returns {string | undefined}
    */
   get lastRefusal() {
-    return native.lastSharedRefusal(this.#host) ?? undefined
+    return native.lastSharedRefusal(this.#handle.host) ?? undefined
   }
 }
 

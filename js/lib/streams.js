@@ -18,6 +18,7 @@ const PIECE = 65_536
 class End extends Transform {
   /** The addon's handle of this end. */
   #end
+  #news
   /**
    * The values of the two getters, once the handle is freed.
    * @type {{ rounds: number, finished: boolean } | undefined}
@@ -35,12 +36,14 @@ class End extends Transform {
   #done
 
   /**
-   * @param {any} end
+   * @param {unknown} end
+   * @param {import('./news.js').News} news
    * @param {StreamOptions} options
    */
-  constructor(end, { highWaterMark, signal }) {
+  constructor(end, news, { highWaterMark, signal }) {
     super({ highWaterMark })
     this.#end = end
+    this.#news = news
     // A signal that is aborted already destroys the stream at once, which needs the handle.
     if (signal) addAbortSignal(signal, this)
   }
@@ -73,6 +76,7 @@ class End extends Transform {
    * @param {(error?: any) => void} done With an error, Node.js destroys the stream.
    */
   _write(chunk, _encoding, done) {
+    this.#news.wake()
     try {
       native.endReceive(this.#end, chunk)
     } catch (error) {
@@ -147,12 +151,13 @@ class GossipStream extends End {
   #isOneRound
 
   /**
-   * @param {any} end
+   * @param {unknown} end
+   * @param {import('./news.js').News} news
    * @param {boolean} isOneRound
    * @param {StreamOptions} options
    */
-  constructor(end, isOneRound, options) {
-    super(end, options)
+  constructor(end, news, isOneRound, options) {
+    super(end, news, options)
     this.#isOneRound = isOneRound
   }
 

@@ -1,7 +1,6 @@
 //! The changes of a host, and the news that there are some.
 
 use std::os::fd::{AsFd, IntoRawFd};
-use std::sync::{Mutex, PoisonError};
 
 use napi::Result;
 use napi::bindgen_prelude::{BigInt, BufferSlice};
@@ -11,6 +10,7 @@ use plasmid::{Error, Filter, News};
 use crate::error::refused;
 use crate::handle::Handle;
 use crate::host::Host;
+use crate::slot::Slot;
 use crate::value::{Bytes, Data, Number, Raw, Version, version};
 
 /// Something that has changed. The JavaScript half describes the fields.
@@ -59,7 +59,7 @@ pub fn changes(
     Ok(Page { changes: page.iter().map(change).collect(), cursor: Raw(page.cursor) })
 }
 
-/// The cursor behind everything that the host holds now.
+/// The cursor after everything that the host holds now.
 #[napi(catch_unwind)]
 pub fn latest_cursor(host: Handle<Host>) -> Result<Raw> {
     // No participant has an empty id, so this selects nothing.
@@ -87,19 +87,18 @@ fn read(
 pub struct Feed {
     /// Is readable when there is news. JavaScript closes it.
     pub descriptor: i32,
-    pub news: Handle<Mutex<Option<News>>>,
+    pub news: Handle<Slot<News>>,
 }
 
 #[napi(catch_unwind)]
 pub fn news(host: Handle<Host>) -> Result<Feed> {
     let news = host.host.news().map_err(refused)?;
     let copy = news.as_fd().try_clone_to_owned().map_err(|_| refused(Error::Descriptors))?;
-    Ok(Feed { descriptor: copy.into_raw_fd(), news: Handle::new(Mutex::new(Some(news))) })
+    Ok(Feed { descriptor: copy.into_raw_fd(), news: Handle::new(Slot::new(news)) })
 }
 
-/// Close the other descriptors, which would otherwise stay open until JavaScript collects its
-/// garbage.
+/// Close the addon's own descriptors of the pipe.
 #[napi(catch_unwind)]
-pub fn end_news(news: Handle<Mutex<Option<News>>>) {
-    news.lock().unwrap_or_else(PoisonError::into_inner).take();
+pub fn free_news(news: Handle<Slot<News>>) {
+    news.free();
 }

@@ -6,7 +6,7 @@ const { once } = require('node:events')
 const { readdirSync } = require('node:fs')
 const { test } = require('node:test')
 const { Host } = require('../lib/index.js')
-const { run } = require('./helpers.js')
+const { gossip, run } = require('./helpers.js')
 
 /** A host with the keys k0, k1 and so on. */
 function hostWith(keys) {
@@ -14,10 +14,6 @@ function hostWith(keys) {
   for (let key = 0; key < keys; key += 1) host.set(`k${key}`, key)
   return host
 }
-
-/** Keep the process running: a plain host does not. */
-const timer = setInterval(() => {}, 1000)
-test.after(() => clearInterval(timer))
 
 test('a loop begins with everything, goes on with news, and ends with the host', async () => {
   const host = hostWith(200)
@@ -41,6 +37,7 @@ test('a loop continues from the cursor of an earlier one', async () => {
   }
   host.set('last', 'x')
   for await (const { key } of host.changes({ cursor: changes.cursor })) {
+    assert.notEqual(key, 'k0', 'the loop has started from the beginning')
     seen.add(key)
     if (key === 'last') break
   }
@@ -91,21 +88,21 @@ test('a signal ends a loop at once', async () => {
   const loop = async () => {
     for await (const _ of hostWith(20).changes({ signal: abort.signal })) {
       seen += 1
-      if (seen === 5) abort.abort()
+      if (seen === 5) abort.abort('enough')
     }
   }
-  await assert.rejects(loop, { name: 'AbortError' })
+  await assert.rejects(loop, { name: 'AbortError', cause: 'enough' })
   assert.equal(seen, 5)
 })
 
-test('loops leave no open files', async () => {
+test('loops and listeners open no files', async () => {
   const host = hostWith(1)
   const openFiles = () => readdirSync('/dev/fd').length
   const before = openFiles()
   for (let time = 0; time < 50; time += 1) {
-    for await (const _ of host.changes()) break
+    await host.changes().next()
+    host.on('change', assert.fail).off('change', assert.fail)
   }
-  await new Promise(setImmediate)
   assert.equal(openFiles(), before)
 })
 
@@ -128,11 +125,9 @@ test('a listener gets the changes from the moment when it listens', async () => 
 test('a listener that throws is an error of the process, and gets the next changes', async () => {
   const output = await run((plasmid) => {
     const host = new plasmid.Host()
-    const timer = setInterval(() => {}, 1000)
     process.on('uncaughtException', ({ message }) => {
       console.log(message)
       if (message === 'a') host.set('b', 'x')
-      else clearInterval(timer)
     })
     host.on('change', ({ key }) => {
       throw new Error(key)
@@ -149,4 +144,60 @@ test('the first changes arrive although nothing else keeps the process running',
     for await (const { key } of host.changes()) console.log(key ?? 'join')
   })
   assert.equal(output, 'join\na')
+})
+
+test('the last change arrives before the process ends', async () => {
+  const output = await run((plasmid) => {
+    const host = new plasmid.Host()
+    host.on('change', ({ key }) => console.log(key))
+    setTimeout(() => host.set('last', 'x'), 20)
+  })
+  assert.equal(output, 'last')
+})
+
+test('a listener from once that adds itself again misses no change', async () => {
+  const host = hostWith(1)
+  const keys = []
+  host.once('change', function listener({ key }) {
+    keys.push(key)
+    host.once('change', listener)
+  })
+  for (const key of 'abc') host.set(key, 'x')
+  await new Promise(setImmediate)
+  assert.deepEqual(keys, ['a', 'b', 'c'])
+})
+
+test('every call that changes a host wakes its readers', async () => {
+  const writes = (target) => [
+    (host) => target(host).set('key', 'x'),
+    (host) => target(host).set('key', 'x', { ttl: 1 }),
+    (host) => target(host).delete('short'),
+    (host) => target(host).batch((batch) => batch.set('key', 'x')),
+    (host) => target(host).shared.set('flag', 'off'),
+    (host) => target(host).shared.delete('flag'),
+    (host) => target(host).tick(2000),
+    (host) => target(host).close(),
+  ]
+  for (const call of [
+    ...writes((host) => host),
+    ...writes((host) => host.promises),
+    (host) => host.leave(),
+    (host) => host.renew(),
+    (host) => host.evict('peer'),
+    (host, peer) => gossip(host, peer),
+    (host, peer, stream = host.createStream()) => stream.pipe(peer.exchange()).pipe(stream),
+  ]) {
+    const [host, peer] = ['host', 'peer'].map((id) => new Host(id, { generation: 1 }))
+    host.tick(1000)
+    host.set('short', 'x', { ttl: 1 })
+    host.shared.set('flag', 'on')
+    peer.set('old', 'x')
+    gossip(host, peer)
+    peer.set('new', 'x')
+
+    const next = host.changes({ cursor: host.readChanges().cursor }).next()
+    await new Promise(setImmediate)
+    await call(host, peer)
+    assert.ok(await Promise.race([next, new Promise(setImmediate)]), `no change after ${call}`)
+  }
 })

@@ -4,6 +4,7 @@
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
 const { join } = require('node:path')
+const { Readable } = require('node:stream')
 const { test } = require('node:test')
 const { Host, Node, newSecret } = require('../lib/index.js')
 const { clusterName, folder, until } = require('./helpers.js')
@@ -102,4 +103,14 @@ test('a node that cannot start says why', (t) => {
     assert.throws(() => new Node('x', options), { code: 'ERR_INVALID_ARG_TYPE' })
   }
   assert.throws(() => new Node(), { message: /^the name of the cluster must be a string/ })
+})
+
+test('a loop over the changes ends when its node closes', async (t) => {
+  const node = start(t, 'loop')
+  const kinds = Readable.from(node.changes())
+    .map(({ kind }) => kind)
+    .toArray()
+  await new Promise(setImmediate)
+  await node.close()
+  assert.deepEqual(await kinds, ['join', 'leave'])
 })

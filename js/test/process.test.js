@@ -128,3 +128,12 @@ test('errors are right where Jest runs programs, in a context of its own', () =>
   const host = new (load('./host.js').Host)(1)
   assert.throws(() => host.initiate(1), { code: 'ERR_PLASMID_BUDGET', needed: 512 })
 })
+
+test('a process ends when the last listener of its node is removed', () =>
+  run(
+    (plasmid, cluster) => {
+      const node = new plasmid.Node(cluster).on('change', () => {})
+      setTimeout(() => node.removeAllListeners(), 20)
+    },
+    { argument: clusterName('listener') },
+  ))
