@@ -85,8 +85,8 @@ class Host extends Maps {
   }
 
   /**
-   * Set a key of the host's own map. Returns the version of this change. Versions begin at 1 and
-   * grow by 1.
+   * Set a key of the host's own map. Returns the version of this change. Versions begin at 1. Each
+   * change takes the next one, and so does each compaction.
    * @param {Word} key
    * @param {unknown} value
    * @param {object} [options]
@@ -278,7 +278,7 @@ class Host extends Maps {
   /**
    * `set`, `delete`, `batch`, `tick`, `close`, and `shared.set` and `shared.delete` as promises.
    * Use them if the host has a file: the disk can take milliseconds, and the process does other
-   * things meanwhile. Changes that do not wait for each other can happen in any order.
+   * things meanwhile. These writes happen in the order of the calls, and `close` waits for them.
    */
   get promises() {
     return this.#promises
@@ -291,6 +291,11 @@ class Host extends Maps {
    */
   close() {
     native.close(this.#handle.forChange())
+  }
+
+  /** Close the host at the end of a block with `await using`. */
+  [Symbol.asyncDispose]() {
+    return this.promises.close()
   }
 }
 

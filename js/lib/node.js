@@ -44,9 +44,16 @@ const { Host } = require('./host.js')
 /** The time between two looks for events that the program should know. */
 const LOOK_EVERY = 1000
 
-/** The native halves of the open nodes. They close when the process ends. @type {Set<any>} */
-const open = new Set()
-process.once('exit', () => open.forEach(native.nodeEnd))
+/**
+ * The addon's handles of the open nodes, each with that of its host.
+ * @type {Map<unknown, unknown>}
+ */
+const open = new Map()
+
+/** Close all nodes, because the process ends. */
+function closeAll() {
+  for (const [node, host] of open) native.nodeEnd(node, host)
+}
 
 /**
  * A member of a cluster: a host that finds the other members, and shares its state with them.
@@ -99,13 +106,14 @@ class Node extends Host {
     try {
       handle.news.openPipe(handle.host)
     } catch (error) {
-      native.nodeEnd(node)
+      native.nodeEnd(node, handle.host)
       throw error
     }
     super(/** @type {any} */ (handle))
     this.#handle = handle
     this.#node = node
-    open.add(node)
+    if (open.size === 0) process.on('exit', closeAll)
+    open.set(node, handle.host)
     this.promises.close = () => this.close()
     this.#watch = setInterval(() => this.#warn(), LOOK_EVERY).unref()
   }
@@ -159,9 +167,10 @@ class Node extends Host {
    */
   async close() {
     try {
-      await native.nodeClose(this.#node)
+      await native.nodeClose(this.#node, this.#handle.host)
     } finally {
       open.delete(this.#node)
+      if (open.size === 0) process.off('exit', closeAll)
       this.#handle.news.closePipe()
       this.#warn()
       clearInterval(this.#watch)

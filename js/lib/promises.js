@@ -23,9 +23,8 @@ class SharedPromises {
    */
   async set(key, value, { ttl } = {}) {
     const text = encode(value, this.#handle.encoding)
-    return this.#handle.changeLater(
-      native.sharedSetLater(this.#handle.host, word(key), text, whole('ttl', ttl)),
-    )
+    const written = native.sharedSetLater(this.#handle.host, word(key), text, whole('ttl', ttl))
+    return BigInt(await this.#handle.changeLater(written))
   }
 
   /**
@@ -34,7 +33,8 @@ class SharedPromises {
    */
   async delete(key) {
     const deleted = native.sharedDeleteLater(this.#handle.host, word(key))
-    return (await this.#handle.changeLater(deleted)) ?? undefined
+    const version = await this.#handle.changeLater(deleted)
+    return version === null ? undefined : BigInt(version)
   }
 }
 

@@ -9,6 +9,7 @@ use plasmid::{Config, DurableState, core};
 use crate::error::refused;
 use crate::handle::Handle;
 use crate::options;
+use crate::queue::Queue;
 use crate::value::{Bytes, Data, Raw};
 
 /// A host, or the host of a node.
@@ -16,9 +17,20 @@ pub struct Host {
     pub(crate) host: plasmid::Host,
     /// Whether ids, keys and values go to JavaScript as strings.
     pub(crate) is_text: bool,
+    pub(crate) queue: Queue,
 }
 
 impl Host {
+    pub(crate) fn new(host: plasmid::Host, is_text: bool) -> Self {
+        Host { host, is_text, queue: Queue::default() }
+    }
+
+    /// Make the writes of all pending promises, and return the host.
+    pub(crate) fn flush(&self) -> &plasmid::Host {
+        self.queue.flush(&self.host);
+        &self.host
+    }
+
     pub(crate) fn data(&self, bytes: &[u8]) -> Data {
         Data { bytes: bytes.into(), is_text: self.is_text }
     }
@@ -55,7 +67,7 @@ pub fn open_host(
             plasmid::Host::open(&*id, options.config, state).map_err(refused)?
         }
     };
-    Ok(Handle::new(Host { host, is_text }))
+    Ok(Handle::new(Host::new(host, is_text)))
 }
 
 #[napi(catch_unwind)]
@@ -69,7 +81,7 @@ pub fn restore_host(
     let options = options::read(config(&cluster, &secrets)?, &given)?;
     let process = options.process().map_err(refused)?;
     let host = core::Host::restore(&snapshot, process, options.config).map_err(refused)?.into();
-    Ok(Handle::new(Host { host, is_text }))
+    Ok(Handle::new(Host::new(host, is_text)))
 }
 
 fn config(cluster: &Bytes, secrets: &[Bytes]) -> Result<Config> {
@@ -79,7 +91,7 @@ fn config(cluster: &Bytes, secrets: &[Bytes]) -> Result<Config> {
 
 #[napi(catch_unwind)]
 pub fn close(host: Handle<Host>) -> Result<()> {
-    host.host.close().map_err(refused)
+    host.flush().close().map_err(refused)
 }
 
 #[napi(catch_unwind)]

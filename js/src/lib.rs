@@ -18,6 +18,7 @@ mod hot;
 mod node;
 mod options;
 mod promise;
+mod queue;
 mod read;
 mod shared;
 mod slot;

@@ -50,7 +50,7 @@ pub fn start_node(
 
 #[napi(catch_unwind)]
 pub fn node_host(node: Handle<Node>, is_text: bool) -> Handle<Host> {
-    Handle::new(Host { host: node.host().clone(), is_text })
+    Handle::new(Host::new(node.host().clone(), is_text))
 }
 
 #[napi(catch_unwind)]
@@ -92,13 +92,17 @@ pub fn node_wait_joined(
 }
 
 #[napi(catch_unwind)]
-pub fn node_close(env: &Env, node: Handle<Node>) -> Result<Object<'_>> {
-    promise::wait(env, move || node.close())
+pub fn node_close(env: &Env, node: Handle<Node>, host: Handle<Host>) -> Result<Object<'_>> {
+    promise::wait(env, move || {
+        host.flush();
+        node.close()
+    })
 }
 
 /// Close the node while the process ends, because Node.js waits for no promise then.
 #[napi(catch_unwind)]
-pub fn node_end(node: Handle<Node>) {
+pub fn node_end(node: Handle<Node>, host: Handle<Host>) {
+    host.flush();
     // Nobody is left to receive an error.
     let _ = node.close();
 }

@@ -1,15 +1,14 @@
 //! The functions for the map that all hosts of a cluster share.
 
 use napi::Result;
-use napi::bindgen_prelude::{AsyncTask, BigInt};
+use napi::bindgen_prelude::BigInt;
 use napi_derive::napi;
 
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::promise::Job;
 use crate::read::Row;
 use crate::value::{Bytes, Count, Data, Number};
-use crate::write::millis;
+use crate::write::{WritePromise, millis, write_later};
 
 #[napi(catch_unwind)]
 pub fn shared_set(
@@ -35,19 +34,13 @@ pub fn shared_set_later(
     key: Bytes,
     value: Bytes,
     ttl: Option<Number>,
-) -> AsyncTask<Job<BigInt>> {
-    let (host, ttl) = (host.host.clone(), ttl.map(millis));
-    AsyncTask::new(Job::new(move || {
-        Ok(host.change(|host| host.set_shared(&key, &value, ttl))??.into())
-    }))
+) -> WritePromise {
+    write_later(host, move |host| host.set_shared(&key, &value, ttl.map(millis)))
 }
 
 #[napi(catch_unwind)]
-pub fn shared_delete_later(host: Handle<Host>, key: Bytes) -> AsyncTask<Job<Option<BigInt>>> {
-    let host = host.host.clone();
-    AsyncTask::new(Job::new(move || {
-        Ok(host.change(|host| host.delete_shared(&key))??.map(BigInt::from))
-    }))
+pub fn shared_delete_later(host: Handle<Host>, key: Bytes) -> WritePromise {
+    write_later(host, move |host| host.delete_shared(&key))
 }
 
 #[napi(catch_unwind)]

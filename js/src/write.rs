@@ -78,49 +78,58 @@ fn batch(writes: &[Option<Bytes>]) -> Batch {
 
 // The same as promises. A thread of the pool waits for the disk.
 
+/// Resolves to the version of a write, or to `null` if the write has changed nothing.
+pub type WritePromise = AsyncTask<Job<Option<Count>>>;
+
 #[napi(catch_unwind)]
 pub fn set_later(
     host: Handle<Host>,
     key: Bytes,
     value: Bytes,
     ttl: Option<Number>,
-) -> AsyncTask<Job<Count>> {
+) -> WritePromise {
     let ttl = ttl.map(millis);
-    write_later(&host, move |host| match ttl {
+    write_later(host, move |host| match ttl {
         Some(ttl) => host.set_expiring(&key, &value, ttl),
         None => host.set(&key, &value),
     })
 }
 
 #[napi(catch_unwind)]
-pub fn delete_later(host: Handle<Host>, key: Bytes) -> AsyncTask<Job<Count>> {
-    write_later(&host, move |host| host.delete(&key))
+pub fn delete_later(host: Handle<Host>, key: Bytes) -> WritePromise {
+    write_later(host, move |host| host.delete(&key))
 }
 
 #[napi(catch_unwind)]
-pub fn commit_later(host: Handle<Host>, writes: Vec<Option<Bytes>>) -> AsyncTask<Job<Count>> {
+pub fn commit_later(host: Handle<Host>, writes: Vec<Option<Bytes>>) -> WritePromise {
     let batch = batch(&writes);
-    write_later(&host, move |host| host.commit(&batch))
+    write_later(host, move |host| host.commit(&batch))
 }
 
 #[napi(catch_unwind)]
 pub fn tick_later(host: Handle<Host>, now: Option<Number>) -> AsyncTask<Job<()>> {
-    let (host, now) = (host.host.clone(), now.map(millis));
-    AsyncTask::new(Job::new(move || tick_at(&host, now)))
+    AsyncTask::new(Job::new(move || tick_at(host.flush(), now.map(millis))))
 }
 
 #[napi(catch_unwind)]
 pub fn close_later(host: Handle<Host>) -> AsyncTask<Job<()>> {
-    let host = host.host.clone();
-    AsyncTask::new(Job::new(move || host.close()))
+    AsyncTask::new(Job::new(move || host.flush().close()))
 }
 
-fn write_later(
-    host: &Host,
-    work: impl FnOnce(&mut core::Host) -> Result<u64, core::Error> + Send + 'static,
-) -> AsyncTask<Job<Count>> {
-    let host = host.host.clone();
-    AsyncTask::new(Job::new(move || Ok(Count(host.change(work)??))))
+/// Queue a write. The promise resolves to its version.
+pub(crate) fn write_later<R: Into<Option<u64>>>(
+    host: Handle<Host>,
+    write: impl FnOnce(&mut core::Host) -> Result<R, core::Error> + Send + 'static,
+) -> WritePromise {
+    let outcome = host.queue.push(Box::new(|host| write(host).map(Into::into)));
+    AsyncTask::new(Job::new(move || {
+        // Another thread may have made this write already. Then later writes must not delay it.
+        let outcome = outcome.try_recv().or_else(|_| {
+            host.flush();
+            outcome.try_recv()
+        });
+        Ok(outcome.unwrap_or(Err(plasmid::Error::Panicked))?.map(Count))
+    }))
 }
 
 fn tick_at(host: &plasmid::Host, now: Option<Duration>) -> Result<(), plasmid::Error> {

@@ -7,7 +7,7 @@ const { join } = require('node:path')
 const { test } = require('node:test')
 const { inspect } = require('node:util')
 const plasmid = require('../lib/index.js')
-const { folder, gossip } = require('./helpers.js')
+const { clusterName, folder, gossip } = require('./helpers.js')
 
 const { DurableState, Host } = plasmid
 const BYTES = Buffer.from([0xff, 0x00])
@@ -208,4 +208,33 @@ test('every host can write the shared map', () => {
   assert.equal(p.shared.delete('flag'), undefined)
   assert.ok(!p.shared.has('flag') && p.shared.has('other'))
   assert.equal(p.shared.size, 1)
+})
+
+test('promises write in the order of the calls, and one failure spoils no other', async (t) => {
+  const state = new DurableState(join(folder(t), 'state'))
+  const host = new Host('id', { state, autoCompact: false })
+  const versions = Array.from({ length: 2000 }, (_, at) => at + 1)
+  const refused = assert.rejects(host.promises.set('', 'x'), { code: 'ERR_PLASMID_LIMIT' })
+  const writes = versions.map((version) => host.promises.set('key', version))
+  assert.deepEqual(await Promise.all(writes), versions)
+  assert.equal(host.get('key'), '2000')
+  await refused
+  host.close()
+})
+
+test('close waits for the writes of pending promises', async (t) => {
+  for (const open of [
+    (path) => new Host('id', { state: new DurableState(path) }),
+    (path) => new plasmid.Node(clusterName('pending'), { path }),
+  ]) {
+    for (const close of ['close', Symbol.asyncDispose]) {
+      const path = join(folder(t), 'state')
+      const host = open(path)
+      const writes = Array.from({ length: 100 }, (_, key) => host.promises.set(key, 'x'))
+      await host[close]()
+      const next = open(path)
+      assert.equal(next.entries().length, 100)
+      await Promise.all([...writes, next.close()])
+    }
+  }
 })
