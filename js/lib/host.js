@@ -12,6 +12,7 @@ const { openHost, restoreHost } = require('./options.js')
 const { HostPromises } = require('./promises.js')
 const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
+const { waitUntil } = require('./wait.js')
 
 /** @typedef {import('./arguments.js').Word} Word */
 /** @typedef {import('./arguments.js').Encoding} Encoding */
@@ -251,11 +252,17 @@ class Host extends Maps {
    * @param {number} [options.peers] The number of hosts that must have it. Default: three, or all
    *   if there are fewer.
    * @param {number} [options.timeout] Milliseconds. Default: wait for ever.
+   * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}
    */
-  async waitSeen({ version, peers, timeout } = {}) {
-    const limits = [whole('version', version), whole('peers', peers), whole('timeout', timeout)]
-    return native.waitSeen(this.#handle.host, ...limits)
+  async waitSeen(options = {}) {
+    const goal = [whole('version', options.version), whole('peers', options.peers)]
+    const wait = native.beginWaitSeen(this.#handle.host, ...goal)
+    try {
+      await waitUntil((isLast) => native.isSeen(wait, isLast), options)
+    } finally {
+      native.freeWaitSeen(wait)
+    }
   }
 
   /**

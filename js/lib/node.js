@@ -1,10 +1,11 @@
 'use strict'
 
 const { native } = require('./native.js')
-const { checkEncoding, optional, strings, typed, whole, word } = require('./arguments.js')
+const { checkEncoding, optional, strings, typed, word } = require('./arguments.js')
 const { invalid } = require('./errors.js')
 const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
+const { waitUntil } = require('./wait.js')
 
 /** @typedef {import('./arguments.js').Word} Word */
 
@@ -154,10 +155,11 @@ class Node extends Host {
    * Wait until this node has everything that another one had. A new node has no keys of others yet.
    * @param {object} [options]
    * @param {number} [options.timeout] Milliseconds. Default: wait for ever.
+   * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}
    */
-  async waitJoined({ timeout } = {}) {
-    return native.nodeWaitJoined(this.#node, whole('timeout', timeout))
+  async waitJoined(options = {}) {
+    await waitUntil((isLast) => native.nodeHasJoined(this.#node, isLast), options)
   }
 
   /**

@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use napi::Result;
-use napi::bindgen_prelude::{BufferSlice, Either, Env, Object};
+use napi::bindgen_prelude::{BufferSlice, Either};
 use napi_derive::napi;
+use plasmid::WaitSeen;
 
 use crate::error::refused;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::promise;
+use crate::slot::Slot;
 use crate::value::{Count, Number, Raw};
-use crate::write::millis;
 
 #[napi(catch_unwind)]
 pub fn initiate(host: Handle<Host>, budget: Number) -> Result<Raw> {
@@ -34,19 +34,30 @@ pub(crate) fn receive(
     Ok(if answer.again { Either::B(vec![message]) } else { Either::A(message) })
 }
 
-/// Wait until `peers` other hosts have everything, or this host's own map up to `version`.
+/// Begin to wait until `peers` other hosts have everything, or this host's own map up to `version`.
 #[napi(catch_unwind)]
-pub fn wait_seen(
-    env: &Env,
+pub fn begin_wait_seen(
     host: Handle<Host>,
     version: Option<Number>,
     peers: Option<Number>,
-    timeout: Option<Number>,
-) -> Result<Object<'_>> {
-    let host = host.host.clone();
+) -> Result<Handle<Slot<WaitSeen>>> {
     let (version, peers) = (version.map(|number| number.0), peers.map(|number| number.0));
-    let timeout = timeout.map_or(Duration::MAX, millis);
-    promise::wait(env, move || host.wait_seen(version, peers, timeout))
+    let wait = host.host.begin_wait_seen(version, peers).map_err(refused)?;
+    Ok(Handle::new(Slot::new(wait)))
+}
+
+/// Whether the wait is over. The last check fails with the reason instead of returning `false`.
+#[napi(catch_unwind)]
+pub fn is_seen(wait: Handle<Slot<WaitSeen>>, is_last: bool) -> Result<bool> {
+    wait.with(|wait| match wait.wait_or_signal(Some(Duration::ZERO))? {
+        false if is_last => Err(wait.timed_out()?),
+        is_seen => Ok(is_seen),
+    })
+}
+
+#[napi(catch_unwind)]
+pub fn free_wait_seen(wait: Handle<Slot<WaitSeen>>) {
+    wait.free();
 }
 
 /// The counters of a host.

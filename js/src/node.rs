@@ -13,7 +13,6 @@ use crate::host::Host;
 use crate::options;
 use crate::promise;
 use crate::value::{Bytes, Count, Data, Number};
-use crate::write::millis;
 
 /// Where a node looks for the others, and where they find it.
 #[napi(object, object_to_js = false)]
@@ -81,14 +80,13 @@ pub fn node_join(node: Handle<Node>, addresses: Vec<String>) -> Result<()> {
     node.join(&addresses).map_err(refused)
 }
 
+/// Whether the node has joined. The last check fails with the reason instead of returning `false`.
 #[napi(catch_unwind)]
-pub fn node_wait_joined(
-    env: &Env,
-    node: Handle<Node>,
-    timeout: Option<Number>,
-) -> Result<Object<'_>> {
-    let timeout = timeout.map_or(Duration::MAX, millis);
-    promise::wait(env, move || node.wait_joined(timeout))
+pub fn node_has_joined(node: Handle<Node>, is_last: bool) -> Result<bool> {
+    match node.wait_joined(Duration::ZERO) {
+        Err(plasmid::Error::TimedOut(_)) if !is_last => Ok(false),
+        result => result.map(|()| true).map_err(refused),
+    }
 }
 
 #[napi(catch_unwind)]

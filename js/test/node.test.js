@@ -114,3 +114,26 @@ test('a loop over the changes ends when its node closes', async (t) => {
   await node.close()
   assert.deepEqual(await kinds, ['join', 'leave'])
 })
+
+for (const [wait, message] of [
+  ['waitJoined', /no other node was found/],
+  ['waitSeen', /knows 0 other hosts/],
+]) {
+  test(`${wait} ends with a timeout, with a signal, and with its node`, async (t) => {
+    const node = start(t, wait)
+    await assert.rejects(node[wait]({ timeout: 10 }), { code: 'ERR_PLASMID_TIMED_OUT', message })
+    for (const signal of [AbortSignal.abort(), AbortSignal.timeout(10)]) {
+      await assert.rejects(node[wait]({ signal }), { name: 'AbortError' })
+    }
+    await Promise.all([assert.rejects(node[wait](), { code: 'ERR_PLASMID_CLOSED' }), node.close()])
+  })
+}
+
+test('a node with a file leaves for good with leave and close', async (t) => {
+  const other = start(t, 'leave')
+  const node = start(t, 'leave', { id: 'a', path: join(folder(t), 'state') })
+  await node.waitJoined()
+  node.leave()
+  await node.close()
+  assert.equal(other.status('a'), 'left')
+})

@@ -3,8 +3,9 @@
 // that their nodes leave the cluster.
 
 const assert = require('node:assert/strict')
+const { execFileSync } = require('node:child_process')
 const { once } = require('node:events')
-const { cpSync, readFileSync } = require('node:fs')
+const { cpSync, readFileSync, writeFileSync } = require('node:fs')
 const { wrap } = require('node:module')
 const { join } = require('node:path')
 const { test } = require('node:test')
@@ -137,3 +138,38 @@ test('a process ends when the last listener of its node is removed', () =>
     },
     { argument: clusterName('listener') },
   ))
+
+test('a worker thread that is terminated while it waits releases its file', async (t) => {
+  const [cluster, path] = [clusterName('release'), join(folder(t), 'state')]
+  const work = (plasmid, { cluster, path }) => {
+    const node = new plasmid.Node(cluster, { path })
+    node.set('key', 'value')
+    node.waitJoined()
+    node.waitSeen()
+    require('node:worker_threads').parentPort.postMessage('waiting')
+  }
+  const thread = new Worker(programOf(work, { cluster, path }), { eval: true })
+  await once(thread, 'message')
+  await thread.terminate()
+  const node = new Node(cluster, { path })
+  assert.equal(node.get('key'), 'value')
+  await node.close()
+})
+
+test('the workers of node:cluster share a flag', async (t) => {
+  const work = async (plasmid, name) => {
+    const cluster = require('node:cluster')
+    if (cluster.isPrimary) {
+      for (const ROLE of ['reader', 'writer']) cluster.fork({ ROLE })
+      return cluster.once('exit', () => cluster.disconnect())
+    }
+    const node = new plasmid.Node(name)
+    if (process.env.ROLE === 'writer') return node.shared.set('flag', 'on')
+    for await (const { key } of node.changes()) if (key === 'flag') break
+    console.log(node.shared.get('flag'))
+    cluster.worker.disconnect()
+  }
+  const path = join(folder(t), 'server.js')
+  writeFileSync(path, programOf(work, clusterName('workers')))
+  assert.equal(String(execFileSync(process.execPath, [path], { timeout: 60_000 })), 'on\n')
+})
