@@ -1,10 +1,11 @@
 'use strict'
 
 const { isPromise } = require('node:util').types
-const { encode, typed, word } = require('./arguments.js')
+const { typed } = require('./arguments.js')
+const { encode, word } = require('./encoding.js')
 const { invalid } = require('./errors.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
+/** @typedef {import('./encoding.js').Word} Word */
 
 /** Collects the changes that a function makes in `Host.batch`. */
 class Batch {
@@ -12,7 +13,7 @@ class Batch {
   /** Keys, each followed by its value. @type {any[]} */
   #writes = []
 
-  /** @param {import('./arguments.js').Encoding} encoding */
+  /** @param {import('./encoding.js').Encoding} encoding */
   constructor(encoding) {
     this.#encoding = encoding
   }
@@ -39,7 +40,7 @@ class Batch {
   /**
    * The changes that `work` makes, for the native half.
    * @param {(batch: Batch) => void} work
-   * @param {import('./arguments.js').Encoding} encoding
+   * @param {import('./encoding.js').Encoding} encoding
    * @returns {any[]}
    */
   static collect(work, encoding) {

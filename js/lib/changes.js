@@ -1,19 +1,20 @@
 'use strict'
 
 const { setImmediate } = require('node:timers/promises')
-const { bytes, checkSignal, decode, optional } = require('./arguments.js')
+const { bytes, checkSignal } = require('./arguments.js')
+const { decode, optional } = require('./encoding.js')
 const { throwIfAborted } = require('./errors.js')
 const { native, unpack } = require('./native.js')
 
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./handle.js').Handle} Handle */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Name<E>} Name
+ * @typedef {import('./encoding.js').Name<E>} Name
  */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Value<E>} Value
+ * @typedef {import('./encoding.js').Value<E>} Value
  */
 
 /** The most changes in memory for a reader. Each of them can have a value of a megabyte. */
@@ -50,9 +51,9 @@ const PAGE = 64
 /**
  * Selects changes.
  * @typedef {object} ChangesOptions
- * @property {import('./arguments.js').Word} [prefix] Only keys that begin with this. Changes of
+ * @property {import('./encoding.js').Word} [prefix] Only keys that begin with this. Changes of
  *   participants are always included.
- * @property {import('./arguments.js').Word} [participant] Only this participant, and the shared
+ * @property {import('./encoding.js').Word} [participant] Only this participant, and the shared
  *   keys that it has written last.
  * @property {Uint8Array} [cursor] Continue here. Without a cursor, the changes begin with
  *   everything that the host holds.

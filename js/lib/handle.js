@@ -8,7 +8,7 @@ class Handle {
 
   /**
    * @param {unknown} host The value that the functions of the addon take.
-   * @param {import('./arguments.js').Encoding} encoding
+   * @param {import('./encoding.js').Encoding} encoding
    */
   constructor(host, encoding) {
     this.host = host

@@ -1,9 +1,10 @@
 'use strict'
 
 const { randomUUID } = require('node:crypto')
-const { bytes, encode, strings, typed, whole, word } = require('./arguments.js')
+const { bytes, strings, typed, whole } = require('./arguments.js')
 const { Batch } = require('./batch.js')
 const { Changes, read, select } = require('./changes.js')
+const { encode, word } = require('./encoding.js')
 const { emitChanges } = require('./events.js')
 const { Handle } = require('./handle.js')
 const { Maps } = require('./maps.js')
@@ -14,8 +15,8 @@ const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
 const { waitUntil } = require('./wait.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Word} Word */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
 
 /** The budget of a datagram that every network transports. */

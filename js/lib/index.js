@@ -9,8 +9,8 @@ const { SharedMap } = require('./shared.js')
 const { DurableState, LocalState } = require('./state.js')
 const { Exchange, GossipStream } = require('./streams.js')
 
-/** @typedef {import('./arguments.js').Encoding} Encoding */
-/** @typedef {import('./arguments.js').Word} Word */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Word} Word */
 /**
  * @template {Encoding} [E='utf8']
  * @typedef {import('./changes.js').Change<E>} Change
@@ -18,7 +18,7 @@ const { Exchange, GossipStream } = require('./streams.js')
 /** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
 /**
  * @template {Encoding} [E='utf8']
- * @typedef {import('./arguments.js').Update<E>} Update
+ * @typedef {import('./encoding.js').Update<E>} Update
  */
 /**
  * @template {Encoding} [E='utf8']

@@ -2,22 +2,23 @@
 
 const { EventEmitter } = require('node:events')
 const { inspect } = require('node:util')
-const { checkEncoding, decode, decodeAll, optional, typed, whole, word } = require('./arguments.js')
+const { typed, whole } = require('./arguments.js')
+const { checkEncoding, decode, decodeAll, optional, word } = require('./encoding.js')
 const { native, unpack } = require('./native.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Word} Word */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Name<E>} Name
+ * @typedef {import('./encoding.js').Name<E>} Name
  */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Value<E>} Value
+ * @typedef {import('./encoding.js').Value<E>} Value
  */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Update<E>} Update
+ * @typedef {import('./encoding.js').Update<E>} Update
  */
 
 /**
@@ -90,11 +91,7 @@ class Maps extends EventEmitter {
   getFromAll(key) {
     /** @type {any[]} */
     const all = native.getFromAll(this.#handle.host, word(key))
-    const values = new Map()
-    for (let at = 0; at < all.length; at += 2) {
-      values.set(all[at], decode(all[at + 1], this.#handle.encoding))
-    }
-    return values
+    return new Map(all.map(([id, value]) => [id, decode(value, this.#handle.encoding)]))
   }
 
   /**

@@ -1,13 +1,14 @@
 'use strict'
 
-const { native } = require('./native.js')
-const { checkEncoding, optional, strings, typed, word } = require('./arguments.js')
+const { strings, typed } = require('./arguments.js')
+const { checkEncoding, optional, word } = require('./encoding.js')
 const { invalid } = require('./errors.js')
 const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
+const { native } = require('./native.js')
 const { waitUntil } = require('./wait.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
+/** @typedef {import('./encoding.js').Word} Word */
 
 /**
  * @typedef {object} OwnOptions
@@ -27,7 +28,7 @@ const { waitUntil } = require('./wait.js')
  * @property {boolean} [relaxed] As for `DurableState`.
  */
 
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 /**
  * @template {Encoding} [E='utf8']
  * @typedef {import('./options.js').CommonOptions<E> & OwnOptions} NodeOptions
@@ -37,7 +38,7 @@ const { waitUntil } = require('./wait.js')
  * A host of the cluster.
  * @template {Encoding} [E='utf8']
  * @typedef {object} Member
- * @property {import('./arguments.js').Name<E>} id
+ * @property {import('./encoding.js').Name<E>} id
  * @property {'alive' | 'suspect' | 'failed' | 'stopped'} state
  * @property {string} [address]
  */
@@ -140,7 +141,7 @@ class Node extends Host {
    * @returns {Member<E>[]}
    */
   members() {
-    return native.nodeMembers(this.#node, this.#handle.encoding !== 'buffer')
+    return native.nodeMembers(this.#node, this.#handle.host)
   }
 
   /**

@@ -1,14 +1,15 @@
 'use strict'
 // The options of hosts and nodes.
 
-const { native } = require('./native.js')
-const { bytes, checkEncoding, strings, word, wrongType } = require('./arguments.js')
+const { bytes, strings, wrongType } = require('./arguments.js')
+const { checkEncoding, word } = require('./encoding.js')
 const { invalid } = require('./errors.js')
 const { Handle } = require('./handle.js')
+const { native } = require('./native.js')
 const { DurableState, LocalState } = require('./state.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Word} Word */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 
 /**
  * The options that hosts and nodes have. All times are in milliseconds, and 0 turns a feature off.

@@ -1,10 +1,11 @@
 'use strict'
 
+const { whole } = require('./arguments.js')
 const { Batch } = require('./batch.js')
-const { encode, whole, word } = require('./arguments.js')
+const { encode, word } = require('./encoding.js')
 const { native } = require('./native.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
+/** @typedef {import('./encoding.js').Word} Word */
 
 /** The writing methods of the shared map, as promises: `host.promises.shared`. */
 class SharedPromises {

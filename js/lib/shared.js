@@ -1,17 +1,18 @@
 'use strict'
 
-const { decode, decodeAll, encode, whole, word } = require('./arguments.js')
+const { whole } = require('./arguments.js')
+const { decode, decodeAll, encode, word } = require('./encoding.js')
 const { native } = require('./native.js')
 
-/** @typedef {import('./arguments.js').Word} Word */
-/** @typedef {import('./arguments.js').Encoding} Encoding */
+/** @typedef {import('./encoding.js').Word} Word */
+/** @typedef {import('./encoding.js').Encoding} Encoding */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Name<E>} Name
+ * @typedef {import('./encoding.js').Name<E>} Name
  */
 /**
  * @template {Encoding} E
- * @typedef {import('./arguments.js').Value<E>} Value
+ * @typedef {import('./encoding.js').Value<E>} Value
  */
 
 /**
@@ -84,7 +85,7 @@ class SharedMap {
 
   /**
    * The keys with their values and versions, sorted by key, as they are at this moment.
-   * @returns {import('./arguments.js').Update<E>[]}
+   * @returns {import('./encoding.js').Update<E>[]}
    */
   updates() {
     return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding)

@@ -11,14 +11,14 @@ use crate::error::refused;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::slot::Slot;
-use crate::value::{Bytes, Data, Number, Raw, Version, version};
+use crate::value::{Bytes, Data, Name, Number, Raw, Version, version};
 
 /// Something that has changed. The JavaScript half describes the fields.
 #[napi(object, object_from_js = false)]
 pub struct Change {
     pub kind: &'static str,
-    pub participant: Data,
-    pub key: Option<Data>,
+    pub participant: Name,
+    pub key: Option<Name>,
     pub value: Option<Data>,
     pub version: Version,
     pub generation: BigInt,
@@ -48,8 +48,8 @@ pub fn changes(
         let origin = change.origin();
         Change {
             kind: change.name(),
-            participant: host.data(origin.participant),
-            key: change.key().map(|key| host.data(key)),
+            participant: host.name(origin.participant),
+            key: change.key().map(|key| host.name(key)),
             value: change.value().map(|value| host.data(value)),
             version: version(origin.version, origin.is_shared),
             generation: origin.generation.into(),

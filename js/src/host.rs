@@ -10,7 +10,7 @@ use crate::error::refused;
 use crate::handle::Handle;
 use crate::options;
 use crate::queue::Queue;
-use crate::value::{Bytes, Data, Raw};
+use crate::value::{Bytes, Data, Name, Raw};
 
 /// A host, or the host of a node.
 pub struct Host {
@@ -33,6 +33,10 @@ impl Host {
 
     pub(crate) fn data(&self, bytes: &[u8]) -> Data {
         Data { bytes: bytes.into(), is_text: self.is_text }
+    }
+
+    pub(crate) fn name(&self, bytes: &[u8]) -> Name {
+        Name(self.data(bytes))
     }
 
     pub(crate) fn read<R>(&self, work: impl FnOnce(&core::Host) -> R) -> Result<R> {

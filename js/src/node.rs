@@ -12,7 +12,7 @@ use crate::handle::Handle;
 use crate::host::Host;
 use crate::options;
 use crate::promise;
-use crate::value::{Bytes, Count, Data, Number};
+use crate::value::{Bytes, Count, Name, Number};
 
 /// Where a node looks for the others, and where they find it.
 #[napi(object, object_to_js = false)]
@@ -60,15 +60,15 @@ pub fn node_address(node: Handle<Node>) -> Option<String> {
 /// A host of the cluster.
 #[napi(object, object_from_js = false)]
 pub struct Member {
-    pub id: Data,
+    pub id: Name,
     pub state: &'static str,
     pub address: Option<String>,
 }
 
 #[napi(catch_unwind)]
-pub fn node_members(node: Handle<Node>, is_text: bool) -> Result<Vec<Member>> {
+pub fn node_members(node: Handle<Node>, host: Handle<Host>) -> Result<Vec<Member>> {
     let member = |member: plasmid::Member| Member {
-        id: Data { bytes: (&*member.id).into(), is_text },
+        id: host.name(&member.id),
         state: member.state.name(),
         address: member.addresses.first().map(ToString::to_string),
     };

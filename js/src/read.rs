@@ -11,13 +11,13 @@ use crate::error::refused;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::position;
-use crate::value::{Bytes, Count, Data, Number, Raw, Version, version};
+use crate::value::{Bytes, Count, Data, Name, Number, Raw, Version, version};
 
 /// An update of a participant. Without a value, the key was deleted.
 #[napi(object, object_from_js = false)]
 pub struct Row {
     pub version: Version,
-    pub key: Data,
+    pub key: Name,
     pub value: Option<Data>,
 }
 
@@ -41,15 +41,15 @@ impl Host {
     pub(crate) fn row(&self, update: &Update<'_>, is_shared: bool) -> Row {
         Row {
             version: version(update.version, is_shared),
-            key: self.data(update.key),
+            key: self.name(update.key),
             value: update.value.map(|value| self.data(value)),
         }
     }
 }
 
 #[napi(catch_unwind)]
-pub fn id(host: Handle<Host>) -> Result<Data> {
-    host.read(|inner| host.data(inner.id()))
+pub fn id(host: Handle<Host>) -> Result<Name> {
+    host.read(|inner| host.name(inner.id()))
 }
 
 /// The newest value of a key, as text. Bytes that are not UTF-8 are a `Buffer`.
@@ -77,11 +77,11 @@ pub(crate) fn get_raw(
     Ok(value.map_err(refused)?.map(Raw))
 }
 
-/// The participants that have this key, each followed by its value.
+/// The participants that have this key, each with its value.
 #[napi(catch_unwind)]
-pub fn get_from_all(host: Handle<Host>, key: Bytes) -> Result<Vec<Data>> {
+pub fn get_from_all(host: Handle<Host>, key: Bytes) -> Result<Vec<(Name, Data)>> {
     let all = host.host.get_from_all(&*key).map_err(refused)?;
-    Ok(all.iter().flat_map(|(id, value)| [host.data(id), host.data(value)]).collect())
+    Ok(all.iter().map(|(id, value)| (host.name(id), host.data(value))).collect())
 }
 
 #[napi(catch_unwind)]
@@ -104,14 +104,14 @@ pub fn updates(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Row
 
 /// The ids of the participants with this status. `None`: of all.
 #[napi(catch_unwind)]
-pub fn participants(host: Handle<Host>, status: Option<String>) -> Result<Vec<Data>> {
+pub fn participants(host: Handle<Host>, status: Option<String>) -> Result<Vec<Name>> {
     let all = [Status::Present, Status::Left, Status::Evicted];
     let names = all.map(Status::name);
     let wanted = status.map(|name| position("status", &names, &name)).transpose()?;
     host.read(|inner| {
         let mut found = inner.view().participants();
         found.retain(|one| wanted.is_none_or(|at| one.status().name() == names[at]));
-        found.iter().map(|one| host.data(one.id())).collect()
+        found.iter().map(|one| host.name(one.id())).collect()
     })
 }
 

@@ -128,8 +128,8 @@ pub(crate) fn version(number: u64, is_shared: bool) -> Version {
     if is_shared { Either::B(number.into()) } else { Either::A(Count(number)) }
 }
 
-/// An id, a key or a value for JavaScript: a string if the program wants text and the bytes are
-/// UTF-8, and otherwise a `Buffer`.
+/// A value for JavaScript: a string if the program wants text and the bytes are UTF-8, and
+/// otherwise a `Buffer`.
 pub struct Data {
     pub(crate) bytes: Bytes,
     pub(crate) is_text: bool,
@@ -145,6 +145,26 @@ impl ToNapiValue for Data {
                 |text| ToNapiValue::to_napi_value(env, text),
             )
         }
+    }
+}
+
+/// An id or a key for JavaScript. If the program wants text, it is always a string, so that a peer
+/// cannot make `key.startsWith` throw. Bytes that are not UTF-8 become surrogates, as in Python.
+pub struct Name(pub(crate) Data);
+
+impl ToNapiValue for Name {
+    unsafe fn to_napi_value(env: sys::napi_env, Name(data): Self) -> Result<sys::napi_value> {
+        if !data.is_text || std::str::from_utf8(&data.bytes).is_ok() {
+            // SAFETY: napi-rs passes a valid environment.
+            return unsafe { Data::to_napi_value(env, data) };
+        }
+        let mut text = Vec::new();
+        for chunk in data.bytes.utf8_chunks() {
+            text.extend(chunk.valid().encode_utf16());
+            text.extend(chunk.invalid().iter().map(|byte| 0xdc00 + u16::from(*byte)));
+        }
+        // SAFETY: napi-rs passes a valid environment.
+        unsafe { ToNapiValue::to_napi_value(env, Env::from_raw(env).create_string_utf16(&text)?) }
     }
 }
 

@@ -12,7 +12,7 @@ const { clusterName, folder, gossip } = require('./helpers.js')
 const { DurableState, Host } = plasmid
 const BYTES = Buffer.from([0xff, 0x00])
 
-test('text is text, and other bytes are a buffer', () => {
+test('a value is a string if it is UTF-8, and otherwise a buffer', () => {
   const host = new Host('ü')
   host.set('text', 'größe\0')
   host.set(BYTES, BYTES)
@@ -23,11 +23,23 @@ test('text is text, and other bytes are a buffer', () => {
     ['17', '18'],
     ['flag', 'false'],
     ['text', 'größe\0'],
-    [BYTES, BYTES],
+    ['\udcff\0', BYTES],
   ])
   assert.deepEqual(host.get('text', { encoding: 'buffer' }), Buffer.from('größe\0'))
   assert.equal(host.get('17', { encoding: 'json' }), 18)
   assert.equal(host.get('missing'), undefined)
+})
+
+test('ids and keys are strings for all bytes, and name the same bytes again', () => {
+  const name = Buffer.concat([Buffer.from('💀ü'), Buffer.of(0x80, 0xf0, 0x9f)])
+  const [host, peer] = [new Host(), new Host(name)]
+  peer.set(name, 'value')
+  gossip(host, peer)
+  const { participant, key } = host.readChanges().changes.find(({ kind }) => kind === 'set')
+  assert.equal(key, '💀ü\udc80\udcf0\udc9f')
+  assert.equal(host.get(key, { participant }), 'value')
+  assert.equal(host.getFromAll(key).get(peer.id), 'value')
+  assert.throws(() => host.set('\ud800', 'x'), /lone surrogate/)
 })
 
 test('console.log shows the id of a host', () => {
