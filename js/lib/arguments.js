@@ -1,7 +1,7 @@
 'use strict'
 // Checks the arguments of calls.
 
-const { isUint8Array } = require('node:util').types
+const { isSharedArrayBuffer, isUint8Array } = require('node:util').types
 const { invalid } = require('./errors.js')
 
 /**
@@ -17,28 +17,49 @@ function typed(name, given, type) {
 }
 
 /**
- * Check that something is bytes.
+ * Check that an argument is bytes. Shared memory is copied, because another thread could change it
+ * after the addon has validated it.
  * @param {string} name
  * @param {unknown} given
  * @returns {Uint8Array}
  */
 function bytes(name, given) {
-  if (isUint8Array(given)) return given
-  throw wrongType(name, 'a Uint8Array', given)
+  if (!isUint8Array(given)) throw wrongType(name, 'a Uint8Array', given)
+  return isSharedArrayBuffer(given.buffer) ? Buffer.from(given) : given
 }
 
 /**
- * Check a list of strings. Secrets can also be bytes.
+ * Check a list of strings.
  * @param {string} name
  * @param {unknown} given
  * @returns {any[]}
  */
 function strings(name, given) {
   if (!Array.isArray(given)) throw wrongType(name, 'an array of strings', given)
-  for (const item of given) {
-    if (!isUint8Array(item)) typed(`an item of ${name}`, item, 'string')
-  }
-  return given
+  return Array.from(given, (item) => typed(`an item of ${name}`, item, 'string'))
+}
+
+/**
+ * Check a list of secrets, which are strings or bytes.
+ * @param {unknown} given
+ * @returns {(string | Uint8Array)[]}
+ */
+function checkSecrets(given) {
+  if (!Array.isArray(given)) throw wrongType('secrets', 'an array of strings', given)
+  const name = 'an item of secrets'
+  return Array.from(given, (item) =>
+    isUint8Array(item) ? bytes(name, item) : typed(name, item, 'string'),
+  )
+}
+
+/**
+ * Check that options are an object. Otherwise `get(key, id)` would silently ignore the id.
+ * @template T
+ * @param {T} given
+ */
+function checkOptions(given) {
+  if (kind(given) === 'object') return given
+  throw wrongType('options', 'an object', given)
 }
 
 /**
@@ -75,12 +96,19 @@ function wrongType(name, type, given) {
   return invalid(TypeError, `${name} must be ${type}, not ${kind(given)}`)
 }
 
-/** @param {unknown} given */
+/**
+ * The type of an argument, as errors name it.
+ * @param {unknown} given
+ */
 function kind(given) {
-  return given === null ? 'null' : Array.isArray(given) ? 'an array' : typeof given
+  if (given === null) return 'null'
+  if (Array.isArray(given)) return 'an array'
+  return ArrayBuffer.isView(given) ? given.constructor.name : typeof given
 }
 
 exports.bytes = bytes
+exports.checkOptions = checkOptions
+exports.checkSecrets = checkSecrets
 exports.checkSignal = checkSignal
 exports.kind = kind
 exports.strings = strings

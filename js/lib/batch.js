@@ -1,6 +1,6 @@
 'use strict'
 
-const { isPromise } = require('node:util').types
+const { isPromise, isUint8Array } = require('node:util').types
 const { typed } = require('./arguments.js')
 const { encode, word } = require('./encoding.js')
 const { invalid } = require('./errors.js')
@@ -12,6 +12,7 @@ class Batch {
   #encoding
   /** Keys, each followed by its value. @type {any[]} */
   #writes = []
+  #isOver = false
 
   /** @param {import('./encoding.js').Encoding} encoding */
   constructor(encoding) {
@@ -24,7 +25,7 @@ class Batch {
    * @param {unknown} value
    */
   set(key, value) {
-    this.#writes.push(word(key), encode(value, this.#encoding))
+    this.#add(word(key), encode(value, this.#encoding))
     return this
   }
 
@@ -33,8 +34,16 @@ class Batch {
    * @param {Word} key
    */
   delete(key) {
-    this.#writes.push(word(key), undefined)
+    this.#add(word(key), undefined)
     return this
+  }
+
+  /** @param {(string | Uint8Array | undefined)[]} write */
+  #add(...write) {
+    if (this.#isOver)
+      throw invalid(TypeError, 'a batch cannot change after its function has returned')
+    // The program can reuse a buffer for its next write.
+    this.#writes.push(...write.map((part) => (isUint8Array(part) ? Buffer.from(part) : part)))
   }
 
   /**
@@ -50,6 +59,7 @@ class Batch {
     if (isPromise(result)) {
       throw invalid(TypeError, 'the function for a batch cannot be async: wait before the batch')
     }
+    batch.#isOver = true
     return batch.#writes
   }
 }

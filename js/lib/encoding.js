@@ -2,7 +2,7 @@
 // Converts ids, keys and values between the types of JavaScript and the bytes that a host stores.
 
 const { isUint8Array } = require('node:util').types
-const { kind, wrongType } = require('./arguments.js')
+const { bytes, kind, wrongType } = require('./arguments.js')
 const { invalid } = require('./errors.js')
 
 /**
@@ -38,7 +38,7 @@ const { invalid } = require('./errors.js')
  */
 function word(given, name = 'an id or a key') {
   if (typeof given === 'string') return given.isWellFormed() ? given : unescapeBytes(name, given)
-  if (isUint8Array(given)) return given
+  if (isUint8Array(given)) return bytes(name, given)
   if (typeof given === 'number' || typeof given === 'bigint') return String(given)
   throw wrongType(name, 'a string, a Uint8Array or a number', given)
 }
@@ -74,7 +74,7 @@ function optional(given) {
  * @returns {string | Uint8Array}
  */
 function encode(given, encoding) {
-  if (isUint8Array(given)) return given
+  if (isUint8Array(given)) return bytes('a value', given)
   if (encoding === 'json') {
     const text = JSON.stringify(given)
     if (text !== undefined) return text

@@ -1,7 +1,7 @@
 'use strict'
 
 const { randomUUID } = require('node:crypto')
-const { bytes, strings, typed, whole } = require('./arguments.js')
+const { bytes, checkOptions, checkSecrets, typed, whole } = require('./arguments.js')
 const { Batch } = require('./batch.js')
 const { Changes, read, select } = require('./changes.js')
 const { encode, word } = require('./encoding.js')
@@ -49,7 +49,7 @@ class Host extends Maps {
    */
   constructor(id = randomUUID(), options = {}) {
     // `Node` and `restore` pass a host that is open already.
-    const handle = id instanceof Handle ? id : openHost(id, options)
+    const handle = id instanceof Handle ? id : openHost(id, checkOptions(options))
     super(handle)
     this.#handle = handle
     this.#shared = new SharedMap(handle)
@@ -78,7 +78,7 @@ class Host extends Maps {
    * @returns {Host<E>}
    */
   static restore(snapshot, options = {}) {
-    return new Host(/** @type {any} */ (restoreHost(snapshot, options)))
+    return new Host(/** @type {any} */ (restoreHost(snapshot, checkOptions(options))))
   }
 
   /** The map that every host can write. @returns {SharedMap<E>} */
@@ -95,7 +95,8 @@ class Host extends Maps {
    * @param {number} [options.ttl] The host deletes the key after this many milliseconds.
    * @returns {number}
    */
-  set(key, value, { ttl } = {}) {
+  set(key, value, options = {}) {
+    const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
     return ttl === undefined
       ? native.set(this.#handle.forChange(), word(key), text)
@@ -200,7 +201,8 @@ class Host extends Maps {
    * @param {AbortSignal} [options.signal] Destroys the stream.
    * @param {number} [options.highWaterMark] As for every stream of Node.js.
    */
-  exchange({ end = false, ...options } = {}) {
+  exchange(options = {}) {
+    const { end = false } = checkOptions(options)
     const exchange = native.exchange(this.#handle.host, typed('end', end, 'boolean'))
     return new Exchange(exchange, this.#handle.news, options)
   }
@@ -217,7 +219,8 @@ class Host extends Maps {
    * @param {AbortSignal} [options.signal] Destroys the stream.
    * @param {number} [options.highWaterMark] As for every stream of Node.js.
    */
-  createStream({ end = true, mode = 'pull', ...options } = {}) {
+  createStream(options = {}) {
+    const { end = true, mode = 'pull' } = checkOptions(options)
     const isOneRound = typed('end', end, 'boolean')
     const stream = native.createStream(this.#handle.host, isOneRound, typed('mode', mode, 'string'))
     return new GossipStream(stream, this.#handle.news, isOneRound, options)
@@ -231,7 +234,7 @@ class Host extends Maps {
    * @returns {Changes<E>}
    */
   changes(options = {}) {
-    return new Changes(this.#handle, options)
+    return new Changes(this.#handle, checkOptions(options))
   }
 
   /**
@@ -240,7 +243,8 @@ class Host extends Maps {
    *   approximate maximum number of changes. Default: 1,024.
    * @returns {{ changes: import('./changes.js').Change<E>[], cursor: Buffer }}
    */
-  readChanges({ limit = 1024, ...options } = {}) {
+  readChanges(options = {}) {
+    const { limit = 1024 } = checkOptions(options)
     return read(this.#handle, select(options), whole('limit', limit))
   }
 
@@ -257,7 +261,8 @@ class Host extends Maps {
    * @returns {Promise<void>}
    */
   async waitSeen(options = {}) {
-    const goal = [whole('version', options.version), whole('peers', options.peers)]
+    const { version, peers } = checkOptions(options)
+    const goal = [whole('version', version), whole('peers', peers)]
     const wait = native.beginWaitSeen(this.#handle.host, ...goal)
     try {
       await waitUntil((isLast) => native.isSeen(wait, isLast), options)
@@ -280,7 +285,7 @@ class Host extends Maps {
    * @param {(string | Uint8Array)[]} secrets
    */
   setSecrets(secrets) {
-    native.setSecrets(this.#handle.host, strings('secrets', secrets))
+    native.setSecrets(this.#handle.host, checkSecrets(secrets))
   }
 
   /**

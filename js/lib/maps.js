@@ -2,7 +2,7 @@
 
 const { EventEmitter } = require('node:events')
 const { inspect } = require('node:util')
-const { typed, whole } = require('./arguments.js')
+const { checkOptions, typed, whole } = require('./arguments.js')
 const { checkEncoding, decode, decodeAll, optional, word } = require('./encoding.js')
 const { native, unpack } = require('./native.js')
 
@@ -69,7 +69,8 @@ class Maps extends EventEmitter {
    * @param {F} [options.encoding] Default: that of the host.
    * @returns {Value<F> | undefined}
    */
-  get(key, { participant, encoding } = {}) {
+  get(key, options = {}) {
+    const { participant, encoding } = checkOptions(options)
     const form = encoding === undefined ? this.#handle.encoding : checkEncoding(encoding)
     const name = word(key)
     if (form === 'buffer') {
@@ -97,11 +98,10 @@ class Maps extends EventEmitter {
   /**
    * All values of a key that are stored, the newest first.
    * @param {Word} key
-   * @param {object} [options]
-   * @param {Word} [options.participant]
+   * @param {Word} [participant] Default: the host itself.
    * @returns {Update<E>[]}
    */
-  history(key, { participant } = {}) {
+  history(key, participant) {
     return decodeAll(
       native.history(this.#handle.host, word(key), optional(participant)),
       this.#handle.encoding,

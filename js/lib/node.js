@@ -1,11 +1,11 @@
 'use strict'
 
-const { strings, typed } = require('./arguments.js')
+const { checkOptions, checkSecrets, strings, typed } = require('./arguments.js')
 const { checkEncoding, optional, word } = require('./encoding.js')
-const { invalid } = require('./errors.js')
 const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
 const { native } = require('./native.js')
+const { refuseOptions } = require('./options.js')
 const { waitUntil } = require('./wait.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -87,11 +87,8 @@ class Node extends Host {
    * @param {NodeOptions<E>} [options]
    */
   constructor(cluster, options = {}) {
-    const encoding = checkEncoding(options.encoding)
-    // Ignored like other unknown options, this one would lose data.
-    if ('state' in options) {
-      throw invalid(TypeError, 'a node has no option state: pass path, if it needs a file')
-    }
+    const encoding = checkEncoding(checkOptions(options).encoding)
+    refuseOptions('a node', options, { state: 'pass path, if it needs a file' })
     const { id, seeds = [], listen, advertise, path, secrets = [] } = options
     for (const [name, value] of Object.entries({ listen, advertise, path })) {
       if (value !== undefined) typed(name, value, 'string')
@@ -100,7 +97,7 @@ class Node extends Host {
     const node = native.startNode(
       word(cluster, 'the name of the cluster'),
       optional(id),
-      strings('secrets', secrets),
+      checkSecrets(secrets),
       network,
       options,
     )
@@ -160,7 +157,7 @@ class Node extends Host {
    * @returns {Promise<void>}
    */
   async waitJoined(options = {}) {
-    await waitUntil((isLast) => native.nodeHasJoined(this.#node, isLast), options)
+    await waitUntil((isLast) => native.nodeHasJoined(this.#node, isLast), checkOptions(options))
   }
 
   /**

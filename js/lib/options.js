@@ -1,7 +1,7 @@
 'use strict'
 // The options of hosts and nodes.
 
-const { bytes, strings, wrongType } = require('./arguments.js')
+const { bytes, checkSecrets, wrongType } = require('./arguments.js')
 const { checkEncoding, word } = require('./encoding.js')
 const { invalid } = require('./errors.js')
 const { Handle } = require('./handle.js')
@@ -101,18 +101,29 @@ function restoreHost(snapshot, options) {
  * @returns {any[]}
  */
 function settings(options) {
-  // Ignored like other unknown options, this one would lose data.
-  if ('path' in options) {
-    throw invalid(TypeError, 'a host has no option path: pass state: new DurableState(path)')
-  }
+  refuseOptions('a host', options, { path: 'pass state: new DurableState(path)' })
   const { cluster = '', secrets = [], state = new LocalState() } = options
   if (!(state instanceof LocalState || state instanceof DurableState)) {
     throw wrongType('state', 'a LocalState or a DurableState', state)
   }
   const isText = checkEncoding(options.encoding) !== 'buffer'
   const name = word(cluster, 'cluster')
-  return [name, strings('secrets', secrets), isText, { ...options, ...state }]
+  return [name, checkSecrets(secrets), isText, { ...options, ...state }]
+}
+
+/**
+ * Refuse the unknown options that are dangerous to ignore: the state would not be stored, or the
+ * messages would not be sealed.
+ * @param {string} subject
+ * @param {object} options
+ * @param {Record<string, string>} fixes The refused options besides `secret`, each with its fix.
+ */
+function refuseOptions(subject, options, fixes) {
+  for (const [name, fix] of Object.entries({ ...fixes, secret: 'pass secrets: [secret]' })) {
+    if (name in options) throw invalid(TypeError, `${subject} has no option ${name}: ${fix}`)
+  }
 }
 
 exports.openHost = openHost
+exports.refuseOptions = refuseOptions
 exports.restoreHost = restoreHost

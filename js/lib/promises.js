@@ -1,6 +1,6 @@
 'use strict'
 
-const { whole } = require('./arguments.js')
+const { checkOptions, whole } = require('./arguments.js')
 const { Batch } = require('./batch.js')
 const { encode, word } = require('./encoding.js')
 const { native } = require('./native.js')
@@ -22,7 +22,8 @@ class SharedPromises {
    * @param {{ ttl?: number }} [options]
    * @returns {Promise<bigint>}
    */
-  async set(key, value, { ttl } = {}) {
+  async set(key, value, options = {}) {
+    const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
     const written = native.sharedSetLater(this.#handle.host, word(key), text, whole('ttl', ttl))
     return BigInt(await this.#handle.changeLater(written))
@@ -54,7 +55,8 @@ class HostPromises {
    * @param {{ ttl?: number }} [options]
    * @returns {Promise<number>}
    */
-  async set(key, value, { ttl } = {}) {
+  async set(key, value, options = {}) {
+    const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
     return this.#handle.changeLater(
       native.setLater(this.#handle.host, word(key), text, whole('ttl', ttl)),

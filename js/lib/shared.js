@@ -1,7 +1,7 @@
 'use strict'
 
-const { whole } = require('./arguments.js')
-const { decode, decodeAll, encode, word } = require('./encoding.js')
+const { checkOptions, whole } = require('./arguments.js')
+const { checkEncoding, decode, decodeAll, encode, word } = require('./encoding.js')
 const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -43,7 +43,8 @@ class SharedMap {
    *   if this process has crashed.
    * @returns {bigint}
    */
-  set(key, value, { ttl } = {}) {
+  set(key, value, options = {}) {
+    const { ttl } = checkOptions(options)
     return native.sharedSet(
       this.#handle.forChange(),
       word(key),
@@ -54,11 +55,15 @@ class SharedMap {
 
   /**
    * The value of a key. `undefined`: it has none.
+   * @template {Encoding} [F=E]
    * @param {Word} key
-   * @returns {Value<E> | undefined}
+   * @param {object} [options]
+   * @param {F} [options.encoding] Default: that of the host.
+   * @returns {Value<F> | undefined}
    */
-  get(key) {
-    return decode(native.sharedGet(this.#handle.host, word(key)), this.#handle.encoding)
+  get(key, options = {}) {
+    const encoding = checkEncoding(checkOptions(options).encoding ?? this.#handle.encoding)
+    return decode(native.sharedGet(this.#handle.host, word(key), encoding !== 'buffer'), encoding)
   }
 
   /**
@@ -75,7 +80,7 @@ class SharedMap {
    * @param {Word} key
    */
   has(key) {
-    return native.sharedGet(this.#handle.host, word(key)) !== null
+    return native.sharedGet(this.#handle.host, word(key), true) !== null
   }
 
   /** The number of keys. */
@@ -85,7 +90,7 @@ class SharedMap {
 
   /**
    * The keys with their values and versions, sorted by key, as they are at this moment.
-   * @returns {import('./encoding.js').Update<E>[]}
+   * @returns {{ version: bigint, key: Name<E>, value: Value<E> }[]}
    */
   updates() {
     return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding)
@@ -96,9 +101,7 @@ class SharedMap {
    * @returns {[Name<E>, Value<E>][]}
    */
   entries() {
-    return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding).map(
-      ({ key, value }) => [key, value],
-    )
+    return this.updates().map(({ key, value }) => [key, value])
   }
 
   /** The keys, sorted, as they are at this moment. */

@@ -1,6 +1,6 @@
 'use strict'
 
-const { typed } = require('./arguments.js')
+const { checkOptions, typed } = require('./arguments.js')
 
 /** The state of a host that lives in memory: the option `state` of a host. */
 class LocalState {
@@ -9,7 +9,8 @@ class LocalState {
    * @param {boolean} [options.history] Whether replaced values are kept and sent too, and not only
    *   the newest value of each key. Default: `true`.
    */
-  constructor({ history = true } = {}) {
+  constructor(options = {}) {
+    const { history = true } = checkOptions(options)
     this.history = history
   }
 }
@@ -29,7 +30,8 @@ class DurableState {
    * @param {boolean} [options.relaxed] Whether writes do not wait for the disk. A power cut can
    *   then lose the changes since the last `tick`. Default: `false`.
    */
-  constructor(path, { history = true, relaxed = false } = {}) {
+  constructor(path, options = {}) {
+    const { history = true, relaxed = false } = checkOptions(options)
     this.path = typed('path', path, 'string')
     this.history = history
     this.relaxed = relaxed

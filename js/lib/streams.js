@@ -3,10 +3,11 @@
 // its host. A stream that is written to receives the messages of the peer.
 
 const { Transform, addAbortSignal } = require('node:stream')
+const { bytes } = require('./arguments.js')
 const { native, unpack } = require('./native.js')
 
 /** The most bytes that a reader gets at a time. */
-const PIECE = 65_536
+const CHUNK = 65_536
 
 /**
  * @typedef {object} StreamOptions
@@ -78,7 +79,7 @@ class End extends Transform {
   _write(chunk, _encoding, done) {
     this.#news.wake()
     try {
-      native.endReceive(this.#end, chunk)
+      native.endReceive(this.#end, bytes('chunk', chunk))
     } catch (error) {
       return done(error)
     }
@@ -120,11 +121,11 @@ class End extends Transform {
 
   #pushWhileWanted() {
     while (this.#isWanted && !this.destroyed) {
-      const bytes = unpack(native.endTransmit(this.#end, PIECE))
-      if (bytes.length > 0) {
+      const chunk = unpack(native.endTransmit(this.#end, CHUNK))
+      if (chunk.length > 0) {
         // `_read` can set the flag during `push`.
         this.#isWanted = false
-        if (this.push(bytes)) this.#isWanted = true
+        if (this.push(chunk)) this.#isWanted = true
       } else if (this.finished || this.#done) {
         this.#isWanted = false
         this.#isOver = true

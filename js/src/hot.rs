@@ -1,7 +1,7 @@
 //! The functions that programs call most often.
 //!
 //! For each call, napi-rs keeps a list of borrowed arguments, which takes a fifth of the time of a
-//! short call. These functions borrow nothing from JavaScript, so they do without it.
+//! short call. These functions do without it, because no JavaScript runs while they borrow.
 
 #![allow(unsafe_code, reason = "Node-API calls these functions")]
 

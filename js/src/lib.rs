@@ -4,6 +4,9 @@
 //! This crate converts arguments, results and errors. The JavaScript half is the interface for
 //! programs: it has the classes and their documentation, and checks arguments. The protocol and the
 //! network are in the crate `plasmid`.
+//!
+//! Some functions borrow the bytes of a `Uint8Array`. Those bytes cannot change meanwhile, because
+//! `../lib/arguments.js` copies shared memory first.
 
 #![deny(unsafe_code)]
 #![expect(unreachable_pub, reason = "napi-rs accepts only public items")]

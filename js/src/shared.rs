@@ -44,8 +44,10 @@ pub fn shared_delete_later(host: Handle<Host>, key: Bytes) -> WritePromise {
 }
 
 #[napi(catch_unwind)]
-pub fn shared_get(host: Handle<Host>, key: Bytes) -> Result<Option<Data>> {
-    host.read(|inner| inner.view().get_shared(&key).map(|value| host.data(value)))
+pub fn shared_get(host: Handle<Host>, key: Bytes, is_text: bool) -> Result<Option<Data>> {
+    host.read(|inner| {
+        inner.view().get_shared(&key).map(|value| Data { bytes: value.into(), is_text })
+    })
 }
 
 #[napi(catch_unwind)]

@@ -94,6 +94,13 @@ const mistakes = {
   'compression must be true or false': () => new Host(1, { compression: [] }),
   'keyBytes must be a whole number from 0 on': () => new Host(1, { keyBytes: '100' }),
   'evictAfter must be a whole number from 0 on': () => new Host(1, { evictAfter: -1 }),
+  'options must be an object, not string': (host) => host.get('a', 'participant'),
+  'options must be an object, not Buffer': (host) => host.get('a', BYTES),
+  'options must be an object, not number': (host) => host.set('a', 'x', 5000),
+  'options must be an object, not null': () => new Host(1, null),
+  'signal must be an AbortSignal, not object': (host) =>
+    host.changes({ signal: new AbortController() }),
+  'a host has no option secret: pass secrets: [secret]': () => new Host(1, { secret: 'x' }),
   // These would be in memory, and lose everything.
   'path must be a string, not undefined': () => new DurableState(),
   'a host has no option path: pass state: new DurableState(path)': () =>
@@ -156,6 +163,30 @@ test('a batch becomes visible at once, or not at all', () => {
   assert.deepEqual(host.entries(), [['a', '1']])
 })
 
+test('a batch copies buffers, and refuses a write that comes too late', () => {
+  const host = new Host(1)
+  const buffer = Buffer.alloc(1)
+  let kept
+  host.batch((batch) => (kept = batch.set('a', buffer.fill('1')).set('b', buffer.fill('2'))))
+  assert.deepEqual(Object.fromEntries(host.entries()), { a: '1', b: '2' })
+  assert.throws(() => kept.set('c', '3'), /after its function has returned/)
+})
+
+test('the addon never gets memory that another thread can change', (t) => {
+  const { native } = require('../lib/native.js')
+  const spies = ['set', 'receive', 'endReceive'].map((name) => t.mock.method(native, name).mock)
+  const share = (bytes) => Buffer.from(new SharedArrayBuffer(bytes.length)).fill(bytes)
+  const host = new Host(1)
+  host.set(share(BYTES), share(BYTES))
+  host.receive(share(new Host().initiate()))
+  host.exchange().write(share(new Host().createStream().read()))
+  const given = spies.flatMap(({ calls }) => calls[0].arguments).filter(Buffer.isBuffer)
+  assert.deepEqual(
+    given.map(({ buffer }) => buffer.constructor),
+    Array(4).fill(ArrayBuffer),
+  )
+})
+
 test('promises write to a file, and the next host has everything', async (t) => {
   const path = join(folder(t), 'state')
   const open = () => new Host('id', { state: new DurableState(path) })
@@ -202,6 +233,7 @@ test('every host can write the shared map', () => {
   assert.equal(typeof p.shared.set('flag', 'on'), 'bigint')
   gossip(q, p)
   assert.equal(q.shared.get('flag'), 'on')
+  assert.deepEqual(q.shared.get('flag', { encoding: 'buffer' }), Buffer.from('on'))
   q.shared.set('flag', 'off')
   q.shared.set('other', 'x')
   gossip(p, q)

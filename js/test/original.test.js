@@ -112,8 +112,7 @@ test('four hosts in a ring have everything after three rounds', async () => {
     }
   }
   for (let round = 0; round < 3; round += 1) await exchangeAll()
-  const values = (key) =>
-    hosts.map((host) => hosts.map(({ id }) => host.history(key, { participant: id }).length))
+  const values = (key) => hosts.map((host) => hosts.map(({ id }) => host.history(key, id).length))
   // Keys that were set one to four times have one to four values at every host.
   for (let key = 0; key < 4; key += 1) {
     assert.deepEqual(values(key), Array(4).fill(Array(4).fill(key + 1)))

@@ -75,12 +75,10 @@ const row = ({ version, key, value }) => [version, key, value]
 /** The calls that are not a method or a property of the same name. */
 const calls = {
   entries: (host, id) =>
-    host
-      .entries(id)
-      .map(([key, value]) => [host.history(key, { participant: id })[0].version, key, value]),
+    host.entries(id).map(([key, value]) => [host.history(key, id)[0].version, key, value]),
   updates: (host, id) => host.updates(id).map(row),
   history: (host, key, options) =>
-    host.history(key, options).map(({ version, value }) => [version, value]),
+    host.history(key, options?.participant).map(({ version, value }) => [version, value]),
   participants: (host, options) => host.participants(options?.status),
   batch(host, ...words) {
     return host.batch((batch) => {
