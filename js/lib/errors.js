@@ -3,6 +3,14 @@
 const { isNativeError } = require('node:util').types
 
 /**
+ * @typedef {'MALFORMED' | 'FOREIGN' | 'UNSEALED' | 'UNKNOWN_SECRET' | 'LIMIT' | 'BUDGET' |
+ *   'CONFLICT' | 'LEFT' | 'CLOSED' | 'UNKNOWN_PARTICIPANT' | 'OWN_PARTICIPANT' | 'STORE' |
+ *   'IN_USE' | 'DAMAGED' | 'ADDRESS' | 'TIMED_OUT' | 'INVALID_SECRET' | 'SYSTEM' | 'PLATFORM' |
+ *   'INTERNAL'} Reason
+ */
+/** @typedef {`ERR_PLASMID_${Reason}`} ErrorCode */
+
+/**
  * The error of a call that has failed. Nothing has changed then, unless the code is
  * `ERR_PLASMID_STORE`: the host never writes again, and nobody knows whether its last change is on
  * the disk. Open the file again to continue.
@@ -10,61 +18,52 @@ const { isNativeError } = require('node:util').types
  * Wrong arguments cause a `TypeError` or a `RangeError` instead.
  */
 class PlasmidError extends Error {
-  /** @type {Record<string, any>} */
-  #details
-
   /**
-   * @param {string} code
+   * @param {ErrorCode} code
    * @param {string} message
-   * @param {Record<string, string | number>} [details]
+   * @param {Record<string, string>} [details]
    */
-  constructor(code, message, details = {}) {
+  constructor(code, message, { limit, max, needed, errno } = {}) {
     super(message)
     this.name = 'PlasmidError'
-    /** Says what has happened, for programs. The README of this package lists all codes. */
+    /** The kind of error. The README of this package explains all codes. */
     this.code = code
-    this.#details = details
-  }
-
-  /** The limit that was crossed, such as `key_bytes`. @returns {string | undefined} */
-  get limit() {
-    return this.#details.limit
-  }
-
-  /** The nearest value that the limit allows. @returns {number | undefined} */
-  get max() {
-    return this.#details.max
-  }
-
-  /** The smallest possible budget, in bytes. @returns {number | undefined} */
-  get needed() {
-    return this.#details.needed
-  }
-
-  /** The number of the system's error. @returns {number | undefined} */
-  get errno() {
-    return this.#details.errno
+    if (limit) {
+      /** The limit that was crossed, such as `keyBytes`. */
+      this.limit = limit
+      /** The nearest value that the limit allows. */
+      this.max = Number(max)
+    }
+    if (needed) {
+      /** The smallest possible budget, in bytes. */
+      this.needed = Number(needed)
+    }
+    if (errno) {
+      /** The number of the system's error. It is negative, as in the errors of Node.js. */
+      this.errno = -Number(errno)
+    }
   }
 }
 
 /**
- * The error for programs. The native half writes the code and the details into the first line of
- * the message.
+ * Convert an error of the addon to a `PlasmidError`. The addon writes the code and the details into
+ * the first line of the message.
  * @param {unknown} error
  * @returns {unknown}
  */
 function explained(error) {
   // Jest runs programs with an `Error` of their own, so `instanceof` would not work.
   if (!isNativeError(error)) return error
-  const parts = /^([A-Z_]+)((?: \w+=\S+)*)\n([^]*)$/.exec(error.message)
+  // Spell a limit as its option is spelled: `keyBytes` for `key_bytes`.
+  const text = error.message.startsWith('LIMIT ')
+    ? error.message.replace(/_(\w)/g, (_, letter) => letter.toUpperCase())
+    : error.message
+  const parts = /^([A-Z_]+)((?: \w+=\S+)*)\n([^]*)$/.exec(text)
   if (!parts) return error
-  const [, code, details, message] = parts
+  const [, code, pairs, message] = parts
   if (code === 'INVALID_ARGUMENT') return invalid(RangeError, message)
-  const pairs = [...details.matchAll(/(\w+)=(\S+)/g)].map(([, name, value]) => [
-    name,
-    /^\d+$/.test(value) ? Number(value) : value,
-  ])
-  return new PlasmidError(`ERR_PLASMID_${code}`, message, Object.fromEntries(pairs))
+  const details = Object.fromEntries(pairs.split(' ').map((pair) => pair.split('=')))
+  return new PlasmidError(/** @type {ErrorCode} */ (`ERR_PLASMID_${code}`), message, details)
 }
 
 /**

@@ -1,6 +1,5 @@
 'use strict'
-// Loads the native half of the package. It was built for several platforms, so nothing is compiled
-// when the package is installed.
+// Loads the addon. The package contains it, so nothing is compiled during the installation.
 
 const { isPromise } = require('node:util').types
 const { PlasmidError, explained } = require('./errors.js')
@@ -8,25 +7,22 @@ const { PlasmidError, explained } = require('./errors.js')
 /** @returns {any} */
 function load() {
   const platform = `${process.platform}-${process.arch}`
-  const reasons = []
-  // Linux has two kinds of C libraries. Only the file for the right one can be loaded.
-  for (const name of [platform, `${platform}-musl`]) {
-    try {
-      return require(`../prebuilt/${name}.node`)
-    } catch (error) {
-      reasons.push(`${name}.node: ${String(error).split('\n')[0]}`)
-    }
+  try {
+    return require(`../prebuilt/${platform}.node`)
+  } catch (/** @type {any} */ error) {
+    const fix =
+      error.code === 'ERR_DLOPEN_DISABLED'
+        ? 'Start Node.js without --no-addons, and with --allow-addons if it checks permissions.'
+        : 'Build the package on this platform: run "make js" in the repository of plasmid, ' +
+          'and install the file that "npm pack" makes in js/.'
+    const reason = error.message.split('\n')[0]
+    const message = `plasmid cannot load its addon on ${platform} (${reason}). ${fix}`
+    throw new PlasmidError('ERR_PLASMID_PLATFORM', message)
   }
-  throw new PlasmidError(
-    'ERR_PLASMID_PLATFORM',
-    `plasmid cannot load its native half on ${platform}. Install the package again on this ` +
-      'machine. If that does not help, there is no file for this platform: build one with ' +
-      `"make js" in the repository of plasmid.\n  ${reasons.join('\n  ')}`,
-  )
 }
 
 /**
- * Make a native function fail with the errors that programs know.
+ * Wrap a function of the addon, so that it throws a `PlasmidError`.
  * @param {(...words: any[]) => any} inner
  * @returns {any}
  */

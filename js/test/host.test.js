@@ -3,6 +3,7 @@
 // hosts do the same in all languages.
 
 const assert = require('node:assert/strict')
+const { constants } = require('node:os')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { inspect } = require('node:util')
@@ -133,15 +134,18 @@ test('an error has a code, and says which limit was crossed', () => {
     () => host.set('a long key', 'x') && host.set('a longer key', 'x'),
     (error) => {
       assert.ok(error instanceof plasmid.PlasmidError && error instanceof Error)
-      assert.equal(error.name, 'PlasmidError')
-      assert.equal(error.code, 'ERR_PLASMID_LIMIT')
-      assert.equal(error.limit, 'key_bytes')
-      assert.match(error.message, /^key_bytes is 12, the limit is 10$/)
+      assert.deepEqual(
+        { ...error },
+        { name: 'PlasmidError', code: 'ERR_PLASMID_LIMIT', limit: 'keyBytes', max: 10 },
+      )
+      assert.match(error.message, /^keyBytes is 12, the limit is 10$/)
       return true
     },
   )
   assert.throws(() => host.initiate(1), { code: 'ERR_PLASMID_BUDGET', needed: 512 })
   assert.throws(() => host.receive(Buffer.alloc(9)), { code: 'ERR_PLASMID_MALFORMED' })
+  const state = new DurableState('/dev/null/state')
+  assert.throws(() => new Host(1, { state }), { errno: -constants.errno.ENOTDIR })
   assert.throws(() => host.evict('nobody'), { code: 'ERR_PLASMID_UNKNOWN_PARTICIPANT' })
   assert.equal(host.maxVersion(), 1)
 })

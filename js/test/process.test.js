@@ -112,8 +112,20 @@ test('without a file for the platform, the error says how to get one', (t) => {
   assert.throws(() => require(copy), {
     name: 'PlasmidError',
     code: 'ERR_PLASMID_PLATFORM',
-    message: /Install the package again on this machine.*make js/,
+    message: /Cannot find module.*make js/,
   })
+})
+
+test('with permissions, the package needs --allow-addons, and the error says so', async () => {
+  const isStable = process.allowedNodeEnvironmentFlags.has('--permission')
+  const flags = [
+    isStable ? '--permission' : '--experimental-permission',
+    '--allow-fs-read=*',
+    '--no-warnings',
+  ]
+  const work = (plasmid) => console.log(new plasmid.Host('a').id)
+  await assert.rejects(run(work, { flags }), ({ actual }) => actual.includes('with --allow-addons'))
+  assert.equal(await run(work, { flags: [...flags, '--allow-addons'] }), 'a')
 })
 
 test('errors are right where Jest runs programs, in a context of its own', () => {

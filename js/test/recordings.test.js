@@ -36,7 +36,9 @@ function show(result) {
 /** The word that stands for an error. */
 function reason({ code, limit, needed }) {
   const word = code.replace('ERR_PLASMID_', '').replace('DAMAGED', 'MALFORMED').toLowerCase()
-  return ['!', word, limit ?? needed].filter(Boolean).join(' ')
+  return ['!', word, limit?.replace(/[A-Z]/g, '_$&').toLowerCase() ?? needed]
+    .filter(Boolean)
+    .join(' ')
 }
 
 /** An end of a stream: `receive` writes to it, and `transmit` reads from it. */
