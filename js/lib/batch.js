@@ -7,7 +7,10 @@ const { invalid } = require('./errors.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 
-/** Collects the changes that a function makes in `Host.batch`. */
+/**
+ * Collects the changes that a function makes in `Host.batch`.
+ * @template {import('./encoding.js').Encoding} [E='utf8']
+ */
 class Batch {
   #encoding
   /** Keys, each followed by its value. @type {any[]} */
@@ -22,7 +25,7 @@ class Batch {
   /**
    * Set a key.
    * @param {Word} key
-   * @param {unknown} value
+   * @param {import('./encoding.js').Input<E>} value
    */
   set(key, value) {
     this.#add(word(key), encode(value, this.#encoding))
@@ -48,7 +51,7 @@ class Batch {
 
   /**
    * The changes that `work` makes, for the native half.
-   * @param {(batch: Batch) => void} work
+   * @param {(batch: Batch<any>) => void} work
    * @param {import('./encoding.js').Encoding} encoding
    * @returns {any[]}
    */

@@ -37,15 +37,32 @@ const PAGE = 64
  *   continue from the cursor.
  *
  * @template {Encoding} [E='utf8']
- * @typedef {object} Change
- * @property {'set' | 'delete' | 'join' | 'leave' | 'evict' | 'replace' | 'suspect' | 'fail' |
- *   'stop' | 'recover' | 'conflict' | 'reset'} kind
+ * @typedef {Origin<E> & (KeySet<E> | KeyDeleted<E> | ParticipantChanged)} Change
+ */
+
+/**
+ * The fields that every change has.
+ * @template {Encoding} E
+ * @typedef {object} Origin
  * @property {Name<E>} participant The owner of the key. If the key is shared, its last writer.
- * @property {Name<E>} key Only there if `kind` is `set` or `delete`.
- * @property {Value<E>} value Only there if `kind` is `set`.
  * @property {number | bigint} version The versions of shared keys are bigints.
  * @property {bigint} generation
  * @property {boolean} shared Whether the key belongs to the shared map.
+ */
+/**
+ * @template {Encoding} E
+ * @typedef {{ kind: 'set', key: Name<E>, value: Value<E> }} KeySet
+ */
+/**
+ * @template {Encoding} E
+ * @typedef {{ kind: 'delete', key: Name<E>, value?: undefined }} KeyDeleted
+ */
+/**
+ * @typedef {object} ParticipantChanged
+ * @property {'join' | 'leave' | 'evict' | 'replace' | 'suspect' | 'fail' | 'stop' | 'recover' |
+ *   'conflict' | 'reset'} kind
+ * @property {undefined} [key]
+ * @property {undefined} [value]
  */
 
 /**
@@ -78,7 +95,7 @@ function select({ cursor, prefix, participant }) {
  * @param {Handle} handle
  * @param {ChangesOptions} selection The result of `select`.
  * @param {number | bigint | undefined} limit
- * @returns {{ changes: Change<any>[], cursor: Buffer }}
+ * @returns {{ changes: any[], cursor: Buffer }}
  */
 function read({ host, encoding }, { cursor, prefix, participant }, limit) {
   const page = native.changes(host, cursor, limit, prefix, participant)

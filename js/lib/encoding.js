@@ -31,6 +31,12 @@ const { invalid } = require('./errors.js')
  */
 
 /**
+ * A value, as a host with this encoding accepts it.
+ * @template {Encoding} E
+ * @typedef {E extends 'json' ? {} | null : Word | boolean} Input
+ */
+
+/**
  * Return the text or the bytes of an id or a key.
  * @param {unknown} given
  * @param {string} name
@@ -106,10 +112,9 @@ function decode(stored, encoding) {
 }
 
 /**
- * An update of a key. Without a value, the key was deleted. The versions of shared keys are
- * bigints.
+ * An update of a key. Without a value, the key was deleted.
  * @template {Encoding} [E='utf8']
- * @typedef {{ version: number | bigint, key: Name<E>, value?: Value<E> }} Update
+ * @typedef {{ version: number, key: Name<E>, value?: Value<E> }} Update
  */
 
 /**

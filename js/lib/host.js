@@ -40,6 +40,7 @@ class Host extends Maps {
   #handle
   /** @type {SharedMap<E>} */
   #shared
+  /** @type {HostPromises<E>} */
   #promises
   #watchListeners
 
@@ -90,7 +91,7 @@ class Host extends Maps {
    * Set a key of the host's own map. Returns the version of this change. Versions begin at 1. Each
    * change takes the next one, and so does each compaction.
    * @param {Word} key
-   * @param {unknown} value
+   * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The host deletes the key after this many milliseconds.
    * @returns {number}
@@ -115,7 +116,7 @@ class Host extends Maps {
   /**
    * Make several changes that become visible at once: `host.batch((batch) => batch.set('a', 1))`.
    * Returns their version. If `work` throws, nothing changes.
-   * @param {(batch: Batch) => void} work
+   * @param {(batch: Batch<E>) => void} work
    * @returns {number}
    */
   batch(work) {

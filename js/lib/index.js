@@ -1,5 +1,7 @@
+/// <reference types="node" preserve="true" />
 'use strict'
 
+const { Batch } = require('./batch.js')
 const { Changes } = require('./changes.js')
 const { PlasmidError } = require('./errors.js')
 const { Host } = require('./host.js')
@@ -11,6 +13,7 @@ const { Exchange, GossipStream } = require('./streams.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./encoding.js').Word} Word */
+/** @typedef {import('./errors.js').ErrorCode} ErrorCode */
 /**
  * @template {Encoding} [E='utf8']
  * @typedef {import('./changes.js').Change<E>} Change
@@ -42,6 +45,7 @@ function newSecret() {
   return native.newSecret()
 }
 
+exports.Batch = Batch
 exports.Changes = Changes
 exports.DurableState = DurableState
 exports.Exchange = Exchange

@@ -219,27 +219,42 @@ class Maps extends EventEmitter {
     return native.ackedBy(this.#handle.host, whole('version', version) ?? 0)
   }
 
-  /** The number of messages that brought news of another process under this host's id. */
+  /**
+   * The number of messages that brought news of another process under this host's id.
+   * @returns {number}
+   */
   get conflicts() {
     return native.counters(this.#handle.host).conflicts
   }
 
-  /** The number of times that new updates could not be applied. The host asks for them again. */
+  /**
+   * The number of times that new updates could not be applied. The host asks for them again.
+   * @returns {number}
+   */
   get skipped() {
     return native.counters(this.#handle.host).skipped
   }
 
-  /** The number of departed participants that the host has forgotten: there were too many. */
+  /**
+   * The number of departed participants that the host has forgotten: there were too many.
+   * @returns {number}
+   */
   get forgotten() {
     return native.counters(this.#handle.host).forgotten
   }
 
-  /** The budget that the last answer would have needed for its largest update. 0: none waits. */
+  /**
+   * The budget that the last answer would have needed for its largest update. 0: none waits.
+   * @returns {number}
+   */
   get roomNeeded() {
     return native.counters(this.#handle.host).roomNeeded
   }
 
-  /** The number of messages that the host has refused, by reason. */
+  /**
+   * The number of messages that the host has refused, by reason.
+   * @returns {Record<'malformed' | 'foreign' | 'tooLarge' | 'unsealed' | 'unknownSecret', number>}
+   */
   get refusedMessages() {
     return native.refusedMessages(this.#handle.host)
   }

@@ -7,7 +7,10 @@ const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 
-/** The writing methods of the shared map, as promises: `host.promises.shared`. */
+/**
+ * The writing methods of the shared map, as promises: `host.promises.shared`.
+ * @template {import('./encoding.js').Encoding} [E='utf8']
+ */
 class SharedPromises {
   #handle
 
@@ -18,7 +21,7 @@ class SharedPromises {
 
   /**
    * @param {Word} key
-   * @param {unknown} value
+   * @param {import('./encoding.js').Input<E>} value
    * @param {{ ttl?: number }} [options]
    * @returns {Promise<bigint>}
    */
@@ -40,7 +43,10 @@ class SharedPromises {
   }
 }
 
-/** The writing methods of a host, as promises: `host.promises`. */
+/**
+ * The writing methods of a host, as promises: `host.promises`.
+ * @template {import('./encoding.js').Encoding} [E='utf8']
+ */
 class HostPromises {
   #handle
 
@@ -51,7 +57,7 @@ class HostPromises {
 
   /**
    * @param {Word} key
-   * @param {unknown} value
+   * @param {import('./encoding.js').Input<E>} value
    * @param {{ ttl?: number }} [options]
    * @returns {Promise<number>}
    */
@@ -72,7 +78,7 @@ class HostPromises {
   }
 
   /**
-   * @param {(batch: Batch) => void} work
+   * @param {(batch: Batch<E>) => void} work
    * @returns {Promise<number>}
    */
   async batch(work) {
@@ -81,7 +87,7 @@ class HostPromises {
     )
   }
 
-  /** The same for the map that every host can write. */
+  /** The same for the map that every host can write. @returns {SharedPromises<E>} */
   get shared() {
     return new SharedPromises(this.#handle)
   }

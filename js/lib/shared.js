@@ -37,7 +37,7 @@ class SharedMap {
   /**
    * Set a key. Returns the version of this write.
    * @param {Word} key
-   * @param {unknown} value
+   * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The value ends after this many milliseconds at every host, also
    *   if this process has crashed.
@@ -83,7 +83,10 @@ class SharedMap {
     return native.sharedGet(this.#handle.host, word(key), true) !== null
   }
 
-  /** The number of keys. */
+  /**
+   * The number of keys.
+   * @returns {number}
+   */
   get size() {
     return native.sharedSize(this.#handle.host)
   }
@@ -121,6 +124,7 @@ class SharedMap {
   /**
    * The number of writes of other hosts that this host has refused, because one of its limits was
    * reached, or because the writer's clock is wrong.
+   * @returns {number}
    */
   get refusals() {
     return native.sharedRefusals(this.#handle.host)

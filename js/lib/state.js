@@ -32,6 +32,7 @@ class DurableState {
    */
   constructor(path, options = {}) {
     const { history = true, relaxed = false } = checkOptions(options)
+    /** @type {string} */
     this.path = typed('path', path, 'string')
     this.history = history
     this.relaxed = relaxed

@@ -48,7 +48,6 @@ test('the package can be installed, and is complete', async (t) => {
       module: 'nodenext',
       noEmit: true,
       typeRoots: [join(ROOT, 'node_modules/@types')],
-      types: ['node'],
       ...options,
     }
     writeFileSync(join(user, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))

@@ -41,7 +41,7 @@ const alive: Member<'json'>[] = node.members().filter(({ state }) => state === '
 console.log(alive.length, node.address?.length)
 
 async function main(signal: AbortSignal): Promise<void> {
-  await node.waitJoined({ timeout: 5_000 })
+  await node.waitJoined({ timeout: 5_000, signal })
   await once(node, 'change', { signal })
   for await (const change of node.changes({ prefix: 'flags/', signal })) show(change)
   await node.waitSeen({ peers: 1 })
@@ -63,8 +63,9 @@ async function gossip(signal: AbortSignal): Promise<void> {
   const bytes: Buffer | undefined = host.get('a', { encoding: 'buffer' })
   const text: string | Buffer | undefined = new Host('b').get('a')
   console.log(bytes?.length, text?.length, new Host(2, { encoding: 'buffer' }).id.toString('hex'))
-  const restored: Host = Host.restore(host.snapshot())
-  restored.close()
+  await using restored: Host = Host.restore(host.snapshot())
+  const changes: AsyncGenerator<Change> = restored.changes()
+  console.log(await changes.next(), host.ackedBy(host.history('a', 1)[0].version))
 }
 
 main(AbortSignal.timeout(1000)).catch((error: unknown) => {
@@ -85,3 +86,17 @@ new Host(1).get('a')?.nothing
 new DurableState()
 // @ts-expect-error
 node.on('change', (change) => change.name)
+// @ts-expect-error
+node.on('change', (change) => change.key.length)
+// @ts-expect-error
+new Host(1).set('a', load)
+// @ts-expect-error
+new Host(1).promises.shared.set('a', load)
+// @ts-expect-error
+node.batch((batch) => batch.set('a', undefined))
+// @ts-expect-error
+node.shared.size.length
+// @ts-expect-error
+node.createStream().rounds.length
+// @ts-expect-error
+const isLate = (error: PlasmidError) => error.code === 'ERR_PLASMID_TIMEOUT'
