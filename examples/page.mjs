@@ -10,6 +10,9 @@ import { createServer } from 'node:http'
 import { text } from 'node:stream/consumers'
 import { Node } from 'plasmid'
 
+const MAX_VALUE_BYTES = 1024 * 1024
+const MAX_SHOWN = 1000 // characters of a value
+
 const [cluster = 'shop', port = 0] = process.argv.slice(2)
 const html = readFileSync(new URL('page.html', import.meta.url))
 const node = new Node(cluster)
@@ -19,7 +22,8 @@ const server = createServer(async (request, response) => {
   try {
     await answer(request, response)
   } catch (error) {
-    response.writeHead(400).end(error.message)
+    if (response.headersSent) response.destroy()
+    else response.writeHead(400).end(error.message)
   }
 })
 server.listen(port, '127.0.0.1', () => {
@@ -46,6 +50,9 @@ async function answer(request, response) {
     case 'GET /changes':
       return follow(request, response)
     case 'PUT /shared':
+      if (Number(request.headers['content-length'] ?? Infinity) > MAX_VALUE_BYTES) {
+        return response.writeHead(413).end('Send at most 1 MiB, with a Content-Length')
+      }
       node.shared.set(searchParams.get('key'), await text(request))
       return response.end()
     case 'DELETE /shared':
@@ -56,11 +63,11 @@ async function answer(request, response) {
   }
 }
 
-// Sends the changes as server-sent events. The id of each event is the cursor behind it. A browser
+// Sends the changes as server-sent events. The id of each event is the cursor after it. A browser
 // that connects again sends the last id, and continues there.
 function follow(request, response) {
   const id = request.headers['last-event-id']
-  let cursor = id && Buffer.from(id, 'base64url')
+  let cursor = id ? Buffer.from(id, 'base64url') : undefined
 
   const send = () => {
     // A slow browser gets fewer changes: only the newest value of each key.
@@ -81,7 +88,8 @@ function follow(request, response) {
   send()
 }
 
-// The fields that the page shows. Ids, keys and values can be bytes that are not text.
-function plain({ kind, shared, participant, key, value }) {
-  return { kind, shared, participant: `${participant}`, key: `${key}`, value: `${value}` }
+// The fields that the page shows. A value can be very long, and can be bytes that are not text.
+function plain({ kind, shared, participant, key, value = '' }) {
+  const shown = `${value.slice(0, MAX_SHOWN)}${value.length > MAX_SHOWN ? '…' : ''}`
+  return { kind, shared, participant, key, value: shown }
 }

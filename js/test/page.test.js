@@ -146,3 +146,17 @@ test('other sites can neither read nor write', options, async (t) => {
   const [response] = await once(get(address, { headers: { host: 'example.com' } }), 'response')
   assert.equal(response.statusCode, 403)
 })
+
+test('odd requests and long values do not stop the server', options, async (t) => {
+  const { address, page } = await open(t, randomUUID())
+  for (const id of ['', 'no cursor']) {
+    const { body, status } = await fetch(`${address}/changes`, { headers: { 'last-event-id': id } })
+    assert.equal(status, 200)
+    await body.cancel()
+  }
+  const put = (length) =>
+    fetch(`${address}/shared?key=long`, { method: 'PUT', body: 'x'.repeat(length) })
+  assert.equal((await put(1_100_000)).status, 413)
+  assert.equal((await put(1_000_000)).status, 200)
+  assert.equal(await page.locator('#shared-keys .value').textContent(), `${'x'.repeat(1000)}…`)
+})
