@@ -1,6 +1,6 @@
 'use strict'
 // The first version of this package had the same purpose. The examples of its README still run, and
-// hosts do what its tests expected. The recordings of `depth` and `breadth` show the two orderings.
+// hosts do what its tests expected.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -9,7 +9,7 @@ const { test } = require('node:test')
 const tls = require('node:tls')
 const { setImmediate: nextTurn } = require('node:timers/promises')
 const plasmid = require('../lib/index.js')
-const { gossip, listen, until } = require('./helpers.js')
+const { listen, until } = require('./helpers.js')
 
 /** A connection with TLS can begin with a secret that both ends know, in place of a certificate. */
 const TLS = {
@@ -79,19 +79,51 @@ test('versions begin at 0 and grow by one, and the newest value of a key comes f
   ])
 })
 
-test('a host answers with the updates that the peer lacks, and with no others', () => {
-  const [one, two, three, peer] = [1, 2, 3, 4].map((id) => new plasmid.Host(id))
-  one.set('a', '1')
-  gossip(peer, one)
-  one.set('b', '2')
-  for (const host of [two, three]) {
-    host.set('a', '1')
-    gossip(host, one)
+const VALUE_BYTES = 1000
+
+/**
+ * A host with copies of the participants 1, 2 and so on, which have these numbers of updates. Each
+ * value names its owner and its version: `<2.1>` is the first update of participant 2.
+ */
+function hostWithCopies(versions, options) {
+  const host = new plasmid.Host(undefined, { digests: 'plain', padDatagrams: false, ...options })
+  for (const [at, last] of versions.entries()) {
+    const owner = new plasmid.Host(at + 1, { generation: 1 })
+    for (let version = 1; version <= last; version += 1) {
+      owner.set(version, `<${owner.id}.${version}>`.padEnd(VALUE_BYTES))
+    }
+    host.receive(owner.receive(host.initiate(), 100_000))
   }
-  const { cursor } = peer.readChanges()
-  gossip(peer, one)
-  const news = peer.readChanges({ cursor }).changes.filter(({ kind }) => kind === 'set')
-  assert.deepEqual(news.map(({ participant, key }) => participant + key).sort(), ['1b', '2a', '3a'])
+  return host
+}
+
+/** The updates in the bytes of the answer to a peer's digest, if there is room for `count`. */
+function answered(host, peer, count = 50) {
+  const answer = host.receive(peer.initiate(), count * VALUE_BYTES + 400)
+  return Array.from(answer.toString().matchAll(/<(\d\.\d)> {9}/g), ([, update]) => update)
+}
+
+test('a digest names the greatest version of each participant that its host knows', () => {
+  const [host, peer] = [hostWithCopies([4, 4, 4]), hostWithCopies([3, 2, 4])]
+  assert.deepEqual(answered(host, peer).sort(), ['1.4', '2.3', '2.4'])
+})
+
+test('a host answers with the updates that the peer lacks, and with no others', () => {
+  const [host, peer] = [hostWithCopies([2, 2, 1]), hostWithCopies([1])]
+  assert.deepEqual(answered(host, peer).sort(), ['1.2', '2.1', '2.2', '3.1'])
+})
+
+test('with the ordering breadth, the oldest pending update of each participant goes first', () => {
+  const [host, peer] = [hostWithCopies([3, 3, 1], { ordering: 'breadth' }), hostWithCopies([1])]
+  assert.deepEqual(answered(host, peer, 3).sort(), ['1.2', '2.1', '3.1'])
+  assert.deepEqual(answered(host, peer, 5).sort(), ['1.2', '1.3', '2.1', '2.2', '3.1'])
+})
+
+test('with the ordering depth, the participant with the most pending updates goes first', () => {
+  for (const ordering of ['depth', undefined]) {
+    const [host, peer] = [hostWithCopies([4, 3, 1], { ordering }), hostWithCopies([2])]
+    assert.deepEqual(answered(host, peer, 3), ['2.1', '2.2', '2.3'])
+  }
 })
 
 test('four hosts in a ring have everything after three rounds', async () => {
@@ -111,7 +143,9 @@ test('four hosts in a ring have everything after three rounds', async () => {
       for (let time = 0; time <= key; time += 1) host.set(key, `${at} ${time}`)
     }
   }
-  for (let round = 0; round < 3; round += 1) await exchangeAll()
+  for (let round = 0; round < 2; round += 1) await exchangeAll()
+  assert.equal(hosts[0].maxVersion(4), 0, 'two rounds are not enough')
+  await exchangeAll()
   const values = (key) => hosts.map((host) => hosts.map(({ id }) => host.history(key, id).length))
   // Keys that were set one to four times have one to four values at every host.
   for (let key = 0; key < 4; key += 1) {
@@ -131,7 +165,7 @@ test('numbers are numbers again with the encoding json', () => {
   assert.equal(host.get('a'), 17)
 })
 
-test('options that nobody knows do no harm', () => {
+test('unknown options are ignored', () => {
   const options = { ordering: 'breadth', interval: 100, then: null, nested: { end: [] } }
   assert.equal(new plasmid.Host(1, options).set('a', 'x'), 1)
 })
