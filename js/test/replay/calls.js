@@ -1,0 +1,91 @@
+'use strict'
+// The recorded calls that have another name or form in JavaScript.
+
+const { writeFileSync } = require('node:fs')
+const { join } = require('node:path')
+const { DurableState, Host, LocalState } = require('../../lib/index.js')
+
+/** The most bytes that a stream returns at a time. A longer message takes several chunks. */
+const CHUNK = 65_536
+
+/** An end of a stream: `receive` writes to it, and `transmit` reads from it. */
+class End {
+  constructor(stream) {
+    this.stream = stream.on('error', () => {})
+    this.rest = Buffer.alloc(0)
+  }
+  receive(bytes) {
+    if (!this.stream.errored) this.stream.write(bytes)
+    if (this.stream.errored) throw this.stream.errored
+  }
+  transmit(max) {
+    let chunk = this.rest.length === 0 && this.stream.read()
+    while (chunk) {
+      this.rest = Buffer.concat([this.rest, chunk])
+      chunk = chunk.length === CHUNK && this.rest.length < max && this.stream.read()
+    }
+    const bytes = this.rest.subarray(0, max)
+    this.rest = this.rest.subarray(max)
+    return bytes
+  }
+  gossip() {
+    this.stream.gossip()
+  }
+  get finished() {
+    return this.stream.finished
+  }
+  get rounds() {
+    return this.stream.rounds
+  }
+}
+
+const row = ({ version, key, value }) => [version, key, value]
+
+/** The calls that are not a method or a property of the same name. */
+const calls = {
+  entries: (host, id) =>
+    host.entries(id).map(([key, value]) => [host.history(key, id)[0].version, key, value]),
+  updates: (host, id) => host.updates(id).map(row),
+  history: (host, key, options) =>
+    host.history(key, options?.participant).map(({ version, value }) => [version, value]),
+  participants: (host, options) => host.participants(options?.status),
+  batch(host, ...words) {
+    return host.batch((batch) => {
+      while (words.length > 0) {
+        if (words.shift() === 'set') batch.set(words.shift(), words.shift())
+        else batch.delete(words.shift())
+      }
+    })
+  },
+  changes(host, options) {
+    const { changes, cursor } = host.readChanges(options)
+    const fields = ['kind', 'participant', 'key', 'value', 'version', 'generation', 'shared']
+    return [changes.map((change) => fields.map((field) => change[field])), cursor]
+  },
+  create_stream: (host, { oneRound, ...options } = {}) =>
+    new End(host.createStream({ end: oneRound, highWaterMark: 0, ...options })),
+  exchange: (host, { oneRound = true } = {}) =>
+    new End(host.exchange({ end: oneRound, highWaterMark: 0 })),
+  shared_entries: (host) => host.shared.updates().map(row),
+  shared_len: (host) => host.shared.size,
+}
+
+const settings = ({ secrets, ...options }) => ({
+  ...options,
+  secrets: secrets && [secrets],
+  encoding: 'buffer',
+})
+
+/** The calls that make hosts. `folder` is for their files. */
+const library = (folder) => ({
+  host(id, options) {
+    const { path, content, ...rest } = options
+    if (content) writeFileSync(join(folder, path), content)
+    const state = path ? new DurableState(join(folder, path), options) : new LocalState(options)
+    return new Host(id, { ...settings(rest), state })
+  },
+  restore: (snapshot, options) =>
+    Host.restore(snapshot, { ...settings(options), state: new LocalState(options) }),
+})
+
+module.exports = { calls, library }
