@@ -63,7 +63,7 @@ function checkOptions(given) {
 }
 
 /**
- * Check a whole number from 0 on.
+ * Check a non-negative integer.
  * @param {string} name
  * @param {unknown} given
  * @returns {number | bigint | undefined}
@@ -75,7 +75,7 @@ function whole(name, given) {
   }
   const isWhole = typeof given === 'bigint' ? given < 1n << 64n : Number.isSafeInteger(given)
   if (isWhole && given >= 0) return given
-  throw invalid(RangeError, `${name} must be a whole number from 0 on, not ${given}`)
+  throw invalid(RangeError, `${name} must be a non-negative integer, not ${given}`)
 }
 
 /**

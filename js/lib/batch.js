@@ -50,7 +50,7 @@ class Batch {
   }
 
   /**
-   * The changes that `work` makes, for the native half.
+   * The changes that `work` makes, for the addon.
    * @param {(batch: Batch<any>) => void} work
    * @param {import('./encoding.js').Encoding} encoding
    * @returns {any[]}

@@ -124,7 +124,7 @@ class Host extends Maps {
   }
 
   /**
-   * Do what time demands: keys with a `ttl` expire, and silent participants are evicted. Call this
+   * Run the periodic work: keys with a `ttl` expire, and silent participants are evicted. Call this
    * about once a second. A node does it by itself.
    * @param {number} [now] Milliseconds since 1970, for tests.
    */
@@ -144,6 +144,7 @@ class Host extends Maps {
 
   /**
    * Leave for good: all hosts delete this participant's map. Returns the version of this change.
+   * On a node, call `close` next, which waits until other nodes know.
    * @returns {number}
    */
   leave() {
@@ -170,8 +171,8 @@ class Host extends Maps {
 
   /**
    * Begin a round: returns a message for a random peer.
-   * @param {number} [budget] The most bytes of the message. Default: a datagram that every network
-   *   transports.
+   * @param {number} [budget] The maximum size of the message. Default: 1,200 bytes, which fit into
+   *   a datagram on every network.
    * @returns {Buffer}
    */
   initiate(budget = DATAGRAM) {
@@ -183,7 +184,7 @@ class Host extends Maps {
    * property `again` is true, the peer has more: call `initiate` at once. An empty message does
    * nothing.
    * @param {Uint8Array} message
-   * @param {number} [budget] The most bytes of the answer.
+   * @param {number} [budget] The maximum size of the answer.
    * @returns {Buffer & { again: boolean }}
    */
   receive(message, budget = DATAGRAM) {
@@ -195,7 +196,7 @@ class Host extends Maps {
   }
 
   /**
-   * The responder's end of a connection: `socket.pipe(host.exchange()).pipe(socket)`. Each
+   * The responder's end of a connection: `pipeline(socket, host.exchange(), socket)`. Each
    * connection needs its own. It answers any number of rounds, and ends when its input ends.
    * @param {object} [options]
    * @param {boolean} [options.end] Whether it ends after one round. Default: `false`.
@@ -209,9 +210,9 @@ class Host extends Maps {
   }
 
   /**
-   * The initiator's end of a connection: `socket.pipe(stream).pipe(socket)`. Each connection needs
-   * its own. If the connection ends before the round is complete, this is an error with the code
-   * `ERR_STREAM_PREMATURE_CLOSE`.
+   * The initiator's end of a connection: `pipeline(socket, stream, socket)`. Each connection needs
+   * its own. A stream with `end: true` fails with `ERR_STREAM_PREMATURE_CLOSE` if the connection
+   * ends before the round is complete.
    * @param {object} [options]
    * @param {boolean} [options.end] Whether the stream makes one round and ends. Otherwise, each
    *   call of `gossip()` begins a round. Default: `true`.

@@ -45,7 +45,7 @@ class Maps extends EventEmitter {
     this.#handle = handle
   }
 
-  /** What `console.log` shows. */
+  /** The text that `console.log` shows. */
   [inspect.custom]() {
     return `${this.constructor.name} ${inspect(this.id)}`
   }

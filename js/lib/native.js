@@ -46,7 +46,7 @@ const native = {}
 for (const [name, inner] of Object.entries(load())) native[name] = explain(inner)
 
 /**
- * Make a `Buffer` of the bytes that the native half returns. Short ones arrive as a string, with a
+ * Make a `Buffer` of the bytes that the addon returns. Short ones arrive as a string, with a
  * character for each byte, because this is faster.
  * @param {string | Buffer} packed
  * @returns {Buffer}

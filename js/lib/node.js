@@ -43,8 +43,8 @@ const { waitUntil } = require('./wait.js')
  * @property {string} [address]
  */
 
-/** The time between two looks for events that the program should know. */
-const LOOK_EVERY = 1000
+/** How often a node is asked for new warnings, in milliseconds. */
+const WARN_EVERY = 1000
 
 /**
  * The addon's handles of the open nodes, each with that of its host.
@@ -71,7 +71,9 @@ function closeAll() {
  *
  * The node gossips in a thread of its own, even while JavaScript is busy. It does not keep the
  * process running, but a loop over its changes and a listener for `change` do. When the process
- * ends, the node closes. Problems are warnings of the process (`process.on('warning')`).
+ * exits, the node closes. If a signal kills the process, the others see the node as failed.
+ *
+ * Problems are warnings of the process (`process.on('warning')`).
  * @template {Encoding} [E='utf8']
  * @extends {Host<E>}
  */
@@ -114,7 +116,7 @@ class Node extends Host {
     if (open.size === 0) process.on('exit', closeAll)
     open.set(node, handle.host)
     this.promises.close = () => this.close()
-    this.#watch = setInterval(() => this.#warn(), LOOK_EVERY).unref()
+    this.#watch = setInterval(() => this.#warn(), WARN_EVERY).unref()
   }
 
   /** Show the new events of the node as warnings. */
@@ -161,7 +163,7 @@ class Node extends Host {
   }
 
   /**
-   * Close the node. Before, it hands over everything that it holds to three other nodes, or to all
+   * Close the node. First it hands over everything that it holds to three other nodes, or to all
    * if there are fewer. This takes at most two seconds. A node without a `path` leaves the cluster.
    * @returns {Promise<void>}
    */

@@ -33,7 +33,7 @@ const { DurableState, LocalState } = require('./state.js')
  *   itself.
  * @property {number} [tombstoneAge] The age at which it removes tombstones. Default: an hour.
  * @property {number} [evictAfter] The host evicts participants that nobody has heard of for this
- *   long.
+ *   long. Default: an hour for a node, and never for other hosts.
  * @property {number} [generationAhead] The host refuses generations that are further ahead of its
  *   clock. Default: a year.
  * @property {number} [keyBytes] Default: 1,024.
@@ -45,7 +45,7 @@ const { DurableState, LocalState } = require('./state.js')
  * @property {number} [stateBytes] Default: 1 GiB.
  * @property {number} [fragmentBytes] Default: 64 MiB of updates that arrive in pieces.
  * @property {number} [departed] Default: 16,384 participants that left or were evicted.
- * @property {number} [sharedKeys] Default: 65,536 shared keys without an end.
+ * @property {number} [sharedKeys] Default: 65,536 shared keys without a `ttl`.
  * @property {number} [changeRecords] Default: 65,536 changes that are remembered for readers.
  */
 
@@ -96,7 +96,7 @@ function restoreHost(snapshot, options) {
 }
 
 /**
- * The options in the form of the native half.
+ * The options in the form of the addon.
  * @param {HostOptions<Encoding>} options
  * @returns {any[]}
  */

@@ -13,7 +13,7 @@ use crate::host::Host;
 use crate::slot::Slot;
 use crate::value::{Bytes, Data, Name, Number, Raw, Version, version};
 
-/// Something that has changed. The JavaScript half describes the fields.
+/// Something that has changed. The JavaScript code describes the fields.
 #[napi(object, object_from_js = false)]
 pub struct Change {
     pub kind: &'static str,

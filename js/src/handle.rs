@@ -61,7 +61,7 @@ extern "C" fn release<T: 'static>(_: sys::napi_env, held: *mut c_void, _: *mut c
 impl<T> FromNapiValue for Handle<T> {
     unsafe fn from_napi_value(env: sys::napi_env, value: sys::napi_value) -> Result<Self> {
         let mut held = ptr::null_mut();
-        // SAFETY: napi-rs passes a valid environment and value. The JavaScript half passes only
+        // SAFETY: napi-rs passes a valid environment and value. The JavaScript code passes only
         // external values of this crate, and all of them begin with a `TypeId`.
         unsafe {
             check_status!(sys::napi_get_value_external(env, value, &mut held))?;

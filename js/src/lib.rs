@@ -1,7 +1,6 @@
-//! The native half of the npm package `plasmid`: the functions that its
-//! JavaScript half (`../lib/`) calls.
+//! The addon of the npm package `plasmid`: the functions that the code in `../lib/` calls.
 //!
-//! This crate converts arguments, results and errors. The JavaScript half is the interface for
+//! This crate converts arguments, results and errors. The JavaScript code is the interface for
 //! programs: it has the classes and their documentation, and checks arguments. The protocol and the
 //! network are in the crate `plasmid`.
 //!

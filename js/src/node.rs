@@ -131,7 +131,7 @@ pub fn node_report(node: Handle<Node>) -> Result<String> {
     node.report().map_err(refused)
 }
 
-/// Something that people should know: usually a problem, and how to solve it.
+/// A message for the operator: usually a problem, and how to solve it.
 #[napi(object, object_from_js = false)]
 pub struct Event {
     pub number: Count,

@@ -11,7 +11,7 @@ use crate::value::Bytes;
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
-    reason = "the number is whole, and from 0 on"
+    reason = "the number is a non-negative integer"
 )]
 pub(crate) fn read(config: Config, given: &Object<'_>) -> Result<Options> {
     let mut options = Options { config, ..Options::default() };
@@ -69,7 +69,7 @@ pub(crate) fn position(option: &str, words: &[&str], chosen: &str) -> Result<usi
 /// The possible values of an option, for an error.
 fn choices(words: &[&str]) -> String {
     match words {
-        [] => "a whole number from 0 on".to_owned(),
+        [] => "a non-negative integer".to_owned(),
         ["off", "on"] => "true or false".to_owned(),
         words => words.iter().map(|word| format!("'{word}'")).collect::<Vec<_>>().join(" or "),
     }

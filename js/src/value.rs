@@ -64,7 +64,7 @@ impl FromNapiValue for Bytes {
     }
 }
 
-/// A whole number from 0 on, as a `number` or a `bigint`. The JavaScript half has checked it.
+/// A non-negative integer, as a `number` or a `bigint`. The JavaScript code has checked it.
 pub struct Number(pub(crate) u64);
 
 impl FromNapiValue for Number {
@@ -79,7 +79,7 @@ impl FromNapiValue for Number {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
-            reason = "the number is whole, and from 0 on"
+            reason = "the number is a non-negative integer"
         )]
         Ok(Number(number as u64))
     }

@@ -1,5 +1,5 @@
 'use strict'
-// What several tests need.
+// Helpers for several tests.
 
 const assert = require('node:assert/strict')
 const { spawn } = require('node:child_process')

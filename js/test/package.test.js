@@ -43,12 +43,12 @@ test('the package can be installed, and is complete', async (t) => {
   })
 
   /** Check the types of some files. */
-  function check(files, options) {
+  function check(files) {
     const compilerOptions = {
       module: 'nodenext',
       noEmit: true,
       typeRoots: [join(ROOT, 'node_modules/@types')],
-      ...options,
+      strict: true,
     }
     writeFileSync(join(user, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }))
     assert.equal(tool(user, 'tsc'), '')
@@ -57,7 +57,7 @@ test('the package can be installed, and is complete', async (t) => {
   await t.test('TypeScript accepts programs that use it', () => {
     const files = ['usage.mts', 'usage.cts']
     for (const name of files) copyFileSync(join(__dirname, name), join(user, name))
-    check(files, { strict: true })
+    check(files)
   })
 
   await t.test('the examples of the README have the right types', () => {
@@ -68,7 +68,7 @@ test('the package can be installed, and is complete', async (t) => {
       return `example${at}.mts`
     })
     assert.ok(files.length >= 4)
-    check(files, { strict: false })
+    check(files)
   })
 
   await t.test('publint and attw find nothing', () => {
