@@ -113,15 +113,20 @@ class End extends Transform {
     this.#isSending = true
     try {
       this.#pushWhileWanted()
-    } catch (error) {
-      this.destroy(/** @type {Error} */ (error))
+    } finally {
+      this.#isSending = false
     }
-    this.#isSending = false
   }
 
   #pushWhileWanted() {
     while (this.#isWanted && !this.destroyed) {
-      const chunk = unpack(native.endTransmit(this.#end, CHUNK))
+      let chunk
+      try {
+        chunk = unpack(native.endTransmit(this.#end, CHUNK))
+      } catch (error) {
+        this.destroy(/** @type {Error} */ (error))
+        return
+      }
       if (chunk.length > 0) {
         // `_read` can set the flag during `push`.
         this.#isWanted = false

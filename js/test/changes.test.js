@@ -5,6 +5,7 @@ const assert = require('node:assert/strict')
 const { once } = require('node:events')
 const { readdirSync } = require('node:fs')
 const { test } = require('node:test')
+const { setImmediate: nextTurn } = require('node:timers/promises')
 const { Host } = require('../lib/index.js')
 const { gossip, run } = require('./helpers.js')
 
@@ -163,7 +164,7 @@ test('a listener from once that adds itself again misses no change', async () =>
     host.once('change', listener)
   })
   for (const key of 'abc') host.set(key, 'x')
-  await new Promise(setImmediate)
+  await nextTurn()
   assert.deepEqual(keys, ['a', 'b', 'c'])
 })
 
@@ -178,11 +179,12 @@ test('every call that changes a host wakes its readers', async () => {
     (host) => target(host).tick(2000),
     (host) => target(host).close(),
   ]
+  const renew = (host) => host.renew()
   for (const call of [
     ...writes((host) => host),
     ...writes((host) => host.promises),
     (host) => host.leave(),
-    (host) => host.renew(),
+    renew,
     (host) => host.evict('peer'),
     (host, peer) => gossip(host, peer),
     (host, peer, stream = host.createStream()) => stream.pipe(peer.exchange()).pipe(stream),
@@ -194,10 +196,11 @@ test('every call that changes a host wakes its readers', async () => {
     peer.set('old', 'x')
     gossip(host, peer)
     peer.set('new', 'x')
+    if (call === renew) host.leave()
 
     const next = host.changes({ cursor: host.readChanges().cursor }).next()
-    await new Promise(setImmediate)
+    await nextTurn()
     await call(host, peer)
-    assert.ok(await Promise.race([next, new Promise(setImmediate)]), `no change after ${call}`)
+    assert.ok(await Promise.race([next, nextTurn(false)]), `no change after ${call}`)
   }
 })

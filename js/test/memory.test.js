@@ -16,7 +16,11 @@ async function checkMemory(t, prepare, times) {
   const program = `async (plasmid, times) => {
     const work = await (${prepare})(plasmid)
     const repeat = async (times) => {
-      for (let time = 0; time < times; time += 1) await work(time)
+      for (let time = 0; time < times; time += 1) {
+        await work(time)
+        // Garbage that piles up would move the result by 2 MB from run to run.
+        if (time % (times / 100) === 0) gc()
+      }
       gc()
       return process.memoryUsage.rss()
     }

@@ -178,12 +178,15 @@ test('a destroyed stream frees its message without the garbage collector', async
   assert.ok(Number.parseInt(growth) < 20_000_000, `${growth} bytes`)
 })
 
-test('a listener for data can begin a round', async () => {
+test('a listener for data can call its stream again', async () => {
   const [p, q] = [new Host(), new Host()]
   p.set('key', 'x'.repeat(400_000))
   const stream = p.createStream({ end: false, mode: 'push-pull' })
   let calls = 0
-  stream.on('data', () => calls++ < 5 && stream.gossip())
+  stream.on('data', () => {
+    if (calls++ < 5) stream.gossip()
+    stream.read()
+  })
   stream.pipe(q.exchange()).pipe(stream)
   await new Promise(setImmediate)
   stream.gossip()
@@ -221,4 +224,11 @@ test('a round runs over web streams', async () => {
   readable.pipeThrough(Duplex.toWeb(q.exchange())).pipeTo(writable)
   await once(stream, 'end')
   assert.equal(p.get('key', { participant: q.id }), q.get('key'))
+})
+
+test('the exception of a listener is no error of the connection', async () => {
+  const stream = new Host().createStream({ end: false }).on('data', () => assert.fail('a bug'))
+  await new Promise(setImmediate)
+  assert.throws(() => stream.gossip(), /a bug/)
+  assert.ok(!stream.destroyed)
 })
