@@ -32,7 +32,8 @@ const DATAGRAM = 1200
  * `createStream` and `exchange`, or with `initiate` and `receive`.
  *
  * The event `change` comes with each `Change`, from the moment when the program begins to listen.
- * `changes()` begins with everything that the host holds.
+ * Events come a little after their changes, so the last ones can follow `close`. `changes()` begins
+ * with everything that the host holds.
  * @template {Encoding} [E='utf8']
  * @extends {Maps<E>}
  */
@@ -293,7 +294,8 @@ class Host extends Maps {
   /**
    * `set`, `delete`, `batch`, `tick`, `close`, and `shared.set` and `shared.delete` as promises.
    * Use them if the host has a file: the disk can take milliseconds, and the process does other
-   * things meanwhile. These writes happen in the order of the calls, and `close` waits for them.
+   * things meanwhile. Keys are written in the order of the calls. A synchronous write, `waitSeen`
+   * and `close` first wait for the pending writes.
    */
   get promises() {
     return this.#promises

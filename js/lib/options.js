@@ -53,7 +53,8 @@ const { DurableState, LocalState } = require('./state.js')
  * @typedef {object} OwnOptions
  * @property {Word} [cluster] The name of the cluster. A host refuses messages from other clusters.
  * @property {LocalState | DurableState} [state] Where the host keeps its state. Default:
- *   `new LocalState()`.
+ *   `new LocalState({ history })`.
+ * @property {boolean} [history] As for `LocalState`. It counts only without the option `state`.
  * @property {'smallest' | 'plain' | 'sketch'} [digests] For tests: how the host describes what it
  *   holds.
  * @property {number | bigint} [seed] For tests: the seed of every random choice.
@@ -102,7 +103,7 @@ function restoreHost(snapshot, options) {
  */
 function settings(options) {
   refuseOptions('a host', options, { path: 'pass state: new DurableState(path)' })
-  const { cluster = '', secrets = [], state = new LocalState() } = options
+  const { cluster = '', secrets = [], state = new LocalState(options) } = options
   if (!(state instanceof LocalState || state instanceof DurableState)) {
     throw wrongType('state', 'a LocalState or a DurableState', state)
   }
@@ -120,7 +121,8 @@ function settings(options) {
  */
 function refuseOptions(subject, options, fixes) {
   for (const [name, fix] of Object.entries({ ...fixes, secret: 'pass secrets: [secret]' })) {
-    if (name in options) throw invalid(TypeError, `${subject} has no option ${name}: ${fix}`)
+    if (Reflect.get(options, name) !== undefined)
+      throw invalid(TypeError, `${subject} has no option ${name}: ${fix}`)
   }
 }
 

@@ -42,7 +42,7 @@ pub fn begin_wait_seen(
     peers: Option<Number>,
 ) -> Result<Handle<Slot<WaitSeen>>> {
     let (version, peers) = (version.map(|number| number.0), peers.map(|number| number.0));
-    let wait = host.host.begin_wait_seen(version, peers).map_err(refused)?;
+    let wait = host.flush().begin_wait_seen(version, peers).map_err(refused)?;
     Ok(Handle::new(Slot::new(wait)))
 }
 

@@ -47,7 +47,7 @@ impl Host {
         &self,
         work: impl FnOnce(&mut core::Host) -> std::result::Result<R, core::Error>,
     ) -> Result<R> {
-        self.host.change(work).map_err(refused)?.map_err(refused)
+        self.flush().change(work).map_err(refused)?.map_err(refused)
     }
 }
 

@@ -53,7 +53,7 @@ pub fn evict(host: Handle<Host>, participant: Bytes) -> napi::Result<Count> {
 
 #[napi(catch_unwind)]
 pub fn tick(host: Handle<Host>, now: Option<Number>) -> napi::Result<()> {
-    tick_at(&host.host, now.map(millis)).map_err(refused)
+    tick_at(host.flush(), now.map(millis)).map_err(refused)
 }
 
 /// Make several changes at once: keys, each followed by its value. Without a value, the key is
@@ -108,7 +108,12 @@ pub fn commit_later(host: Handle<Host>, writes: Vec<Option<Bytes>>) -> WriteProm
 
 #[napi(catch_unwind)]
 pub fn tick_later(host: Handle<Host>, now: Option<Number>) -> AsyncTask<Job<()>> {
-    AsyncTask::new(Job::new(move || tick_at(host.flush(), now.map(millis))))
+    let was_open = host.host.check_open().is_ok();
+    AsyncTask::new(Job::new(move || match tick_at(host.flush(), now.map(millis)) {
+        // A later call of `close` has overtaken this tick, and has stored everything.
+        Err(plasmid::Error::Closed) if was_open => Ok(()),
+        result => result,
+    }))
 }
 
 #[napi(catch_unwind)]

@@ -286,3 +286,29 @@ test('close waits for the writes of pending promises', async (t) => {
     }
   }
 })
+
+test('a synchronous call does not overtake a pending promise', async () => {
+  for (let time = 0; time < 20; time += 1) {
+    const host = new Host()
+    const written = host.promises.set('key', 'old')
+    host.set('key', 'new')
+    await Promise.all([written, host.promises.tick(), host.close()])
+    assert.equal(host.get('key'), 'new')
+    await assert.rejects(host.promises.tick(), { code: 'ERR_PLASMID_CLOSED' })
+  }
+})
+
+test('waitSeen succeeds if the host is closed after the peer has the version', async () => {
+  const [host, peer] = [new Host(), new Host()]
+  const version = host.set('key', 'value')
+  const seen = host.waitSeen({ version })
+  while (host.ackedBy(version) === 0) gossip(host, peer)
+  host.close()
+  await seen
+})
+
+test('a host takes the option history as a node does', () => {
+  const host = new Host(1, { history: false, path: undefined })
+  for (const value of ['old', 'new']) host.set('key', value)
+  assert.equal(host.history('key').length, 1)
+})

@@ -91,9 +91,11 @@ impl WaitSeen {
         until_signal: bool,
     ) -> Result<bool, Error> {
         self.wait.waker.wait(timeout, until_signal, || {
-            self.host.check_open()?;
+            self.host.check_process()?;
             self.wait.waker.take();
-            self.is_seen()
+            // A wait that has reached its goal succeeds, even if the host was closed since then.
+            let open = self.host.check_open();
+            if self.is_seen()? { Ok(true) } else { open.map(|()| false) }
         })
     }
 
