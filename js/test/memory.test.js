@@ -16,13 +16,17 @@ async function checkMemory(t, prepare, times) {
   const program = `async (plasmid, times) => {
     const work = await (${prepare})(plasmid)
     const repeat = async (times) => {
+      const samples = []
       for (let time = 0; time < times; time += 1) {
         await work(time)
         // Garbage that piles up would move the result by 2 MB from run to run.
-        if (time % (times / 100) === 0) gc()
+        if (time % (times / 100) === 0) {
+          gc()
+          samples.push(process.memoryUsage.rss())
+        }
       }
-      gc()
-      return process.memoryUsage.rss()
+      // V8 returns memory in the background, so a single sample can be too high.
+      return Math.min(...samples.slice(-10))
     }
     // The first ones fill the caches.
     const before = await repeat(times)
