@@ -10,17 +10,17 @@ test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python
 tests := $(CARGO) test -q -p plasmid-tests
 
 test-random:
-	PROPTEST_CASES=4000 $(tests) --test protocol
-	SCHEDULES=6000 ROUNDS=400 $(tests) --test honest --test complete
-	SHARED=3000 $(tests) --test shared newest
-	ATTACKS=1200 $(tests) --test search
+	PROPTEST_CASES=6000 $(tests) --test protocol
+	SCHEDULES=10000 ROUNDS=700 $(tests) --test honest --test complete
+	SHARED=5000 $(tests) --test shared newest
+	ATTACKS=2000 $(tests) --test search
 	DEEP=1 $(tests) --test model_check
-	FUZZ=4 $(tests) --test fuzz
-	DIFFERENCES=300000 $(CARGO) test -q -p plasmid-core --lib sketch::peel
+	FUZZ=6 $(tests) --test fuzz
+	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel
 
 test-power:
-	CUTS=12000 $(tests) --test durable nothing_
-	KILLS=600 CUTS=200 $(tests) --features fuse --test killed
+	CUTS=20000 $(tests) --test durable nothing_
+	KILLS=1000 CUTS=300 $(tests) --features fuse --test killed
 
 test-fleets:
 	FLEETS=1 $(tests) --test fleets
