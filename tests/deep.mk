@@ -20,7 +20,7 @@ test-random:
 
 test-power:
 	CUTS=20000 $(tests) --test durable nothing_
-	KILLS=1000 CUTS=300 $(tests) --features fuse --test killed
+	KILLS=1000 CUTS=300 $(tests) --features fuse --test crash
 
 test-fleets:
 	FLEETS=1 $(tests) --test fleets

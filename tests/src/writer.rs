@@ -1,5 +1,5 @@
 //! A program that writes to a host with a file until it is killed. `bin/writer.rs` is the program,
-//! and the tests in `tests/killed/` start and kill it. These modules are the language between the
+//! and the tests in `tests/crash/` start and kill it. These modules are the language between the
 //! two: the orders of the program, the changes that it makes, and the lines that it prints.
 
 pub mod careless;

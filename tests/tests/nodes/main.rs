@@ -6,11 +6,11 @@
 
 #![cfg(target_os = "linux")]
 
-mod attacks;
 mod busy;
 mod cluster;
-mod killed;
+mod crash;
 mod network;
 mod process;
 mod restart;
 mod splits;
+mod strangers;
