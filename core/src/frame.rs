@@ -13,7 +13,7 @@ use crate::wire::reader::Reader;
 use crate::wire::varint;
 
 /// The most bytes of a message on a stream. A larger answer takes several messages.
-pub(crate) const MAX_MESSAGE: usize = 256 << 10;
+pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
 
 /// The hello of an end that accepts compressed messages. Otherwise the byte is 0. Later versions
 /// may use the other bits.
@@ -48,7 +48,7 @@ impl Inbound {
     pub(crate) fn take(&mut self, bytes: &mut &[u8]) -> Result<Option<Vec<u8>>, Error> {
         loop {
             if let Some(len) = length(&self.length)? {
-                Limit::MessageBytes.check(len, 0, MAX_MESSAGE as u64)?;
+                Limit::MessageBytes.check(len, 0, MAX_STREAM_MESSAGE as u64)?;
                 let missing = len as usize - self.frame.len();
                 let taken = bytes.split_off(..missing.min(bytes.len())).unwrap_or_default();
                 self.frame.extend_from_slice(taken);
@@ -69,8 +69,8 @@ impl Inbound {
 /// The number in these bytes. `None`: more bytes are needed.
 fn length(bytes: &[u8]) -> Result<Option<u64>, Error> {
     // A number has at most nine bytes, and all but the last one are 0x80 or more.
-    let is_cut = bytes.len() < 9 && bytes.iter().all(|byte| *byte >= 0x80);
-    if is_cut { Ok(None) } else { Reader::new(bytes).varint().map(Some) }
+    let is_truncated = bytes.len() < 9 && bytes.iter().all(|byte| *byte >= 0x80);
+    if is_truncated { Ok(None) } else { Reader::new(bytes).varint().map(Some) }
 }
 
 /// Bytes that wait to be transmitted.
@@ -140,7 +140,7 @@ pub(crate) fn decompress<'f>(
     };
     let mut reader = Reader::new(compressed);
     let len = reader.varint()?;
-    Limit::MessageBytes.check(len, 1, MAX_MESSAGE as u64)?;
+    Limit::MessageBytes.check(len, 1, MAX_STREAM_MESSAGE as u64)?;
     if len as usize > MAX_RATIO * frame.len() {
         return Err(Error::Malformed("a compressed message has less than 1/64 of its length"));
     }
@@ -175,7 +175,7 @@ mod tests {
     #[test]
     fn a_frame_that_is_too_long_is_refused_at_once() {
         let mut bytes = Vec::new();
-        varint::put(&mut bytes, MAX_MESSAGE as u64 + 1);
+        varint::put(&mut bytes, MAX_STREAM_MESSAGE as u64 + 1);
         let refused = Inbound::default().take(&mut &bytes[..]);
         assert!(matches!(refused, Err(Error::Limit { limit: Limit::MessageBytes, .. })));
         assert!(Inbound::default().take(&mut &[0xff; 9][..]).is_err());
@@ -208,10 +208,12 @@ mod tests {
 
     #[test]
     fn a_peer_cannot_claim_more_than_a_whole_message() {
-        for (len, is_sound) in [(0, false), (MAX_MESSAGE, true), (MAX_MESSAGE + 1, false)] {
+        for (len, is_valid) in
+            [(0, false), (MAX_STREAM_MESSAGE, true), (MAX_STREAM_MESSAGE + 1, false)]
+        {
             assert_eq!(
-                decompress(claim(len, MAX_MESSAGE).into(), &TRIM).is_ok(),
-                is_sound,
+                decompress(claim(len, MAX_STREAM_MESSAGE).into(), &TRIM).is_ok(),
+                is_valid,
                 "{len}"
             );
         }
@@ -219,16 +221,16 @@ mod tests {
 
     #[test]
     fn a_frame_never_unpacks_to_more_than_64_times_its_length() {
-        let message = alloc::vec![1; MAX_MESSAGE];
+        let message = alloc::vec![1; MAX_STREAM_MESSAGE];
         let same = Compression { compress: |message| Some(Vec::from(&message[..1])), ..TRIM };
         let frame = compress(&message, &same).expect("it gets smaller");
         assert!((4096..4110).contains(&frame.len()), "{} bytes", frame.len());
         assert!(decompress((&frame).into(), &TRIM).is_ok());
 
-        let frame = claim(MAX_MESSAGE, 4096 - 7);
+        let frame = claim(MAX_STREAM_MESSAGE, 4096 - 7);
         assert_eq!(frame.len(), 4096);
         assert!(decompress((&frame).into(), &TRIM).is_ok());
-        assert!(decompress(claim(MAX_MESSAGE, 4096 - 8).into(), &TRIM).is_err());
+        assert!(decompress(claim(MAX_STREAM_MESSAGE, 4096 - 8).into(), &TRIM).is_err());
     }
 
     /// A frame that claims to contain a message of `len` bytes.

@@ -256,7 +256,7 @@ impl Host {
     /// Decide how the next round begins.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let request = self.peers.next_request(self.state.total(), terms);
-        if request.needs_sums(&self.state) {
+        if request.needs_full_sketch(&self.state) {
             self.state.keep_sums();
         }
         let peer = terms.stream.filter(|stream| !stream.is_pull).and_then(|stream| stream.peer);

@@ -55,10 +55,10 @@ mod log;
 #[doc(hidden)]
 pub mod persist;
 mod protocol;
+mod read_count;
 mod replica;
 mod seal;
 mod sketch;
-mod steps;
 mod stream;
 pub mod wire;
 

@@ -13,7 +13,7 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::exchange::answer::{Answer, Reply};
+use crate::exchange::answer::{Answer, AnswerBuilder};
 use crate::exchange::apply::{self, Applied};
 use crate::exchange::compare::Comparison;
 use crate::exchange::describe::Request;
@@ -116,11 +116,13 @@ impl View {
             return Answer { is_for_twin, ..Answer::default() };
         }
         let sample = Sample::new(terms.budget, terms.is_stream(), applied.seed);
-        let Comparison { missing, wants, seen } = Comparison::new(self, message, sample);
+        let Comparison { missing, wants, summary } = Comparison::new(self, message, sample);
         let request = match message.kind {
             // The peer begins a round, but its sketch was too small to show all differences. This
             // host describes itself, so that the peer finds them.
-            Kind::Syn if !terms.is_enough(&seen) => Request::after_failure(message, seen.reading),
+            Kind::Syn if !terms.is_sufficient(&summary) => {
+                Request::after_failure(message, summary.coverage)
+            }
             // The peer only wants to receive.
             Kind::Syn if message.pull => Request::Nothing,
             // The peer has described itself. This host asks for what it lacks.
@@ -128,6 +130,6 @@ impl View {
             // The peer has sent what this host asked for.
             Kind::Ack => Request::Nothing,
         };
-        Reply { message, applied, seen, missing, request }.write(self, terms)
+        AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)
     }
 }

@@ -17,7 +17,7 @@ pub(crate) mod salt;
 use alloc::vec;
 use alloc::vec::Vec;
 
-use crate::sketch::salt::{Number, Salt, Spot};
+use crate::sketch::salt::{NumberKind, Placement, Salt};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{Cell, MAX_CELLS, MAX_ROW, ROW_LENGTHS, ROWS};
 
@@ -27,11 +27,11 @@ pub(crate) type Numbers = (u64, u64);
 
 impl Cell {
     /// The cell of a single number.
-    fn of(value: i64, spot: &Spot) -> Cell {
+    fn of(value: i64, placement: &Placement) -> Cell {
         Cell {
             sum: value as u64,
-            places: field::mul(field::signed(value), spot.place),
-            checks: field::check(value, spot.check),
+            places: field::mul(field::signed(value), placement.place),
+            checks: field::check(value, placement.check),
         }
     }
 
@@ -59,7 +59,7 @@ const SHORT_ROW: usize = 48;
 /// The sums over all copies of a host, kept up to date with every change. All smaller sketches are
 /// folded from them.
 #[derive(Clone, Debug)]
-pub(crate) struct Sums {
+pub(crate) struct FullSketch {
     pub(crate) salt: Salt,
     /// Four rows of the greatest length.
     long: Vec<Cell>,
@@ -69,10 +69,10 @@ pub(crate) struct Sums {
     total: Cell,
 }
 
-impl Sums {
+impl FullSketch {
     /// The sums of a host that holds nothing.
     pub(crate) fn new(cluster: u64) -> Self {
-        Sums {
+        FullSketch {
             salt: Salt::new(cluster),
             long: vec![Cell::default(); MAX_CELLS],
             short: vec![Cell::default(); ROWS * SHORT_ROW],
@@ -82,11 +82,11 @@ impl Sums {
 
     /// The numbers of a participant's copy have changed.
     pub(crate) fn change(&mut self, short: ShortId, before: Numbers, after: Numbers) {
-        for (spot, value) in changes(&self.salt, short, before, after) {
-            let cell = Cell::of(value, &spot);
+        for (placement, value) in changes(&self.salt, short, before, after) {
+            let cell = Cell::of(value, &placement);
             self.total = self.total.plus(&cell);
             for (cells, row) in [(&mut self.long, MAX_ROW), (&mut self.short, SHORT_ROW)] {
-                for at in spot.cells(row) {
+                for at in placement.cells(row) {
                     cells[at] = cells[at].plus(&cell);
                 }
             }
@@ -96,13 +96,13 @@ impl Sums {
     /// The sketch with `size` cells, with the numbers of one more participant added.
     pub(crate) fn sketch(&self, size: usize, short: ShortId, numbers: Numbers) -> Vec<Cell> {
         let mut cells = self.fold(size);
-        for (spot, value) in changes(&self.salt, short, (0, 0), numbers) {
-            let cell = Cell::of(value, &spot);
+        for (placement, value) in changes(&self.salt, short, (0, 0), numbers) {
+            let cell = Cell::of(value, &placement);
             if size == 1 {
                 cells[0] = cells[0].plus(&cell);
                 continue;
             }
-            for at in spot.cells(size / ROWS) {
+            for at in placement.cells(size / ROWS) {
                 cells[at] = cells[at].plus(&cell);
             }
         }
@@ -139,11 +139,11 @@ fn changes(
     short: ShortId,
     before: Numbers,
     after: Numbers,
-) -> impl Iterator<Item = (Spot, i64)> {
-    let generation = (Number::Generation, after.0.wrapping_sub(before.0) as i64);
-    let version = (Number::Version, after.1.wrapping_sub(before.1) as i64);
+) -> impl Iterator<Item = (Placement, i64)> {
+    let generation = (NumberKind::Generation, after.0.wrapping_sub(before.0) as i64);
+    let version = (NumberKind::Version, after.1.wrapping_sub(before.1) as i64);
     let changed = [generation, version].into_iter().filter(|(_, value)| *value != 0);
-    changed.map(move |(number, value)| (salt.spot(short, number), value))
+    changed.map(move |(number, value)| (salt.placement(short, number), value))
 }
 
 /// The difference of two sketches of the same size, cell by cell.
@@ -152,11 +152,11 @@ pub(crate) fn difference(theirs: impl Iterator<Item = Cell>, mine: &[Cell]) -> V
 }
 
 /// The smallest size with at least `least` cells, or the largest size if no sketch has so many.
-pub(crate) fn size_of(least: usize) -> usize {
-    if least <= 1 {
+pub(crate) fn round_up_size(min_cells: usize) -> usize {
+    if min_cells <= 1 {
         return 1;
     }
-    let row = ROW_LENGTHS.into_iter().find(|row| ROWS * row >= least);
+    let row = ROW_LENGTHS.into_iter().find(|row| ROWS * row >= min_cells);
     row.map_or(MAX_CELLS, |row| ROWS * row)
 }
 
@@ -169,9 +169,9 @@ mod tests {
     fn direct(salt: &Salt, size: usize, copies: &[(ShortId, Numbers)]) -> Vec<Cell> {
         let mut cells = vec![Cell::default(); size];
         for (short, numbers) in copies {
-            for (spot, value) in changes(salt, *short, (0, 0), *numbers) {
-                let whole = if size == 1 { vec![0] } else { spot.cells(size / ROWS).to_vec() };
-                let more = Cell::of(value, &spot);
+            for (placement, value) in changes(salt, *short, (0, 0), *numbers) {
+                let whole = if size == 1 { vec![0] } else { placement.cells(size / ROWS).to_vec() };
+                let more = Cell::of(value, &placement);
                 whole.iter().for_each(|at| cells[*at] = cells[*at].plus(&more));
             }
         }
@@ -182,15 +182,15 @@ mod tests {
     fn folding_gives_the_same_as_building_directly() {
         let copies: Vec<(ShortId, Numbers)> =
             (0..500u64).map(|at| (short_id(3, &at.to_be_bytes()), (at << 40, at * at))).collect();
-        let mut sums = Sums::new(3);
+        let mut full = FullSketch::new(3);
         for (short, numbers) in &copies[1..] {
-            sums.change(*short, (0, 0), (1, 1));
-            sums.change(*short, (1, 1), *numbers);
+            full.change(*short, (0, 0), (1, 1));
+            full.change(*short, (1, 1), *numbers);
         }
         let (own, numbers) = copies[0];
         for size in ROW_LENGTHS.map(|row| ROWS * row).into_iter().chain([1]) {
-            let sketch = sums.sketch(size, own, numbers);
-            assert_eq!(sketch, direct(&sums.salt, size, &copies), "{size}");
+            let sketch = full.sketch(size, own, numbers);
+            assert_eq!(sketch, direct(&full.salt, size, &copies), "{size}");
             let same = difference(sketch.iter().copied(), &sketch);
             assert!(same.iter().all(|cell| *cell == Cell::default()));
         }
@@ -198,6 +198,6 @@ mod tests {
 
     #[test]
     fn a_size_is_rounded_up_to_a_possible_one() {
-        assert_eq!([0, 1, 2, 5, 13, 3072, 9999].map(size_of), [1, 1, 4, 8, 16, 3072, 3072]);
+        assert_eq!([0, 1, 2, 5, 13, 3072, 9999].map(round_up_size), [1, 1, 4, 8, 16, 3072, 3072]);
     }
 }

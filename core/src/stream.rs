@@ -13,7 +13,7 @@ use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::exchange::answer::Answer;
-use crate::exchange::rest::Position;
+use crate::exchange::resume::Position;
 use crate::exchange::terms::StreamTerms;
 use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::host::Host;
@@ -65,19 +65,19 @@ impl Host {
     /// # }
     /// ```
     pub fn create_stream(&self, rounds: Rounds, mode: Mode) -> Stream {
-        let end = End::new(self, rounds, mode == Mode::Pull, None);
-        Stream { end, is_asked: rounds == Rounds::One }
+        let end = Endpoint::new(self, rounds, mode == Mode::Pull, None);
+        Stream { end, is_round_requested: rounds == Rounds::One }
     }
 
     /// The responder's end of a connection.
     pub fn exchange(&self, rounds: Rounds) -> Exchange {
-        Exchange { end: End::new(self, rounds, false, Some(Kind::Syn)) }
+        Exchange { end: Endpoint::new(self, rounds, false, Some(Kind::Syn)) }
     }
 }
 
 /// One end of a connection: the part that both ends have in common.
 #[derive(Debug)]
-struct End {
+struct Endpoint {
     inbound: Inbound,
     outbound: Outbound,
     /// The hello that this end still has to send.
@@ -92,17 +92,17 @@ struct End {
     /// The kind of message that must come next. `None`: this end waits for nothing.
     expected: Option<Kind>,
     /// The kind of message that begins a round at this end. The initiator waits for none.
-    first: Option<Kind>,
+    first_kind: Option<Kind>,
     /// This end has asked for everything from this position on.
     asked: Option<Position>,
     /// The number of complete rounds.
-    complete: u64,
+    completed_rounds: u64,
     error: Option<Error>,
 }
 
-impl End {
-    fn new(host: &Host, rounds: Rounds, is_pull: bool, first: Option<Kind>) -> Self {
-        End {
+impl Endpoint {
+    fn new(host: &Host, rounds: Rounds, is_pull: bool, first_kind: Option<Kind>) -> Self {
+        Endpoint {
             inbound: Inbound::default(),
             outbound: Outbound::default(),
             hello: Some(if host.config().compression.is_some() { HELLO_COMPRESSED } else { 0 }),
@@ -110,10 +110,10 @@ impl End {
             rounds,
             is_pull,
             peer: None,
-            expected: first,
-            first,
+            expected: first_kind,
+            first_kind,
             asked: None,
-            complete: 0,
+            completed_rounds: 0,
             error: None,
         }
     }
@@ -129,7 +129,7 @@ impl End {
     }
 
     fn is_finished(&self) -> bool {
-        let is_over = self.complete > 0 && self.outbound.is_empty() && self.error.is_none();
+        let is_over = self.completed_rounds > 0 && self.outbound.is_empty() && self.error.is_none();
         self.rounds == Rounds::One && is_over
     }
 
@@ -199,8 +199,8 @@ impl End {
         if answer.asks {
             self.expected = Some(Kind::Ack);
         } else {
-            self.complete += 1;
-            self.expected = self.first.filter(|_| self.rounds == Rounds::Many);
+            self.completed_rounds += 1;
+            self.expected = self.first_kind.filter(|_| self.rounds == Rounds::Many);
         }
         Ok(())
     }
@@ -209,9 +209,9 @@ impl End {
 /// The initiator's end of a connection, made by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
-    end: End,
+    end: Endpoint,
     /// The program has asked for a round that has not begun.
-    is_asked: bool,
+    is_round_requested: bool,
 }
 
 impl Stream {
@@ -219,7 +219,7 @@ impl Stream {
     /// present round is complete. A stream made with [`Rounds::One`] begins its only round by
     /// itself.
     pub fn gossip(&mut self) {
-        self.is_asked |= self.end.rounds == Rounds::Many;
+        self.is_round_requested |= self.end.rounds == Rounds::Many;
     }
 
     /// Receive bytes from the connection. They can be split anywhere.
@@ -272,10 +272,10 @@ impl Stream {
     ) -> Result<Vec<u8>, E> {
         let end = &mut self.end;
         let is_idle = end.expected.is_none() && end.outbound.is_empty() && end.error.is_none();
-        if self.is_asked && is_idle && max > 0 {
+        if self.is_round_requested && is_idle && max > 0 {
             end.asked = None;
             let syn = begin(end.terms(Kind::SynAck))?;
-            self.is_asked = false;
+            self.is_round_requested = false;
             end.expected = Some(Kind::SynAck);
             end.push(syn);
         }
@@ -289,14 +289,14 @@ impl Stream {
 
     /// The number of complete rounds.
     pub const fn rounds(&self) -> u64 {
-        self.end.complete
+        self.end.completed_rounds
     }
 }
 
 /// The responder's end of a connection, made by [`Host::exchange`].
 #[derive(Debug)]
 pub struct Exchange {
-    end: End,
+    end: Endpoint,
 }
 
 impl Exchange {
@@ -337,6 +337,6 @@ impl Exchange {
 
     /// The number of complete rounds.
     pub const fn rounds(&self) -> u64 {
-        self.end.complete
+        self.end.completed_rounds
     }
 }

@@ -5,10 +5,11 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::exchange::apply::Applied;
-use crate::exchange::compare::{Missing, Reading, Seen, Send};
+use crate::exchange::compare::{Coverage, Missing, Summary};
+use crate::exchange::decide::Payload;
 use crate::exchange::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Opening, Request, describe};
-use crate::exchange::rest::Position;
-use crate::exchange::select::{Left, Order, Share, select};
+use crate::exchange::resume::Position;
+use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::log::checksum::Checksum;
 use crate::replica::view::View;
@@ -18,13 +19,13 @@ use crate::wire::short::ShortId;
 
 /// From this budget on, every message has room for a full description beside its updates. In a
 /// smaller one, updates can leave room for a request only.
-const ROOMY: usize = 1024;
+const MIN_BUDGET_FOR_STATUS: usize = 1024;
 
 /// The room that updates leave at least to the description of this host.
 const MIN_DESCRIPTION_LEN: usize = MIN_REQUEST_LEN + MAX_STATUS_LEN;
 
 /// The most bytes of the updates in a Syn. The peer can have received them from others by now.
-const MAX_SYN_UPDATES: usize = 4096;
+const MAX_SYN_DELTA_LEN: usize = 4096;
 
 /// The most bytes of the section that says that something was left out.
 const MORE_LEN: usize = 20;
@@ -52,9 +53,9 @@ impl View {
         // After a compaction, a keep list would have to go with them.
         let is_simple = (copy.gc_version..copy.max_version).contains(&held);
         let updates = is_simple.then(|| copy.sendable_after(held))?;
-        let (short, send) = (self.own_short(), Send::Updates(held));
-        let missing = Missing { short, copy, send, updates, fragment: None };
-        (missing.len() <= MAX_SYN_UPDATES).then_some(missing)
+        let (short, payload) = (self.own_short(), Payload::Updates(held));
+        let missing = Missing { short, copy, payload, updates, partial: None };
+        (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
     }
 }
 
@@ -96,7 +97,7 @@ pub(crate) struct Learned {
     /// The generation and version of this host's own state that the peer holds.
     pub(crate) own: Option<(u64, u64)>,
     /// About how many numbers differed between the two hosts.
-    pub(crate) differ: Option<usize>,
+    pub(crate) differences: Option<usize>,
     /// The version and checksum of this host's own map, if the answer contains updates of anybody.
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
     pub(crate) room_needed: usize,
@@ -104,36 +105,37 @@ pub(crate) struct Learned {
 
 /// Everything from which an answer is made.
 #[derive(Debug)]
-pub(crate) struct Reply<'a, 'm> {
+pub(crate) struct AnswerBuilder<'a, 'm> {
     pub(crate) message: &'m Message<'m>,
     pub(crate) applied: Applied,
-    pub(crate) seen: Seen,
+    pub(crate) summary: Summary,
     /// The updates that the peer lacks.
     pub(crate) missing: Vec<Missing<'a>>,
     /// The request of this host.
     pub(crate) request: Request<'a>,
 }
 
-impl Reply<'_, '_> {
+impl AnswerBuilder<'_, '_> {
     /// Write the answer, if there is one.
     pub(crate) fn write(mut self, view: &View, terms: &Terms) -> Answer {
         let again = self.applied.is_news && self.message.more.is_some();
-        let differ = differ(self.message, self.seen);
-        let learned = Learned { own: self.seen.own, differ, ..Learned::default() };
+        let differences = differences(self.message, self.summary);
+        let learned = Learned { own: self.summary.own, differences, ..Learned::default() };
         if terms.stream.is_some_and(|stream| stream.is_pull) {
             // This end only receives.
             self.missing.clear();
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
-        if !self.is_awaited(terms) {
+        if !self.needs_answer(terms) {
             return Answer { again, peer: self.applied.peer, learned, ..Answer::default() };
         }
-        let Reply { message, applied, seen, missing, request } = self;
+        let AnswerBuilder { message, applied, summary, missing, request } = self;
         let kind = if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack };
         let peer = Some((message.sender.short, message.sender.generation));
         // A host that sends no updates leaves none out.
         let sends_updates = terms.stream.is_some_and(|stream| !stream.is_pull);
-        let until = seen.until.into_iter().chain(seen.sent_until).min().filter(|_| sends_updates);
+        let until =
+            summary.until.into_iter().chain(summary.missing_until).min().filter(|_| sends_updates);
         let is_request = !request.is_empty();
         // The peer would refuse the same keys again and again, and never receive anything else.
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
@@ -159,8 +161,8 @@ impl Reply<'_, '_> {
     /// If this end of a stream has not received everything, ask for the rest. Returns the position
     /// from which it asks.
     fn ask_for_rest(&mut self, view: &View, stream: StreamTerms) -> Option<Position> {
-        let Reply { message, seen, applied, .. } = self;
-        let rest = Position::after(stream.asked, view, message, seen.until, applied.is_news)?;
+        let AnswerBuilder { message, summary, applied, .. } = self;
+        let rest = Position::after(stream.asked, view, message, summary.until, applied.is_news)?;
         // A message has only one request. So this one includes what the host lacks before the rest.
         let first = match &self.request {
             Request::Want(wanted) => wanted.first().map(|wanted| wanted.line.short),
@@ -172,7 +174,7 @@ impl Reply<'_, '_> {
     }
 
     /// Whether the peer waits for an answer, or this host has something to tell it.
-    fn is_awaited(&self, terms: &Terms) -> bool {
+    fn needs_answer(&self, terms: &Terms) -> bool {
         if terms.is_stream() {
             return self.message.asks();
         }
@@ -183,20 +185,20 @@ impl Reply<'_, '_> {
 
 /// About how many numbers (generations and versions) differed between the two hosts. `None`: the
 /// message does not tell.
-fn differ(message: &Message<'_>, seen: Seen) -> Option<usize> {
+fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
     let numbers = |from: u64| if from == 0 { 2 } else { 1 };
-    match seen.reading {
-        Reading::Complete => Some(seen.differ),
-        Reading::Part { left } => Some(seen.differ + left),
+    match summary.coverage {
+        Coverage::Complete => Some(summary.differences),
+        Coverage::PartialSketch { undecoded } => Some(summary.differences + undecoded),
         // The peer has compared everything, and sends or asks for everything that differs.
-        Reading::Nothing if message.kind == Kind::SynAck => {
+        Coverage::Nothing if message.kind == Kind::SynAck => {
             let sent = message.delta.iter().flat_map(|delta| delta.participants());
             let wanted = message.want.iter().flat_map(|want| want.lines());
             let left = message.more.and_then(|more| usize::try_from(more.left).ok()).unwrap_or(0);
-            let froms = sent.map(|section| section.from).chain(wanted.map(|line| line.from));
+            let froms = sent.map(|updates| updates.from).chain(wanted.map(|line| line.from));
             Some(froms.map(numbers).sum::<usize>().saturating_add(left))
         }
-        Reading::Nothing | Reading::Range => None,
+        Coverage::Nothing | Coverage::PartialDigest => None,
     }
 }
 
@@ -234,35 +236,36 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
         out.flag(tag::PULL);
     }
-    let room = out.room() - MORE_LEN;
-    let least = if budget < ROOMY { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
-    let most = room - least;
+    let space = out.remaining() - MORE_LEN;
+    let reserved =
+        if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
+    let max_delta = space - reserved;
     let for_updates = match request {
         // On a stream, updates can follow later. But this host asks only once for what it lacks.
         Request::Want(_) | Request::Nothing if is_stream => 0,
-        _ => room_for_updates(&missing, room, most),
+        _ => space_for_updates(&missing, space, max_delta),
     };
     let start = out.len();
-    out.within(room - for_updates, |out| describe(out, view, &request, peer, rng, is_stream));
+    out.within(space - for_updates, |out| describe(out, view, &request, peer, rng, is_stream));
     // Updates come before the description. Most messages have none.
     let has_more = !missing.is_empty() || until.is_some();
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
     let start = out.len();
-    let share = Share { bytes: room - description.len(), most };
+    let delta_budget = DeltaBudget { bytes: space - description.len(), max_delta };
     let order = Order { ordering: view.config.ordering, shared_first };
-    let left = select(&mut out, missing, order, rng, share, is_stream);
+    let omitted = select(&mut out, missing, order, rng, delta_budget, is_stream);
     let has_updates = out.len() > start;
-    let more = more(&left, until, is_stream);
+    let more = more(&omitted, until, is_stream);
     if let Some(more) = &more {
         out.section(tag::MORE, MORE_LEN, 1, |out, _| more.put(out));
     }
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
-        terms.pad(&mut out, request.expects_little());
+        terms.pad(&mut out, request.expects_in_sync());
     }
     // With this budget, the largest update would fit if no other one went before it.
-    let needed = budget - most + left.largest;
+    let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;
     let room_needed = if is_too_large { needed + view.config.seal_len() } else { 0 };
     let bytes = terms.pack(out.finish(), has_updates, seed);
@@ -271,16 +274,16 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
 
 /// The room that the description of this host must leave to the updates: as much as they take, but
 /// at most half of `room`. If a single update needs more, and a message can hold it, it gets that.
-fn room_for_updates(missing: &[Missing<'_>], room: usize, most: usize) -> usize {
+fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) -> usize {
     let all = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
-    let next = missing.iter().map(Missing::next_len).filter(|len| *len <= most).max();
-    all.min(room / 2).max(next.unwrap_or(0))
+    let next = missing.iter().map(Missing::next_len).filter(|len| *len <= max_delta).max();
+    all.min(space / 2).max(next.unwrap_or(0))
 }
 
 /// The hint that updates are left out. On a stream, the peer continues where the delta
 /// or the comparison ended, whichever comes first.
-fn more(left: &Left, until: Option<ShortId>, is_stream: bool) -> Option<More> {
-    let from = left.first.into_iter().chain(until).min().filter(|_| is_stream);
-    let is_cut = left.first.is_some() || from.is_some();
-    is_cut.then_some(More { left: left.numbers, from })
+fn more(omitted: &Omitted, until: Option<ShortId>, is_stream: bool) -> Option<More> {
+    let from = omitted.first.into_iter().chain(until).min().filter(|_| is_stream);
+    let is_truncated = omitted.first.is_some() || from.is_some();
+    is_truncated.then_some(More { left: omitted.numbers, from })
 }

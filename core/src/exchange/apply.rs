@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::exchange::apply_shared::apply_shared;
-use crate::exchange::piece::{Outcome, add_piece};
+use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::log::memory::Size;
 use crate::replica::catch_up;
 use crate::replica::copy::{Replica, Settings};
@@ -29,7 +29,7 @@ pub struct Applied {
     /// The message contained something new.
     pub(crate) is_news: bool,
     /// The number of unfinished updates that the message has pushed out.
-    pub(crate) given_up: usize,
+    pub(crate) discarded_partials: usize,
     /// The sender of the message.
     pub(crate) peer: ShortId,
     /// The seed of the random choices in the answer. They are drawn in this step, because the next
@@ -43,12 +43,12 @@ pub struct Applied {
 /// The host's own copy stays as it is, because only its owner writes it.
 pub(crate) fn apply(
     state: &mut State,
-    section: &ParticipantDelta<'_>,
+    updates: &ParticipantDelta<'_>,
     applied: &mut Applied,
 ) -> bool {
-    let short = section.short(state.cluster);
+    let short = updates.short(state.cluster);
     let before = state.at(short).map(progress);
-    let is_complete = apply_section(state, section, short, applied);
+    let is_complete = apply_with_retries(state, updates, short, applied);
     applied.is_news |= match (before, state.at(short).map(progress)) {
         // An unfinished update that was refused in the end leaves fewer bytes than before.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
@@ -66,33 +66,35 @@ fn progress(copy: &Replica) -> (((u64, u64), u64), usize) {
 
 /// The most unfinished updates that one message may push out. Honest messages contain one piece.
 /// The limit bounds the time that others take.
-const MAX_GIVEN_UP: usize = 8;
+const MAX_DISCARDED_PARTIALS: usize = 8;
 
 /// Apply the updates, and make room for them if necessary.
-fn apply_section(
+fn apply_with_retries(
     state: &mut State,
-    section: &ParticipantDelta<'_>,
+    updates: &ParticipantDelta<'_>,
     short: ShortId,
     applied: &mut Applied,
 ) -> bool {
-    let mut place = None;
+    let mut replaced = None;
     loop {
-        match try_section(state, section, short, place) {
+        match try_apply(state, updates, short, replaced) {
             Outcome::Complete => return true,
             Outcome::Skipped => return false,
-            Outcome::NoRoomForPiece if applied.given_up == MAX_GIVEN_UP => return false,
+            Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
+                return false;
+            }
             // If room was made, it must be used at once, before another piece takes it.
-            Outcome::NoRoomForPiece => {
-                applied.given_up += 1;
+            Outcome::FragmentLimit => {
+                applied.discarded_partials += 1;
                 if !state.give_up_fragment(short) {
                     return false;
                 }
             }
             // Only a participant that calls gets the place of another one.
-            Outcome::NoPlace => {
+            Outcome::ParticipantLimit => {
                 let is_peer = short == applied.peer;
-                place = state.silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
-                if place.is_none() {
+                replaced = state.silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
+                if replaced.is_none() {
                     return false;
                 }
             }
@@ -102,41 +104,41 @@ fn apply_section(
 
 /// Apply the updates if there is room. If the host knows as many participants as it may, a new one
 /// gets the place of the participant `place`.
-fn try_section(
+fn try_apply(
     state: &mut State,
-    section: &ParticipantDelta<'_>,
+    updates: &ParticipantDelta<'_>,
     short: ShortId,
-    place: Option<ShortId>,
+    replaced: Option<ShortId>,
 ) -> Outcome {
-    if section.is_shared {
-        return apply_shared(state, section, short);
+    if updates.is_shared {
+        return apply_shared(state, updates, short);
     }
-    let (max_version, catch_up) = match accept(state, section, short, place.is_some()) {
+    let (max_version, catch_up) = match accept(state, updates, short, replaced.is_some()) {
         Ok(accepted) => accepted,
         Err(outcome) => return outcome,
     };
-    if section.to == EVICTED {
-        state.follow_eviction(section.id, section.generation);
+    if updates.to == EVICTED {
+        state.follow_eviction(updates.id, updates.generation);
         return Outcome::Complete;
     }
     let is_new = state.at(short).is_none();
     if is_new {
-        state.insert(short, Replica::new(section.id, section.generation));
+        state.insert(short, Replica::new(updates.id, updates.generation));
     }
     let mut evicted = Vec::new();
     let outcome = state.change(short, |copy, settings, others| {
         let mut target =
             Target { copy, before: max_version, settings, others, evicted: &mut evicted };
-        target.section(section, catch_up)
+        target.apply(updates, catch_up)
     });
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.rare.fragment.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
         // Nothing was applied, so there is nothing to remember of this participant.
         state.remove(short);
-        return if outcome == Outcome::NoRoomForPiece { outcome } else { Outcome::Skipped };
+        return if outcome == Outcome::FragmentLimit { outcome } else { Outcome::Skipped };
     }
-    if let Some(silent) = place
+    if let Some(silent) = replaced
         && state.present() as u64 > state.config.limits.participants
     {
         state.forget_participant(silent);
@@ -147,9 +149,9 @@ fn try_section(
         }
     }
     state.forget_departed();
-    if outcome == Outcome::Complete && section.to > max_version && !is_new {
+    if outcome == Outcome::Complete && updates.to > max_version && !is_new {
         // A participant that writes is alive.
-        state.hear(short, section.generation as u16, 0, None);
+        state.hear(short, updates.generation as u16, 0, None);
     }
     outcome
 }
@@ -159,63 +161,63 @@ fn try_section(
 /// applied.
 fn accept(
     state: &State,
-    section: &ParticipantDelta<'_>,
+    updates: &ParticipantDelta<'_>,
     short: ShortId,
-    has_place: bool,
+    can_replace: bool,
 ) -> Result<(u64, Option<CatchUp>), Outcome> {
     if short == state.own_short() {
         // Another id with the short id of this host can never be told apart from it.
-        let is_own = *state.own().id == *section.id;
+        let is_own = *state.own().id == *updates.id;
         return Err(if is_own { Outcome::Complete } else { Outcome::Skipped });
     }
     let copy = state.at(short);
-    let is_collision = copy.is_some_and(|copy| *copy.id != *section.id);
-    if is_collision || state.is_too_far_ahead(section.generation) {
+    let is_collision = copy.is_some_and(|copy| *copy.id != *updates.id);
+    if is_collision || state.is_too_far_ahead(updates.generation) {
         return Err(Outcome::Skipped);
     }
-    if section.to == EVICTED {
+    if updates.to == EVICTED {
         return Ok((0, None));
     }
     let (max_version, catch_up) = match copy {
-        Some(copy) if copy.generation > section.generation => return Err(Outcome::Complete),
-        Some(copy) if copy.generation == section.generation => match copy.status {
+        Some(copy) if copy.generation > updates.generation => return Err(Outcome::Complete),
+        Some(copy) if copy.generation == updates.generation => match copy.status {
             Status::Evicted => return Err(Outcome::Complete),
             // After a participant left, nothing more can come in that generation.
-            Status::Left if section.to <= copy.max_version => return Err(Outcome::Complete),
+            Status::Left if updates.to <= copy.max_version => return Err(Outcome::Complete),
             Status::Left => return Err(Outcome::Skipped),
-            Status::Present if !is_news(copy, section) => return Err(Outcome::Complete),
+            Status::Present if !is_news(copy, updates) => return Err(Outcome::Complete),
             Status::Present => (copy.max_version, copy.catch_up()),
         },
         // The news of a generation without updates does not make an unknown participant known.
-        None if section.to == 0 && section.piece.is_none() => return Err(Outcome::Complete),
+        None if updates.to == 0 && updates.piece.is_none() => return Err(Outcome::Complete),
         _ => (0, None),
     };
-    let has_left = section.entries.last().is_some_and(|entry| entry.body == Body::Leave);
-    let catch_up = catch_up::accept(section, max_version, catch_up, has_left);
+    let has_left = updates.entries.last().is_some_and(|entry| entry.body == Body::Leave);
+    let catch_up = catch_up::accept(updates, max_version, catch_up, has_left);
     let catch_up = catch_up.ok_or(Outcome::Skipped)?;
-    if copy.is_none() && has_left && !state.would_remember(section.generation, short) {
+    if copy.is_none() && has_left && !state.would_remember(updates.generation, short) {
         return Err(Outcome::Complete);
     }
     let joins = copy.is_none_or(|copy| copy.status != Status::Present) && !has_left;
-    if joins && !has_place && state.present() as u64 >= state.config.limits.participants {
-        return Err(Outcome::NoPlace);
+    if joins && !can_replace && state.present() as u64 >= state.config.limits.participants {
+        return Err(Outcome::ParticipantLimit);
     }
-    if joins && copy.is_none() && !state.has_room_for(section.id) {
+    if joins && copy.is_none() && !state.has_room_for(updates.id) {
         return Err(Outcome::Skipped);
     }
     Ok((max_version, catch_up))
 }
 
 /// Whether a delta for the generation of the copy brings anything new.
-fn is_news(copy: &Replica, section: &ParticipantDelta<'_>) -> bool {
-    let begins_check = |theirs: CatchUp| {
+fn is_news(copy: &Replica, updates: &ParticipantDelta<'_>) -> bool {
+    let starts_check = |theirs: CatchUp| {
         copy.catch_up().is_none_or(|mine| mine.compacted_to < theirs.compacted_to)
     };
-    section.to > copy.max_version
-        || section
+    updates.to > copy.max_version
+        || updates
             .keep
-            .is_some_and(|keep| copy.is_continued_by(&keep) || begins_check(keep.catch_up))
-        || section.piece.is_some_and(|piece| piece.version > copy.max_version)
+            .is_some_and(|keep| copy.is_continued_by(&keep) || starts_check(keep.catch_up))
+        || updates.piece.is_some_and(|piece| piece.version > copy.max_version)
 }
 
 /// One copy while it receives updates.
@@ -230,59 +232,59 @@ struct Target<'a> {
 }
 
 impl Target<'_> {
-    fn section(&mut self, section: &ParticipantDelta<'_>, catch_up: Option<CatchUp>) -> Outcome {
-        if section.generation > self.copy.generation {
-            self.copy.restart(section.generation);
+    fn apply(&mut self, updates: &ParticipantDelta<'_>, catch_up: Option<CatchUp>) -> Outcome {
+        if updates.generation > self.copy.generation {
+            self.copy.restart(updates.generation);
         }
         self.copy.set_catch_up(catch_up);
-        if let Some(keep) = &section.keep {
+        if let Some(keep) = &updates.keep {
             self.copy.check(keep);
         }
-        let mut outcome = self.entries(section.entries.after(self.before));
+        let mut outcome = self.append_all(updates.entries.after(self.before));
         if outcome == Outcome::Complete {
-            self.copy.max_version = self.copy.max_version.max(section.to);
+            self.copy.max_version = self.copy.max_version.max(updates.to);
         }
         if self.copy.status == Status::Present {
-            self.copy.horizon = self.copy.horizon.max(section.horizon);
-            if let Some(piece) = section.piece.filter(|_| outcome == Outcome::Complete) {
-                outcome = self.piece(&piece);
+            self.copy.horizon = self.copy.horizon.max(updates.horizon);
+            if let Some(piece) = updates.piece.filter(|_| outcome == Outcome::Complete) {
+                outcome = self.apply_fragment(&piece);
             }
             self.copy.finish_catch_up(self.before, self.settings.hasher);
-            self.shrink(section);
+            self.shrink(updates);
         }
         outcome
     }
 
     /// If the owner has compacted, but this copy lacks too much to follow yet, the copy gives up
     /// its history.
-    fn shrink(&mut self, section: &ParticipantDelta<'_>) {
+    fn shrink(&mut self, updates: &ParticipantDelta<'_>) {
         let is_compact = |entry: Entry<'_>| matches!(entry.body, Body::Compact { .. });
-        if self.copy.rare.compact_to > 0 && section.entries.clone().any(is_compact) {
+        if self.copy.rare.compact_to > 0 && updates.entries.clone().any(is_compact) {
             self.copy.log.drop_superseded(self.settings.hasher);
         }
     }
 
     /// Append entries until one crosses a limit.
-    fn entries(&mut self, entries: Entries<'_>) -> Outcome {
+    fn append_all(&mut self, entries: Entries<'_>) -> Outcome {
         let Settings { config, hasher } = self.settings;
         let size = entries.fold(Size::default(), |size, entry| size + Size::of(&entry));
         let copy = &mut *self.copy;
         let free = config.limits.participant_bytes.saturating_sub(copy.log.memory() as u64);
-        let has_room = (copy.log.keys() + size.keys) as u64 <= config.limits.keys_per_participant
+        let has_space = (copy.log.keys() + size.keys) as u64 <= config.limits.keys_per_participant
             && size.most() as u64 <= free.min(self.others.room(copy, config));
-        if has_room {
+        if has_space {
             copy.log.reserve(size.entries, size.len, hasher);
         }
         // If there is room for all entries together, it need not be checked for each of them.
         let is_simple = |entry: &Entry<'_>| match entry.body {
-            Body::One(op) => has_room && config.limits.check_op(op).is_ok(),
+            Body::One(op) => has_space && config.limits.check_op(op).is_ok(),
             _ => false,
         };
         for entry in entries {
             if is_simple(&entry) {
                 self.copy.log.append(&entry, config.state.history, hasher);
                 self.copy.reach(entry.version);
-            } else if !self.entry(&entry) {
+            } else if !self.append(&entry) {
                 return Outcome::Skipped;
             }
         }
@@ -291,9 +293,9 @@ impl Target<'_> {
     }
 
     /// Append one entry. Returns `false` if it crosses a limit.
-    fn entry(&mut self, entry: &Entry<'_>) -> bool {
+    fn append(&mut self, entry: &Entry<'_>) -> bool {
         let limits = &self.settings.config.limits;
-        if entry.ops().any(|op| limits.check_op(op).is_err()) || !self.make_room(entry) {
+        if entry.ops().any(|op| limits.check_op(op).is_err()) || !self.make_space(entry) {
             return false;
         }
         let Target { copy, settings, evicted, .. } = self;
@@ -312,32 +314,32 @@ impl Target<'_> {
 
     /// Whether the copy has room for an entry. A full copy first gives up its history, and then the
     /// entries that its owner may have deleted.
-    fn make_room(&mut self, entry: &Entry<'_>) -> bool {
+    fn make_space(&mut self, entry: &Entry<'_>) -> bool {
         let Target { copy, before, settings, others, .. } = self;
-        let has_room = |copy: &Replica| {
+        let has_space = |copy: &Replica| {
             copy.check_room(entry, *settings, others.room(copy, settings.config), 0).is_ok()
         };
-        if has_room(copy) {
+        if has_space(copy) {
             return true;
         }
         copy.log.drop_superseded(settings.hasher);
-        if has_room(copy) {
+        if has_space(copy) {
             return true;
         }
         copy.drop_suspects(*before, settings.hasher);
-        has_room(copy)
+        has_space(copy)
     }
 
     /// Add a piece of the next update, and append the update if it is whole then.
-    fn piece(&mut self, piece: &Piece<'_>) -> Outcome {
-        let fragment = match add_piece(self.copy, piece, self.settings.config, self.others) {
+    fn apply_fragment(&mut self, piece: &Piece<'_>) -> Outcome {
+        let fragment = match add_fragment(self.copy, piece, self.settings.config, self.others) {
             Ok(Some(fragment)) => fragment,
             Ok(None) => return Outcome::Complete,
             Err(outcome) => return outcome,
         };
         let whole = fragment.whole();
         let entry = whole.and_then(|bytes| fragments::entry(piece.version, bytes));
-        let is_applied = entry.is_some_and(|entry| self.entry(&entry));
+        let is_applied = entry.is_some_and(|entry| self.append(&entry));
         if is_applied { Outcome::Complete } else { Outcome::Skipped }
     }
 }
@@ -348,15 +350,15 @@ mod tests {
     use alloc::vec::Vec;
 
     use super::*;
-    use crate::wire::delta::{Delta, End, put_start};
+    use crate::wire::delta::{Delta, Trailer, put_header};
     use crate::wire::{entry, varint};
 
     /// A delta with the first update of that participant.
     fn first_update(id: &[u8]) -> Vec<u8> {
         let mut body = Vec::new();
-        put_start(&mut body, id, 1, 0);
+        put_header(&mut body, id, 1, 0);
         varint::put_prefixed(&mut body, 5, |out| entry::put_set(out, 1, b"k", b"v"));
-        End::bare(1).put(&mut body);
+        Trailer::bare(1).put(&mut body);
         body
     }
 
@@ -365,7 +367,7 @@ mod tests {
         let body = first_update(id);
         let delta = Delta::decode(&body).expect("it was just written");
         let mut applied = Applied::default();
-        let is_complete = delta.participants().all(|section| apply(state, &section, &mut applied));
+        let is_complete = delta.participants().all(|updates| apply(state, &updates, &mut applied));
         (applied.is_news, is_complete)
     }
 

@@ -1,7 +1,7 @@
 //! Applies the write of a shared key that a message brings. The newest write wins. The host checks
 //! nothing else: neither the writer nor the sender.
 
-use crate::exchange::piece::{Outcome, add_piece};
+use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::replica::copy::Replica;
 use crate::replica::fragments;
 use crate::replica::shared::order;
@@ -13,17 +13,17 @@ use crate::wire::short::ShortId;
 
 pub(super) fn apply_shared(
     state: &mut State,
-    section: &ParticipantDelta<'_>,
+    updates: &ParticipantDelta<'_>,
     short: ShortId,
 ) -> Outcome {
-    let key = section.id;
+    let key = updates.id;
     if state.at(short).is_some_and(|copy| !copy.holds(key)) {
         // Another key has the same short id.
         return Outcome::Skipped;
     }
-    match (section.entries.clone().next(), section.piece) {
+    match (updates.entries.clone().next(), updates.piece) {
         (Some(entry), _) => apply_write(state, key, short, &entry),
-        (None, Some(piece)) => apply_piece(state, key, short, &piece),
+        (None, Some(piece)) => apply_fragment(state, key, short, &piece),
         (None, None) => Outcome::Complete,
     }
 }
@@ -38,9 +38,9 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
     if !is_newer || !state.would_remember_shared(short, entry) {
         return Outcome::Complete;
     }
-    let has_room = state.config.limits.check_op(Op { key, value }).is_ok()
+    let has_space = state.config.limits.check_op(Op { key, value }).is_ok()
         && state.check_shared_room(held, key, entry).is_ok();
-    if !has_room || state.refuses(entry.version, Some(writer)) {
+    if !has_space || state.refuses(entry.version, Some(writer)) {
         return Outcome::Skipped;
     }
     state.put_shared(short, key, entry);
@@ -49,14 +49,14 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
 
 /// Add a piece of a write, and apply the write if it is whole then. Until then, readers see the old
 /// value.
-fn apply_piece(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'_>) -> Outcome {
+fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'_>) -> Outcome {
     let writer = SharedValue::writer_in(piece.bytes).filter(|_| piece.offset == 0);
     if state.refuses(piece.version, writer) {
         return Outcome::Skipped;
     }
     if state.at(short).is_none() {
         if !state.has_room_for_unfinished() {
-            return Outcome::NoRoomForPiece;
+            return Outcome::FragmentLimit;
         }
         state.insert(short, Replica::new_shared(key));
     }
@@ -66,7 +66,7 @@ fn apply_piece(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'_>)
             // Nobody needs the rest of a value that was replaced.
             copy.rare.clear(|rare| rare.fragment = None);
         }
-        add_piece(copy, piece, settings.config, others)
+        add_fragment(copy, piece, settings.config, others)
     });
     let outcome = match added {
         Some(Ok(Some(fragment))) => {

@@ -5,33 +5,33 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::config::{Digests, millis};
-use crate::exchange::compare::{Reading, Wanted};
+use crate::exchange::compare::{Coverage, Wanted};
 use crate::replica::copy::Replica;
 use crate::replica::status::Status;
 use crate::replica::view::View;
-use crate::sketch::size_of;
+use crate::sketch::round_up_size;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
-use crate::wire::message::{Message, SHORT_MESSAGE, Writer, tag};
+use crate::wire::message::{INITIAL_CAPACITY, Message, Writer, tag};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
 
 /// A digest of so few bytes is always used, because a sketch can fail to show the differences.
-const SMALL_DIGEST: usize = 64;
+const SMALL_DIGEST_LEN: usize = 64;
 
 /// A digest line is hardly ever shorter. So a digest of very many participants need not be tried.
-const SHORT_LINE: usize = 8;
+const SHORT_LINE_LEN: usize = 8;
 
 /// The bytes of the longest digest line.
-const LONG_LINE: usize = 27;
+const MAX_LINE_LEN: usize = 27;
 
 /// The most bytes of three section heads: a tag and a length each.
 const HEADS_LEN: usize = 3 * 5;
 
 /// The smallest sketch that is sent after another one could not be read.
-const MIN_CELLS: usize = 32;
+const MIN_RETRY_CELLS: usize = 32;
 
 /// The room that a request needs at least: for a digest with one line, whose copy is unfinished.
 pub(crate) const MIN_REQUEST_LEN: usize = 128;
@@ -52,7 +52,7 @@ const REFUSED_LEN: usize = 2 + MAX_ID_BYTES + 9;
 pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
 
 /// The number of participants that are considered for these lines.
-const MAX_HEARD: usize = 16;
+const MAX_HEARD_CANDIDATES: usize = 16;
 
 /// Describe this host in the room that `out` has: as the request needs it, and how far this host's
 /// copy of the peer is, and which participants are alive.
@@ -64,29 +64,30 @@ pub(crate) fn describe(
     rng: &mut Rng,
     is_stream: bool,
 ) {
-    let room = out.room();
+    let space = out.remaining();
     let heard_len = if view.clock.is_some() { MAX_HEARD_LEN + 2 } else { 0 };
     let status_len = heard_len + peer.map_or(0, |_| ACKED_LEN);
-    let request_room = if room < MIN_REQUEST_LEN + status_len { room } else { room - status_len };
-    if let Some(lines) = request.lines(view, rng, request_room, is_stream) {
+    let request_space =
+        if space < MIN_REQUEST_LEN + status_len { space } else { space - status_len };
+    if let Some(lines) = request.sections(view, rng, request_space, is_stream) {
         lines.put(out);
     }
-    let rest = out.room();
+    let rest = out.remaining();
     let copy = peer.and_then(|(peer, _)| Some((peer, view.at(peer)?)));
     // Another process uses the id of the peer. The peer must know whether that process is alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
-    out.section(tag::HEARD, rest, MAX_HEARD_LEN, |out, room| heard(view, twin, rng, out, room));
+    out.section(tag::HEARD, rest, MAX_HEARD_LEN, |out, space| heard(view, twin, rng, out, space));
     // Only with this section can the owner notice that the copy waits for something that never
     // happened.
-    let is_telling = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
-    let copy = copy.map(|(_, copy)| copy).filter(is_telling);
-    if let Some(copy) = copy.filter(|_| out.room() >= ACKED_LEN) {
+    let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
+    let copy = copy.map(|(_, copy)| copy).filter(should_ack);
+    if let Some(copy) = copy.filter(|_| out.remaining() >= ACKED_LEN) {
         let version = copy.max_version;
-        let has_room = out.room() >= ACKED_LEN + HORIZON_LEN;
+        let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
         // A participant that has left writes nothing more. If it still writes, a message was
         // forged, and this copy accepts nothing else in its generation.
         let horizon = if copy.status == Status::Left { MAX_VERSION } else { copy.horizon };
-        let horizon = if has_room { horizon.max(version) } else { version };
+        let horizon = if has_space { horizon.max(version) } else { version };
         let (generation, checksum) = (copy.generation, copy.checksum());
         let acked = Acked { generation, version, checksum, horizon };
         out.section(tag::ACKED, usize::MAX, 1, |out, _| acked.put(out));
@@ -94,9 +95,9 @@ pub(crate) fn describe(
     if let Some(refusal) = view.refusals.recent(view.id(), view.now_ms().unwrap_or(0)) {
         let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
         let refused = Refused { writer, ahead_ms };
-        let rest = out.room();
-        out.section(tag::REFUSED, rest, REFUSED_LEN, |out, room| {
-            if room >= REFUSED_LEN {
+        let rest = out.remaining();
+        out.section(tag::REFUSED, rest, REFUSED_LEN, |out, space| {
+            if space >= REFUSED_LEN {
                 refused.put(out);
             }
         });
@@ -121,7 +122,7 @@ pub(crate) enum Request<'a> {
     Nothing,
     /// Compare everything: here is a sketch with at least `cells` cells. If a digest takes at most
     /// `times` as many bytes, it is sent instead.
-    Sketch { cells: usize, times: usize },
+    Sketch { cells: usize, digest_factor: usize },
     /// Compare some participants: here is a digest of at most so many bytes.
     Digest(usize),
     /// Send everything that is missing from this short id on: here is a digest.
@@ -136,15 +137,16 @@ impl Request<'_> {
     /// A larger sketch shows the differences, unless there is none. If nearly all cells were
     /// filled, nobody knows how many numbers differ. A digest is then worth up to four times as
     /// many bytes.
-    pub(crate) fn after_failure(message: &Message<'_>, reading: Reading) -> Self {
+    pub(crate) fn after_failure(message: &Message<'_>, coverage: Coverage) -> Self {
         let size = message.sketch.map_or(MAX_CELLS, |sketch| sketch.size());
-        let is_full = matches!(reading, Reading::Part { left } if 4 * left >= 3 * size);
+        let is_full =
+            matches!(coverage, Coverage::PartialSketch { undecoded } if 4 * undecoded >= 3 * size);
         let largest = if is_full { MAX_CELLS / 4 } else { MAX_CELLS };
         if size >= largest {
             return Request::Digest(usize::MAX);
         }
-        let times = if is_full && size >= MIN_CELLS { 4 } else { 1 };
-        Request::Sketch { cells: (4 * size).max(MIN_CELLS), times }
+        let digest_factor = if is_full && size >= MIN_RETRY_CELLS { 4 } else { 1 };
+        Request::Sketch { cells: (4 * size).max(MIN_RETRY_CELLS), digest_factor }
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
@@ -156,50 +158,62 @@ impl Request<'_> {
     }
 
     /// Whether the two hosts are probably in sync. Otherwise the sketch has more than one cell.
-    pub(crate) const fn expects_little(&self) -> bool {
+    pub(crate) const fn expects_in_sync(&self) -> bool {
         matches!(self, Request::Sketch { cells: 1, .. })
     }
 
     /// Whether this request may need the sums for sketches. A small fleet always sends digests.
-    pub(crate) fn needs_sums(&self, view: &View) -> bool {
-        let Request::Sketch { cells, times } = self else {
+    pub(crate) fn needs_full_sketch(&self, view: &View) -> bool {
+        let Request::Sketch { cells, digest_factor } = self else {
             return false;
         };
-        view.total() * LONG_LINE > most_digest(view, size_of(*cells), *times)
+        view.total() * MAX_LINE_LEN > max_digest_len(view, round_up_size(*cells), *digest_factor)
     }
 
     /// The lines of the request, if there is one. As sections, they have at most `room` bytes.
-    fn lines(&self, view: &View, rng: &mut Rng, room: usize, is_stream: bool) -> Option<Lines> {
+    fn sections(
+        &self,
+        view: &View,
+        rng: &mut Rng,
+        space: usize,
+        is_stream: bool,
+    ) -> Option<RequestSections> {
         let digest_from = |first: ShortId| {
             // If the digest is cut, its range takes 16 more bytes.
-            digest_of(view, Range { first, last: ShortId::MAX }, room.saturating_sub(16)).0
+            digest_of(view, Range { first, last: ShortId::MAX }, space.saturating_sub(16)).0
         };
-        let digest = |rng: &mut Rng, most: usize| {
+        let digest = |rng: &mut Rng, max_len: usize| {
             // On a stream, a digest that does not fit is continued. So it begins at the start of
             // the circle.
-            if is_stream { digest_from(0) } else { digest(view, rng, room.min(most)) }
+            if is_stream { digest_from(0) } else { digest(view, rng, space.min(max_len)) }
         };
         Some(match self {
             Request::Nothing => return None,
             Request::Want(wanted) if wanted.is_empty() => return None,
-            Request::Want(wanted) => want(wanted, rng, room),
-            Request::Sketch { cells, times } => {
-                sketch(view, *cells, *times, room).unwrap_or_else(|| digest(rng, usize::MAX))
-            }
-            Request::Digest(most) => digest(rng, *most),
+            Request::Want(wanted) => want(wanted, rng, space),
+            Request::Sketch { cells, digest_factor } => sketch(view, *cells, *digest_factor, space)
+                .unwrap_or_else(|| digest(rng, usize::MAX)),
+            Request::Digest(max_len) => digest(rng, *max_len),
             Request::Rest(from) => digest_from(*from),
         })
     }
 }
 
 /// The smaller of a sketch and a complete digest. `None`: neither fits.
-fn sketch(view: &View, cells: usize, times: usize, room: usize) -> Option<Lines> {
-    let size = size_of(cells);
-    if let Some(digest) = complete_digest(view, room.min(most_digest(view, size, times))) {
+fn sketch(
+    view: &View,
+    cells: usize,
+    digest_factor: usize,
+    space: usize,
+) -> Option<RequestSections> {
+    let size = round_up_size(cells);
+    if let Some(digest) =
+        complete_digest(view, space.min(max_digest_len(view, size, digest_factor)))
+    {
         return Some(digest);
     }
     let (_, cells) = view.sketch(size).filter(|_| view.config.digests != Digests::Plain)?;
-    let mut lines = Lines::new(tag::SKETCH, room);
+    let mut lines = RequestSections::new(tag::SKETCH, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
     let unfinished = view.unfinished.iter().filter_map(|short| Some((*short, view.at(*short)?)));
     let fits = lines.add(None, cells)
@@ -208,17 +222,17 @@ fn sketch(view: &View, cells: usize, times: usize, room: usize) -> Option<Lines>
 }
 
 /// The most bytes of a digest that is sent in place of a sketch with `size` cells.
-fn most_digest(view: &View, size: usize, times: usize) -> usize {
+fn max_digest_len(view: &View, size: usize, digest_factor: usize) -> usize {
     match view.config.digests {
-        Digests::Smallest => (times * size * CELL_LEN).max(SMALL_DIGEST),
+        Digests::Smallest => (digest_factor * size * CELL_LEN).max(SMALL_DIGEST_LEN),
         Digests::Plain => usize::MAX,
         Digests::Sketch => 0,
     }
 }
 
 /// A digest of all participants, or if there is not enough room, of as many as fit.
-fn digest(view: &View, rng: &mut Rng, room: usize) -> Lines {
-    if let Some(digest) = complete_digest(view, room) {
+fn digest(view: &View, rng: &mut Rng, space: usize) -> RequestSections {
+    if let Some(digest) = complete_digest(view, space) {
         return digest;
     }
     // The digest begins at a random copy, so that each gets its turn. It does not begin at a random
@@ -226,24 +240,24 @@ fn digest(view: &View, rng: &mut Rng, room: usize) -> Lines {
     let first = view.random(rng);
     // The range leaves out one number, which is no short id. A digest of the whole circle would be
     // written as a complete one, whose lines begin at 0.
-    digest_of(view, Range { first, last: first.wrapping_sub(2) }, room).0
+    digest_of(view, Range { first, last: first.wrapping_sub(2) }, space).0
 }
 
-fn complete_digest(view: &View, room: usize) -> Option<Lines> {
-    if view.total() * SHORT_LINE > room {
+fn complete_digest(view: &View, space: usize) -> Option<RequestSections> {
+    if view.total() * SHORT_LINE_LEN > space {
         return None;
     }
-    let (digest, end) = digest_of(view, Range::COMPLETE, room);
+    let (digest, end) = digest_of(view, Range::COMPLETE, space);
     end.is_none().then_some(digest)
 }
 
 /// A digest of the participants in that range, or of the first ones that fit. Returns the short id
 /// of the first one that did not fit.
-fn digest_of(view: &View, range: Range, room: usize) -> (Lines, Option<ShortId>) {
+fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Option<ShortId>) {
     // The range takes 17 bytes, or one byte if it is complete.
     let range_len = if range == Range::COMPLETE { 1 } else { 17 };
-    let mut lines = Lines::new(tag::DIGEST, room.saturating_sub(range_len));
-    let mut before = digest::Before::start(range);
+    let mut lines = RequestSections::new(tag::DIGEST, space.saturating_sub(range_len));
+    let mut before = digest::LineCodec::start(range);
     let mut end = None;
     for (short, copy) in view.in_range(range) {
         let (generation, max_version) = copy.line();
@@ -261,9 +275,10 @@ fn digest_of(view: &View, range: Range, room: usize) -> (Lines, Option<ShortId>)
 }
 
 /// The participants of which this host lacks updates, or as many of them as fit.
-fn want(wanted: &[Wanted<'_>], rng: &mut Rng, room: usize) -> Lines {
+fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
     let write = |wanted: &[Wanted<'_>]| {
-        let (mut lines, mut before) = (Lines::new(tag::WANT, room), want::Before::default());
+        let (mut lines, mut before) =
+            (RequestSections::new(tag::WANT, space), want::LineCodec::default());
         let fits = |wanted: &&Wanted<'_>| {
             let copy = wanted.copy.map(|copy| (wanted.line.short, copy));
             let mut next = before;
@@ -288,7 +303,7 @@ fn want(wanted: &[Wanted<'_>], rng: &mut Rng, room: usize) -> Lines {
 
 /// Lines about copies, and beside them what is unfinished of these copies.
 #[derive(Debug)]
-struct Lines {
+struct RequestSections {
     /// The tag of the first section.
     tag: u64,
     /// Only in a digest: the participants that it covers.
@@ -296,19 +311,26 @@ struct Lines {
     body: Vec<u8>,
     catch_up: Vec<u8>,
     fragments: Vec<u8>,
-    room: usize,
+    space: usize,
 }
 
-impl Lines {
-    fn new(tag: u64, room: usize) -> Self {
-        let body = Vec::with_capacity(SHORT_MESSAGE);
-        Lines { tag, range: None, body, catch_up: Vec::new(), fragments: Vec::new(), room }
+impl RequestSections {
+    fn new(tag: u64, space: usize) -> Self {
+        let body = Vec::with_capacity(INITIAL_CAPACITY);
+        RequestSections {
+            tag,
+            range: None,
+            body,
+            catch_up: Vec::new(),
+            fragments: Vec::new(),
+            space,
+        }
     }
 
     /// Append what `line` appends, and what is unfinished of the copy. If there is not enough room,
     /// nothing is appended, and this returns `false`.
     fn add(&mut self, copy: Option<(ShortId, &Replica)>, line: impl FnOnce(&mut Vec<u8>)) -> bool {
-        let Lines { body, catch_up, fragments, room, .. } = self;
+        let RequestSections { body, catch_up, fragments, space, .. } = self;
         let before = (body.len(), catch_up.len(), fragments.len());
         line(body);
         if let Some((short, copy)) = copy.filter(|(_, copy)| copy.is_unfinished()) {
@@ -320,7 +342,7 @@ impl Lines {
                 FragmentLine { short, version, len }.put(fragments);
             }
         }
-        let fits = HEADS_LEN + body.len() + catch_up.len() + fragments.len() <= *room;
+        let fits = HEADS_LEN + body.len() + catch_up.len() + fragments.len() <= *space;
         if !fits {
             body.truncate(before.0);
             catch_up.truncate(before.1);
@@ -331,7 +353,7 @@ impl Lines {
 
     /// Append the lines as sections.
     fn put(self, out: &mut Writer) {
-        let Lines { tag, range, body, catch_up, fragments, .. } = self;
+        let RequestSections { tag, range, body, catch_up, fragments, .. } = self;
         out.section(tag, usize::MAX, body.len(), |out, _| {
             range.iter().for_each(|range| range.put(out));
             out.extend_from_slice(&body);
@@ -350,7 +372,7 @@ fn heard(
     first: Option<(ShortId, &Replica)>,
     rng: &mut Rng,
     out: &mut Vec<u8>,
-    room: usize,
+    space: usize,
 ) {
     let Some(now) = view.now_ms() else {
         return;
@@ -365,10 +387,12 @@ fn heard(
     let step = view.clock.map_or(0, |clock| clock.step_ms);
     // Begin at a random participant, not at a random short id, as digests do.
     let start = view.nth(rng.usize(..view.count())).unwrap_or(0);
-    let circle = Range { first: start, last: start.wrapping_sub(1) };
+    let ring = Range { first: start, last: start.wrapping_sub(1) };
     let is_first = |short| first.is_some_and(|(first, _)| first == short);
-    let others =
-        view.participants_in(circle).take(MAX_HEARD).filter(|(short, _)| !is_first(*short));
+    let others = view
+        .participants_in(ring)
+        .take(MAX_HEARD_CANDIDATES)
+        .filter(|(short, _)| !is_first(*short));
     let others = first.into_iter().chain(others).filter_map(|(short, copy)| {
         let evidence = copy.rare.evidence.as_ref()?;
         // A participant without a clock never says how far it is, but it is alive all the same.
@@ -380,7 +404,7 @@ fn heard(
     for line in core::iter::once(own).chain(others) {
         body.clear();
         line.put(&mut body);
-        if len + body.len() <= room.min(MAX_HEARD_LEN) {
+        if len + body.len() <= space.min(MAX_HEARD_LEN) {
             len += body.len();
             lines.push(line);
         }

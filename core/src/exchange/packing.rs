@@ -16,7 +16,7 @@ use crate::wire::short::keyed_hash;
 
 /// With [`pad_datagrams`](crate::Config::pad_datagrams), an answer is at most this many times as
 /// long as the message.
-const MOST_TIMES: usize = 3;
+const MAX_AMPLIFICATION: usize = 3;
 
 /// No datagram has more bytes. A message with a larger budget travels in another way, such as a
 /// queue, and its answer goes back to its real sender.
@@ -25,15 +25,15 @@ const MAX_DATAGRAM: usize = 65_535;
 impl Terms {
     /// Pad a message that asks for something, so that its answer can use the whole budget. If the
     /// hosts are probably in sync, the smallest budget is enough for the answer.
-    pub(crate) fn pad(&self, out: &mut Writer, expects_little: bool) {
+    pub(crate) fn pad(&self, out: &mut Writer, expects_in_sync: bool) {
         if self.config.pad_datagrams && !self.is_stream() {
-            let is_short = expects_little || self.full_budget > MAX_DATAGRAM;
+            let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
             let answer_len = if is_short { MIN_BUDGET } else { self.full_budget };
             let seal_len = self.config.seal_len();
-            let least = (answer_len + seal_len).div_ceil(MOST_TIMES) - seal_len;
-            let missing = least.saturating_sub(out.len() + CRC_LEN);
-            out.section(tag::PADDING, usize::MAX, missing, |out, room| {
-                out.resize(out.len() + missing.min(room), 0);
+            let min_len = (answer_len + seal_len).div_ceil(MAX_AMPLIFICATION) - seal_len;
+            let missing = min_len.saturating_sub(out.len() + CRC_LEN);
+            out.section(tag::PADDING, usize::MAX, missing, |out, space| {
+                out.resize(out.len() + missing.min(space), 0);
             });
         }
     }
@@ -63,9 +63,10 @@ impl Terms {
         Limit::MessageBytes.check(bytes.len() as u64, 0, self.message_bytes)?;
         let config = &*self.config;
         if self.config.pad_datagrams && !self.is_stream() && self.budget <= MAX_DATAGRAM {
-            let most = (MOST_TIMES * bytes.len()).saturating_sub(self.config.seal_len());
-            self.budget =
-                Some(self.budget.min(most)).filter(|most| *most >= MIN_BUDGET).unwrap_or(0);
+            let max_len = (MAX_AMPLIFICATION * bytes.len()).saturating_sub(self.config.seal_len());
+            self.budget = Some(self.budget.min(max_len))
+                .filter(|max_len| *max_len >= MIN_BUDGET)
+                .unwrap_or(0);
         }
         self.is_sealed = bytes.first() == Some(&SEALED);
         let opened = if self.is_sealed {

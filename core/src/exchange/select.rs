@@ -8,10 +8,11 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::config::Ordering;
-use crate::exchange::compare::{Missing, Send};
+use crate::exchange::compare::Missing;
+use crate::exchange::decide::Payload;
 use crate::log::scan::Room;
 use crate::replica::copy::Replica;
-use crate::wire::delta::{End, Piece, put_start};
+use crate::wire::delta::{Piece, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
 use crate::wire::message::{Writer, tag};
@@ -23,7 +24,7 @@ const HEAD_LEN: usize = 64;
 
 /// The updates that a delta leaves out.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Left {
+pub(crate) struct Omitted {
     /// About how many numbers (generations and versions) of the peer stay behind.
     pub(crate) numbers: u64,
     /// The first participant of which something is left out. On a stream, everything before it was
@@ -36,7 +37,7 @@ pub(crate) struct Left {
 
 /// The keep list in a participant delta.
 #[derive(Debug, Default)]
-struct Keep {
+struct EncodedKeepList {
     /// The encoded list. Empty: there is none.
     list: Vec<u8>,
     /// The peer needs no further keep list.
@@ -53,10 +54,10 @@ enum Fit {
 
 /// The room for updates in a message.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Share {
+pub(crate) struct DeltaBudget {
     pub(crate) bytes: usize,
     /// The room in a message that contains little else. A larger update is sent in pieces.
-    pub(crate) most: usize,
+    pub(crate) max_delta: usize,
 }
 
 /// The order in which updates go into a datagram.
@@ -83,11 +84,11 @@ pub(crate) fn select(
     mut missing: Vec<Missing<'_>>,
     order: Order,
     rng: &mut Rng,
-    share: Share,
+    share: DeltaBudget,
     is_stream: bool,
-) -> Left {
+) -> Omitted {
     if missing.is_empty() {
-        return Left::default();
+        return Omitted::default();
     }
     if is_stream {
         // The message will name the place where it was cut.
@@ -100,7 +101,7 @@ pub(crate) fn select(
         if is_stream {
             stream(out, &missing, Room { bytes, entries: MAX_STREAM_UPDATES })
         } else {
-            datagram(out, &missing, order, rng, Share { bytes, ..share })
+            datagram(out, &missing, order, rng, DeltaBudget { bytes, ..share })
         }
     })
 }
@@ -125,57 +126,57 @@ fn datagram(
     missing: &[Missing<'_>],
     order: Order,
     rng: &mut Rng,
-    Share { bytes: room, most }: Share,
-) -> Left {
+    DeltaBudget { bytes: space, max_delta }: DeltaBudget,
+) -> Omitted {
     let large: Vec<&Missing<'_>> =
-        missing.iter().filter(|missing| missing.next_len() > most).collect();
-    let is_begun = |missing: &&&Missing<'_>| missing.has_fragment();
-    let begun: Vec<&Missing<'_>> = large.iter().filter(is_begun).copied().collect();
-    let piece_of = if begun.is_empty() { &large } else { &begun };
-    let piece_of = rng.choice(piece_of.iter()).copied();
+        missing.iter().filter(|missing| missing.next_len() > max_delta).collect();
+    let is_started = |missing: &&&Missing<'_>| missing.has_partial();
+    let started: Vec<&Missing<'_>> = large.iter().filter(is_started).copied().collect();
+    let fragmented = if started.is_empty() { &large } else { &started };
+    let fragmented = rng.choice(fragmented.iter()).copied();
 
     // A piece gets the room that the other updates leave, and in half of the messages at least half
     // of the room. Otherwise a steady stream of small updates could hold it up for ever.
-    let reserved = if piece_of.is_some() && rng.bool() { room / 2 } else { 0 };
+    let reserved = if fragmented.is_some() && rng.bool() { space / 2 } else { 0 };
     let start = out.len();
-    let mut free = Room { bytes: room - reserved, entries: usize::MAX };
+    let mut free = Room { bytes: space - reserved, entries: usize::MAX };
     let fits: Vec<Fit> = match order.ordering {
         Ordering::Depth => missing.iter().map(|missing| missing.put(out, &mut free)).collect(),
         Ordering::Breadth => breadth(out, missing, order, rng, free),
     };
-    if let Some(missing) = piece_of {
-        missing.put_piece(out, room - (out.len() - start));
+    if let Some(missing) = fragmented {
+        missing.put_next_fragment(out, space - (out.len() - start));
     }
 
-    let mut left = Left::default();
+    let mut omitted = Omitted::default();
     for (missing, fit) in missing.iter().zip(fits) {
         if fit != Fit::All {
-            left.add(missing);
+            omitted.add(missing);
             let next = missing.next_len();
-            left.largest = left.largest.max(if next > most { next } else { 0 });
+            omitted.largest = omitted.largest.max(if next > max_delta { next } else { 0 });
         }
     }
-    left
+    omitted
 }
 
 /// Write the delta of a message on a stream: all updates of the first participant, then all of the
 /// next, until the room is used up. The next message continues there.
-fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Room) -> Left {
-    let (start, mut left) = (out.len(), Left::default());
+fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Room) -> Omitted {
+    let (start, mut omitted) = (out.len(), Omitted::default());
     for missing in missing {
-        if left.first.is_none() {
+        if omitted.first.is_none() {
             let fit = missing.put(out, &mut free);
             if fit == Fit::All {
                 continue;
             }
             if out.len() == start {
                 // Not even one update fits into a whole message.
-                missing.put_piece(out, free.bytes);
+                missing.put_next_fragment(out, free.bytes);
             }
         }
-        left.add(missing);
+        omitted.add(missing);
     }
-    left
+    omitted
 }
 
 /// Write the oldest update of every participant, then the second oldest, and so on.
@@ -184,31 +185,31 @@ fn breadth(
     missing: &[Missing<'_>],
     order: Order,
     rng: &mut Rng,
-    mut room: Room,
+    mut space: Room,
 ) -> Vec<Fit> {
     // First, find out how many updates of each participant fit.
     let mut shares: Vec<Room> = missing.iter().map(|_| Room { bytes: 0, entries: 0 }).collect();
-    let mut keeps: Vec<Option<Keep>> = missing.iter().map(|_| None).collect();
-    let mut going: Vec<_> =
+    let mut keeps: Vec<Option<EncodedKeepList>> = missing.iter().map(|_| None).collect();
+    let mut active: Vec<_> =
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
-    while !going.is_empty() {
-        rng.shuffle(&mut going);
-        going.sort_by_key(|(at, _)| !order.is_first(&missing[*at]));
-        going.retain_mut(|(at, updates)| {
+    while !active.is_empty() {
+        rng.shuffle(&mut active);
+        active.sort_by_key(|(at, _)| !order.is_first(&missing[*at]));
+        active.retain_mut(|(at, updates)| {
             let share = &mut shares[*at];
             let next = updates.next();
             let mut head = 0;
             if share.bytes == 0 {
-                let Some(keep) = missing[*at].keep_list(room.bytes) else {
+                let Some(keep) = missing[*at].keep_list(space.bytes) else {
                     return false;
                 };
-                head = missing[*at].own_head_len() + keep.list.len();
+                head = missing[*at].tight_head_len() + keep.list.len();
                 keeps[*at] = Some(keep);
             }
             let len = head + next.map_or(0, |entry| entry.bytes.len());
-            let fits = len <= room.bytes;
+            let fits = len <= space.bytes;
             if fits {
-                room.bytes -= len;
+                space.bytes -= len;
                 share.bytes += len;
                 share.entries += usize::from(next.is_some());
             }
@@ -219,7 +220,7 @@ fn breadth(
     shares.map(|((missing, share), keep)| missing.put_with(keep, out, share)).collect()
 }
 
-impl Left {
+impl Omitted {
     fn add(&mut self, missing: &Missing<'_>) {
         self.first = self.first.or(Some(missing.short));
         self.numbers += missing.numbers();
@@ -230,8 +231,8 @@ impl<'a> Missing<'a> {
     /// The numbers of the peer's copy that are behind: its generation, its version, or both. An
     /// unknown participant has two.
     pub(crate) fn numbers(&self) -> u64 {
-        match self.send {
-            Send::Updates(1..) | Send::WithKeepList { from: 1.., .. } => 1,
+        match self.payload {
+            Payload::Updates(1..) | Payload::WithKeepList { from: 1.., .. } => 1,
             _ => 2,
         }
     }
@@ -243,8 +244,8 @@ impl<'a> Missing<'a> {
 
     /// A closer estimate than [`head_len`](Missing::head_len), which is still never too small. With
     /// the rough one, breadth would leave room unused.
-    fn own_head_len(&self) -> usize {
-        let Send::Updates(from) = self.send else {
+    fn tight_head_len(&self) -> usize {
+        let Payload::Updates(from) = self.payload else {
             return self.head_len();
         };
         let Replica { id, generation, max_version, gc_version, horizon, .. } = self.copy;
@@ -265,49 +266,54 @@ impl<'a> Missing<'a> {
     }
 
     /// Whether the peer holds a part of the next update.
-    fn has_fragment(&self) -> bool {
+    fn has_partial(&self) -> bool {
         let next = self.updates.first().map(|entry| entry.version);
-        self.fragment.is_some_and(|(version, _)| next == Some(version))
+        self.partial.is_some_and(|(version, _)| next == Some(version))
     }
 
     /// Append what the peer lacks of this participant, as far as there is room, and reduce the
     /// room.
-    fn put(&self, out: &mut Vec<u8>, room: &mut Room) -> Fit {
-        self.put_with(self.keep_list(room.bytes), out, room)
+    fn put(&self, out: &mut Vec<u8>, space: &mut Room) -> Fit {
+        self.put_with(self.keep_list(space.bytes), out, space)
     }
 
     /// Append it with this keep list. `None`: the keep list does not fit, so nothing does.
-    fn put_with(&self, keep: Option<Keep>, out: &mut Vec<u8>, room: &mut Room) -> Fit {
+    fn put_with(&self, keep: Option<EncodedKeepList>, out: &mut Vec<u8>, space: &mut Room) -> Fit {
         let start = out.len();
-        let written = keep.and_then(|keep| self.try_put(out, *room, &keep));
+        let written = keep.and_then(|keep| self.try_put(out, *space, &keep));
         let (fit, entries) = written.unwrap_or((Fit::Nothing, 0));
         if fit == Fit::Nothing {
             out.truncate(start);
         }
-        room.bytes -= out.len() - start;
-        room.entries -= entries;
+        space.bytes -= out.len() - start;
+        space.entries -= entries;
         fit
     }
 
     /// Append it without cleaning up. Returns how much of it fits, and how many entries. `None`:
     /// not even the head fits.
-    fn try_put(&self, out: &mut Vec<u8>, room: Room, keep: &Keep) -> Option<(Fit, usize)> {
+    fn try_put(
+        &self,
+        out: &mut Vec<u8>,
+        space: Room,
+        keep: &EncodedKeepList,
+    ) -> Option<(Fit, usize)> {
         let start = out.len();
         let copy = self.copy;
-        let from = match self.send {
-            Send::Standing(to) => {
-                put_start(out, &copy.id, copy.generation, 0);
+        let from = match self.payload {
+            Payload::HeaderOnly(to) => {
+                put_header(out, &copy.id, copy.generation, 0);
                 varint::put(out, 0);
-                End::bare(to).put(out);
-                return (out.len() - start <= room.bytes).then_some((Fit::All, 0));
+                Trailer::bare(to).put(out);
+                return (out.len() - start <= space.bytes).then_some((Fit::All, 0));
             }
-            Send::Updates(from) | Send::WithKeepList { from, .. } => from,
+            Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
         };
-        put_start(out, &copy.id, copy.generation, from);
+        put_header(out, &copy.id, copy.generation, from);
         let all = copy.max_version.max(from);
         let horizon = copy.horizon.max(all);
         let keep_list = &keep.list;
-        let end = |to| End {
+        let trailer = |to| Trailer {
             to,
             gc_version: copy.gc_version,
             horizon,
@@ -318,12 +324,12 @@ impl<'a> Missing<'a> {
 
         // Which updates fit depends on the length of what follows them. If some are left out, the
         // horizon is written too.
-        let start_end = out.len();
-        end(all).put(out);
+        let header_end = out.len();
+        trailer(all).put(out);
         let used = out.len() - start + varint::len(horizon);
-        out.truncate(start_end);
-        let bytes = room.bytes.checked_sub(used).and_then(varint::prefixed_room)?;
-        let cut = self.updates.cut(Room { bytes, ..room });
+        out.truncate(header_end);
+        let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
+        let cut = self.updates.cut(Room { bytes, ..space });
 
         let to = if cut.refused.is_none() { all } else { cut.last.max(from) };
         if to == from && keep_list.is_empty() {
@@ -331,56 +337,59 @@ impl<'a> Missing<'a> {
         }
         varint::put(out, cut.len as u64);
         self.updates.copy(cut.len, out);
-        end(to).put(out);
+        trailer(to).put(out);
         let is_all = cut.refused.is_none() && keep.is_complete;
         Some((if is_all { Fit::All } else { Fit::Part }, cut.count))
     }
 
     /// The keep list for a participant delta of at most `room` bytes. It takes at most half of the
     /// room if the next update fits beside it. `None`: there must be a list, and it does not fit.
-    fn keep_list(&self, room: usize) -> Option<Keep> {
-        let Send::WithKeepList { catch_up, is_needed, .. } = self.send else {
-            return Some(Keep { list: Vec::new(), is_complete: true });
+    fn keep_list(&self, space: usize) -> Option<EncodedKeepList> {
+        let Payload::WithKeepList { catch_up, is_required, .. } = self.payload else {
+            return Some(EncodedKeepList { list: Vec::new(), is_complete: true });
         };
-        let free = room.checked_sub(self.head_len())?;
+        let free = space.checked_sub(self.head_len())?;
         let next = self.updates.first().map(|entry| entry.bytes.len());
         let beside = next.map_or(free, |next| free.saturating_sub(next).min(free / 2));
-        let list = |room| {
+        let list = |space| {
             let held = self.copy.sendable_after(catch_up.checked_to).map(|entry| entry.version);
-            let (list, end) = keep::list(catch_up, held, room)?;
+            let (list, end) = keep::list(catch_up, held, space)?;
             let is_complete = end == catch_up.check_until;
-            (is_needed || end > catch_up.checked_to).then_some(Keep { list, is_complete })
+            (is_required || end > catch_up.checked_to)
+                .then_some(EncodedKeepList { list, is_complete })
         };
         let list = list(beside).or_else(|| list(free));
-        if is_needed { list } else { Some(list.unwrap_or_default()) }
+        if is_required { list } else { Some(list.unwrap_or_default()) }
     }
 
     /// Append a piece of the next update: as much as there is room for, from where the peer's part
     /// ends.
-    fn put_piece(&self, out: &mut Vec<u8>, room: usize) {
+    fn put_next_fragment(&self, out: &mut Vec<u8>, space: usize) {
         let Some(entry) = self.updates.first() else {
             return;
         };
-        let held = self.fragment.filter(|(version, _)| *version == entry.version);
+        let held = self.partial.filter(|(version, _)| *version == entry.version);
         let offset = held.map_or(0, |(_, len)| len.min(entry.bytes.len() as u64 - 1)) as usize;
         let start = out.len();
-        self.put_piece_of(out, &entry, offset, 1);
+        self.put_fragment(out, &entry, offset, 1);
         let head = out.len() - start - 1;
         out.truncate(start);
         // The length of the piece takes up to three more bytes.
-        let len = room.saturating_sub(head + 3).min(entry.bytes.len() - offset);
+        let len = space.saturating_sub(head + 3).min(entry.bytes.len() - offset);
         if len > 0 {
-            self.put_piece_of(out, &entry, offset, len);
+            self.put_fragment(out, &entry, offset, len);
         }
     }
 
-    fn put_piece_of(&self, out: &mut Vec<u8>, entry: &Entry<'a>, offset: usize, len: usize) {
+    fn put_fragment(&self, out: &mut Vec<u8>, entry: &Entry<'a>, offset: usize, len: usize) {
         let copy = self.copy;
-        let (from, keep) = match self.send {
+        let (from, keep) = match self.payload {
             // The list must be there, but nothing has to be in it.
-            Send::WithKeepList { from, catch_up, is_needed: true } => (from, keep::empty(catch_up)),
-            Send::WithKeepList { from, .. } | Send::Updates(from) => (from, Vec::new()),
-            Send::Standing(_) => return,
+            Payload::WithKeepList { from, catch_up, is_required: true } => {
+                (from, keep::empty(catch_up))
+            }
+            Payload::WithKeepList { from, .. } | Payload::Updates(from) => (from, Vec::new()),
+            Payload::HeaderOnly(_) => return,
         };
         let piece = Piece {
             version: entry.version,
@@ -388,10 +397,10 @@ impl<'a> Missing<'a> {
             offset: offset as u64,
             bytes: &entry.bytes[offset..offset + len],
         };
-        put_start(out, &copy.id, copy.generation, from);
+        put_header(out, &copy.id, copy.generation, from);
         varint::put(out, 0);
         let horizon = copy.horizon.max(copy.max_version);
-        let end = End {
+        let trailer = Trailer {
             to: from,
             gc_version: copy.gc_version,
             horizon,
@@ -399,6 +408,6 @@ impl<'a> Missing<'a> {
             piece: Some(piece),
             is_shared: copy.is_shared,
         };
-        end.put(out);
+        trailer.put(out);
     }
 }

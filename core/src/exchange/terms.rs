@@ -4,9 +4,9 @@ use alloc::sync::Arc;
 
 use crate::config::Config;
 use crate::error::Error;
-use crate::exchange::compare::{Reading, Seen};
-use crate::exchange::rest::Position;
-use crate::frame::MAX_MESSAGE;
+use crate::exchange::compare::{Coverage, Summary};
+use crate::exchange::resume::Position;
+use crate::frame::MAX_STREAM_MESSAGE;
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message};
@@ -78,7 +78,7 @@ impl View {
 
     /// The terms of a message on a stream and its answer.
     pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
-        self.terms(MAX_MESSAGE, MAX_MESSAGE as u64, Some(terms))
+        self.terms(MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE as u64, Some(terms))
     }
 
     fn terms(&self, budget: usize, message_bytes: u64, stream: Option<StreamTerms>) -> Terms {
@@ -115,11 +115,13 @@ impl Terms {
 
     /// Whether a description shows enough to continue with. In a datagram, a few differences may
     /// stay hidden until the next round. On a stream, none may.
-    pub(crate) const fn is_enough(&self, seen: &Seen) -> bool {
-        match seen.reading {
-            Reading::Nothing => false,
-            Reading::Part { left } => left * 9 <= seen.differ && !self.is_stream(),
-            Reading::Range | Reading::Complete => true,
+    pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {
+        match summary.coverage {
+            Coverage::Nothing => false,
+            Coverage::PartialSketch { undecoded } => {
+                undecoded * 9 <= summary.differences && !self.is_stream()
+            }
+            Coverage::PartialDigest | Coverage::Complete => true,
         }
     }
 

@@ -26,7 +26,7 @@ enum Finding {
 impl Host {
     /// Step 4: remember what the message tells about the peer and about this host.
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
-        let Learned { own, differ, sent, room_needed } = answer.learned;
+        let Learned { own, differences, sent, room_needed } = answer.learned;
         if self.state.clock.is_none() {
             self.state.view_mut().elapsed_ms += 500;
         }
@@ -42,7 +42,7 @@ impl Host {
         }
         self.note_refusal(message);
         self.keep_id();
-        self.peers.expect(differ);
+        self.peers.expect(differences);
         if let Some((version, checksum)) = sent {
             self.identity.sent.add(version, checksum);
         }

@@ -151,7 +151,7 @@ impl Peers {
             mean if mean < IDLE => 1,
             mean => mean * CELLS_EACH / PART + MORE_CELLS,
         };
-        Request::Sketch { cells: cells as usize, times: 1 }
+        Request::Sketch { cells: cells as usize, digest_factor: 1 }
     }
 }
 

@@ -1,6 +1,6 @@
 //! Reads entries that stand back to back in memory.
 
-use crate::steps;
+use crate::read_count;
 use crate::wire::entry::Entry;
 
 /// Iterator over entries that stand back to back, with the offset of each.
@@ -30,7 +30,7 @@ impl<'a> Iterator for Scan<'a> {
 /// The entry at offset `at`. It was checked before it was stored.
 #[inline(always)]
 pub(crate) fn entry_at(bytes: &[u8], at: usize) -> Entry<'_> {
-    steps::add(1);
+    read_count::add(1);
     Entry::stored(bytes, at)
 }
 

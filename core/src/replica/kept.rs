@@ -5,14 +5,14 @@ use alloc::sync::Arc;
 
 use crate::replica::state::State;
 use crate::replica::view::View;
-use crate::sketch::Sums;
+use crate::sketch::FullSketch;
 use crate::wire::short::ShortId;
 
 impl State {
     /// Keep the sums for sketches up to date from now on. Small fleets never need them.
     pub(crate) fn keep_sums(&mut self) {
         if self.sums.is_none() {
-            let mut sums = Sums::new(self.cluster);
+            let mut sums = FullSketch::new(self.cluster);
             for (short, copy) in self.all_others() {
                 sums.change(short, (0, 0), copy.numbers());
             }

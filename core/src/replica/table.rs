@@ -7,8 +7,8 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::slice;
 
+use crate::read_count;
 use crate::replica::copy::Replica;
-use crate::steps;
 use crate::wire::short::ShortId;
 
 /// The most copies in a chunk. With smaller chunks, cloning the table takes longer. With larger
@@ -39,7 +39,7 @@ impl Table {
     }
 
     pub(crate) fn get(&self, short: ShortId) -> Option<&Replica> {
-        steps::add(1);
+        read_count::add(1);
         let rows = &self.chunks.get(self.chunk(short))?.rows;
         let at = find(rows, short).ok()?;
         Some(&rows[at].1)
@@ -166,7 +166,7 @@ impl<'a> Iterator for Rows<'a> {
     type Item = (ShortId, &'a Replica);
 
     fn next(&mut self) -> Option<Self::Item> {
-        steps::add(1);
+        read_count::add(1);
         let (short, held) = match self.rows.next() {
             Some(row) => row,
             None => {

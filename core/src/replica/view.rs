@@ -17,7 +17,7 @@ use crate::replica::expiry::Expiry;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
 use crate::replica::table::Table;
-use crate::sketch::Sums;
+use crate::sketch::FullSketch;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
 use crate::wire::short::{ShortId, shared_short_id, short_id};
@@ -79,7 +79,7 @@ pub struct View {
     /// The copies that have to catch up, or that hold a part of their next update.
     pub(crate) unfinished: Arc<BTreeSet<ShortId>>,
     /// The sums over all copies but the host's own. `None` until they are first needed.
-    pub(super) sums: Option<Arc<Sums>>,
+    pub(super) sums: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
 }
 
@@ -276,7 +276,7 @@ impl View {
     /// A sketch with `size` cells of everything that the host holds, and the sums that the sketch
     /// was made from. `None`: [`State::keep_sums`](super::state::State::keep_sums) was not called
     /// yet.
-    pub(crate) fn sketch(&self, size: usize) -> Option<(&Sums, Vec<Cell>)> {
+    pub(crate) fn sketch(&self, size: usize) -> Option<(&FullSketch, Vec<Cell>)> {
         let sums = self.sums.as_deref()?;
         Some((sums, sums.sketch(size, self.own_short, self.own.numbers())))
     }

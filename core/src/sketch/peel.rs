@@ -3,14 +3,14 @@
 use alloc::vec::Vec;
 
 use crate::sketch::field;
-use crate::sketch::salt::{Number, Salt, Spot};
+use crate::sketch::salt::{NumberKind, Placement, Salt};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{Cell, ROWS};
 
 /// The distance by which the peer is ahead of this host with one participant. If a number is
 /// negative, the peer is behind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Ahead {
+pub(crate) struct Difference {
     pub(crate) short: ShortId,
     pub(crate) generation: i64,
     pub(crate) version: i64,
@@ -20,23 +20,23 @@ pub(crate) struct Ahead {
 #[derive(Debug, Default)]
 pub(crate) struct Peeled {
     /// The participants that differ, each once, in ascending order.
-    pub(crate) ahead: Vec<Ahead>,
+    pub(crate) differences: Vec<Difference>,
     /// The count of the numbers that were found.
     pub(crate) found: usize,
     /// Nothing is left in the cells, so all differences were found.
     pub(crate) is_complete: bool,
     /// An estimate of how many more numbers differ.
-    pub(crate) left: usize,
+    pub(crate) undecoded: usize,
 }
 
 /// The number in the cell at `at`, if exactly one number fell into it.
-fn alone(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64, Spot)> {
+fn decode_pure(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64, Placement)> {
     let value = cell.sum as i64;
     let inverse = if value == 0 { None } else { field::signed_inverse(value) }?;
-    let spot = salt.at(field::mul(cell.places, inverse));
-    let is_sound = field::check(value, spot.check) == cell.checks;
-    let is_here = size == 1 || spot.cells(size / ROWS).contains(&at);
-    (is_sound && is_here).then_some((value, spot))
+    let placement = salt.at(field::mul(cell.places, inverse));
+    let is_valid = field::check(value, placement.check) == cell.checks;
+    let is_here = size == 1 || placement.cells(size / ROWS).contains(&at);
+    (is_valid && is_here).then_some((value, placement))
 }
 
 /// Take one number after another out of `cells`, the difference of two sketches. Every number that
@@ -46,23 +46,23 @@ fn alone(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64, Spot)
 /// as there are cells.
 pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
     let size = cells.len();
-    let mut found: Vec<(ShortId, Number, i64)> = Vec::new();
+    let mut found: Vec<(ShortId, NumberKind, i64)> = Vec::new();
     let mut queue: Vec<usize> = (0..size).rev().collect();
     while let Some(at) = queue.pop() {
-        let Some((value, spot)) = alone(salt, &cells[at], at, size) else {
+        let Some((value, placement)) = decode_pure(salt, &cells[at], at, size) else {
             continue;
         };
         if found.len() == size {
             break;
         }
-        let (short, number) = salt.owner(spot.place);
+        let (short, number) = salt.owner(placement.place);
         found.push((short, number, value));
         if size == 1 {
             cells[0] = Cell::default();
             break;
         }
         let taken = cells[at];
-        for other in spot.cells(size / ROWS) {
+        for other in placement.cells(size / ROWS) {
             cells[other] = cells[other].minus(&taken);
             if other != at {
                 queue.push(other);
@@ -70,27 +70,27 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
         }
     }
     let filled = cells.iter().filter(|cell| **cell != Cell::default()).count();
-    let (is_complete, left) = (filled == 0, estimate(filled, size));
-    Peeled { found: found.len(), ahead: merged(found), is_complete, left }
+    let (is_complete, undecoded) = (filled == 0, estimate(filled, size));
+    Peeled { found: found.len(), differences: merged(found), is_complete, undecoded }
 }
 
 /// Put the two numbers of each participant together.
-fn merged(mut found: Vec<(ShortId, Number, i64)>) -> Vec<Ahead> {
+fn merged(mut found: Vec<(ShortId, NumberKind, i64)>) -> Vec<Difference> {
     found.sort_unstable_by_key(|(short, ..)| *short);
-    let mut ahead: Vec<Ahead> = Vec::with_capacity(found.len());
+    let mut differences: Vec<Difference> = Vec::with_capacity(found.len());
     for (short, number, value) in found {
-        if ahead.last().is_none_or(|last| last.short != short) {
-            ahead.push(Ahead { short, ..Ahead::default() });
+        if differences.last().is_none_or(|last| last.short != short) {
+            differences.push(Difference { short, ..Difference::default() });
         }
-        if let Some(last) = ahead.last_mut() {
+        if let Some(last) = differences.last_mut() {
             match number {
-                Number::Generation => last.generation = last.generation.wrapping_add(value),
-                Number::Version => last.version = last.version.wrapping_add(value),
+                NumberKind::Generation => last.generation = last.generation.wrapping_add(value),
+                NumberKind::Version => last.version = last.version.wrapping_add(value),
             }
         }
     }
-    ahead.retain(|ahead| (ahead.generation, ahead.version) != (0, 0));
-    ahead
+    differences.retain(|diff| (diff.generation, diff.version) != (0, 0));
+    differences
 }
 
 /// About how many numbers fill `filled` of `size` cells.
@@ -121,7 +121,7 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
-    use crate::sketch::{Numbers, Sums, difference};
+    use crate::sketch::{FullSketch, Numbers, difference};
     use crate::wire::bounds::{EVICTED, MAX_GENERATION};
     use crate::wire::sketch::ROW_LENGTHS;
 
@@ -148,18 +148,21 @@ mod tests {
     }
 
     /// By how much `theirs` is ahead of `mine`, computed directly.
-    fn exact(mine: &BTreeMap<ShortId, Numbers>, theirs: &BTreeMap<ShortId, Numbers>) -> Vec<Ahead> {
+    fn exact(
+        mine: &BTreeMap<ShortId, Numbers>,
+        theirs: &BTreeMap<ShortId, Numbers>,
+    ) -> Vec<Difference> {
         let mut all: Vec<ShortId> = mine.keys().chain(theirs.keys()).copied().collect();
         all.sort_unstable();
         all.dedup();
         let of = |map: &BTreeMap<ShortId, Numbers>, short| map.get(&short).copied();
-        let ahead = all.into_iter().map(|short| {
+        let differences = all.into_iter().map(|short| {
             let (mine, theirs) = (of(mine, short), of(theirs, short));
             let (mine, theirs) = (mine.unwrap_or_default(), theirs.unwrap_or_default());
             let generation = theirs.0.wrapping_sub(mine.0) as i64;
-            Ahead { short, generation, version: theirs.1.wrapping_sub(mine.1) as i64 }
+            Difference { short, generation, version: theirs.1.wrapping_sub(mine.1) as i64 }
         });
-        ahead.filter(|ahead| (ahead.generation, ahead.version) != (0, 0)).collect()
+        differences.filter(|diff| (diff.generation, diff.version) != (0, 0)).collect()
     }
 
     /// Two hosts with a common past and `differing` participants in which they differ.
@@ -186,10 +189,10 @@ mod tests {
         [mine, theirs]
     }
 
-    fn change(sums: &mut Sums, copies: &BTreeMap<ShortId, Numbers>, is_added: bool) {
+    fn change(full: &mut FullSketch, copies: &BTreeMap<ShortId, Numbers>, is_added: bool) {
         for (short, numbers) in copies {
             let (before, after) = if is_added { ((0, 0), *numbers) } else { (*numbers, (0, 0)) };
-            sums.change(*short, before, after);
+            full.change(*short, before, after);
         }
     }
 
@@ -197,22 +200,22 @@ mod tests {
     /// sketch has room for, with unknown ids, both signs, and the greatest numbers. Nothing wrong
     /// is ever found, and a result that says it is complete is complete.
     fn compare(rng: &mut Rng, cases: usize) {
-        let mut sums = [Sums::new(9), Sums::new(9)];
+        let mut full = [FullSketch::new(9), FullSketch::new(9)];
         let (mut complete, mut small, mut failed) = (0, 0, 0);
         for _ in 0..cases {
             let row = ROW_LENGTHS[rng.usize(..9)];
             let size = if rng.u8(..8) == 0 { 1 } else { ROWS * row };
             let differing = rng.usize(..=3 * size / 2);
             let hosts = hosts(rng, differing);
-            sums.iter_mut().zip(&hosts).for_each(|(sums, host)| change(sums, host, true));
-            let [mine, theirs] = [0, 1].map(|at| sums[at].sketch(size, 0, (0, 0)));
-            let peeled = peel(&sums[0].salt, difference(theirs.into_iter(), &mine));
+            full.iter_mut().zip(&hosts).for_each(|(full, host)| change(full, host, true));
+            let [mine, theirs] = [0, 1].map(|at| full[at].sketch(size, 0, (0, 0)));
+            let peeled = peel(&full[0].salt, difference(theirs.into_iter(), &mine));
             let exact = exact(&hosts[0], &hosts[1]);
             if peeled.is_complete {
-                assert_eq!(peeled.ahead, exact, "it says that it is complete");
+                assert_eq!(peeled.differences, exact, "it says that it is complete");
                 complete += 1;
             }
-            for one in &peeled.ahead {
+            for one in &peeled.differences {
                 let true_one = exact.iter().find(|exact| exact.short == one.short);
                 let true_one = true_one.expect("it differs");
                 // Of two numbers, one can be found alone.
@@ -229,12 +232,12 @@ mod tests {
                 failed += usize::from(!peeled.is_complete);
             }
             // Emptying the sums costs less than making new ones.
-            sums.iter_mut().zip(&hosts).for_each(|(sums, host)| change(sums, host, false));
+            full.iter_mut().zip(&hosts).for_each(|(full, host)| change(full, host, false));
         }
         assert!(complete > cases / 10 && small > cases / 20, "{complete} {small} of {cases}");
         // If half of 32 cells are used, one sketch in twenty-five cannot be read completely.
         assert!(failed * 25 < small, "{failed} of {small}");
-        assert!(sums.iter().all(|sums| sums.sketch(4, 0, (0, 0)) == [Cell::default(); 4]));
+        assert!(full.iter().all(|full| full.sketch(4, 0, (0, 0)) == [Cell::default(); 4]));
     }
 
     /// `DIFFERENCES=n` tries n differences. `make test-deep` tries a million.
@@ -253,11 +256,11 @@ mod tests {
             let size = [1, 4, 8, 32, 96][rng.usize(..5)];
             // Each number is in only one of its cells, so taking it out puts it into the others.
             let mut cell = |_| {
-                let spot = salt.spot(any_short(&mut rng), Number::Version);
-                Cell::of(rng.i64(-3..3), &spot)
+                let placement = salt.placement(any_short(&mut rng), NumberKind::Version);
+                Cell::of(rng.i64(-3..3), &placement)
             };
             let cells = (0..size).map(&mut cell).collect();
-            assert!(peel(&salt, cells).ahead.len() <= size);
+            assert!(peel(&salt, cells).differences.len() <= size);
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::wire::sketch::{MAX_ROW, P, P_CHECK, ROWS};
 /// The two numbers of a participant. Each has a place of its own, so the sketch tells by how much
 /// each of them differs, and in which direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Number {
+pub(crate) enum NumberKind {
     Version,
     Generation,
 }
@@ -27,14 +27,14 @@ pub(crate) struct Salt {
 
 /// The place of one number.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Spot {
+pub(crate) struct Placement {
     pub(crate) place: u64,
     pub(crate) check: u32,
     /// The cell in each of four rows of the greatest length.
     cells: [u16; ROWS],
 }
 
-impl Spot {
+impl Placement {
     /// The cell in each of four rows of `row` cells.
     pub(crate) fn cells(&self, row: usize) -> [usize; ROWS] {
         let mut cells = self.cells.map(|cell| cell as usize % row);
@@ -59,17 +59,17 @@ impl Salt {
     /// The place is an affine map of the short id, so it can be turned back into the short id
     /// ([`owner`](Salt::owner)). The check and the cells are not, so the sum of several numbers
     /// does not look like a single one.
-    pub(crate) fn spot(&self, short: ShortId, number: Number) -> Spot {
+    pub(crate) fn placement(&self, short: ShortId, number: NumberKind) -> Placement {
         // The four lowest bits of a short id are zero. One of them tells the two numbers apart.
         let element = short >> 3 | number as u64;
         self.at(field::add(field::mul(self.factor, field::reduce(element)), self.offset))
     }
 
     /// The check and the cells of the number at `place`, which is below 2⁶¹ − 1.
-    pub(crate) fn at(&self, place: u64) -> Spot {
+    pub(crate) fn at(&self, place: u64) -> Placement {
         let cells = mixed(place ^ self.mix);
         let check = mixed(cells ^ self.mix);
-        Spot {
+        Placement {
             place,
             check: (check % (P_CHECK - 1) + 1) as u32,
             cells: [48, 32, 16, 0].map(|shift| (cells >> shift) as u16 % MAX_ROW as u16),
@@ -77,9 +77,9 @@ impl Salt {
     }
 
     /// The participant whose number is at `place`, and which of its two numbers that is.
-    pub(crate) fn owner(&self, place: u64) -> (ShortId, Number) {
+    pub(crate) fn owner(&self, place: u64) -> (ShortId, NumberKind) {
         let element = field::mul(field::sub(place, self.offset), self.inverse);
-        let number = if element & 1 == 0 { Number::Version } else { Number::Generation };
+        let number = if element & 1 == 0 { NumberKind::Version } else { NumberKind::Generation };
         ((element & !1) << 3, number)
     }
 }
@@ -104,10 +104,10 @@ mod tests {
             let salt = Salt::new(cluster);
             for nth in 0..1000u64 {
                 let short = short_id(cluster, &nth.to_be_bytes());
-                for number in [Number::Version, Number::Generation] {
-                    let spot = salt.spot(short, number);
-                    assert_eq!(salt.owner(spot.place), (short, number));
-                    assert_eq!(salt.at(spot.place).cells(MAX_ROW), spot.cells(MAX_ROW));
+                for number in [NumberKind::Version, NumberKind::Generation] {
+                    let placement = salt.placement(short, number);
+                    assert_eq!(salt.owner(placement.place), (short, number));
+                    assert_eq!(salt.at(placement.place).cells(MAX_ROW), placement.cells(MAX_ROW));
                 }
             }
         }
@@ -115,9 +115,10 @@ mod tests {
 
     #[test]
     fn the_cells_of_a_long_row_fold_into_those_of_a_short_one() {
-        let spot = Salt::new(1).spot(short_id(1, b"somebody"), Number::Version);
+        let placement = Salt::new(1).placement(short_id(1, b"somebody"), NumberKind::Version);
         for row in ROW_LENGTHS {
-            for (nth, (short, long)) in spot.cells(row).iter().zip(spot.cells(MAX_ROW)).enumerate()
+            for (nth, (short, long)) in
+                placement.cells(row).iter().zip(placement.cells(MAX_ROW)).enumerate()
             {
                 assert_eq!(*short, nth * row + (long - nth * MAX_ROW) % row);
             }
@@ -126,8 +127,9 @@ mod tests {
 
     #[test]
     fn clusters_place_numbers_differently() {
-        let spot = |cluster| Salt::new(cluster).spot(short_id(1, b"x"), Number::Version);
-        assert_ne!(spot(1).place, spot(2).place);
-        assert_ne!(spot(1).cells(MAX_ROW), spot(2).cells(MAX_ROW));
+        let placement =
+            |cluster| Salt::new(cluster).placement(short_id(1, b"x"), NumberKind::Version);
+        assert_ne!(placement(1).place, placement(2).place);
+        assert_ne!(placement(1).cells(MAX_ROW), placement(2).cells(MAX_ROW));
     }
 }

@@ -16,7 +16,7 @@ mod part {
     pub(super) const GC_VERSION: u8 = 1;
     pub(super) const HORIZON: u8 = 2;
     pub(super) const KEEP: u8 = 4;
-    pub(super) const PIECE: u8 = 8;
+    pub(super) const FRAGMENT: u8 = 8;
     pub(super) const SHARED: u8 = 16;
     pub(super) const ALL: u8 = 31;
 }
@@ -96,8 +96,8 @@ impl<'a> ParticipantDelta<'a> {
         let gc_version = if has(part::GC_VERSION) { reader.version()? } else { 0 };
         let horizon = if has(part::HORIZON) { reader.version()? } else { to };
         let keep = if has(part::KEEP) { Some(KeepList::decode(reader.slice()?)?) } else { None };
-        let piece = if has(part::PIECE) { Some(Piece::read(reader)?) } else { None };
-        let section = ParticipantDelta {
+        let piece = if has(part::FRAGMENT) { Some(Piece::read(reader)?) } else { None };
+        let updates = ParticipantDelta {
             id,
             is_shared: has(part::SHARED),
             generation,
@@ -109,8 +109,8 @@ impl<'a> ParticipantDelta<'a> {
             entries,
             piece,
         };
-        section.check_numbers(parts)?;
-        Ok(section)
+        updates.check_numbers(parts)?;
+        Ok(updates)
     }
 
     /// Check that the numbers fit together, and that each has its one possible form.
@@ -124,13 +124,13 @@ impl<'a> ParticipantDelta<'a> {
         // updates.
         let has_news = self.from < self.to || self.keep.is_some() || self.piece.is_some();
         let is_new_generation = self.to == 0 && parts == 0;
-        let is_sound = self.from <= self.to && (has_news || is_new_generation);
-        require(is_sound, "a participant delta without news")?;
+        let is_valid = self.from <= self.to && (has_news || is_new_generation);
+        require(is_valid, "a participant delta without news")?;
         require(!has(part::GC_VERSION) || self.gc_version > 0, "a gc_version of 0 is written")?;
         require(!has(part::HORIZON) || self.horizon != self.to, "a horizon that says nothing")?;
         // A sender that is behind the receiver can still send it a keep list.
-        let reaches = self.horizon >= self.to || self.from == self.to;
-        require(reaches && self.gc_version <= self.horizon, "updates beyond the horizon")?;
+        let within_horizon = self.horizon >= self.to || self.from == self.to;
+        require(within_horizon && self.gc_version <= self.horizon, "updates beyond the horizon")?;
         if let Some(keep) = self.keep {
             let is_compacted = keep.catch_up.compacted_to <= self.gc_version;
             require(is_compacted, "a keep list for a compaction that the sender missed")?;
@@ -152,13 +152,13 @@ impl<'a> ParticipantDelta<'a> {
         let is_bare = self.generation == 0 && self.from == 0 && self.gc_version == 0;
         let mut values =
             self.entries.map(|entry| entry.version == self.to && SharedValue::of(&entry).is_some());
-        let is_sound = match (values.next(), self.piece) {
+        let is_valid = match (values.next(), self.piece) {
             (Some(is_value), None) => is_value && self.horizon == self.to,
             (None, Some(_)) => self.to == 0,
             _ => false,
         };
-        let is_sound = is_sound && is_bare && self.keep.is_none() && values.next().is_none();
-        require(is_sound, "a shared key without exactly one value")
+        let is_valid = is_valid && is_bare && self.keep.is_none() && values.next().is_none();
+        require(is_valid, "a shared key without exactly one value")
     }
 
     /// Check the entries.
@@ -190,7 +190,7 @@ fn require(holds: bool, rule: &'static str) -> Result<(), Error> {
 }
 
 /// Append the part of a participant delta that comes before its entries.
-pub(crate) fn put_start(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u64) {
+pub(crate) fn put_header(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u64) {
     varint::put(out, id.len() as u64);
     out.extend_from_slice(id);
     varint::put(out, generation);
@@ -199,7 +199,7 @@ pub(crate) fn put_start(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u64
 
 /// The part of a participant delta that comes after its entries.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct End<'a> {
+pub(crate) struct Trailer<'a> {
     pub(crate) to: u64,
     pub(crate) gc_version: u64,
     pub(crate) horizon: u64,
@@ -209,10 +209,10 @@ pub(crate) struct End<'a> {
     pub(crate) is_shared: bool,
 }
 
-impl End<'_> {
+impl Trailer<'_> {
     /// The end of a participant delta without optional parts.
     pub(crate) const fn bare(to: u64) -> Self {
-        End { to, gc_version: 0, horizon: to, keep: &[], piece: None, is_shared: false }
+        Trailer { to, gc_version: 0, horizon: to, keep: &[], piece: None, is_shared: false }
     }
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
@@ -234,7 +234,7 @@ impl End<'_> {
             out.extend_from_slice(self.keep);
         }
         if let Some(piece) = &self.piece {
-            parts |= part::PIECE;
+            parts |= part::FRAGMENT;
             piece.put(out);
         }
         out[parts_at] = parts;
@@ -252,8 +252,8 @@ impl<'a> Delta<'a> {
         let delta = Delta { participants: Reader::new(body) };
         let mut reader = delta.participants;
         loop {
-            let section = ParticipantDelta::read(&mut reader)?;
-            section.check_entries()?;
+            let updates = ParticipantDelta::read(&mut reader)?;
+            updates.check_entries()?;
             if reader.is_empty() {
                 return Ok(delta);
             }
@@ -262,15 +262,15 @@ impl<'a> Delta<'a> {
 
     /// Encode the delta again, and append it to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
-        for section in self.participants() {
+        for updates in self.participants() {
             let ParticipantDelta { id, generation, from, to, gc_version, horizon, piece, .. } =
-                section;
-            let keep = section.keep.map_or_else(Vec::new, |keep| keep.encode());
-            put_start(out, id, generation, from);
-            varint::put(out, section.entries.bytes().len() as u64);
-            out.extend_from_slice(section.entries.bytes());
-            let is_shared = section.is_shared;
-            End { to, gc_version, horizon, keep: &keep, piece, is_shared }.put(out);
+                updates;
+            let keep = updates.keep.map_or_else(Vec::new, |keep| keep.encode());
+            put_header(out, id, generation, from);
+            varint::put(out, updates.entries.bytes().len() as u64);
+            out.extend_from_slice(updates.entries.bytes());
+            let is_shared = updates.is_shared;
+            Trailer { to, gc_version, horizon, keep: &keep, piece, is_shared }.put(out);
         }
     }
 

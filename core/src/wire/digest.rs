@@ -85,17 +85,17 @@ pub struct DigestLine {
 
 /// The last line so far. The next line contains only the differences from it.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Before {
+pub(crate) struct LineCodec {
     first: ShortId,
     /// The number of steps from `first` to the last line.
     steps: u64,
     generation: u64,
 }
 
-impl Before {
+impl LineCodec {
     /// The start of a digest over that range.
     pub(crate) const fn start(range: Range) -> Self {
-        Before { first: range.first, steps: 0, generation: 0 }
+        LineCodec { first: range.first, steps: 0, generation: 0 }
     }
 
     /// Append the next line: the steps from the last line, the bits of the generation that changed,
@@ -134,14 +134,14 @@ impl<'a> Digest<'a> {
         let mut reader = Reader::new(body);
         let range = Range::read(&mut reader)?;
         let digest = Digest { range, lines: reader };
-        let (mut before, mut is_first) = (Before::start(range), true);
+        let (mut codec, mut is_first) = (LineCodec::start(range), true);
         while !reader.is_empty() {
-            let last = before.steps;
-            before.read(&mut reader)?;
-            if before.steps == last && !is_first {
+            let last = codec.steps;
+            codec.read(&mut reader)?;
+            if codec.steps == last && !is_first {
                 return Err(Error::Malformed("a digest names a participant twice"));
             }
-            if before.steps > range.distance(range.last) >> STEP_BITS {
+            if codec.steps > range.distance(range.last) >> STEP_BITS {
                 return Err(Error::Malformed("a digest names a participant out of its range"));
             }
             is_first = false;
@@ -161,21 +161,21 @@ impl<'a> Digest<'a> {
 
     /// The lines, in ascending order from the start of the range, around the circle.
     pub fn lines(&self) -> DigestLines<'a> {
-        DigestLines { before: Before::start(self.range), reader: self.lines }
+        DigestLines { codec: LineCodec::start(self.range), reader: self.lines }
     }
 
     /// Encode the digest again, and append it to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         self.range.put(out);
-        let mut before = Before::start(self.range);
-        self.lines().for_each(|line| before.put(out, &line));
+        let mut codec = LineCodec::start(self.range);
+        self.lines().for_each(|line| codec.put(out, &line));
     }
 }
 
 /// Iterator over the lines of a [`Digest`].
 #[derive(Clone, Debug)]
 pub struct DigestLines<'a> {
-    before: Before,
+    codec: LineCodec,
     reader: Reader<'a>,
 }
 
@@ -183,7 +183,7 @@ impl Iterator for DigestLines<'_> {
     type Item = DigestLine;
 
     fn next(&mut self) -> Option<DigestLine> {
-        self.before.read(&mut self.reader).ok()
+        self.codec.read(&mut self.reader).ok()
     }
 }
 
@@ -201,8 +201,8 @@ mod tests {
         let lines = [line(range.first), line(!15), line(0), line(80)];
         let mut body = Vec::new();
         range.put(&mut body);
-        let mut before = Before::start(range);
-        lines.iter().for_each(|line| before.put(&mut body, line));
+        let mut codec = LineCodec::start(range);
+        lines.iter().for_each(|line| codec.put(&mut body, line));
         let digest = Digest::decode(&body).expect("it was just written");
         assert_eq!(digest.range(), Some((range.first, range.last)));
         assert!(digest.lines().eq(lines));
@@ -214,7 +214,7 @@ mod tests {
     #[test]
     fn repeated_lines_and_lines_out_of_range_are_refused() {
         let range = Range { first: 160, last: 335 };
-        for (gaps, is_sound) in [
+        for (gaps, is_valid) in [
             (&[0, 10][..], true),
             (&[10], true),
             (&[0, 0], false),
@@ -228,7 +228,7 @@ mod tests {
                 varint::put(&mut body, *gap);
                 body.extend_from_slice(&[1, 1]);
             }
-            assert_eq!(Digest::decode(&body).is_ok(), is_sound, "{gaps:?}");
+            assert_eq!(Digest::decode(&body).is_ok(), is_valid, "{gaps:?}");
         }
     }
 }

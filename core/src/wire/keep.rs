@@ -97,14 +97,14 @@ impl<'a> KeepList<'a> {
 pub(crate) fn list(
     catch_up: CatchUp,
     versions: impl Iterator<Item = u64>,
-    room: usize,
+    space: usize,
 ) -> Option<(Vec<u8>, u64)> {
-    let gaps_room = room.checked_sub(encoded(catch_up, catch_up.check_until, &[]).len())?;
+    let gaps_space = space.checked_sub(encoded(catch_up, catch_up.check_until, &[]).len())?;
     let (mut gaps, mut last) = (Vec::new(), catch_up.checked_to);
     for version in versions.take_while(|version| *version <= catch_up.check_until) {
         let before = gaps.len();
         varint::put(&mut gaps, version - last);
-        if gaps.len() > gaps_room {
+        if gaps.len() > gaps_space {
             return Some((encoded(catch_up, last, &gaps[..before]), last));
         }
         last = version;
@@ -134,13 +134,15 @@ mod tests {
         let catch_up = CatchUp { compacted_to: 1000, checked_to: 10, check_until: 900 };
         let versions = [12, 300, 301, 899, 950];
         assert_eq!(list(catch_up, versions.into_iter(), 6), None);
-        for (room, end, count) in [(7, 10, 0), (8, 12, 1), (10, 300, 2), (11, 301, 3), (99, 900, 4)]
+        for (space, end, count) in
+            [(7, 10, 0), (8, 12, 1), (10, 300, 2), (11, 301, 3), (99, 900, 4)]
         {
-            let (bytes, told) = list(catch_up, versions.into_iter(), room).expect("it has room");
+            let (bytes, returned_end) =
+                list(catch_up, versions.into_iter(), space).expect("it has room");
             let decoded = KeepList::decode(&bytes).expect("it was just written");
-            assert!(bytes.len() <= room);
-            assert_eq!((decoded.end, decoded.versions().count()), (end, count), "{room}");
-            assert_eq!(told, end);
+            assert!(bytes.len() <= space);
+            assert_eq!((decoded.end, decoded.versions().count()), (end, count), "{space}");
+            assert_eq!(returned_end, end);
             assert!(decoded.versions().eq(versions.into_iter().take(count)));
             assert_eq!(decoded.encode(), bytes);
         }

@@ -42,7 +42,7 @@ pub(crate) const CRC_LEN: usize = 4;
 
 /// The first size of the buffer for a message. Most messages are shorter, so their buffer need not
 /// grow.
-pub(crate) const SHORT_MESSAGE: usize = 256;
+pub(crate) const INITIAL_CAPACITY: usize = 256;
 
 /// The kind of a message: its place in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -181,16 +181,16 @@ impl<'a> Message<'a> {
     }
 
     fn read_sections(&mut self, mut reader: Reader<'a>) -> Result<(), Error> {
-        let mut least = 0;
+        let mut min_tag = 0;
         for _ in 0..MAX_SECTIONS {
             if reader.is_empty() {
                 return Ok(());
             }
             let tag = reader.varint()?;
-            if tag < least {
+            if tag < min_tag {
                 return Err(Error::Malformed("sections do not ascend"));
             }
-            least = tag + 1;
+            min_tag = tag + 1;
             let body = reader.slice()?;
             // The digest comes before the sections whose lines must be in its range.
             let range = self.digest.map_or(Range::COMPLETE, |digest| digest.range);
@@ -220,25 +220,27 @@ impl<'a> Message<'a> {
     /// Check that the sections go together, and that the kind of message may have them.
     fn check_sections(&self) -> Result<(), Error> {
         let requests = [self.digest.is_some(), self.sketch.is_some(), self.want.is_some()];
-        let requests = requests.into_iter().filter(|is_there| *is_there).count();
+        let requests = requests.into_iter().filter(|is_present| *is_present).count();
         if (self.catch_up.is_some() || self.fragments.is_some()) && requests == 0 {
             return Err(Error::Malformed("unfinished copies of which the message does not speak"));
         }
-        let fits = match self.kind {
+        let is_allowed = match self.kind {
             Kind::Syn => {
-                self.describes() && self.more.is_none() && !(self.pull && self.delta.is_some())
+                self.has_digest_or_sketch()
+                    && self.more.is_none()
+                    && !(self.pull && self.delta.is_some())
             }
             Kind::SynAck => !self.pull,
             Kind::Ack => !self.pull && self.sketch.is_none(),
         };
-        if fits && requests <= 1 {
+        if is_allowed && requests <= 1 {
             return Ok(());
         }
         Err(Error::Malformed("a section that this kind of message does not have"))
     }
 
     /// Whether the message describes what the sender holds.
-    pub(crate) const fn describes(&self) -> bool {
+    pub(crate) const fn has_digest_or_sketch(&self) -> bool {
         self.digest.is_some() || self.sketch.is_some()
     }
 
@@ -249,8 +251,8 @@ impl<'a> Message<'a> {
 
     /// Whether the sender waits for an answer.
     pub(crate) fn asks(&self) -> bool {
-        let is_cut = self.more.is_some_and(|more| more.from.is_some());
-        self.describes() || self.want.is_some() || is_cut
+        let is_truncated = self.more.is_some_and(|more| more.from.is_some());
+        self.has_digest_or_sketch() || self.want.is_some() || is_truncated
     }
 
     /// Encode the message again. The result is exactly the bytes that it was decoded from.
@@ -291,8 +293,8 @@ fn written(put: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 }
 
 fn put_want(out: &mut Vec<u8>, want: Want<'_>) {
-    let mut before = want::Before::default();
-    want.lines().for_each(|line| before.put(out, &line));
+    let mut codec = want::LineCodec::default();
+    want.lines().for_each(|line| codec.put(out, &line));
 }
 
 fn put_sketch(out: &mut Vec<u8>, sketch: Sketch<'_>) {
@@ -310,7 +312,7 @@ pub(crate) struct Writer {
 impl Writer {
     /// Begin a message. `budget` is at least `MIN_BUDGET`.
     pub(crate) fn new(kind: Kind, cluster: u64, sender: Sender<'_>, budget: usize) -> Self {
-        let mut out = Vec::with_capacity(SHORT_MESSAGE);
+        let mut out = Vec::with_capacity(INITIAL_CAPACITY);
         out.push(WIRE_VERSION);
         out.push(kind as u8);
         out.extend_from_slice(&cluster.to_be_bytes());
@@ -322,8 +324,8 @@ impl Writer {
     }
 
     /// Call `write` with room for only so many bytes.
-    pub(crate) fn within(&mut self, room: usize, write: impl FnOnce(&mut Self)) {
-        let end = core::mem::replace(&mut self.end, self.out.len() + room);
+    pub(crate) fn within(&mut self, space: usize, write: impl FnOnce(&mut Self)) {
+        let end = core::mem::replace(&mut self.end, self.out.len() + space);
         write(self);
         self.end = end;
     }
@@ -334,7 +336,7 @@ impl Writer {
     }
 
     /// The number of bytes that are left for sections.
-    pub(crate) fn room(&self) -> usize {
+    pub(crate) fn remaining(&self) -> usize {
         self.end - self.out.len()
     }
 
@@ -355,17 +357,17 @@ impl Writer {
     pub(crate) fn section<R>(
         &mut self,
         tag: u64,
-        room: usize,
+        space: usize,
         expected: usize,
         body: impl FnOnce(&mut Vec<u8>, usize) -> R,
     ) -> R {
         let start = self.out.len();
-        let room = room.min(self.room()).checked_sub(1).and_then(varint::prefixed_room);
+        let space = space.min(self.remaining()).checked_sub(1).and_then(varint::max_body_len);
         self.out.push(tag as u8);
         let mut is_empty = false;
         let result = varint::put_prefixed(&mut self.out, expected, |out| {
             let body_start = out.len();
-            let result = body(out, room.unwrap_or(0));
+            let result = body(out, space.unwrap_or(0));
             is_empty = out.len() == body_start;
             result
         });

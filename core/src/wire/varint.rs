@@ -16,12 +16,12 @@ pub(crate) const fn prefixed_len(body: usize) -> usize {
 }
 
 /// The longest body that fits into `room` with its length in front.
-pub(crate) const fn prefixed_room(room: usize) -> Option<usize> {
-    let Some(body) = room.checked_sub(len(room as u64)) else {
+pub(crate) const fn max_body_len(space: usize) -> Option<usize> {
+    let Some(body) = space.checked_sub(len(space as u64)) else {
         return None;
     };
     // At a boundary, a body that is one byte shorter needs a shorter length too.
-    if prefixed_len(body + 1) <= room { Some(body + 1) } else { Some(body) }
+    if prefixed_len(body + 1) <= space { Some(body + 1) } else { Some(body) }
 }
 
 /// Append `value`, which is below 2⁶³.
@@ -147,11 +147,11 @@ mod tests {
 
     #[test]
     fn a_body_fills_the_room_for_it_exactly_when_it_can() {
-        assert_eq!(prefixed_room(0), None);
-        for room in 1..40_000 {
-            let body = prefixed_room(room).expect("one byte is room for an empty body");
-            assert!(prefixed_len(body) <= room);
-            assert!(prefixed_len(body + 1) > room, "{room}");
+        assert_eq!(max_body_len(0), None);
+        for space in 1..40_000 {
+            let body = max_body_len(space).expect("one byte is room for an empty body");
+            assert!(prefixed_len(body) <= space);
+            assert!(prefixed_len(body + 1) > space, "{space}");
         }
     }
 

@@ -26,9 +26,9 @@ pub struct Want<'a> {
 /// The number of steps from short id 0 to the last line. Each line contains only its distance from
 /// the line before it.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Before(u64);
+pub(crate) struct LineCodec(u64);
 
-impl Before {
+impl LineCodec {
     fn read(&mut self, reader: &mut Reader<'_>) -> Result<WantLine, Error> {
         let gap = reader.varint()?;
         self.0 = self.0.saturating_add(gap);
@@ -48,11 +48,11 @@ impl<'a> Want<'a> {
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let want = Want { lines: reader };
-        let (mut before, mut is_first) = (Before::default(), true);
+        let (mut codec, mut is_first) = (LineCodec::default(), true);
         while is_first || !reader.is_empty() {
-            let last = before.0;
-            before.read(&mut reader)?;
-            if (before.0 == last && !is_first) || before.0 > u64::MAX >> STEP_BITS {
+            let last = codec.0;
+            codec.read(&mut reader)?;
+            if (codec.0 == last && !is_first) || codec.0 > u64::MAX >> STEP_BITS {
                 return Err(Error::Malformed("a want names a participant twice, or none"));
             }
             is_first = false;
@@ -62,9 +62,9 @@ impl<'a> Want<'a> {
 
     /// The lines, in ascending order of their short ids.
     pub fn lines(&self) -> impl Iterator<Item = WantLine> + use<'a> {
-        let (mut reader, mut before) = (self.lines, Before::default());
+        let (mut reader, mut codec) = (self.lines, LineCodec::default());
         // The lines were checked when the section was decoded.
-        core::iter::from_fn(move || before.read(&mut reader).ok())
+        core::iter::from_fn(move || codec.read(&mut reader).ok())
     }
 }
 
@@ -77,8 +77,8 @@ mod tests {
         let lines = [(0, 0), (16, 5), (!15, 1 << 59)];
         let lines = lines.map(|(short, from)| WantLine { short, from });
         for count in 1..=3 {
-            let (mut body, mut before) = (Vec::new(), Before::default());
-            lines[..count].iter().for_each(|line| before.put(&mut body, line));
+            let (mut body, mut codec) = (Vec::new(), LineCodec::default());
+            lines[..count].iter().for_each(|line| codec.put(&mut body, line));
             let want = Want::decode(&body).expect("it was just written");
             assert!(want.lines().eq(lines.iter().copied().take(count)));
         }
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn a_want_names_each_participant_once() {
-        for (gaps, is_sound) in [
+        for (gaps, is_valid) in [
             (&[][..], false),
             (&[0, 1], true),
             (&[3, 0], false),
@@ -100,7 +100,7 @@ mod tests {
                 varint::put(&mut body, *gap);
                 body.push(1);
             }
-            assert_eq!(Want::decode(&body).is_ok(), is_sound, "{gaps:?}");
+            assert_eq!(Want::decode(&body).is_ok(), is_valid, "{gaps:?}");
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use crate::steps;
+use crate::read_count;
 
 /// A set of positions. It takes one bit for each entry, and finds the next position after reading
 /// hardly anything. So the work of a compaction depends only on what it removes.
@@ -45,7 +45,7 @@ fn set(bits: &mut Vec<u64>, at: usize) {
 /// The positions of the bits that are set. `first` is the position of the first number.
 fn positions(bits: &[u64], first: usize) -> impl Iterator<Item = usize> {
     bits.iter().enumerate().flat_map(move |(at, bits)| {
-        steps::add(1);
+        read_count::add(1);
         let (start, mut bits) = (64 * (first + at), *bits);
         core::iter::from_fn(move || {
             let next = (bits != 0).then(|| bits.trailing_zeros() as usize)?;

@@ -23,7 +23,7 @@ pub(crate) struct Position {
 
 /// Where a delta was cut.
 #[derive(Clone, Copy, Debug)]
-struct Cut {
+struct Truncation {
     short: ShortId,
     generation: u64,
     /// The delta contains the updates of this participant up to this version. 0: it contains none.
@@ -32,7 +32,7 @@ struct Cut {
     horizon: u64,
 }
 
-impl Cut {
+impl Truncation {
     /// `None`: the delta was complete.
     fn of(message: &Message<'_>) -> Option<Self> {
         let short = message.more?.from?;
@@ -40,9 +40,9 @@ impl Cut {
         let last = last.filter(|last| last.short(message.cluster) == short);
         Some(match last {
             Some(ParticipantDelta { generation, to, horizon, .. }) => {
-                Cut { short, generation, to, horizon }
+                Truncation { short, generation, to, horizon }
             }
-            None => Cut { short, generation: 0, to: 0, horizon: 0 },
+            None => Truncation { short, generation: 0, to: 0, horizon: 0 },
         })
     }
 
@@ -71,18 +71,24 @@ impl Position {
     ) -> Option<Self> {
         match message.kind {
             Kind::Syn if message.pull => None,
-            Kind::Syn | Kind::SynAck if message.describes() => until.map(Position::start),
+            Kind::Syn | Kind::SynAck if message.has_digest_or_sketch() => {
+                until.map(Position::start)
+            }
             _ => {
-                let cut = Cut::of(message)?;
-                let is_held = cut.is_held_by(view.at(cut.short));
-                Position::after_cut(asked, cut, is_news || is_held)
+                let truncation = Truncation::of(message)?;
+                let is_held = truncation.is_held_by(view.at(truncation.short));
+                Position::after_truncation(asked, truncation, is_news || is_held)
             }
         }
     }
 
     /// The position after a delta that was cut. `is_accepted`: the host did not refuse its updates.
-    fn after_cut(asked: Option<Self>, cut: Cut, is_accepted: bool) -> Option<Self> {
-        let Cut { short, to, horizon, .. } = cut;
+    fn after_truncation(
+        asked: Option<Self>,
+        truncation: Truncation,
+        is_accepted: bool,
+    ) -> Option<Self> {
+        let Truncation { short, to, horizon, .. } = truncation;
         let Some(asked) = asked.filter(|asked| short <= asked.short) else {
             return Some(Position { short, until: horizon });
         };
@@ -121,18 +127,25 @@ mod tests {
             (Some(at(320)), 0, true, Some(at(320))),
             (Some(at(320)), 0, false, Some(at(336))),
         ] {
-            let cut = Cut { short: from, generation: 1, to: 0, horizon: 0 };
-            assert_eq!(Position::after_cut(asked, cut, is_news), after, "{asked:?} {from:?}");
+            let truncation = Truncation { short: from, generation: 1, to: 0, horizon: 0 };
+            assert_eq!(
+                Position::after_truncation(asked, truncation, is_news),
+                after,
+                "{asked:?} {from:?}"
+            );
         }
     }
 
     #[test]
     fn a_participant_that_keeps_writing_does_not_hold_up_the_others() {
-        let cut = |to, horizon| Cut { short: 320, generation: 1, to, horizon };
+        let truncation = |to, horizon| Truncation { short: 320, generation: 1, to, horizon };
         let (first, next) = (Position { short: 320, until: 90 }, Some(at(336)));
-        assert_eq!(Position::after_cut(None, cut(50, 90), true), Some(first));
-        assert_eq!(Position::after_cut(Some(at(320)), cut(50, 90), true), Some(first));
-        assert_eq!(Position::after_cut(Some(first), cut(89, 150), true), Some(first));
-        assert_eq!(Position::after_cut(Some(first), cut(90, 150), true), next);
+        assert_eq!(Position::after_truncation(None, truncation(50, 90), true), Some(first));
+        assert_eq!(
+            Position::after_truncation(Some(at(320)), truncation(50, 90), true),
+            Some(first)
+        );
+        assert_eq!(Position::after_truncation(Some(first), truncation(89, 150), true), Some(first));
+        assert_eq!(Position::after_truncation(Some(first), truncation(90, 150), true), next);
     }
 }

@@ -6,12 +6,12 @@ mod tests;
 
 #[cfg(test)]
 thread_local! {
-    static STEPS: core::cell::Cell<usize> = const { core::cell::Cell::new(0) };
+    static READS: core::cell::Cell<usize> = const { core::cell::Cell::new(0) };
 }
 
 /// Add to the number of entries and copies.
 #[inline(always)]
 pub(crate) fn add(_count: usize) {
     #[cfg(test)]
-    STEPS.set(STEPS.get() + _count);
+    READS.set(READS.get() + _count);
 }

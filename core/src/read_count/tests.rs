@@ -3,10 +3,10 @@
 
 use alloc::vec::Vec;
 
-use super::STEPS;
+use super::READS;
 use crate::config::{Config, Limits, Process};
 use crate::host::Host;
-use crate::wire::delta::{End, Piece, put_start};
+use crate::wire::delta::{Piece, Trailer, put_header};
 use crate::wire::entry::{put_compact, put_delete, put_set};
 use crate::wire::keep::{self, CatchUp};
 use crate::wire::message::{Kind, Sender, Writer, tag};
@@ -37,9 +37,9 @@ fn message(kind: Kind, tag: u64, body: &[u8]) -> Vec<u8> {
 }
 
 /// The updates of a participant after version `from`.
-fn updates(id: &[u8], from: u64, entries: &[u8], end: End<'_>) -> Vec<u8> {
+fn updates(id: &[u8], from: u64, entries: &[u8], end: Trailer<'_>) -> Vec<u8> {
     let mut out = Vec::new();
-    put_start(&mut out, id, 1, from);
+    put_header(&mut out, id, 1, from);
     varint::put_prefixed(&mut out, entries.len(), |out| out.extend_from_slice(entries));
     end.put(&mut out);
     out
@@ -58,15 +58,15 @@ fn apply(host: &mut Host, delta: &[u8]) -> usize {
 
 /// Receive a message. Returns the number of steps that this takes.
 fn receive(host: &mut Host, message: &[u8], budget: usize) -> usize {
-    STEPS.set(0);
+    READS.set(0);
     host.receive(message, budget).expect("a sound message");
-    STEPS.get()
+    READS.get()
 }
 
 /// Give a host a participant `p` with so many keys.
 fn fill(host: &mut Host, keys: usize) {
     let entries = written(|out| (1..=keys).for_each(|at| put_set(out, at as u64, &id(at), b"v")));
-    apply(host, &updates(b"p", 0, &entries, End::bare(keys as u64)));
+    apply(host, &updates(b"p", 0, &entries, Trailer::bare(keys as u64)));
 }
 
 /// Check that a small message takes no more steps if the host holds 16 times as much. `attack`
@@ -78,20 +78,20 @@ fn check(attack: impl Fn(usize) -> usize) {
 }
 
 /// A piece of the first update of a participant.
-fn piece(number: usize, len: usize) -> Vec<u8> {
+fn fragment(number: usize, len: usize) -> Vec<u8> {
     let bytes = &[7; 100][..len];
     let piece = Some(Piece { version: 1, total: 200, offset: 0, bytes });
-    updates(&id(number), 0, &[], End { horizon: 1, piece, ..End::bare(0) })
+    updates(&id(number), 0, &[], Trailer { horizon: 1, piece, ..Trailer::bare(0) })
 }
 
 #[test]
 fn a_piece_without_room_is_compared_with_few_others() {
     check(|size| {
         let mut host = host(Limits { fragment_bytes: 100 * size as u64, ..Limits::default() });
-        apply(&mut host, &(0..size).flat_map(|number| piece(number, 100)).collect::<Vec<_>>());
+        apply(&mut host, &(0..size).flat_map(|number| fragment(number, 100)).collect::<Vec<_>>());
         apply(
             &mut host,
-            &(size..size + 10).flat_map(|number| piece(number, 50)).collect::<Vec<_>>(),
+            &(size..size + 10).flat_map(|number| fragment(number, 50)).collect::<Vec<_>>(),
         )
     });
 }
@@ -105,7 +105,12 @@ fn a_compaction_that_has_to_wait_reads_no_log() {
         let entry = written(|out| put_compact(out, version, version - 1));
         apply(
             &mut host,
-            &updates(b"p", version - 1, &entry, End { horizon: NEVER, ..End::bare(version) }),
+            &updates(
+                b"p",
+                version - 1,
+                &entry,
+                Trailer { horizon: NEVER, ..Trailer::bare(version) },
+            ),
         )
     });
 }
@@ -120,10 +125,10 @@ fn an_update_without_room_reads_no_log_of_tombstones() {
         let version = |at: usize| (size + at) as u64;
         let deletes =
             written(|out| (1..=size).for_each(|at| put_delete(out, version(at), &id(at))));
-        apply(&mut host, &updates(b"p", size as u64, &deletes, End::bare(last)));
+        apply(&mut host, &updates(b"p", size as u64, &deletes, Trailer::bare(last)));
         let update = |host: &mut Host, version: u64| {
             let entry = written(|out| put_set(out, version, &version.to_be_bytes(), &[0; 50]));
-            apply(host, &updates(b"p", version - 1, &entry, End::bare(version)))
+            apply(host, &updates(b"p", version - 1, &entry, Trailer::bare(version)))
         };
         let mut next = last + 1;
         while host.skipped() == 0 {
@@ -145,11 +150,11 @@ fn a_check_that_begins_again_skips_what_was_checked() {
                 let catch_up = CatchUp { compacted_to, checked_to: 0, check_until: last };
                 let versions = (1..=kept).map(|part| part * last / 4);
                 let (list, _) = keep::list(catch_up, versions, 1_000).expect("it has room");
-                let end = End {
+                let end = Trailer {
                     gc_version: compacted_to,
                     horizon: NEVER,
                     keep: &list,
-                    ..End::bare(last)
+                    ..Trailer::bare(last)
                 };
                 apply(&mut host, &updates(b"p", last, &[], end))
             };
@@ -166,7 +171,8 @@ fn a_short_digest_is_compared_with_few_copies() {
         check(|size| {
             let mut host = host(Limits::default());
             let entry = written(|out| put_set(out, 1, b"k", b"v"));
-            let all = (0..size).flat_map(|number| updates(&id(number), 0, &entry, End::bare(1)));
+            let all =
+                (0..size).flat_map(|number| updates(&id(number), 0, &entry, Trailer::bare(1)));
             apply(&mut host, &all.collect::<Vec<_>>());
             receive(&mut host, &message(Kind::Syn, tag::DIGEST, &[0]), budget)
         });
@@ -177,7 +183,7 @@ fn a_short_digest_is_compared_with_few_copies() {
 fn a_small_sketch_is_compared_with_few_unfinished_copies() {
     check(|size| {
         let mut host = host(Limits::default());
-        apply(&mut host, &(0..size).flat_map(|number| piece(number, 1)).collect::<Vec<_>>());
+        apply(&mut host, &(0..size).flat_map(|number| fragment(number, 1)).collect::<Vec<_>>());
         let sketch = message(Kind::Syn, tag::SKETCH, &[0; CELL_LEN]);
         receive(&mut host, &sketch, 1_200);
         receive(&mut host, &sketch, 1_200)
@@ -194,7 +200,7 @@ fn a_compaction_reads_only_what_it_removes() {
                 put_set(out, from + 1, &id(from as usize % size + 1), b"w");
                 put_compact(out, from + 2, from);
             });
-            apply(&mut host, &updates(b"p", from, &entries, End::bare(from + 2)))
+            apply(&mut host, &updates(b"p", from, &entries, Trailer::bare(from + 2)))
         };
         compact(size as u64);
         compact(size as u64 + 2)

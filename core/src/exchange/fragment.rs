@@ -16,14 +16,14 @@ pub(super) enum Outcome {
     /// Some of them are new and cannot be applied.
     Skipped,
     /// The piece of an update has found no room. Everything else was applied.
-    NoRoomForPiece,
+    FragmentLimit,
     /// The host knows as many participants as it may, and not this one.
-    NoPlace,
+    ParticipantLimit,
 }
 
 /// Add a piece of the next update of a copy. Returns the update if it is whole then. `Err`: the
 /// piece has found no room.
-pub(super) fn add_piece(
+pub(super) fn add_fragment(
     copy: &mut Replica,
     piece: &Piece<'_>,
     config: &Config,
@@ -34,14 +34,14 @@ pub(super) fn add_piece(
         return Ok(None);
     }
     let limits = &config.limits;
-    let most = limits.fragment_bytes.saturating_sub(FRAGMENT_COST as u64);
-    let room = fragments::Room {
-        len: most.saturating_sub(others.fragment_bytes as u64),
-        max: limits.message_bytes.min(most),
+    let max_len = limits.fragment_bytes.saturating_sub(FRAGMENT_COST as u64);
+    let space = fragments::Room {
+        len: max_len.saturating_sub(others.fragment_bytes as u64),
+        max: limits.message_bytes.min(max_len),
         refusals: others.refusals,
     };
-    match copy.rare.change(|rare| fragments::take(&mut rare.fragment, piece, room)) {
-        fragments::Outcome::Full => return Err(Outcome::NoRoomForPiece),
+    match copy.rare.change(|rare| fragments::take(&mut rare.fragment, piece, space)) {
+        fragments::Outcome::Full => return Err(Outcome::FragmentLimit),
         fragments::Outcome::TooLarge => return Err(Outcome::Skipped),
         fragments::Outcome::Ignored => return Ok(None),
         fragments::Outcome::Taken => {}

@@ -7,8 +7,8 @@ fn copy() -> Replica {
     Replica { max_version: 30, horizon: 30, ..Replica::new(b"a", 5) }
 }
 
-fn at(generation: u64, version: u64) -> Theirs {
-    Theirs { reached: Some((generation, version)), ..Theirs::default() }
+fn at(generation: u64, version: u64) -> PeerCopy {
+    PeerCopy { reached: Some((generation, version)), ..PeerCopy::default() }
 }
 
 const fn check(compacted_to: u64, checked_to: u64, check_until: u64) -> CatchUp {
@@ -18,10 +18,10 @@ const fn check(compacted_to: u64, checked_to: u64, check_until: u64) -> CatchUp 
 /// The table in PROTOCOL.md, "Answering".
 #[test]
 fn the_peer_is_sent_what_it_lacks() {
-    let none = Theirs::default();
-    let owner = |theirs| Theirs { is_owner: true, ..theirs };
-    let checking = |theirs, catch_up| Theirs { catch_up: Some(catch_up), ..theirs };
-    let keep = |from, catch_up, is_needed| Send::WithKeepList { from, catch_up, is_needed };
+    let none = PeerCopy::default();
+    let owner = |theirs| PeerCopy { is_owner: true, ..theirs };
+    let checking = |theirs, catch_up| PeerCopy { catch_up: Some(catch_up), ..theirs };
+    let keep = |from, catch_up, is_required| Payload::WithKeepList { from, catch_up, is_required };
 
     let silent = || Replica { max_version: 0, horizon: 0, ..copy() };
     let evicted = || Replica { status: Status::Evicted, max_version: 0, ..copy() };
@@ -30,28 +30,28 @@ fn the_peer_is_sent_what_it_lacks() {
     let mut behind = copy();
     behind.set_catch_up(Some(check(40, 0, 30)));
 
-    let table: [(&str, Replica, Theirs, Option<Send>); 24] = [
+    let table: [(&str, Replica, PeerCopy, Option<Payload>); 24] = [
         // The peer has no copy.
-        ("all updates", copy(), none, Some(Send::Updates(0))),
-        ("the eviction", evicted(), none, Some(Send::Standing(EVICTED))),
+        ("all updates", copy(), none, Some(Payload::Updates(0))),
+        ("the eviction", evicted(), none, Some(Payload::HeaderOnly(EVICTED))),
         ("nothing, if there are no updates", silent(), none, None),
         ("a keep list", compacted(), none, Some(keep(0, check(20, 0, 0), true))),
         // The peer has a copy of an older generation.
-        ("all updates", copy(), at(4, 50), Some(Send::Updates(0))),
-        ("the generation", silent(), at(4, 50), Some(Send::Standing(0))),
-        ("the generation, to its owner", copy(), owner(at(4, 50)), Some(Send::Standing(0))),
-        ("the eviction", evicted(), at(4, 50), Some(Send::Standing(EVICTED))),
+        ("all updates", copy(), at(4, 50), Some(Payload::Updates(0))),
+        ("the generation", silent(), at(4, 50), Some(Payload::HeaderOnly(0))),
+        ("the generation, to its owner", copy(), owner(at(4, 50)), Some(Payload::HeaderOnly(0))),
+        ("the eviction", evicted(), at(4, 50), Some(Payload::HeaderOnly(EVICTED))),
         // The peer has a copy of a newer generation.
         ("nothing", copy(), at(6, 0), None),
         // The peer has a copy of the same generation.
-        ("the updates after its version", copy(), at(5, 10), Some(Send::Updates(10))),
+        ("the updates after its version", copy(), at(5, 10), Some(Payload::Updates(10))),
         ("nothing, if it has all", copy(), at(5, 30), None),
         ("nothing, if it has more", copy(), at(5, 31), None),
         ("nothing, if it knows of an eviction", copy(), at(5, EVICTED), None),
-        ("the eviction", evicted(), at(5, 30), Some(Send::Standing(EVICTED))),
-        ("the Leave", left(), at(5, 10), Some(Send::Updates(10))),
+        ("the eviction", evicted(), at(5, 30), Some(Payload::HeaderOnly(EVICTED))),
+        ("the Leave", left(), at(5, 10), Some(Payload::Updates(10))),
         // This copy was compacted.
-        ("no keep list, if it has seen that", compacted(), at(5, 20), Some(Send::Updates(20))),
+        ("no keep list, if it has seen that", compacted(), at(5, 20), Some(Payload::Updates(20))),
         ("a keep list", compacted(), at(5, 19), Some(keep(19, check(20, 0, 19), true))),
         // The peer is catching up.
         (
@@ -64,7 +64,7 @@ fn the_peer_is_sent_what_it_lacks() {
             "no keep list, if all was checked",
             compacted(),
             checking(at(5, 25), check(20, 19, 19)),
-            Some(Send::Updates(25)),
+            Some(Payload::Updates(25)),
         ),
         (
             "a new keep list, if this compaction is newer",
@@ -81,7 +81,7 @@ fn the_peer_is_sent_what_it_lacks() {
         // This copy is catching up.
         ("nothing", behind.clone(), at(5, 10), None),
         ("nothing", behind.clone(), at(4, 10), None),
-        ("the generation, to its owner", behind, owner(at(4, 10)), Some(Send::Standing(0))),
+        ("the generation, to its owner", behind, owner(at(4, 10)), Some(Payload::HeaderOnly(0))),
     ];
     for (row, (name, copy, theirs, expected)) in table.into_iter().enumerate() {
         assert_eq!(decide(&copy, &theirs), expected, "row {row}: {name}");
@@ -92,12 +92,12 @@ fn the_peer_is_sent_what_it_lacks() {
 fn a_peer_that_is_further_can_help() {
     let mut behind = copy();
     behind.set_catch_up(Some(check(40, 0, 30)));
-    let checking = Theirs { catch_up: Some(check(40, 0, 9)), ..at(5, 40) };
+    let checking = PeerCopy { catch_up: Some(check(40, 0, 9)), ..at(5, 40) };
     for (copy, theirs, expected) in [
         (copy(), at(5, 30), false),
         (copy(), at(5, 31), true),
         (copy(), at(6, 0), true),
-        (copy(), Theirs::default(), false),
+        (copy(), PeerCopy::default(), false),
         (behind.clone(), at(5, 30), false),
         (Replica { max_version: 45, ..behind.clone() }, at(5, 40), true),
         (Replica { max_version: 45, ..behind }, checking, false),
