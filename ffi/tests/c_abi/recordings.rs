@@ -79,7 +79,7 @@ fn valgrind_finds_no_errors_in_replays() {
     for recording in recordings {
         let name = recording.file_name().unwrap_or_default().to_string_lossy();
         // Streams that fail could leak the most.
-        if name.starts_with("golden_") || name == "streams_fail_for_good.txt" {
+        if name.starts_with("golden_") || name == "streams_fail_permanently.txt" {
             run_in_valgrind(&program, &[&recording, &scratch("files")]);
         }
     }

@@ -1,5 +1,5 @@
 //! Every guard is needed. Without it, the search finds a violation. The shortest way there is kept
-//! in `tests/model/`. `UPDATE=1` writes these files again.
+//! in `tests/counterexamples/`. `UPDATE=1` writes these files again.
 
 use crate::check::explore;
 use crate::configs::SMALL;
@@ -37,7 +37,7 @@ const SKETCHES_AFTER_RESTART: Config = Config {
 };
 
 /// Search without `guards`. There must be a violation that begins with `why`. The way to it must be
-/// the one in `tests/model/<file>.txt`.
+/// the one in `tests/counterexamples/<file>.txt`.
 fn without(guards: &[Guard], file: &str, config: &Config, why: &str) {
     let rules = Rules::without(guards);
     let found = explore(&Copies { config, rules });

@@ -1,5 +1,5 @@
 //! Every rule is needed. Without it, the search finds a violation. The shortest way there is kept
-//! in `tests/model/`.
+//! in `tests/counterexamples/`.
 
 use super::configs::{QUICK, SMALL};
 use super::model::Shared;
@@ -10,7 +10,7 @@ use crate::check::explore;
 use crate::ways::compare;
 
 /// Search without a rule. There must be a violation that begins with `why`. The way to it must be
-/// the one in `tests/model/shared_<file>.txt`.
+/// the one in `tests/counterexamples/shared_<file>.txt`.
 fn without(rule: Rule, file: &str, config: &Config, why: &str) {
     let model = Shared { config, rules: Rules::without(rule) };
     let found = explore(&model);
