@@ -268,19 +268,15 @@ impl Config {
     /// Refuse limits that the wire format or the storage cannot honour.
     pub(crate) fn validate(&self) -> Result<(), Error> {
         let limits = &self.limits;
-        Limit::KeyBytes.check(limits.key_bytes, 1, 65_535)?;
-        let least = MIN_BUDGET + self.seal_len();
-        Limit::MessageBytes.check(limits.message_bytes, least as u64, 256 << 20)?;
-        Limit::ValueBytes.check(limits.value_bytes, 0, 256 << 20)?;
-        Limit::Participants.check(limits.participants, 1, u64::from(u32::MAX))?;
-        Limit::KeysPerParticipant.check(
-            limits.keys_per_participant,
-            1,
-            u64::from(u32::MAX >> 1),
-        )?;
-        Limit::Departed.check(limits.departed, 0, u64::from(u32::MAX))?;
-        Limit::ChangeRecords.check(limits.change_records, 0, u64::from(u32::MAX))?;
-        Limit::ParticipantBytes.check(limits.participant_bytes, 1, 1 << 30)
+        let check = |limit: Limit, value, min| limit.check(value, min, limit.ceiling());
+        check(Limit::KeyBytes, limits.key_bytes, 1)?;
+        check(Limit::MessageBytes, limits.message_bytes, (MIN_BUDGET + self.seal_len()) as u64)?;
+        check(Limit::ValueBytes, limits.value_bytes, 0)?;
+        check(Limit::Participants, limits.participants, 1)?;
+        check(Limit::KeysPerParticipant, limits.keys_per_participant, 1)?;
+        check(Limit::Departed, limits.departed, 0)?;
+        check(Limit::ChangeRecords, limits.change_records, 0)?;
+        check(Limit::ParticipantBytes, limits.participant_bytes, 1)
     }
 
     /// The bytes that sealing adds to each message of the host.

@@ -111,6 +111,44 @@ impl Limit {
         }
     }
 
+    /// The highest value to which the option for this limit can be set. `u64::MAX` if the option is
+    /// unbounded, or if there is no such option.
+    pub(crate) const fn ceiling(self) -> u64 {
+        match self {
+            Limit::KeyBytes => 65_535,
+            Limit::ValueBytes | Limit::MessageBytes => 256 << 20,
+            Limit::ParticipantBytes => 1 << 30,
+            Limit::KeysPerParticipant => i32::MAX as u64,
+            Limit::Participants | Limit::Departed | Limit::ChangeRecords => u32::MAX as u64,
+            _ => u64::MAX,
+        }
+    }
+
+    /// Returns the part of the error text that explains how to fix a value above `max`.
+    const fn advice(self, max: u64) -> &'static str {
+        const FIXED: &str = "stay within this limit, which cannot be raised";
+        match self {
+            _ if max == self.ceiling() => FIXED,
+            Limit::Participants | Limit::Departed | Limit::ChangeRecords => FIXED,
+            Limit::IdBytes => "use a shorter id",
+            // Shared keys have a fixed limit of 128 bytes, so raising the option may not help.
+            Limit::KeyBytes if max == 128 => "use a shorter key",
+            Limit::KeyBytes => "use a shorter key, or raise the limit on all hosts",
+            Limit::ValueBytes => "use a smaller value, or raise the limit on all hosts",
+            Limit::MessageBytes => "send less at once, and use the same limit on all hosts",
+            Limit::KeysPerParticipant => "delete keys, or raise the limit on all hosts",
+            Limit::ParticipantBytes => "delete keys and compact, or raise the limit on all hosts",
+            Limit::StateBytes | Limit::SharedKeys => {
+                "delete shared keys, or raise the limit on all hosts"
+            }
+            Limit::CardBytes => "use a shorter card",
+            Limit::Generation => "start the host with a lower generation",
+            // Such a large `max` is a bound of the wire format, not the host's current version.
+            Limit::Version if max >= 1 << 41 => "check the clock, or start with an empty state",
+            Limit::Version => "use a version that the host has reached",
+        }
+    }
+
     /// `Ok` if `value` is between `min` and `max`, otherwise the error that names this limit.
     pub(crate) fn check(self, value: u64, min: u64, max: u64) -> Result<(), Error> {
         if value < min {
@@ -127,7 +165,9 @@ impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Error::Malformed(rule) => write!(f, "malformed message: {rule}"),
-            Error::Foreign => f.write_str("the message comes from another cluster"),
+            Error::Foreign => f.write_str(
+                "the data comes from another cluster: use the same cluster name on both hosts",
+            ),
             Error::Unsealed => f.write_str(
                 "the message is not sealed: if its sender belongs to this cluster, it needs the \
                  secrets of this host",
@@ -137,7 +177,7 @@ impl fmt::Display for Error {
                  belongs to this cluster, compare the secrets of both hosts",
             ),
             Error::InvalidSecret => f.write_str(
-                "a secret has 32 random bytes, or 64 hexadecimal digits: make a new one",
+                "a secret has 32 random bytes, or 64 hexadecimal digits: generate a new one",
             ),
             Error::NoSecret => {
                 f.write_str("the list of secrets is empty, but a running host must keep one")
@@ -149,10 +189,10 @@ impl fmt::Display for Error {
                 f.write_str("key_bytes is 0, but a key has at least 1 byte")
             }
             Error::Limit { limit, value, max } if value < max => {
-                write!(f, "{} is {value}, the least is {max}", limit.name())
+                write!(f, "{} is {value}, the minimum is {max}: raise this option", limit.name())
             }
             Error::Limit { limit, value, max } => {
-                write!(f, "{} is {value}, the limit is {max}", limit.name())
+                write!(f, "{} is {value}, the limit is {max}: {}", limit.name(), limit.advice(*max))
             }
             Error::Conflict => {
                 f.write_str("another process runs under this host's id: stop it, or use another id")
@@ -161,13 +201,30 @@ impl fmt::Display for Error {
             Error::Store => f.write_str(
                 "the host no longer writes because its file failed or was closed: open it again",
             ),
-            Error::UnknownParticipant => f.write_str("this host knows no such participant"),
+            Error::UnknownParticipant => f.write_str(
+                "unknown participant: check the id, or wait until its updates have arrived",
+            ),
             Error::OwnParticipant => f.write_str("a host cannot evict itself, but it can leave"),
             Error::BudgetTooSmall { needed } => {
-                write!(f, "the budget is too small, the least is {needed} bytes")
+                write!(f, "the budget is too small: use at least {needed} bytes")
             }
         }
     }
 }
 
 impl core::error::Error for Error {}
+
+#[cfg(test)]
+mod tests {
+    use alloc::string::ToString;
+
+    use super::*;
+
+    #[test]
+    fn a_limit_error_suggests_raising_the_limit_only_if_that_is_possible() {
+        let text = |max| Error::Limit { limit: Limit::KeyBytes, value: max + 1, max }.to_string();
+        assert!(text(1024).ends_with("use a shorter key, or raise the limit on all hosts"));
+        assert!(text(128).ends_with("use a shorter key"), "the limit of shared keys is fixed");
+        assert!(text(65_535).ends_with("cannot be raised"));
+    }
+}

@@ -138,7 +138,10 @@ test('an error has a code, and says which limit was crossed', () => {
         { ...error },
         { name: 'PlasmidError', code: 'ERR_PLASMID_LIMIT', limit: 'keyBytes', max: 10 },
       )
-      assert.match(error.message, /^keyBytes is 12, the limit is 10$/)
+      assert.equal(
+        error.message,
+        'keyBytes is 12, the limit is 10: use a shorter key, or raise the limit on all hosts',
+      )
       return true
     },
   )

@@ -101,7 +101,7 @@ def test_a_small_budget_is_refused(budget: int) -> None:
     b["k"] = "v"
     answer = b.receive(a.initiate())
     before = everything(a)
-    with pytest.raises(plasmid.BudgetError, match="the least is 512 bytes") as caught:
+    with pytest.raises(plasmid.BudgetError, match="use at least 512 bytes") as caught:
         a.receive(answer, budget)
     assert caught.value.needed == 512
     with pytest.raises(plasmid.BudgetError):

@@ -92,7 +92,7 @@ def test_wrong_secrets_are_refused() -> None:
 def test_the_smallest_budget_has_room_for_the_seal() -> None:
     a = host("a", OLD)
     assert len(a.initiate(545)) <= 545
-    with pytest.raises(plasmid.BudgetError, match="the least is 545 bytes"):
+    with pytest.raises(plasmid.BudgetError, match="use at least 545 bytes"):
         a.initiate(544)
-    with pytest.raises(plasmid.LimitError, match="message_bytes is 512, the least is 545"):
+    with pytest.raises(plasmid.LimitError, match="message_bytes is 512, the minimum is 545"):
         plasmid.Host("a", secrets=[OLD], message_bytes=512)

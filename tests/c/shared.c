@@ -170,7 +170,7 @@ static void only_new_keys_need_room(void) {
   OK(plasmid_shared_delete(host, BYTES("m"), NULL));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_shared_set(host, key, 129, BYTES("1"), &version));
   OK(plasmid_host_error(host, PLASMID_LIMIT, out, sizeof out, &len));
-  CHECK(IS("key_bytes is 129, the limit is 128", out, len));
+  CHECK(IS("key_bytes is 129, the limit is 128: use a shorter key", out, len));
   OK(plasmid_shared_set(host, key, 128, BYTES("1"), NULL));
   plasmid_host_free(host);
 }

@@ -208,7 +208,10 @@ fn the_smallest_datagrams_must_have_room_for_a_seal() {
     let mut host = host_with("alice", Config { limits, ..answering() });
     let before = Dump::of(&host);
     let error = host.set_secrets(secrets(&[SECRET])).map_err(|error| error.to_string());
-    assert_eq!(error, Err("message_bytes is 512, the least is 545".to_owned()));
+    assert_eq!(
+        error,
+        Err("message_bytes is 512, the minimum is 545: raise this option".to_owned())
+    );
     assert_eq!(Dump::of(&host), before);
     host.initiate(MIN_BUDGET).expect("the host still has no secret");
 }
