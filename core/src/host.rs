@@ -38,7 +38,7 @@ use crate::exchange::terms::Terms;
 use crate::host::durable::Durable;
 use crate::host::peers::Peers;
 use crate::host::refused::RefusedMessages;
-use crate::host::sent::Sent;
+use crate::host::sent::SentVersions;
 use crate::replica::copy::Replica;
 use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
@@ -59,7 +59,7 @@ pub struct Host {
     pub(crate) upkeep: Upkeep,
     pub(crate) peers: Peers,
     /// Identifies this host object. A cursor of another one is refused.
-    pub(crate) life: u64,
+    pub(crate) instance_id: u64,
     pub(crate) room_needed: usize,
     pub(crate) skipped: u64,
     /// The number of changes that peers have brought.
@@ -82,9 +82,9 @@ pub(crate) struct Identity {
     /// The greatest generation and version of this participant that others have shown.
     pub(crate) seen: (u64, u64),
     /// The host must take a new generation, as soon as it may.
-    pub(crate) need: Option<Need>,
+    pub(crate) pending_renewal: Option<RenewalReason>,
     /// The time of the last new generation that the host has taken by itself.
-    pub(crate) raised_at: Option<u64>,
+    pub(crate) renewed_at: Option<u64>,
     /// The number of new generations in a row that a twin was the reason for.
     pub(crate) attempts: u32,
     /// The twin had already overtaken this process when this process first heard of it.
@@ -94,16 +94,16 @@ pub(crate) struct Identity {
     /// The generation and version at which this process took the host over from a file.
     pub(crate) taken_over: Option<(u64, u64)>,
     /// The own map as this process has sent it in this generation.
-    pub(crate) sent: Sent,
+    pub(crate) sent: SentVersions,
     /// The nonces of the earlier processes of this generation, the last one last.
-    pub(crate) earlier: Vec<u64>,
+    pub(crate) earlier_nonces: Vec<u64>,
 }
 
 /// The reason for which a host must take a new generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Need {
+pub(crate) enum RenewalReason {
     /// Others lack its map, and cannot receive it in the present generation.
-    Lost,
+    BadCopies,
     /// Another process writes, or wrote, under its id.
     Overtaken,
 }
@@ -119,10 +119,10 @@ pub(crate) struct Upkeep {
     /// The time since when the program has set the clock without a long pause.
     pub(crate) awake_since: u64,
     /// The time at which the host last looked for silent participants.
-    pub(crate) looked_at: u64,
+    pub(crate) silence_checked_at: u64,
     /// The host was restored, and the clock was not set since. The deadlines of own values above
     /// this version do not count yet.
-    pub(crate) untimed: Option<u64>,
+    pub(crate) untimed_above: Option<u64>,
 }
 
 impl Host {
@@ -146,7 +146,7 @@ impl Host {
             identity: Identity::default(),
             upkeep: Upkeep::default(),
             peers: Peers::new(short_id(0, id)),
-            life: 0,
+            instance_id: 0,
             room_needed: 0,
             skipped: 0,
             learned: 0,
@@ -154,13 +154,13 @@ impl Host {
             scratch: Vec::new(),
             durable: None,
         };
-        host.begin_life();
+        host.reset_instance_id();
         Ok(host)
     }
 
     /// Refuse the cursors of earlier host objects from now on.
-    pub(crate) fn begin_life(&mut self) {
-        self.life = short_id(self.state.nonce, &self.view().generation().to_be_bytes());
+    pub(crate) fn reset_instance_id(&mut self) {
+        self.instance_id = short_id(self.state.nonce, &self.view().generation().to_be_bytes());
     }
 
     /// Everything that the host holds now. A clone of the view stays as it is.
@@ -215,7 +215,7 @@ impl Host {
     /// The number of other participants that are present and alive, as far as this host knows.
     pub fn others_alive(&self) -> usize {
         let is_alive = |copy: &Replica| {
-            let state = copy.rare.member_state;
+            let state = copy.extras.member_state;
             copy.status == Status::Present
                 && matches!(state, MemberState::Alive | MemberState::Suspect)
         };
@@ -257,7 +257,7 @@ impl Host {
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let request = self.peers.next_request(self.state.total(), terms);
         if request.needs_full_sketch(&self.state) {
-            self.state.keep_sums();
+            self.state.track_full_sketch();
         }
         let peer = terms.stream.filter(|stream| !stream.is_pull).and_then(|stream| stream.peer);
         let held = peer.and_then(|peer| self.held_by(peer));

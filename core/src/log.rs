@@ -6,6 +6,7 @@
 
 mod after;
 pub(crate) mod batches;
+mod blocking;
 pub(crate) mod checksum;
 mod compaction;
 pub(crate) mod index;
@@ -14,7 +15,6 @@ pub(crate) mod scan;
 mod store;
 pub(crate) mod subject;
 mod tally;
-mod tangle;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -22,7 +22,7 @@ use alloc::vec::Vec;
 pub(crate) use crate::log::after::After;
 use crate::log::checksum::Checksum;
 use crate::log::index::{Index, KeyHasher};
-use crate::log::memory::{SMALL, SMALL_LEN, Size};
+use crate::log::memory::{MAX_SMALL_ENTRIES, MAX_SMALL_LEN, Size};
 use crate::log::scan::Scan;
 use crate::log::store::{Store, find_in};
 use crate::log::subject::{Subject, Update};
@@ -82,7 +82,7 @@ impl Log {
 
     /// Keep the checksum up to date from now on. Most hosts never exchange messages with the owners
     /// of most copies, so they never need the checksums of these.
-    pub(crate) fn keep_checksum(&mut self, hasher: &KeyHasher) {
+    pub(crate) fn track_checksum(&mut self, hasher: &KeyHasher) {
         if self.tally.checksum.is_none() {
             let mut checksum = Checksum::default();
             for entry in self.after(0) {
@@ -127,8 +127,8 @@ impl Log {
         small.reserve_exact(entry.bytes.len());
         small.extend_from_slice(entry.bytes);
         let held = Scan::new(small).map(|(_, held)| tally.batches.len_of(&held));
-        if small.len() > SMALL_LEN || held.sum::<usize>() > SMALL {
-            self.begin_index(0, 0, hasher);
+        if small.len() > MAX_SMALL_LEN || held.sum::<usize>() > MAX_SMALL_ENTRIES {
+            self.build_index(0, 0, hasher);
         }
     }
 
@@ -136,28 +136,28 @@ impl Log {
     pub(crate) fn reserve(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         match &mut self.store {
             Store::Large(index) => Arc::make_mut(index).reserve(entries, len),
-            Store::Small(small) if entries <= SMALL && len <= SMALL_LEN => {
+            Store::Small(small) if entries <= MAX_SMALL_ENTRIES && len <= MAX_SMALL_LEN => {
                 small.reserve_exact(len);
             }
-            Store::Small(_) => self.begin_index(entries, len, hasher),
+            Store::Small(_) => self.build_index(entries, len, hasher),
         }
     }
 
     /// Give back the memory of [`reserve`](Log::reserve) that was not needed.
-    pub(crate) fn give_back(&mut self) {
+    pub(crate) fn release_unused(&mut self) {
         if let Store::Large(index) = &mut self.store
-            && index.is_too_roomy()
+            && index.is_table_oversized()
         {
             Arc::make_mut(index).shrink_keys_to_fit();
         }
     }
 
     /// Make an index, with room for `entries` more entries of `len` bytes together.
-    fn begin_index(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
+    fn build_index(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         let Store::Small(small) = &self.store else {
             return;
         };
-        let mut index = Index::with_room(Scan::new(small).count() + entries, small.len() + len);
+        let mut index = Index::with_capacity(Scan::new(small).count() + entries, small.len() + len);
         for (_, held) in Scan::new(small) {
             index.adopt(&held, &self.tally.batches, hasher);
         }

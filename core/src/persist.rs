@@ -5,7 +5,7 @@
 //!
 //! A store keeps records, one after the other. A [`Checkpoint`] contains everything that a host
 //! holds. After it come the changes of the host's own participant ([`unsaved`]), and between them
-//! the changes of other participants, as often as the program likes ([`Kept`]). A [`Recovery`]
+//! the changes of other participants, as often as the program likes ([`StoredCopies`]). A [`Recovery`]
 //! makes a host from these records again.
 //!
 //! ```
@@ -47,7 +47,7 @@ mod recovery;
 mod saving;
 mod snapshot;
 
-pub use checkpoint::{Checkpoint, Kept};
+pub use checkpoint::{Checkpoint, StoredCopies};
 pub use recovery::{Durability, Recovery};
 pub use saving::{Unsaved, end, fail, made, saved, stored, stored_view, unsaved, unsaved_len};
 pub use snapshot::{is_snapshot, snapshot};

@@ -90,10 +90,10 @@ impl Host {
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
         if message.sketch.is_some() {
             // The answer compares the peer's sketch with one that is made from these sums.
-            self.state.keep_sums();
+            self.state.track_full_sketch();
         }
         let peer = message.sender.short;
-        self.state.keep_checksums(peer);
+        self.state.track_checksums(peer);
         Applied { peer, seed: self.rng.u64(..), ..Applied::default() }
     }
 

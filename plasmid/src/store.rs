@@ -8,7 +8,7 @@ mod tests;
 
 use std::time::Duration;
 
-use plasmid_core::persist::{self, Checkpoint, Durability, Kept, Recovery};
+use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Host, Process};
 
 use crate::error::{Error, FileError};
@@ -33,7 +33,7 @@ pub(crate) struct Store {
     /// An error means that nothing is stored any more, because the file has failed or was closed.
     file: Result<File, Error>,
     /// A summary of the copies of other participants in the file.
-    kept: Kept,
+    kept: StoredCopies,
     /// The time at which their copies were last stored.
     kept_at: Option<Duration>,
     /// The number of bytes by which the last checkpoint was longer than expected.
@@ -71,7 +71,7 @@ impl Store {
         let checkpoint = Checkpoint::new(&mut host);
         let file = File::create(disk, path, number, process.nonce, checkpoint.records())?;
         let mut store = Store {
-            kept: Kept::new(&checkpoint),
+            kept: StoredCopies::new(&checkpoint),
             kept_at: None,
             surplus: file.len().saturating_sub(Checkpoint::expected_len(&host) as u64),
             file: Ok(file),
@@ -183,7 +183,7 @@ impl Store {
         let file = std::mem::replace(&mut self.file, Err(Error::Closed))?;
         let (checkpoint, expected) =
             host.write(|host| (Checkpoint::new(host), Checkpoint::expected_len(host) as u64))?;
-        self.kept = Kept::new(&checkpoint);
+        self.kept = StoredCopies::new(&checkpoint);
         let file = file.replace(self.nonce, checkpoint.records())?;
         self.surplus = file.len().saturating_sub(expected);
         self.file = Ok(file);

@@ -14,7 +14,7 @@ use crate::log::memory::Size;
 use crate::replica::catch_up;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::fragments;
-use crate::replica::state::{Others, State};
+use crate::replica::state::{OtherUsage, State};
 use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
 use crate::wire::delta::{ParticipantDelta, Piece};
@@ -60,7 +60,7 @@ pub(crate) fn apply(
 /// How far a copy is: what it has reached and checked, and the bytes of its next update.
 fn progress(copy: &Replica) -> (((u64, u64), u64), usize) {
     let checked_to = copy.catch_up().map_or(0, |catch_up| catch_up.checked_to);
-    let fragment = copy.rare.fragment.as_ref().map_or(0, |fragment| fragment.len());
+    let fragment = copy.extras.partial.as_ref().map_or(0, |partial| partial.len());
     ((copy.reached(), checked_to), fragment)
 }
 
@@ -86,14 +86,14 @@ fn apply_with_retries(
             // If room was made, it must be used at once, before another piece takes it.
             Outcome::FragmentLimit => {
                 applied.discarded_partials += 1;
-                if !state.give_up_fragment(short) {
+                if !state.discard_partial(short) {
                     return false;
                 }
             }
             // Only a participant that calls gets the place of another one.
             Outcome::ParticipantLimit => {
                 let is_peer = short == applied.peer;
-                replaced = state.silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
+                replaced = state.pick_silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
                 if replaced.is_none() {
                     return false;
                 }
@@ -131,7 +131,7 @@ fn try_apply(
             Target { copy, before: max_version, settings, others, evicted: &mut evicted };
         target.apply(updates, catch_up)
     });
-    let is_empty = |copy: &Replica| copy.max_version == 0 && copy.rare.fragment.is_none();
+    let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
         // Nothing was applied, so there is nothing to remember of this participant.
@@ -151,7 +151,7 @@ fn try_apply(
     state.forget_departed();
     if outcome == Outcome::Complete && updates.to > max_version && !is_new {
         // A participant that writes is alive.
-        state.hear(short, updates.generation as u16, 0, None);
+        state.note_alive(short, updates.generation as u16, 0, None);
     }
     outcome
 }
@@ -202,7 +202,7 @@ fn accept(
     if joins && !can_replace && state.present() as u64 >= state.config.limits.participants {
         return Err(Outcome::ParticipantLimit);
     }
-    if joins && copy.is_none() && !state.has_room_for(updates.id) {
+    if joins && copy.is_none() && !state.has_space_for(updates.id) {
         return Err(Outcome::Skipped);
     }
     Ok((max_version, catch_up))
@@ -226,7 +226,7 @@ struct Target<'a> {
     /// The version of the copy before this delta.
     before: u64,
     settings: Settings<'a>,
-    others: &'a Others,
+    others: &'a OtherUsage,
     /// The participants that the updates evict, and their generations.
     evicted: &'a mut Vec<(Box<[u8]>, u64)>,
 }
@@ -238,7 +238,7 @@ impl Target<'_> {
         }
         self.copy.set_catch_up(catch_up);
         if let Some(keep) = &updates.keep {
-            self.copy.check(keep);
+            self.copy.apply_keep_list(keep);
         }
         let mut outcome = self.append_all(updates.entries.after(self.before));
         if outcome == Outcome::Complete {
@@ -259,7 +259,7 @@ impl Target<'_> {
     /// its history.
     fn shrink(&mut self, updates: &ParticipantDelta<'_>) {
         let is_compact = |entry: Entry<'_>| matches!(entry.body, Body::Compact { .. });
-        if self.copy.rare.compact_to > 0 && updates.entries.clone().any(is_compact) {
+        if self.copy.extras.compact_to > 0 && updates.entries.clone().any(is_compact) {
             self.copy.log.drop_superseded(self.settings.hasher);
         }
     }
@@ -271,7 +271,7 @@ impl Target<'_> {
         let copy = &mut *self.copy;
         let free = config.limits.participant_bytes.saturating_sub(copy.log.memory() as u64);
         let has_space = (copy.log.keys() + size.keys) as u64 <= config.limits.keys_per_participant
-            && size.most() as u64 <= free.min(self.others.room(copy, config));
+            && size.max_growth() as u64 <= free.min(self.others.free_bytes(copy, config));
         if has_space {
             copy.log.reserve(size.entries, size.len, hasher);
         }
@@ -283,12 +283,12 @@ impl Target<'_> {
         for entry in entries {
             if is_simple(&entry) {
                 self.copy.log.append(&entry, config.state.history, hasher);
-                self.copy.reach(entry.version);
+                self.copy.advance_to(entry.version);
             } else if !self.append(&entry) {
                 return Outcome::Skipped;
             }
         }
-        self.copy.log.give_back();
+        self.copy.log.release_unused();
         Outcome::Complete
     }
 
@@ -304,11 +304,11 @@ impl Target<'_> {
             Body::Evict { participant, generation } => {
                 evicted.push((participant.into(), generation));
             }
-            Body::Compact { up_to } => copy.must_compact(up_to),
+            Body::Compact { up_to } => copy.schedule_compaction(up_to),
             Body::One(_) | Body::Batch(_) | Body::Card(_) => {}
         }
         copy.log.append(entry, settings.config.state.history, settings.hasher);
-        copy.reach(entry.version);
+        copy.advance_to(entry.version);
         true
     }
 
@@ -317,7 +317,7 @@ impl Target<'_> {
     fn make_space(&mut self, entry: &Entry<'_>) -> bool {
         let Target { copy, before, settings, others, .. } = self;
         let has_space = |copy: &Replica| {
-            copy.check_room(entry, *settings, others.room(copy, settings.config), 0).is_ok()
+            copy.check_limits(entry, *settings, others.free_bytes(copy, settings.config), 0).is_ok()
         };
         if has_space(copy) {
             return true;

@@ -17,7 +17,7 @@ pub(super) fn apply_shared(
     short: ShortId,
 ) -> Outcome {
     let key = updates.id;
-    if state.at(short).is_some_and(|copy| !copy.holds(key)) {
+    if state.at(short).is_some_and(|copy| !copy.is_shared_key(key)) {
         // Another key has the same short id.
         return Outcome::Skipped;
     }
@@ -39,7 +39,7 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
         return Outcome::Complete;
     }
     let has_space = state.config.limits.check_op(Op { key, value }).is_ok()
-        && state.check_shared_room(held, key, entry).is_ok();
+        && state.check_shared_limits(held, key, entry).is_ok();
     if !has_space || state.refuses(entry.version, Some(writer)) {
         return Outcome::Skipped;
     }
@@ -55,16 +55,16 @@ fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'
         return Outcome::Skipped;
     }
     if state.at(short).is_none() {
-        if !state.has_room_for_unfinished() {
+        if !state.can_start_partial() {
             return Outcome::FragmentLimit;
         }
         state.insert(short, Replica::new_shared(key));
     }
     let added = state.change_quietly(short, |copy, settings, others| {
-        let held = copy.rare.fragment.as_ref().map(|fragment| fragment.version());
+        let held = copy.extras.partial.as_ref().map(|partial| partial.version());
         if held.is_some_and(|held| held < piece.version) {
             // Nobody needs the rest of a value that was replaced.
-            copy.rare.clear(|rare| rare.fragment = None);
+            copy.extras.clear(|extras| extras.partial = None);
         }
         add_fragment(copy, piece, settings.config, others)
     });

@@ -337,7 +337,7 @@ impl RequestSections {
             if let Some(progress) = copy.catch_up() {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
             }
-            if let Some(fragment) = &copy.rare.fragment {
+            if let Some(fragment) = &copy.extras.partial {
                 let (version, len) = (fragment.version(), fragment.len() as u64);
                 FragmentLine { short, version, len }.put(fragments);
             }
@@ -394,7 +394,7 @@ fn heard(
         .take(MAX_HEARD_CANDIDATES)
         .filter(|(short, _)| !is_first(*short));
     let others = first.into_iter().chain(others).filter_map(|(short, copy)| {
-        let evidence = copy.rare.evidence.as_ref()?;
+        let evidence = copy.extras.evidence.as_ref()?;
         // A participant without a clock never says how far it is, but it is alive all the same.
         let (at, version) = evidence.seen.or(evidence.heard_at.map(|at| (at, 0)))?;
         Some(line(short, copy, now.saturating_sub(at).saturating_add(step), version))

@@ -4,8 +4,8 @@ use alloc::sync::Arc;
 
 use crate::config::Config;
 use crate::replica::copy::Replica;
-use crate::replica::fragments::{self, FRAGMENT_COST, Fragment};
-use crate::replica::state::Others;
+use crate::replica::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
+use crate::replica::state::OtherUsage;
 use crate::wire::delta::Piece;
 
 /// The result of applying the updates of one participant.
@@ -27,28 +27,28 @@ pub(super) fn add_fragment(
     copy: &mut Replica,
     piece: &Piece<'_>,
     config: &Config,
-    others: &Others,
-) -> Result<Option<Arc<Fragment>>, Outcome> {
+    others: &OtherUsage,
+) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
     // Of two writes of a shared key with equal versions, each can be the one that wins.
     if piece.version < copy.max_version || piece.version == copy.max_version && !copy.is_shared {
         return Ok(None);
     }
     let limits = &config.limits;
-    let max_len = limits.fragment_bytes.saturating_sub(FRAGMENT_COST as u64);
-    let space = fragments::Room {
-        len: max_len.saturating_sub(others.fragment_bytes as u64),
-        max: limits.message_bytes.min(max_len),
+    let max_len = limits.fragment_bytes.saturating_sub(PARTIAL_UPDATE_COST as u64);
+    let space = fragments::Capacity {
+        free_bytes: max_len.saturating_sub(others.fragment_bytes as u64),
+        max_update_bytes: limits.message_bytes.min(max_len),
         refusals: others.refusals,
     };
-    match copy.rare.change(|rare| fragments::take(&mut rare.fragment, piece, space)) {
+    match copy.extras.change(|extras| fragments::add(&mut extras.partial, piece, space)) {
         fragments::Outcome::Full => return Err(Outcome::FragmentLimit),
         fragments::Outcome::TooLarge => return Err(Outcome::Skipped),
         fragments::Outcome::Ignored => return Ok(None),
-        fragments::Outcome::Taken => {}
+        fragments::Outcome::Added => {}
     }
-    let is_whole = |fragment: &Arc<Fragment>| fragment.whole().is_some();
-    if !copy.rare.fragment.as_ref().is_some_and(is_whole) {
+    let is_whole = |partial: &Arc<PartialUpdate>| partial.whole().is_some();
+    if !copy.extras.partial.as_ref().is_some_and(is_whole) {
         return Ok(None);
     }
-    Ok(copy.rare.change(|rare| rare.fragment.take()))
+    Ok(copy.extras.change(|extras| extras.partial.take()))
 }

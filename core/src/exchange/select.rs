@@ -10,7 +10,7 @@ use fastrand::Rng;
 use crate::config::Ordering;
 use crate::exchange::compare::Missing;
 use crate::exchange::decide::Payload;
-use crate::log::scan::Room;
+use crate::log::scan::Quota;
 use crate::replica::copy::Replica;
 use crate::wire::delta::{Piece, Trailer, put_header};
 use crate::wire::entry::Entry;
@@ -99,7 +99,7 @@ pub(crate) fn select(
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     out.section(tag::DELTA, share.bytes, expected.min(share.bytes), |out, bytes| {
         if is_stream {
-            stream(out, &missing, Room { bytes, entries: MAX_STREAM_UPDATES })
+            stream(out, &missing, Quota { bytes, entries: MAX_STREAM_UPDATES })
         } else {
             datagram(out, &missing, order, rng, DeltaBudget { bytes, ..share })
         }
@@ -112,7 +112,7 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     if order.ordering == Ordering::Depth {
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
-            (!order.is_first(missing), core::cmp::Reverse(missing.updates.left()))
+            (!order.is_first(missing), core::cmp::Reverse(missing.updates.remaining()))
         });
     }
 }
@@ -139,7 +139,7 @@ fn datagram(
     // of the room. Otherwise a steady stream of small updates could hold it up for ever.
     let reserved = if fragmented.is_some() && rng.bool() { space / 2 } else { 0 };
     let start = out.len();
-    let mut free = Room { bytes: space - reserved, entries: usize::MAX };
+    let mut free = Quota { bytes: space - reserved, entries: usize::MAX };
     let fits: Vec<Fit> = match order.ordering {
         Ordering::Depth => missing.iter().map(|missing| missing.put(out, &mut free)).collect(),
         Ordering::Breadth => breadth(out, missing, order, rng, free),
@@ -161,7 +161,7 @@ fn datagram(
 
 /// Write the delta of a message on a stream: all updates of the first participant, then all of the
 /// next, until the room is used up. The next message continues there.
-fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Room) -> Omitted {
+fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitted {
     let (start, mut omitted) = (out.len(), Omitted::default());
     for missing in missing {
         if omitted.first.is_none() {
@@ -185,10 +185,10 @@ fn breadth(
     missing: &[Missing<'_>],
     order: Order,
     rng: &mut Rng,
-    mut space: Room,
+    mut space: Quota,
 ) -> Vec<Fit> {
     // First, find out how many updates of each participant fit.
-    let mut shares: Vec<Room> = missing.iter().map(|_| Room { bytes: 0, entries: 0 }).collect();
+    let mut shares: Vec<Quota> = missing.iter().map(|_| Quota { bytes: 0, entries: 0 }).collect();
     let mut keeps: Vec<Option<EncodedKeepList>> = missing.iter().map(|_| None).collect();
     let mut active: Vec<_> =
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
@@ -273,12 +273,12 @@ impl<'a> Missing<'a> {
 
     /// Append what the peer lacks of this participant, as far as there is room, and reduce the
     /// room.
-    fn put(&self, out: &mut Vec<u8>, space: &mut Room) -> Fit {
+    fn put(&self, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
         self.put_with(self.keep_list(space.bytes), out, space)
     }
 
     /// Append it with this keep list. `None`: the keep list does not fit, so nothing does.
-    fn put_with(&self, keep: Option<EncodedKeepList>, out: &mut Vec<u8>, space: &mut Room) -> Fit {
+    fn put_with(&self, keep: Option<EncodedKeepList>, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
         let start = out.len();
         let written = keep.and_then(|keep| self.try_put(out, *space, &keep));
         let (fit, entries) = written.unwrap_or((Fit::Nothing, 0));
@@ -295,7 +295,7 @@ impl<'a> Missing<'a> {
     fn try_put(
         &self,
         out: &mut Vec<u8>,
-        space: Room,
+        space: Quota,
         keep: &EncodedKeepList,
     ) -> Option<(Fit, usize)> {
         let start = out.len();
@@ -329,17 +329,17 @@ impl<'a> Missing<'a> {
         let used = out.len() - start + varint::len(horizon);
         out.truncate(header_end);
         let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
-        let cut = self.updates.cut(Room { bytes, ..space });
+        let prefix = self.updates.prefix(Quota { bytes, ..space });
 
-        let to = if cut.refused.is_none() { all } else { cut.last.max(from) };
+        let to = if prefix.next_len.is_none() { all } else { prefix.last.max(from) };
         if to == from && keep_list.is_empty() {
             return None;
         }
-        varint::put(out, cut.len as u64);
-        self.updates.copy(cut.len, out);
+        varint::put(out, prefix.len as u64);
+        self.updates.copy(prefix.len, out);
         trailer(to).put(out);
-        let is_all = cut.refused.is_none() && keep.is_complete;
-        Some((if is_all { Fit::All } else { Fit::Part }, cut.count))
+        let is_all = prefix.next_len.is_none() && keep.is_complete;
+        Some((if is_all { Fit::All } else { Fit::Part }, prefix.count))
     }
 
     /// The keep list for a participant delta of at most `room` bytes. It takes at most half of the

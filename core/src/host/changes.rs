@@ -8,10 +8,10 @@ use alloc::vec::Vec;
 
 use crate::host::Host;
 use crate::host::change::{Change, Filter, Origin};
-use crate::host::cursor::{Cursor, Done, Start};
+use crate::host::cursor::{Cursor, Progress, Start};
 use crate::log::subject::Subject;
 use crate::replica::copy::Replica;
-use crate::replica::journal::{Fate, Forgotten, Standing};
+use crate::replica::journal::{CopyState, Forgotten, ForgottenKind};
 use crate::replica::member_state::MemberState;
 use crate::replica::state::State;
 use crate::replica::status::Status;
@@ -61,40 +61,42 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
-        let life = self.life;
+        let instance_id = self.instance_id;
         let journal = &self.state.journal;
         let end = journal.end();
         let known = cursor.and_then(Cursor::decode).filter(|cursor| {
-            let is_ours = cursor.life == life && !cursor.is_beyond(end);
+            let is_ours = cursor.instance_id == instance_id && !cursor.is_beyond(end);
             is_ours
                 && match cursor.from {
-                    Start::Place(place) | Start::Stale(place) => {
-                        journal.forgotten_since(place).is_some()
+                    Start::Position(position) | Start::Stale(position) => {
+                        journal.forgotten_since(position).is_some()
                     }
                     Start::Nothing => true,
                 }
         });
         let is_refused = cursor.is_some() && known.is_none();
         let list = is_refused.then_some(Change::Reset).into_iter().collect();
-        let begun = match known {
-            None => Cursor { life, from: Start::Nothing, to: end, done: None },
-            Some(Cursor { from: Start::Place(place), .. }) if !journal.reaches(place) => {
-                Cursor { life, from: Start::Stale(place), to: end, done: None }
+        let pass = match known {
+            None => Cursor { instance_id, from: Start::Nothing, to: end, progress: None },
+            Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
+                Cursor { instance_id, from: Start::Stale(position), to: end, progress: None }
             }
             // A new pass goes up to the present end of the journal.
-            Some(cursor) if cursor.done.is_none() => Cursor { to: end, ..cursor },
+            Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
             Some(cursor) => cursor,
         };
         // Every later change gets a record of its own.
         self.state.journal.issue();
-        let mut page = Page { state: &self.state, begun, filter, limit: limit.max(1), list };
-        let done = page.fill();
+        let mut page = Page { state: &self.state, pass, filter, limit: limit.max(1), list };
+        let progress = page.fill();
         let list = page.list;
-        let cursor = match done {
-            Some(done) => Cursor { done: Some(done), ..begun },
-            None => Cursor { life, from: Start::Place(begun.to), to: begun.to, done: None },
+        let cursor = match progress {
+            Some(progress) => Cursor { progress: Some(progress), ..pass },
+            None => {
+                Cursor { instance_id, from: Start::Position(pass.to), to: pass.to, progress: None }
+            }
         };
-        let more = done.is_some() || begun.to < end;
+        let more = progress.is_some() || pass.to < end;
         Changes { list, cursor: cursor.encode(), more }
     }
 
@@ -119,7 +121,7 @@ impl Host {
 /// A page that is being filled.
 struct Page<'a, 'f> {
     state: &'a State,
-    begun: Cursor,
+    pass: Cursor,
     filter: Filter<'f>,
     limit: usize,
     list: Vec<Change<'a>>,
@@ -127,7 +129,7 @@ struct Page<'a, 'f> {
 
 /// The news about one participant, for one reader.
 #[derive(Clone, Copy)]
-struct News {
+struct Report {
     /// The event that the reader is told first, if there is one.
     event: Option<Event>,
     /// The reader is told whether the participant is alive.
@@ -148,39 +150,39 @@ enum Event {
 
 impl<'a> Page<'a, '_> {
     /// Fill the page. If there is more, this returns the place where the page ends.
-    fn fill(&mut self) -> Option<Done> {
+    fn fill(&mut self) -> Option<Progress> {
         let state = self.state;
-        if self.begun.done.is_none() {
+        if self.pass.progress.is_none() {
             self.conflict();
             self.forgotten();
         }
-        match self.begun.from {
-            Start::Place(place) => {
-                let changed = state.journal.since(place);
+        match self.pass.from {
+            Start::Position(position) => {
+                let changed = state.journal.since(position);
                 let changed = changed.range(self.first()..);
                 let known = changed.filter_map(|(short, before)| {
                     let copy = state.shown(state.at(*short)?);
-                    Some((*short, copy, News::since(copy, *before)))
+                    Some((*short, copy, Report::since(copy, *before)))
                 });
                 self.participants(known)
             }
-            Start::Stale(place) => {
-                let changed = self.rest().filter(move |(_, copy)| copy.changed_at > place);
+            Start::Stale(position) => {
+                let changed = self.rest().filter(move |(_, copy)| copy.changed_at > position);
                 self.participants(changed.map(|(short, copy)| {
                     let copy = state.shown(copy);
-                    (short, copy, News::all(copy, Event::Replace))
+                    (short, copy, Report::all(copy, Event::Replace))
                 }))
             }
             Start::Nothing => self.participants(self.rest().map(|(short, copy)| {
                 let copy = state.shown(copy);
-                (short, copy, News::all(copy, Event::Join))
+                (short, copy, Report::all(copy, Event::Join))
             })),
         }
     }
 
     /// The participant where the last page stopped.
     fn first(&self) -> ShortId {
-        self.begun.done.map_or(0, |done| done.short)
+        self.pass.progress.map_or(0, |progress| progress.short)
     }
 
     /// All copies from that participant on.
@@ -192,8 +194,8 @@ impl<'a> Page<'a, '_> {
     /// Tell the reader about conflicts since its last visit.
     fn conflict(&mut self) {
         let own = self.state.own();
-        if let Start::Place(place) | Start::Stale(place) = self.begun.from
-            && self.state.journal.has_conflict_since(place)
+        if let Start::Position(position) | Start::Stale(position) = self.pass.from
+            && self.state.journal.has_conflict_since(position)
             && self.wants(&own.id)
         {
             self.list.push(Change::Conflict(origin(own)));
@@ -203,17 +205,17 @@ impl<'a> Page<'a, '_> {
     /// Tell the reader about participants that left or were evicted, and about shared keys that the
     /// reader may still show, if the host has forgotten them since.
     fn forgotten(&mut self) {
-        let (Start::Place(place) | Start::Stale(place)) = self.begun.from else {
+        let (Start::Position(position) | Start::Stale(position)) = self.pass.from else {
             return;
         };
-        for gone in self.state.journal.forgotten_since(place).into_iter().flatten() {
-            let Forgotten { id, generation, fate } = gone;
-            let is_shared = matches!(fate, Fate::Shared(_));
+        for gone in self.state.journal.forgotten_since(position).into_iter().flatten() {
+            let Forgotten { id, generation, kind } = gone;
+            let is_shared = matches!(kind, ForgottenKind::Shared(_));
             let origin = Origin { participant: id, generation: *generation, version: 0, is_shared };
-            let change = match fate {
-                Fate::Shared(key) => Change::Delete { origin, key },
-                Fate::Gone(Status::Evicted) => Change::Evict(origin),
-                Fate::Gone(_) => Change::Leave(origin),
+            let change = match kind {
+                ForgottenKind::Shared(key) => Change::Delete { origin, key },
+                ForgottenKind::Participant(Status::Evicted) => Change::Evict(origin),
+                ForgottenKind::Participant(_) => Change::Leave(origin),
             };
             if self.wants(id) && change.key().is_none_or(|key| self.has_prefix(key)) {
                 self.list.push(change);
@@ -232,14 +234,19 @@ impl<'a> Page<'a, '_> {
     /// Tell the reader about each participant until the page is full.
     fn participants(
         &mut self,
-        mut all: impl Iterator<Item = (ShortId, &'a Replica, News)>,
-    ) -> Option<Done> {
-        all.find_map(|(short, copy, news)| self.participant(short, copy, news))
+        mut all: impl Iterator<Item = (ShortId, &'a Replica, Report)>,
+    ) -> Option<Progress> {
+        all.find_map(|(short, copy, report)| self.participant(short, copy, report))
     }
 
     /// Tell the reader about one participant. If the page is full, this returns the place where it
     /// ends.
-    fn participant(&mut self, short: ShortId, copy: &'a Replica, news: News) -> Option<Done> {
+    fn participant(
+        &mut self,
+        short: ShortId,
+        copy: &'a Replica,
+        report: Report,
+    ) -> Option<Progress> {
         if copy.is_shared {
             return self.shared(short, copy);
         }
@@ -247,54 +254,63 @@ impl<'a> Page<'a, '_> {
             return None;
         }
         let generation = copy.generation;
-        let (news, start) = match self.begun.done.filter(|done| done.short == short) {
-            Some(Done { version: u64::MAX, .. }) => return None,
-            Some(done) if done.generation == generation && done.is_whole => {
-                (News { event: None, has_state: false, is_whole: true, after: 0 }, done.version)
-            }
-            Some(done) if done.generation == generation && news.continues(copy, &done) => {
-                (news, news.after.max(done.version))
+        let (report, start) = match self.pass.progress.filter(|progress| progress.short == short) {
+            Some(Progress { version: u64::MAX, .. }) => return None,
+            Some(progress) if progress.generation == generation && progress.is_whole => (
+                Report { event: None, has_state: false, is_whole: true, after: 0 },
+                progress.version,
+            ),
+            Some(progress)
+                if progress.generation == generation && report.continues(copy, &progress) =>
+            {
+                (report, report.after.max(progress.version))
             }
             Some(_) => {
                 // The last page said something about this participant that is no longer true.
-                let news = News::all(copy, Event::Replace);
-                self.event(copy, news);
-                (news, news.after)
+                let report = Report::all(copy, Event::Replace);
+                self.event(copy, report);
+                (report, report.after)
             }
             None if self.list.len() >= self.limit && short > 0 => {
                 // The next page begins with this participant.
-                let before = Done { short: short - 1, version: u64::MAX, ..Done::default() };
+                let before =
+                    Progress { short: short - 1, version: u64::MAX, ..Progress::default() };
                 return Some(before);
             }
             None => {
-                self.event(copy, news);
-                (news, news.after)
+                self.event(copy, report);
+                (report, report.after)
             }
         };
         let mut at = start;
         for entry in copy.log.after(start) {
             // Each page has at least one entry, because the event before it can fill the page.
             if self.list.len() >= self.limit && at > start {
-                return Some(Done { short, generation, version: at, is_whole: news.is_whole });
+                return Some(Progress {
+                    short,
+                    generation,
+                    version: at,
+                    is_whole: report.is_whole,
+                });
             }
-            self.entry(copy, &entry, news.is_whole);
+            self.entry(copy, &entry, report.is_whole);
             at = entry.version;
         }
         None
     }
 
     /// Tell the reader about one shared key.
-    fn shared(&mut self, short: ShortId, copy: &'a Replica) -> Option<Done> {
-        if self.begun.done.is_some_and(|done| done.short == short) {
+    fn shared(&mut self, short: ShortId, copy: &'a Replica) -> Option<Progress> {
+        if self.pass.progress.is_some_and(|progress| progress.short == short) {
             return None;
         }
         if self.list.len() >= self.limit && short > 0 {
-            return Some(Done { short: short - 1, version: u64::MAX, ..Done::default() });
+            return Some(Progress { short: short - 1, version: u64::MAX, ..Progress::default() });
         }
         let (key, version) = (&*copy.id, copy.max_version);
         let shared = copy.shared()?;
         // A new reader need not hear of deleted keys.
-        let is_new = matches!(self.begun.from, Start::Nothing);
+        let is_new = matches!(self.pass.from, Start::Nothing);
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
@@ -307,15 +323,15 @@ impl<'a> Page<'a, '_> {
         None
     }
 
-    fn event(&mut self, copy: &'a Replica, news: News) {
+    fn event(&mut self, copy: &'a Replica, report: Report) {
         let origin = origin(copy);
-        self.list.extend(news.event.map(|event| match event {
+        self.list.extend(report.event.map(|event| match event {
             Event::Join => Change::Join(origin),
             Event::Leave => Change::Leave(origin),
             Event::Evict => Change::Evict(origin),
             Event::Replace => Change::Replace(origin),
         }));
-        self.list.extend(news.has_state.then(|| match copy.rare.member_state {
+        self.list.extend(report.has_state.then(|| match copy.extras.member_state {
             MemberState::Alive => Change::Recover(origin),
             MemberState::Suspect => Change::Suspect(origin),
             MemberState::Failed => Change::Fail(origin),
@@ -329,8 +345,8 @@ impl<'a> Page<'a, '_> {
         for op in entry.ops() {
             let is_newest =
                 || copy.log.is_newest(Subject::Key(op.key), entry.version, &self.state.hasher);
-            let is_told = op.value.is_some() || !is_whole;
-            if is_told && self.has_prefix(op.key) && is_newest() {
+            let is_reported = op.value.is_some() || !is_whole;
+            if is_reported && self.has_prefix(op.key) && is_newest() {
                 self.list.push(match op.value {
                     Some(value) => Change::Set { origin, key: op.key, value },
                     None => Change::Delete { origin, key: op.key },
@@ -345,7 +361,7 @@ fn origin(copy: &Replica) -> Origin<'_> {
     Origin { participant: id, generation: *generation, version: *max_version, is_shared: false }
 }
 
-impl News {
+impl Report {
     /// Every key of the participant. `event` tells the reader why, if the participant is present.
     fn all(copy: &Replica, event: Event) -> Self {
         let event = match copy.status {
@@ -354,31 +370,31 @@ impl News {
             Status::Evicted => Event::Evict,
         };
         // Readers know that a participant is alive when it joins.
-        let has_state = copy.rare.member_state != MemberState::Alive;
-        News { event: Some(event), has_state, is_whole: true, after: 0 }
+        let has_state = copy.extras.member_state != MemberState::Alive;
+        Report { event: Some(event), has_state, is_whole: true, after: 0 }
     }
 
     /// The news since the copy stood at `before`.
-    fn since(copy: &Replica, before: Standing) -> Self {
+    fn since(copy: &Replica, before: CopyState) -> Self {
         let is_same = (copy.first_generation()..=copy.generation).contains(&before.generation)
             && before.status == Some(copy.status);
-        let has_all_deletes = copy.rare.forgotten_deletes <= before.version;
+        let has_all_deletes = copy.extras.forgotten_deletes <= before.version;
         match before.status {
             Some(Status::Present) if is_same && has_all_deletes => {
-                let has_state = before.member_state != Some(copy.rare.member_state);
-                News { event: None, has_state, is_whole: false, after: before.version }
+                let has_state = before.member_state != Some(copy.extras.member_state);
+                Report { event: None, has_state, is_whole: false, after: before.version }
             }
-            Some(Status::Present) => News::all(copy, Event::Replace),
+            Some(Status::Present) => Report::all(copy, Event::Replace),
             // The participant is still gone.
             Some(_) if is_same => {
-                News { event: None, has_state: false, is_whole: true, after: u64::MAX }
+                Report { event: None, has_state: false, is_whole: true, after: u64::MAX }
             }
-            _ => News::all(copy, Event::Join),
+            _ => Report::all(copy, Event::Join),
         }
     }
 
     /// Whether the next page can continue where the last one stopped.
-    fn continues(&self, copy: &Replica, done: &Done) -> bool {
-        !self.is_whole && copy.rare.forgotten_deletes <= done.version
+    fn continues(&self, copy: &Replica, progress: &Progress) -> bool {
+        !self.is_whole && copy.extras.forgotten_deletes <= progress.version
     }
 }

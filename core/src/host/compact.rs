@@ -37,7 +37,7 @@ impl Host {
         self.check_writable()?;
         Limit::Version.check(up_to.unwrap_or(0), 0, self.own().max_version)?;
         if up_to.is_none() && self.own().log.dead() > 0 {
-            self.untangle(self.own().max_version);
+            self.rewrite_blocking_batches(self.own().max_version);
         }
         let own = self.own();
         let gc_version = own.gc_version;
@@ -52,7 +52,7 @@ impl Host {
 
     /// Compact the map if that makes enough room for the entry in `scratch`, which has that many
     /// changes. Returns whether there is enough room now.
-    pub(super) fn make_room(&mut self, changes: usize) -> bool {
+    pub(super) fn compact_to_fit(&mut self, changes: usize) -> bool {
         let log = &self.own().log;
         if !self.config().auto_compact || log.dead() == 0 || log.has_batches() {
             return false;
@@ -71,9 +71,9 @@ impl Host {
 
     /// Write the remaining values of tangled batches again, so that they do not stop a compaction
     /// up to `up_to`.
-    pub(crate) fn untangle(&mut self, up_to: u64) {
-        let (_, tangled) = self.own().log.compactable(up_to, &self.state.hasher);
-        for batch in tangled {
+    pub(crate) fn rewrite_blocking_batches(&mut self, up_to: u64) {
+        let (_, blocking) = self.own().log.compactable(up_to, &self.state.hasher);
+        for batch in blocking {
             let mut scratch = mem::take(&mut self.scratch);
             let own = self.own();
             let held = own.log.after(batch - 1).next().filter(|held| held.version == batch);
@@ -99,9 +99,9 @@ impl Host {
     }
 
     /// Compact the map without being asked to. No batch may stop the compaction.
-    pub(super) fn compact_by_itself(&mut self, up_to: Option<u64>) {
+    pub(super) fn auto_compact(&mut self, up_to: Option<u64>) {
         if let (Some(up_to), true) = (up_to, self.check_writable().is_ok()) {
-            self.untangle(up_to);
+            self.rewrite_blocking_batches(up_to);
         }
         // This fails only if the host cannot write at all.
         let _ = self.compact(up_to);
@@ -124,7 +124,7 @@ impl Host {
         }
         let acked = if is_urgent { None } else { self.acked_versions().min() };
         let up_to = acked.filter(|acked| *acked < own.max_version);
-        self.compact_by_itself(up_to);
+        self.auto_compact(up_to);
         let len = self.own().log.len();
         self.upkeep.next_compaction = len + len / 4;
     }

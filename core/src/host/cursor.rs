@@ -20,14 +20,14 @@ pub(crate) enum Start {
     /// The reader knows nothing yet.
     Nothing,
     /// The reader knows what the host held at that place of the journal.
-    Place(u64),
+    Position(u64),
     /// The same, but the journal has lost some records since then.
     Stale(u64),
 }
 
 /// The progress of a pass over the changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Done {
+pub(crate) struct Progress {
     /// The last participant that the reader was told about, or the place before the next one.
     pub(crate) short: ShortId,
     /// The generation that the reader was told about.
@@ -42,19 +42,19 @@ pub(crate) struct Done {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cursor {
     /// The host object that made the cursor.
-    pub(crate) life: u64,
+    pub(crate) instance_id: u64,
     pub(crate) from: Start,
     /// The end of the journal when the pass began. The next pass starts there.
     pub(crate) to: u64,
     /// The progress of the pass. `None`: the pass is complete, or has not begun.
-    pub(crate) done: Option<Done>,
+    pub(crate) progress: Option<Progress>,
 }
 
 impl Cursor {
     /// Whether the cursor names a place after the end of the journal.
     pub(crate) const fn is_beyond(&self, end: u64) -> bool {
         let from = match self.from {
-            Start::Place(place) | Start::Stale(place) => place,
+            Start::Position(position) | Start::Stale(position) => position,
             Start::Nothing => 0,
         };
         from > end || self.to > end
@@ -63,14 +63,14 @@ impl Cursor {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = Vec::from([VERSION]);
         let mut put = |number: u64| out.extend_from_slice(&number.to_be_bytes());
-        let (kind, place) = match self.from {
+        let (kind, position) = match self.from {
             Start::Nothing => (0, 0),
-            Start::Place(place) => (1, place),
-            Start::Stale(place) => (2, place),
+            Start::Position(position) => (1, position),
+            Start::Stale(position) => (2, position),
         };
-        let Done { short, generation, version, is_whole } = self.done.unwrap_or_default();
-        let is_done = u64::from(self.done.is_some()) + u64::from(is_whole);
-        [self.life, kind, place, self.to, is_done, short, generation, version]
+        let Progress { short, generation, version, is_whole } = self.progress.unwrap_or_default();
+        let progress_tag = u64::from(self.progress.is_some()) + u64::from(is_whole);
+        [self.instance_id, kind, position, self.to, progress_tag, short, generation, version]
             .into_iter()
             .for_each(&mut put);
         let crc = crc32c(&out);
@@ -89,23 +89,27 @@ impl Cursor {
             return None;
         }
         let mut next = || reader.u64().ok();
-        let life = next()?;
+        let instance_id = next()?;
         let from = match (next()?, next()?) {
             (0, 0) => Start::Nothing,
-            (1, place) => Start::Place(place),
-            (2, place) => Start::Stale(place),
+            (1, position) => Start::Position(position),
+            (2, position) => Start::Stale(position),
             _ => return None,
         };
         let to = next()?;
-        let is_done = next()?;
-        let done =
-            Done { short: next()?, generation: next()?, version: next()?, is_whole: is_done == 2 };
-        let done = match is_done {
-            0 if done == Done::default() => None,
-            1 | 2 => Some(done),
+        let progress_tag = next()?;
+        let progress = Progress {
+            short: next()?,
+            generation: next()?,
+            version: next()?,
+            is_whole: progress_tag == 2,
+        };
+        let progress = match progress_tag {
+            0 if progress == Progress::default() => None,
+            1 | 2 => Some(progress),
             _ => return None,
         };
-        reader.is_empty().then_some(Cursor { life, from, to, done })
+        reader.is_empty().then_some(Cursor { instance_id, from, to, progress })
     }
 }
 
@@ -114,15 +118,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_whole_cursor_reads_back() {
-        for from in [Start::Nothing, Start::Place(7), Start::Stale(7)] {
-            for done in [None, Some(Done { short: 3, generation: 4, version: 9, is_whole: true })] {
-                let cursor = Cursor { life: 5, from, to: 8, done };
+    fn only_an_intact_cursor_decodes() {
+        for from in [Start::Nothing, Start::Position(7), Start::Stale(7)] {
+            for progress in
+                [None, Some(Progress { short: 3, generation: 4, version: 9, is_whole: true })]
+            {
+                let cursor = Cursor { instance_id: 5, from, to: 8, progress };
                 let bytes = cursor.encode();
                 assert!(bytes.len() <= MAX_CURSOR_BYTES);
                 assert_eq!(Cursor::decode(&bytes), Some(cursor));
-                for cut in 0..bytes.len() {
-                    assert_eq!(Cursor::decode(&bytes[..cut]), None);
+                for len in 0..bytes.len() {
+                    assert_eq!(Cursor::decode(&bytes[..len]), None);
                 }
                 let mut longer = bytes.clone();
                 longer.push(0);

@@ -71,7 +71,7 @@ impl Durable {
     }
 
     /// Whether the host never writes again.
-    pub(crate) const fn is_over(&self) -> bool {
+    pub(crate) const fn is_read_only(&self) -> bool {
         self.has_failed || self.has_ended
     }
 
@@ -100,8 +100,8 @@ impl Durable {
 
     /// Make a change of the host's own participant.
     #[inline(never)]
-    pub(crate) fn make(&mut self, state: &mut State, change: &OwnChange<'_>) {
-        if self.is_over() {
+    pub(crate) fn change_own(&mut self, state: &mut State, change: &OwnChange<'_>) {
+        if self.is_read_only() {
             return;
         }
         self.push(|out| change.put(out));

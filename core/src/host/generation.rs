@@ -9,8 +9,8 @@
 //! until its twin has been silent for a minute. The twin has the greatest generation and continues.
 
 use crate::error::{Error, Limit};
-use crate::host::sent::Sent;
-use crate::host::{Host, Identity, Need};
+use crate::host::sent::SentVersions;
+use crate::host::{Host, Identity, RenewalReason};
 use crate::replica::change::OwnChange;
 use crate::replica::former::SILENCE_MS;
 use crate::replica::status::Status;
@@ -18,32 +18,37 @@ use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::short_id;
 
 /// The pause after the first new generation because of a twin. Each further one is twice as long.
-const PAUSE_MS: u64 = 2_000;
+const TWIN_BACKOFF_MS: u64 = 2_000;
 
 /// A host that overtakes a twin takes a generation above that of the twin by less than this. The
 /// generations of two processes differ by more when they start, unless they start at the same time.
-const OVERTAKEN_BY: u64 = 1 << 18;
+const MAX_OVERTAKE_GAP: u64 = 1 << 18;
 
 /// After so many new generations in a row, the host gives way to its twin.
 const MAX_ATTEMPTS: u32 = 3;
 
 /// The pause after a new generation because others lack the map. They show the map of an evicted
 /// participant for longer than that.
-const LOSS_PAUSE_MS: u64 = SILENCE_MS / 2;
+const BAD_COPIES_BACKOFF_MS: u64 = SILENCE_MS / 2;
 
 impl Host {
     /// React to an eviction of this host in `generation`. A host that is present comes back in a
     /// new generation. A host that had left stays away.
-    pub(super) fn outlive_eviction(&mut self, generation: u64) {
+    pub(super) fn handle_own_eviction(&mut self, generation: u64) {
         if self.own().status == Status::Left {
-            self.make(&OwnChange::Standing { generation, status: Status::Evicted, farewell: None });
+            self.change_own(&OwnChange::Membership {
+                generation,
+                status: Status::Evicted,
+                leave_entry: None,
+            });
         }
-        self.need_new_copies();
+        self.request_renewal();
     }
 
     /// Take a new generation soon, so that other hosts replace their copies.
-    pub(super) fn need_new_copies(&mut self) {
-        self.identity.need = self.identity.need.max(Some(Need::Lost));
+    pub(super) fn request_renewal(&mut self) {
+        self.identity.pending_renewal =
+            self.identity.pending_renewal.max(Some(RenewalReason::BadCopies));
     }
 
     /// React to news of another process that writes, or wrote, under this host's id.
@@ -56,10 +61,10 @@ impl Host {
         }
         if identity.attempts == 0 {
             let ahead = identity.seen.0.saturating_sub(generation);
-            identity.is_second = (1..OVERTAKEN_BY).contains(&ahead);
+            identity.is_second = (1..MAX_OVERTAKE_GAP).contains(&ahead);
         }
         identity.twin_at = now;
-        identity.need = Some(Need::Overtaken);
+        identity.pending_renewal = Some(RenewalReason::Overtaken);
         // From now on, the host knows what its file has forgotten.
         identity.taken_over = None;
         self.state.note_conflict();
@@ -67,7 +72,7 @@ impl Host {
 
     /// React to the news that a process with this host's id was alive `age_ms` ago. Its generation
     /// ends in `generation`.
-    pub(super) fn hear_of_twin(&mut self, generation: u16, age_ms: u64) {
+    pub(super) fn note_twin_alive(&mut self, generation: u16, age_ms: u64) {
         let seen = self.identity.seen.0;
         if seen > self.own().generation && seen as u16 == generation {
             let at = self.state.elapsed_ms.saturating_sub(age_ms);
@@ -76,38 +81,43 @@ impl Host {
     }
 
     /// Take the new generation that the host needs, or give way to a twin.
-    pub(super) fn keep_id(&mut self) {
-        let Some(need) = self.identity.need else {
+    pub(super) fn renew_if_due(&mut self) {
+        let Some(pending_renewal) = self.identity.pending_renewal else {
             return;
         };
-        if self.is_over() || self.own().status == Status::Evicted {
+        if self.is_read_only() || self.own().status == Status::Evicted {
             return;
         }
         let is_behind = self.identity.seen.0 > self.own().generation;
         let (now, identity) = (self.state.elapsed_ms, &mut self.identity);
-        if need == Need::Overtaken && identity.attempts >= MAX_ATTEMPTS && is_behind {
+        if pending_renewal == RenewalReason::Overtaken
+            && identity.attempts >= MAX_ATTEMPTS
+            && is_behind
+        {
             identity.is_fenced = true;
         }
-        let (since, pause) = match need {
+        let (since, backoff) = match pending_renewal {
             _ if identity.is_fenced => (Some(identity.twin_at), SILENCE_MS),
-            Need::Lost => (identity.raised_at, LOSS_PAUSE_MS),
-            Need::Overtaken if identity.attempts == 0 => (None, 0),
-            Need::Overtaken => (identity.raised_at, PAUSE_MS << (identity.attempts - 1)),
+            RenewalReason::BadCopies => (identity.renewed_at, BAD_COPIES_BACKOFF_MS),
+            RenewalReason::Overtaken if identity.attempts == 0 => (None, 0),
+            RenewalReason::Overtaken => {
+                (identity.renewed_at, TWIN_BACKOFF_MS << (identity.attempts - 1))
+            }
         };
-        if since.is_some_and(|since| now - since < pause) {
+        if since.is_some_and(|since| now - since < backoff) {
             return;
         }
         if identity.is_fenced {
             // If the twin comes back within a minute, the host gives way at once.
             identity.twin_at = now;
-        } else if need == Need::Overtaken {
+        } else if pending_renewal == RenewalReason::Overtaken {
             identity.attempts += 1;
         }
         // If no generation is left above the one that a message claims, this is no accident.
         let generation = self.next_generation();
         self.identity.is_fenced = generation.is_err();
         if let Ok(generation) = generation {
-            (self.identity.need, self.identity.raised_at) = (None, Some(now));
+            (self.identity.pending_renewal, self.identity.renewed_at) = (None, Some(now));
             self.take_generation(generation, self.own().status);
         }
     }
@@ -138,12 +148,12 @@ impl Host {
     /// [`Error::Limit`] if no greater generation is left, and [`Error::Store`] if the host's file
     /// has failed.
     pub fn renew(&mut self) -> Result<u64, Error> {
-        if self.is_over() {
+        if self.is_read_only() {
             return Err(Error::Store);
         }
         let generation = self.next_generation()?;
         let identity = &mut self.identity;
-        (identity.need, identity.raised_at, identity.is_fenced) = (None, None, false);
+        (identity.pending_renewal, identity.renewed_at, identity.is_fenced) = (None, None, false);
         self.take_generation(generation, Status::Present);
         Ok(generation)
     }
@@ -169,7 +179,7 @@ impl Host {
     /// has failed or was closed.
     pub fn rename(&mut self, id: &[u8]) -> Result<u64, Error> {
         Limit::IdBytes.check(id.len() as u64, 1, MAX_ID_BYTES as u64)?;
-        if self.is_over() {
+        if self.is_read_only() {
             return Err(Error::Store);
         }
         let before = self.state.at(self.state.short(id));
@@ -179,16 +189,16 @@ impl Host {
         let before = before.map_or(0, |copy| copy.generation);
         let generation = self.generation_above(self.own().generation.max(before))?;
         self.identity = Identity { conflicts: self.identity.conflicts, ..Identity::default() };
-        self.make(&OwnChange::Rename { id, generation });
+        self.change_own(&OwnChange::Rename { id, generation });
         Ok(generation)
     }
 
     /// Continue in `generation`. Late messages of earlier processes have an older generation, so
     /// they need not be recognised any more.
     pub(crate) fn take_generation(&mut self, generation: u64, status: Status) {
-        self.identity.earlier.clear();
-        self.identity.sent = Sent::default();
+        self.identity.earlier_nonces.clear();
+        self.identity.sent = SentVersions::default();
         self.identity.taken_over = None;
-        self.make(&OwnChange::Standing { generation, status, farewell: None });
+        self.change_own(&OwnChange::Membership { generation, status, leave_entry: None });
     }
 }

@@ -20,7 +20,7 @@ enum Finding {
     /// Another process writes, or wrote, under the participant's id.
     AnotherProcess,
     /// The sender's copy of the host's map can never be right in this generation.
-    Misled,
+    BadCopy,
 }
 
 impl Host {
@@ -31,18 +31,18 @@ impl Host {
             self.state.view_mut().elapsed_ms += 500;
         }
         if *message.sender.id != *self.id() && !self.is_too_far_ahead(message.sender.generation) {
-            self.hear(message);
+            self.note_alive(message);
             self.note_peer(message, own);
         }
         match self.look_for_conflict(message, own) {
             Finding::Nothing => {}
-            Finding::Evicted(generation) => self.outlive_eviction(generation),
+            Finding::Evicted(generation) => self.handle_own_eviction(generation),
             Finding::AnotherProcess => self.conflict(),
-            Finding::Misled => self.need_new_copies(),
+            Finding::BadCopy => self.request_renewal(),
         }
         self.note_refusal(message);
-        self.keep_id();
-        self.peers.expect(differences);
+        self.renew_if_due();
+        self.peers.note_differences(differences);
         if let Some((version, checksum)) = sent {
             self.identity.sent.add(version, checksum);
         }
@@ -54,18 +54,18 @@ impl Host {
     }
 
     /// Record that the sender is alive, and when the other participants in its message were.
-    fn hear(&mut self, message: &Message<'_>) {
+    fn note_alive(&mut self, message: &Message<'_>) {
         if self.state.clock.is_none() {
             return;
         }
         let Sender { short, generation, .. } = message.sender;
-        self.state.hear(short, generation as u16, 0, None);
+        self.state.note_alive(short, generation as u16, 0, None);
         for line in message.heard.into_iter().flatten() {
             if line.short == self.state.own_short() {
-                self.hear_of_twin(line.generation, line.age_ms);
+                self.note_twin_alive(line.generation, line.age_ms);
             }
             let version = Some(line.version).filter(|version| *version > 0);
-            self.state.hear(line.short, line.generation, line.age_ms, version);
+            self.state.note_alive(line.short, line.generation, line.age_ms, version);
         }
     }
 
@@ -119,7 +119,7 @@ impl Host {
         }
         match evicted {
             Some(generation) => Finding::Evicted(generation),
-            None if !is_own_id && self.is_misled(message) => Finding::Misled,
+            None if !is_own_id && self.has_bad_copy(message) => Finding::BadCopy,
             None => Finding::Nothing,
         }
     }
@@ -127,7 +127,7 @@ impl Host {
     /// Whether the sender's copy of this host's map can never be right in this generation. It waits
     /// for updates or a compaction that never happened, or it contains something that this process
     /// never wrote. The reason is a forged message, or an older copy of the host's file.
-    fn is_misled(&self, message: &Message<'_>) -> bool {
+    fn has_bad_copy(&self, message: &Message<'_>) -> bool {
         let own = self.own();
         let acked = message.acked.filter(|copy| copy.generation == own.generation);
         let Some(copy) = acked else {
@@ -138,11 +138,11 @@ impl Host {
         let waits_for_compaction =
             catch_up.is_some_and(|line| line.catch_up.compacted_to > own.gc_version);
         let waits = copy.horizon > own.max_version || waits_for_compaction;
-        own.status == Status::Present && waits || self.is_wrong(copy)
+        own.status == Status::Present && waits || self.has_wrong_checksum(copy)
     }
 
     /// Whether a copy of this host's map differs from the map as it was in that version.
-    fn is_wrong(&self, copy: Acked) -> bool {
+    fn has_wrong_checksum(&self, copy: Acked) -> bool {
         let own = self.state.own();
         let expected = if copy.version == own.max_version {
             own.log.checksum()
@@ -169,7 +169,7 @@ impl Host {
     /// Whether this process, or an earlier one with the same file, has sent the message.
     fn is_own_nonce(&self, message: &Message<'_>) -> bool {
         let nonce = message.sender.nonce;
-        nonce == self.state.nonce || self.identity.earlier.contains(&nonce)
+        nonce == self.state.nonce || self.identity.earlier_nonces.contains(&nonce)
     }
 
     /// The generation and version of this host that the sender acknowledges. A message can reach

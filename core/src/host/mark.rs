@@ -31,11 +31,11 @@ impl Host {
     /// ```
     pub fn mark(&mut self, participant: &[u8], state: MemberState) {
         let copy = self.state.copy(participant).filter(|copy| copy.status == Status::Present);
-        let is_news = copy.is_some_and(|copy| copy.rare.member_state != state);
+        let is_news = copy.is_some_and(|copy| copy.extras.member_state != state);
         if is_news && *participant != *self.id() {
             let (short, before) = (self.state.short(participant), self.change_count());
             self.state.change(short, |copy, _, _| {
-                copy.rare.change(|rare| rare.member_state = state);
+                copy.extras.change(|extras| extras.member_state = state);
             });
             // Nothing that other hosts must learn has changed.
             self.learned += self.change_count() - before;

@@ -29,11 +29,11 @@ impl Host {
     }
 
     /// Make a change of the host's own participant.
-    pub(crate) fn make(&mut self, change: &OwnChange<'_>) {
+    pub(crate) fn change_own(&mut self, change: &OwnChange<'_>) {
         let Host { state, durable, .. } = self;
         match durable {
             None => state.apply_own(change),
-            Some(durable) => durable.make(state, change),
+            Some(durable) => durable.change_own(state, change),
         }
     }
 
@@ -46,8 +46,8 @@ impl Host {
     }
 
     /// Whether the host never writes again, because its file has failed or was closed.
-    pub(crate) fn is_over(&self) -> bool {
-        self.durable.as_ref().is_some_and(|durable| durable.is_over())
+    pub(crate) fn is_read_only(&self) -> bool {
+        self.durable.as_ref().is_some_and(|durable| durable.is_read_only())
     }
 
     /// Store the time of the host's clock, if the host has a file.
@@ -66,7 +66,7 @@ impl Host {
 
     #[cold]
     fn why_not_writable(&self) -> Error {
-        if self.is_over() {
+        if self.is_read_only() {
             Error::Store
         } else if self.identity.is_fenced {
             Error::Conflict
@@ -104,15 +104,15 @@ impl Host {
     /// Append the entry in `scratch`, which has the version `version` and makes the changes `ops`.
     pub(super) fn append(&mut self, version: u64, ops: &[Op<'_>]) -> Result<(), Error> {
         // Other hosts put the pieces of an update together only up to this size.
-        let most = self.config().limits.message_bytes;
-        Limit::MessageBytes.check(self.scratch.len() as u64, 0, most)?;
+        let max_len = self.config().limits.message_bytes;
+        Limit::MessageBytes.check(self.scratch.len() as u64, 0, max_len)?;
         let deadlines = self.own_expiry().memory();
         let Host { state, scratch, durable, .. } = self;
         let entry = Entry::written(version, ops, scratch);
-        Durable::own(durable, state).check_room(&entry, state.settings(), u64::MAX, deadlines)?;
+        Durable::own(durable, state).check_limits(&entry, state.settings(), u64::MAX, deadlines)?;
         match durable {
             None => state.append(&entry),
-            Some(durable) => durable.make(state, &OwnChange::Entry(entry)),
+            Some(durable) => durable.change_own(state, &OwnChange::Entry(entry)),
         }
         Ok(())
     }

@@ -12,19 +12,19 @@ use crate::wire::short::{STEP, ShortId};
 use crate::wire::sketch::MAX_CELLS;
 
 /// The expected number of differences before the first round.
-const UNKNOWN: u64 = 64;
+const INITIAL_DIFFERENCES: u64 = 64;
 
 /// The mean is stored as a whole number of parts. This many parts are one difference.
-const PART: u64 = 256;
+const SCALE: u64 = 256;
 
 /// Below this mean, most rounds find no difference. Then a sketch with a single cell is enough: it
 /// can show that there is no difference, or only one.
-const IDLE: u64 = 77;
+const IDLE_MEAN: u64 = 77;
 
 /// A sketch has two cells for each expected difference, and some more. With half of its cells used,
 /// it can nearly always be read.
-const CELLS_EACH: u64 = 2;
-const MORE_CELLS: u64 = 4;
+const CELLS_PER_DIFFERENCE: u64 = 2;
+const EXTRA_CELLS: u64 = 4;
 
 /// One in this many rounds begins with a digest. So no difference stays hidden for good, even if
 /// two numbers in the sketches cancel each other out. The number is a prime, so a host that calls
@@ -61,8 +61,8 @@ pub(crate) struct Peers {
 
 impl Peers {
     /// `turn` is any number. Hosts with different numbers send their digests in different rounds.
-    pub(crate) fn new(turn: u64) -> Self {
-        Peers { peers: BTreeMap::new(), mean: None, rounds: turn / STEP % DIGEST_EVERY }
+    pub(crate) fn new(phase: u64) -> Self {
+        Peers { peers: BTreeMap::new(), mean: None, rounds: phase / STEP % DIGEST_EVERY }
     }
 
     /// Record that a peer has sent a message. `holds` is the generation and version of the host's
@@ -125,14 +125,16 @@ impl Peers {
     /// Adjust the expected number of differences after a round in which `differ` numbers differed.
     /// One round can at most double it. Otherwise one peer could make the host send large sketches
     /// for nothing.
-    pub(crate) fn expect(&mut self, differ: Option<usize>) {
-        let Some(differ) = differ else {
+    pub(crate) fn note_differences(&mut self, differences: Option<usize>) {
+        let Some(differences) = differences else {
             return;
         };
-        let found = differ.min(MAX_CELLS) as u64 * PART;
+        let found = differences.min(MAX_CELLS) as u64 * SCALE;
         self.mean = Some(match self.mean {
-            None => found.min(UNKNOWN * PART),
-            Some(mean) if found > mean => (mean + (found - mean) / 2).min((2 * mean).max(8 * PART)),
+            None => found.min(INITIAL_DIFFERENCES * SCALE),
+            Some(mean) if found > mean => {
+                (mean + (found - mean) / 2).min((2 * mean).max(8 * SCALE))
+            }
             Some(mean) => mean - (mean - found) * 15 / 100,
         });
     }
@@ -147,9 +149,9 @@ impl Peers {
         if self.rounds.is_multiple_of(every) {
             return Request::Digest(DIGEST_LEN);
         }
-        let cells = match self.mean.unwrap_or(UNKNOWN * PART) {
-            mean if mean < IDLE => 1,
-            mean => mean * CELLS_EACH / PART + MORE_CELLS,
+        let cells = match self.mean.unwrap_or(INITIAL_DIFFERENCES * SCALE) {
+            mean if mean < IDLE_MEAN => 1,
+            mean => mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS,
         };
         Request::Sketch { cells: cells as usize, digest_factor: 1 }
     }
@@ -179,25 +181,25 @@ mod tests {
     fn sketches_grow_and_shrink_with_the_differences() {
         let mut peers = Peers::new(0);
         assert_eq!(cells(&mut peers), 132);
-        peers.expect(Some(0));
+        peers.note_differences(Some(0));
         assert_eq!(cells(&mut peers), 1);
-        (0..20).for_each(|_| peers.expect(Some(100)));
+        (0..20).for_each(|_| peers.note_differences(Some(100)));
         assert_eq!(cells(&mut peers), 203);
-        (0..60).for_each(|_| peers.expect(Some(0)));
+        (0..60).for_each(|_| peers.note_differences(Some(0)));
         assert_eq!(cells(&mut peers), 1);
     }
 
     #[test]
     fn one_round_at_most_doubles_the_sketch() {
         let mut peers = Peers::new(0);
-        peers.expect(Some(20));
-        let before = cells(&mut peers) - MORE_CELLS as usize;
-        peers.expect(Some(usize::MAX));
-        assert_eq!(cells(&mut peers) - MORE_CELLS as usize, 2 * before);
+        peers.note_differences(Some(20));
+        let before = cells(&mut peers) - EXTRA_CELLS as usize;
+        peers.note_differences(Some(usize::MAX));
+        assert_eq!(cells(&mut peers) - EXTRA_CELLS as usize, 2 * before);
     }
 
     #[test]
-    fn a_digest_comes_now_and_then() {
+    fn digests_are_sent_periodically() {
         let mut peers = Peers::new(0);
         let is_digest = |request: &Request<'_>| matches!(request, Request::Digest(DIGEST_LEN));
         let digests = (0..10 * DIGEST_EVERY).map(|_| open(&mut peers)).filter(is_digest).count();

@@ -5,21 +5,21 @@ use crate::log::checksum::Checksum;
 
 /// The number of versions that a host remembers. While it writes in every round, the copies of its
 /// peers are some rounds behind.
-const MAX: usize = 32;
+const CAPACITY: usize = 32;
 
 /// The last versions of the host's own map that were sent, with their checksums if they were known.
 #[derive(Debug, Default)]
-pub(crate) struct Sent {
-    maps: [(u64, Option<Checksum>); MAX],
+pub(crate) struct SentVersions {
+    maps: [(u64, Option<Checksum>); CAPACITY],
     next: usize,
 }
 
-impl Sent {
+impl SentVersions {
     /// Record that the map was sent in `version`.
     pub(crate) fn add(&mut self, version: u64, checksum: Option<Checksum>) {
         if self.maps.iter().all(|sent| sent.0 != version) {
             self.maps[self.next] = (version, checksum);
-            self.next = (self.next + 1) % MAX;
+            self.next = (self.next + 1) % CAPACITY;
         }
     }
 

@@ -9,7 +9,7 @@ use crate::host::Host;
 use crate::persist::record::put_copy;
 use crate::replica::copy::Replica;
 use crate::replica::refusal::Refusal;
-use crate::replica::remembered::Mark;
+use crate::replica::remembered::Retention;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::{Entry, Op};
 use crate::wire::shared::{SharedValue, time_of};
@@ -97,15 +97,17 @@ impl Host {
         end_ms: u64,
     ) -> Result<u64, Error> {
         Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
-        if self.is_over() {
+        if self.is_read_only() {
             return Err(Error::Store);
         }
         let short = shared_short_id(self.state.cluster, key);
         let shown = self.state.at(short);
         let (held, config) = (self.written_shared(key, shown), self.config());
-        let lasts = value.is_some() && end_ms == 0;
-        if lasts && !held.and_then(Mark::of).is_some_and(|mark| mark.is_lasting()) {
-            let count = self.state.remembered.lasting + 1;
+        let is_permanent = value.is_some() && end_ms == 0;
+        if is_permanent
+            && !held.and_then(Retention::of).is_some_and(|retention| retention.is_permanent())
+        {
+            let count = self.state.remembered.permanent + 1;
             Limit::SharedKeys.check(count, 0, config.limits.shared_keys)?;
         }
         // A write always wins over the one that its writer has seen, even if that is from a host
@@ -113,7 +115,8 @@ impl Host {
         let seen = held.map_or(0, |held| held.max_version);
         // A peer can send many deletes that are ahead of the clock. Hosts must not forget this
         // write before them.
-        let floor = if lasts { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
+        let floor =
+            if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
         let after = seen.max(floor);
         let after = if after > 0 { time_of(after) + 1 } else { 1 };
         let time_ms = self.state.shared_now().max(after);
@@ -124,11 +127,11 @@ impl Host {
         let version = written.put(&mut bytes, time_ms, key, config.hash_bits);
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
         let entry = Entry::stored(&bytes, 0);
-        self.state.check_shared_room(shown, key, &entry)?;
+        self.state.check_shared_limits(shown, key, &entry)?;
         let Host { state, durable, .. } = self;
         if let Some(durable) = durable {
             let mut copy = Replica::new_shared(key);
-            copy.hold(&entry, &state.hasher);
+            copy.set_shared_entry(&entry, &state.hasher);
             durable.push(|out| put_copy(out, &copy));
             if !durable.is_relaxed() {
                 durable.shared.insert(key.into(), copy);

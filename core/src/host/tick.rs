@@ -31,14 +31,14 @@ impl Host {
     /// to another process with its id, it continues when that process has been silent for a minute.
     pub fn tick(&mut self, now: Duration) {
         let before = self.state.clock;
-        let clock = Clock::told(before, millis(now));
+        let clock = Clock::advance(before, millis(now));
         let shared_before = self.state.shared_now();
         self.state.view_mut().clock = Some(clock);
-        self.state.note_ends(shared_before);
-        let is_first = before.is_none() || self.upkeep.untimed.is_some();
-        if is_first || clock.told_ms < shared_before {
-            self.state.forget_absurd();
-            for short in self.state.forget_the_future() {
+        self.state.note_expiries(shared_before);
+        let is_first = before.is_none() || self.upkeep.untimed_above.is_some();
+        if is_first || clock.wall_ms < shared_before {
+            self.state.forget_future_generations();
+            for short in self.state.forget_future_writes() {
                 if let Some(durable) = &mut self.durable {
                     durable.push(|out| Record::Forgotten(short).put(out));
                 }
@@ -46,15 +46,15 @@ impl Host {
         }
         let now_ms = clock.now_ms;
         self.state.view_mut().elapsed_ms += clock.step_ms;
-        self.keep_id();
+        self.renew_if_due();
         self.state.show_evictions(now_ms);
-        if let Some((before, version)) = before.zip(self.upkeep.untimed.take()) {
+        if let Some((before, version)) = before.zip(self.upkeep.untimed_above.take()) {
             self.postpone_deadlines(version, now_ms - before.now_ms);
         }
         match before {
             None => {
                 self.upkeep.awake_since = now_ms;
-                self.make(&OwnChange::Start { now_ms, told_ms: clock.told_ms });
+                self.change_own(&OwnChange::Start { now_ms, wall_ms: clock.wall_ms });
             }
             // A process that slept has heard nobody, which proves nothing about the others.
             Some(before) if now_ms - before.now_ms > self.evict_after_ms() / 4 => {
@@ -76,13 +76,13 @@ impl Host {
     /// Let the deadlines of own values above `version` count from now on. They were set while the
     /// process had no clock.
     fn postpone_deadlines(&mut self, version: u64, by: u64) {
-        if self.is_over() {
+        if self.is_read_only() {
             return;
         }
         self.record_clock();
         for (version, deadline) in self.own_expiry().above(version) {
             let deadline = deadline.saturating_add(by);
-            self.make(&OwnChange::Deadline { version, deadline });
+            self.change_own(&OwnChange::Deadline { version, deadline });
         }
     }
 
@@ -123,16 +123,16 @@ impl Host {
         let old = self.upkeep.versions.iter().take_while(is_old).count();
         let newest_old = self.upkeep.versions.drain(..old).next_back();
         if let Some((_, version)) = newest_old {
-            self.compact_by_itself(Some(version));
+            self.auto_compact(Some(version));
         }
     }
 
     fn evict_silent(&mut self, now_ms: u64) {
         let after = self.evict_after_ms();
-        if after == 0 || now_ms - self.upkeep.looked_at < after / 16 {
+        if after == 0 || now_ms - self.upkeep.silence_checked_at < after / 16 {
             return;
         }
-        self.upkeep.looked_at = now_ms;
+        self.upkeep.silence_checked_at = now_ms;
         let mut unknown: Vec<ShortId> = Vec::new();
         let mut silent: Vec<(u64, Vec<u8>)> = Vec::new();
         let (mut present, mut quiet) = (0, 0);
@@ -140,14 +140,14 @@ impl Host {
             if copy.status != Status::Present {
                 continue;
             }
-            let evidence = copy.rare.evidence.unwrap_or(Evidence::new(now_ms));
-            if copy.rare.evidence.is_none() {
+            let evidence = copy.extras.evidence.unwrap_or(Evidence::new(now_ms));
+            if copy.extras.evidence.is_none() {
                 unknown.push(short);
             }
             let last = evidence.heard_at.unwrap_or(evidence.since).max(self.upkeep.awake_since);
             let silence = now_ms - last;
             present += 1;
-            let is_stopped = copy.rare.member_state == MemberState::Stopped;
+            let is_stopped = copy.extras.member_state == MemberState::Stopped;
             quiet += u64::from(silence > after / 2 && !is_stopped);
             let after = if is_stopped { after.saturating_mul(STOPPED_FACTOR) } else { after };
             // Hosts take turns. A host that hears of an eviction need not write one itself.
@@ -160,8 +160,8 @@ impl Host {
             self.state.set_evidence(short, Evidence::new(now_ms));
         }
         // If many participants are quiet, it is more likely that this host hears too little.
-        let least = if quiet > 1.max(present / 8) { after.saturating_mul(4) } else { after };
-        for (_, id) in silent.into_iter().filter(|(silence, _)| *silence > least) {
+        let min_silence = if quiet > 1.max(present / 8) { after.saturating_mul(4) } else { after };
+        for (_, id) in silent.into_iter().filter(|(silence, _)| *silence > min_silence) {
             // This fails only if the host cannot write at all.
             let _ = self.evict(&id);
         }

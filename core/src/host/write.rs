@@ -69,7 +69,10 @@ impl Host {
     pub fn set_expiring(&mut self, key: &[u8], value: &[u8], ttl: Duration) -> Result<u64, Error> {
         let now = self.state.now_ms().unwrap_or(0);
         let version = self.write(&[Op { key, value: Some(value) }])?;
-        self.make(&OwnChange::Deadline { version, deadline: now.saturating_add(millis(ttl)) });
+        self.change_own(&OwnChange::Deadline {
+            version,
+            deadline: now.saturating_add(millis(ttl)),
+        });
         Ok(version)
     }
 
@@ -112,10 +115,10 @@ impl Host {
         let (own, short) = (self.own(), self.state.own_short());
         let generation = self.state.remembered_generation(own.generation, short);
         Limit::Generation.check(generation, 0, MAX_GENERATION)?;
-        let mut farewell = Vec::new();
-        entry::put_leave(&mut farewell, version);
-        let farewell = Some(Entry::written(version, &[], &farewell));
-        self.make(&OwnChange::Standing { generation, status: Status::Left, farewell });
+        let mut leave_entry = Vec::new();
+        entry::put_leave(&mut leave_entry, version);
+        let leave_entry = Some(Entry::written(version, &[], &leave_entry));
+        self.change_own(&OwnChange::Membership { generation, status: Status::Left, leave_entry });
         Ok(version)
     }
 
@@ -205,7 +208,7 @@ impl Host {
         let version = match self.append(version, ops) {
             Ok(()) => version,
             Err(Error::Limit { limit: Limit::ParticipantBytes, .. })
-                if self.make_room(ops.len()) =>
+                if self.compact_to_fit(ops.len()) =>
             {
                 let version = self.encode(ops)?;
                 self.append(version, ops)?;

@@ -3,7 +3,7 @@
 
 use alloc::vec::Vec;
 
-use crate::log::scan::{Cut, Room, entry_at};
+use crate::log::scan::{Prefix, Quota, entry_at};
 use crate::log::store::Store;
 use crate::wire::entry::Entry;
 
@@ -26,7 +26,7 @@ impl<'a> After<'a> {
     }
 
     /// The number of entries.
-    pub(crate) fn left(&self) -> usize {
+    pub(crate) fn remaining(&self) -> usize {
         match self.store {
             Store::Large(index) => index.count(self.at),
             Store::Small(_) => self.clone().count(),
@@ -42,10 +42,10 @@ impl<'a> After<'a> {
     }
 
     /// The first entries that fit into `room`.
-    pub(crate) fn cut(&self, room: Room) -> Cut {
+    pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.store {
-            Store::Large(index) if index.holes() == 0 => index.cut(self.at, room),
-            _ => Cut::of(self.clone(), room),
+            Store::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
+            _ => Prefix::of(self.clone(), quota),
         }
     }
 
@@ -70,7 +70,7 @@ impl<'a> Iterator for After<'a> {
                 Some(entry)
             }
             Store::Large(index) => {
-                self.at = index.kept(self.at)? + 1;
+                self.at = index.skip_holes(self.at)? + 1;
                 Some(index.entry(self.at - 1))
             }
         }

@@ -9,7 +9,7 @@ use crate::wire::entry::{Body, Entry, Op};
 
 /// One batch.
 #[derive(Clone, Debug)]
-pub(crate) struct Batch {
+pub(crate) struct BatchInfo {
     /// The number of changes that are still the newest of their keys, deletions included.
     pub(crate) ops: u32,
     /// The number of values that are still the newest of their keys.
@@ -32,7 +32,7 @@ pub(crate) struct Superseded {
 /// The batches of a log, by version. Most logs have none. A clone shares them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Batches {
-    batches: Option<Arc<BTreeMap<u64, Batch>>>,
+    batches: Option<Arc<BTreeMap<u64, BatchInfo>>>,
 }
 
 impl Batches {
@@ -50,7 +50,7 @@ impl Batches {
         if let Body::Batch(changes) = entry.body {
             let offsets = changes.offsets_in(entry.bytes).collect();
             let batches = Arc::make_mut(self.batches.get_or_insert_default());
-            batches.insert(entry.version, Batch { ops, values, offsets });
+            batches.insert(entry.version, BatchInfo { ops, values, offsets });
         }
     }
 
@@ -66,7 +66,7 @@ impl Batches {
         Superseded { had_value, was_last_value, is_needed: batch.ops > 0 }
     }
 
-    pub(crate) fn get(&self, version: u64) -> Option<&Batch> {
+    pub(crate) fn get(&self, version: u64) -> Option<&BatchInfo> {
         self.batches.as_ref()?.get(&version)
     }
 

@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn the_checksum_is_the_sum_of_xxh3_over_the_values() {
         let mut log = Log::default();
-        log.keep_checksum(&HASHER);
+        log.track_checksum(&HASHER);
         assert_eq!(log.checksum(), Some(Checksum(1)));
         append(&mut log, 1, &[(b"k", Some(b"v"))]);
         assert_eq!(log.checksum(), Some(Checksum(1 + 0xbf2d_ba51)));
@@ -95,7 +95,7 @@ mod tests {
     #[test]
     fn the_checksum_depends_only_on_the_values() {
         let (mut long, mut short) = (Log::default(), Log::default());
-        long.keep_checksum(&HASHER);
+        long.track_checksum(&HASHER);
         for version in 1..=200u64 {
             append(&mut long, version, &[(&[version as u8 % 50], Some(b"v"))]);
         }
@@ -104,10 +104,10 @@ mod tests {
             append(&mut short, version, &[(&[version as u8 % 50], Some(b"v"))]);
         }
         append(&mut short, 201, &[(&[1], None), (&[2], Some(b"w"))]);
-        short.keep_checksum(&HASHER);
+        short.track_checksum(&HASHER);
         assert_eq!(long.checksum(), short.checksum());
         long.compact(200, &HASHER);
-        long.keep_checksum(&HASHER);
+        long.track_checksum(&HASHER);
         assert_eq!(long.checksum(), short.checksum());
         append(&mut short, 202, &[(&[3], Some(b"x"))]);
         assert_ne!(long.checksum(), short.checksum());

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::log::Log;
 use crate::log::index::{Index, KeyHasher};
 use crate::log::store::Store;
-use crate::log::subject::{Subject, is_lasting};
+use crate::log::subject::{Subject, survives_compaction};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
 
@@ -31,7 +31,8 @@ impl Log {
         let stays = |entry: &Entry<'_>| {
             let mut stays = matches!(entry.body, Body::Leave);
             Subject::each(entry, |subject, op| {
-                stays |= is_lasting(subject, op) && self.is_newest(subject, entry.version, hasher);
+                stays |= survives_compaction(subject, op)
+                    && self.is_newest(subject, entry.version, hasher);
             });
             stays
         };
@@ -110,11 +111,11 @@ fn compact_in_place(index: &mut Index, tally: &mut Tally, up_to: u64, hasher: &K
         let others = [Subject::Compaction, Subject::Card];
         let others = others.into_iter().filter_map(|of| index.find(&tally.batches, of, hasher));
         let is_all_values = index.subjects() <= tally.keys as usize + others.count();
-        index.bury_all(up_to, is_all_values, hasher)
+        index.remove_all_dead(up_to, is_all_values, hasher)
     } else {
         index.find_dead();
         let dead: Vec<usize> = index.dead_up_to(up_to).collect();
-        dead.into_iter().filter_map(|at| index.bury(at, hasher)).max()
+        dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
     };
     tally.dead -= (before - index.len()) as u32;
     // Closing the holes takes as long as reading the whole log.

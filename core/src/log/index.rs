@@ -1,7 +1,7 @@
 //! The index of a large log: the offset of each entry, and the newest entry of each key.
 
-mod dead;
 mod holes;
+mod position_set;
 
 use alloc::vec::Vec;
 use core::hash::BuildHasher;
@@ -9,10 +9,10 @@ use core::hash::BuildHasher;
 use hashbrown::HashTable;
 
 use crate::log::batches::Batches;
-use crate::log::index::dead::Dead;
-use crate::log::memory::make_room;
-use crate::log::scan::{Cut, Room, entry_at};
-use crate::log::subject::{Said, Subject};
+use crate::log::index::position_set::PositionSet;
+use crate::log::memory::reserve_tight;
+use crate::log::scan::{Prefix, Quota, entry_at};
+use crate::log::subject::{Relation, Subject};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry};
 
@@ -26,7 +26,7 @@ const NONE: u32 = u32::MAX;
 const HOLE: u32 = u32::MAX - 1;
 /// The value of [`Slot::older`] if the older entry was removed. A batch before that one may still
 /// have the key.
-const LOST: u32 = u32::MAX - 2;
+const OLDER_REMOVED: u32 = u32::MAX - 2;
 
 /// The entries of a large log, and their index.
 #[derive(Debug, Default)]
@@ -36,11 +36,11 @@ pub(crate) struct Index {
     /// One slot for each entry in `bytes`, in the order of their versions.
     slots: Vec<Slot>,
     /// The newest entry about each subject.
-    newest: HashTable<Place>,
+    newest: HashTable<Row>,
     /// The size of all holes, in bytes.
     holes: usize,
     /// The dead entries that were found so far.
-    dead: Dead,
+    dead: PositionSet,
     /// The entries before this position have been searched for dead ones, and for the entries that
     /// they replaced.
     searched: usize,
@@ -63,12 +63,12 @@ struct Slot {
 /// One row of the hash table. A batch has a row for each of its keys, so the position alone does
 /// not tell which key the row is for. The row therefore stores the hash too.
 #[derive(Clone, Copy, Debug)]
-struct Place {
+struct Row {
     slot: u32,
     hash: u32,
 }
 
-impl Place {
+impl Row {
     /// Spread a 32-bit hash over 64 bits, because the table uses the highest and the lowest of
     /// them.
     const fn spread(hash: u32) -> u64 {
@@ -89,7 +89,7 @@ fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
 
 impl Index {
     /// An empty index with room for `entries` entries of `len` bytes together.
-    pub(crate) fn with_room(entries: usize, len: usize) -> Self {
+    pub(crate) fn with_capacity(entries: usize, len: usize) -> Self {
         let (bytes, slots) = (Vec::with_capacity(len), Vec::with_capacity(entries));
         // There is room for as many keys as entries, unless the entries are so small that the table
         // would take most of the memory.
@@ -101,7 +101,7 @@ impl Index {
     pub(crate) fn adopt(&mut self, entry: &Entry<'_>, batches: &Batches, hasher: &KeyHasher) {
         let mut older = None;
         Subject::each(entry, |subject, _| {
-            older = self.renew(batches, subject, hasher).map(|(at, _)| at);
+            older = self.set_newest(batches, subject, hasher).map(|(at, _)| at);
         });
         self.push(entry, older);
     }
@@ -138,10 +138,10 @@ impl Index {
         history: bool,
         hasher: &KeyHasher,
     ) -> Option<usize> {
-        let (at, said) = self.renew(&tally.batches, subject, hasher)?;
+        let (at, relation) = self.set_newest(&tally.batches, subject, hasher)?;
         let held = self.start(at)..self.start(at + 1);
         let len = held.len();
-        if said == Said::Value {
+        if relation == Relation::SingleSet {
             if tally.supersede_value(&self.bytes[held], history) {
                 self.superseded += len;
             } else {
@@ -161,28 +161,28 @@ impl Index {
 
     /// Make the entry that is pushed next the newest about `subject`. Returns the position of the
     /// entry that was the newest until now, and its relation to the subject.
-    fn renew(
+    fn set_newest(
         &mut self,
         batches: &Batches,
         subject: Subject<'_>,
         hasher: &KeyHasher,
-    ) -> Option<(usize, Said)> {
+    ) -> Option<(usize, Relation)> {
         let at = self.slots.len() as u32;
         let hash = hash(subject, hasher);
         let Index { bytes, slots, newest, .. } = self;
-        let mut said = Said::Nothing;
-        let is_same = |held: &Place| {
+        let mut relation = Relation::Unrelated;
+        let is_same = |held: &Row| {
             // A row without a slot belongs to another key of the batch that is being added.
             if let Some(slot) = slots.get(held.slot as usize).filter(|_| held.hash == hash) {
-                said = subject.said_at(bytes, slot.start as usize, batches);
+                relation = subject.relation_at(bytes, slot.start as usize, batches);
             }
-            said != Said::Nothing
+            relation != Relation::Unrelated
         };
-        if let Some(held) = newest.find_mut(Place::spread(hash), is_same) {
-            return Some((core::mem::replace(&mut held.slot, at) as usize, said));
+        if let Some(held) = newest.find_mut(Row::spread(hash), is_same) {
+            return Some((core::mem::replace(&mut held.slot, at) as usize, relation));
         }
-        let rehash = |held: &Place| Place::spread(held.hash);
-        newest.insert_unique(Place::spread(hash), Place { slot: at, hash }, rehash);
+        let rehash = |held: &Row| Row::spread(held.hash);
+        newest.insert_unique(Row::spread(hash), Row { slot: at, hash }, rehash);
         None
     }
 
@@ -191,16 +191,16 @@ impl Index {
     fn push(&mut self, entry: &Entry<'_>, older: Option<usize>) {
         let older = older.filter(|_| !matches!(entry.body, Body::Batch(_)));
         let older = older.map_or(NONE, |older| older as u32);
-        make_room(&mut self.slots, 1);
+        reserve_tight(&mut self.slots, 1);
         self.slots.push(Slot { start: self.bytes.len() as u32, older });
-        make_room(&mut self.bytes, entry.bytes.len());
+        reserve_tight(&mut self.bytes, entry.bytes.len());
         self.bytes.extend_from_slice(entry.bytes);
     }
 
     /// Make room for `entries` more entries of `len` bytes together.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize) {
-        make_room(&mut self.slots, entries);
-        make_room(&mut self.bytes, len);
+        reserve_tight(&mut self.slots, entries);
+        reserve_tight(&mut self.bytes, len);
     }
 
     pub(crate) fn find(
@@ -210,11 +210,12 @@ impl Index {
         hasher: &KeyHasher,
     ) -> Option<usize> {
         let hash = hash(subject, hasher);
-        let is_same = |held: &Place| {
+        let is_same = |held: &Row| {
             let start = self.slots[held.slot as usize].start as usize;
-            held.hash == hash && subject.said_at(&self.bytes, start, batches) != Said::Nothing
+            held.hash == hash
+                && subject.relation_at(&self.bytes, start, batches) != Relation::Unrelated
         };
-        let held = self.newest.find(Place::spread(hash), is_same)?;
+        let held = self.newest.find(Row::spread(hash), is_same)?;
         Some(held.slot as usize)
     }
 
@@ -269,7 +270,7 @@ impl Index {
     }
 
     /// The first position from `at` on whose entry is not a hole.
-    pub(crate) fn kept(&self, at: usize) -> Option<usize> {
+    pub(crate) fn skip_holes(&self, at: usize) -> Option<usize> {
         let skip = self.slots.get(at..)?.iter().position(|slot| slot.older != HOLE)?;
         Some(at + skip)
     }
@@ -280,7 +281,7 @@ impl Index {
         let older = self.slots[at].older;
         let is_batch = !batches.is_empty() && matches!(self.entry(at).body, Body::Batch(_));
         let is_kept = |at: usize| self.slots[at].older != HOLE;
-        if older < LOST && !is_batch && is_kept(older as usize) {
+        if older < OLDER_REMOVED && !is_batch && is_kept(older as usize) {
             return Some(older as usize);
         }
         if batches.is_empty() || (older == NONE && !is_batch) {
@@ -296,17 +297,17 @@ impl Index {
 
     /// The first entries from position `from` on that fit into `room`. The log must have no holes.
     /// Then a search of the offsets is enough, and the entries need not be read.
-    pub(crate) fn cut(&self, from: usize, room: Room) -> Cut {
+    pub(crate) fn prefix(&self, from: usize, quota: Quota) -> Prefix {
         let start = self.start(from);
         let starts = &self.slots[from..];
         // The last entry that starts within the room ends beyond it, unless all entries fit.
-        let fits_all = self.bytes.len() - start <= room.bytes;
-        let within = starts.partition_point(|slot| slot.start as usize - start <= room.bytes);
-        let count = if fits_all { starts.len() } else { within - 1 }.min(room.entries);
+        let fits_all = self.bytes.len() - start <= quota.bytes;
+        let within = starts.partition_point(|slot| slot.start as usize - start <= quota.bytes);
+        let count = if fits_all { starts.len() } else { within - 1 }.min(quota.entries);
         let end = self.start(from + count);
         let last = if count > 0 { self.entry(from + count - 1).version } else { 0 };
-        let refused = (count < starts.len()).then(|| self.start(from + count + 1) - end);
-        Cut { len: end - start, count, last, refused }
+        let next_len = (count < starts.len()).then(|| self.start(from + count + 1) - end);
+        Prefix { len: end - start, count, last, next_len }
     }
 
     /// Append `len` bytes of entries to `out`, beginning with the entry at position `at`.
@@ -317,7 +318,7 @@ impl Index {
         }
         // Each run of entries between two holes is copied at once.
         while len > 0
-            && let Some(first) = self.kept(at)
+            && let Some(first) = self.skip_holes(at)
         {
             let run = self.start(first);
             let is_in = |slot: &&Slot| slot.older != HOLE && (slot.start as usize) < run + len;

@@ -10,25 +10,25 @@ use crate::wire::entry::{Body, Entry};
 
 /// A log with more entries than this gets an index. Scanning so few entries takes about as long as
 /// one look into a hash table, and most participants have fewer.
-pub(super) const SMALL: usize = 16;
+pub(super) const MAX_SMALL_ENTRIES: usize = 16;
 
 /// A log with more bytes than this gets an index too. Each clone copies a small log, but shares an
 /// index.
-pub(super) const SMALL_LEN: usize = 4096;
+pub(super) const MAX_SMALL_LEN: usize = 4096;
 
 /// An index without entries takes about this many bytes.
-const INDEX: usize = 128;
+const INDEX_BYTES: usize = 128;
 
 /// The index takes about this many bytes for each entry.
-const SLOT: usize = 9;
+const SLOT_BYTES: usize = 9;
 
 /// The index takes about this many bytes for each key.
-const ROW: usize = 19;
+const ROW_BYTES: usize = 19;
 
 /// The records of batches are in blocks of about this size. There is one block for each
 /// [`BLOCK_BATCHES`] records, and at least one.
-const BLOCK: usize = 400;
-const BLOCK_BATCHES: usize = 6;
+const BLOCK_BYTES: usize = 400;
+const BATCHES_PER_BLOCK: usize = 6;
 
 /// The contents of a log, or of some entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,16 +54,21 @@ impl Size {
     /// The memory that a log with these contents takes, in bytes.
     pub(crate) fn memory(self) -> usize {
         let Size { len, entries, keys, batches } = self;
-        let has_index = entries > SMALL || keys > SMALL || len > SMALL_LEN;
-        let index = if has_index { INDEX + SLOT * entries + ROW * keys } else { 0 };
-        let blocks = (batches / BLOCK_BATCHES).max(batches.min(1));
-        len + index + BLOCK * blocks
+        let has_index =
+            entries > MAX_SMALL_ENTRIES || keys > MAX_SMALL_ENTRIES || len > MAX_SMALL_LEN;
+        let index =
+            if has_index { INDEX_BYTES + SLOT_BYTES * entries + ROW_BYTES * keys } else { 0 };
+        let blocks = (batches / BATCHES_PER_BLOCK).max(batches.min(1));
+        len + index + BLOCK_BYTES * blocks
     }
 
     /// The most memory by which these entries can make any log grow, in bytes.
-    pub(crate) const fn most(self) -> usize {
+    pub(crate) const fn max_growth(self) -> usize {
         let Size { len, entries, keys, batches } = self;
-        len + INDEX + SLOT * (SMALL + entries) + ROW * (SMALL + keys) + BLOCK * batches
+        len + INDEX_BYTES
+            + SLOT_BYTES * (MAX_SMALL_ENTRIES + entries)
+            + ROW_BYTES * (MAX_SMALL_ENTRIES + keys)
+            + BLOCK_BYTES * batches
     }
 }
 
@@ -96,7 +101,7 @@ impl Sub for Size {
 /// Make room for `more` elements. The capacity grows by a quarter instead of doubling, because
 /// updates take most of the memory of a host.
 #[inline]
-pub(crate) fn make_room<T>(vec: &mut Vec<T>, more: usize) {
+pub(crate) fn reserve_tight<T>(vec: &mut Vec<T>, more: usize) {
     if vec.capacity() - vec.len() < more {
         vec.reserve_exact(more + vec.len() / 4);
     }

@@ -36,14 +36,14 @@ pub(crate) fn entry_at(bytes: &[u8], at: usize) -> Entry<'_> {
 
 /// The most that may be taken from a log.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Room {
+pub(crate) struct Quota {
     pub(crate) bytes: usize,
     pub(crate) entries: usize,
 }
 
 /// The part of a log that fits into some room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Cut {
+pub(crate) struct Prefix {
     /// The size of the entries, in bytes.
     pub(crate) len: usize,
     /// The number of entries.
@@ -51,22 +51,22 @@ pub(crate) struct Cut {
     /// The version of the last entry. 0: there is none.
     pub(crate) last: u64,
     /// The size of the first entry that did not fit, in bytes. `None`: all entries fit.
-    pub(crate) refused: Option<usize>,
+    pub(crate) next_len: Option<usize>,
 }
 
-impl Cut {
+impl Prefix {
     /// The first of `entries` that fit into `room`.
-    pub(crate) fn of<'a>(entries: impl Iterator<Item = Entry<'a>>, room: Room) -> Self {
-        let mut cut = Cut::default();
+    pub(crate) fn of<'a>(entries: impl Iterator<Item = Entry<'a>>, quota: Quota) -> Self {
+        let mut prefix = Prefix::default();
         for entry in entries {
-            if cut.len + entry.bytes.len() > room.bytes || cut.count == room.entries {
-                cut.refused = Some(entry.bytes.len());
+            if prefix.len + entry.bytes.len() > quota.bytes || prefix.count == quota.entries {
+                prefix.next_len = Some(entry.bytes.len());
                 break;
             }
-            cut.len += entry.bytes.len();
-            cut.count += 1;
-            cut.last = entry.version;
+            prefix.len += entry.bytes.len();
+            prefix.count += 1;
+            prefix.last = entry.version;
         }
-        cut
+        prefix
     }
 }

@@ -66,12 +66,12 @@ impl<'a> Subject<'a> {
 
     /// The relation of the entry at offset `at` to this subject.
     #[inline(always)]
-    pub(crate) fn said_at(&self, bytes: &[u8], at: usize, batches: &Batches) -> Said {
+    pub(crate) fn relation_at(&self, bytes: &[u8], at: usize, batches: &Batches) -> Relation {
         match (self, Entry::key_at(bytes, at)) {
-            (Subject::Key(key), Some(held)) if *key == held => Said::Value,
-            (Subject::Key(_), Some(_)) => Said::Nothing,
-            _ if self.is_in(&entry_at(bytes, at), batches) => Said::Something,
-            _ => Said::Nothing,
+            (Subject::Key(key), Some(held)) if *key == held => Relation::SingleSet,
+            (Subject::Key(_), Some(_)) => Relation::Unrelated,
+            _ if self.is_in(&entry_at(bytes, at), batches) => Relation::OtherChange,
+            _ => Relation::Unrelated,
         }
     }
 
@@ -91,18 +91,18 @@ impl<'a> Subject<'a> {
 
 /// The relation of an entry to a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Said {
+pub(crate) enum Relation {
     /// The entry is about something else.
-    Nothing,
+    Unrelated,
     /// The entry sets the key to a value, and does nothing else.
-    Value,
+    SingleSet,
     /// The entry is about the subject in another way.
-    Something,
+    OtherChange,
 }
 
 /// Whether a compaction must keep the newest entry about `subject`. It can remove tombstones. It
 /// can also remove evictions, because the copy of the evicted participant records them.
-pub(crate) fn is_lasting(subject: Subject<'_>, op: Option<Op<'_>>) -> bool {
+pub(crate) fn survives_compaction(subject: Subject<'_>, op: Option<Op<'_>>) -> bool {
     match op {
         Some(op) => op.value.is_some(),
         None => !matches!(subject, Subject::Eviction(_)),

@@ -2,7 +2,7 @@
 
 use crate::log::batches::{Batches, Superseded};
 use crate::log::checksum::Checksum;
-use crate::log::subject::{Subject, is_lasting};
+use crate::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
 
 /// The counts of a log.
@@ -72,7 +72,7 @@ impl Tally {
         let len = older.bytes.len() as u32;
         let Subject::Key(key) = subject else {
             // An eviction was counted as dead already when it was added.
-            self.dead -= if is_lasting(subject, None) { 0 } else { len };
+            self.dead -= if survives_compaction(subject, None) { 0 } else { len };
             if let (Subject::Card, Some(checksum)) = (subject, &mut self.checksum) {
                 checksum.remove_entry(older.bytes);
             }

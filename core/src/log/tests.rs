@@ -4,13 +4,13 @@ use alloc::collections::BTreeMap;
 use alloc::vec;
 
 use super::*;
-use crate::log::scan::Room;
+use crate::log::scan::Quota;
 use crate::wire::entry::{self, Op};
 use crate::wire::reader::Reader;
 
 /// One entry of the list: its version, its changes of keys, and its bytes.
 #[derive(Clone)]
-struct Held {
+struct OracleEntry {
     version: u64,
     ops: Vec<(u8, Option<u8>)>,
     bytes: Vec<u8>,
@@ -18,39 +18,40 @@ struct Held {
 
 /// The simple list.
 #[derive(Clone, Default)]
-struct List(Vec<Held>);
+struct Oracle(Vec<OracleEntry>);
 
-impl List {
+impl Oracle {
     fn newest(&self, key: u8) -> Option<u64> {
-        let of_key = |held: &&Held| held.ops.iter().any(|op| op.0 == key);
+        let of_key = |held: &&OracleEntry| held.ops.iter().any(|op| op.0 == key);
         self.0.iter().rfind(of_key).map(|held| held.version)
     }
 
     fn value(&self, key: u8) -> Option<u8> {
-        let op = |held: &Held| held.ops.iter().find(|op| op.0 == key).copied();
+        let op = |held: &OracleEntry| held.ops.iter().find(|op| op.0 == key).copied();
         self.0.iter().rev().find_map(op)?.1
     }
 
-    fn append(&mut self, held: Held, history: bool) {
+    fn append(&mut self, held: OracleEntry, history: bool) {
         self.0.push(held);
         if !history {
             let all = self.clone();
-            let newest =
-                |held: &Held| held.ops.iter().any(|op| all.newest(op.0) == Some(held.version));
+            let newest = |held: &OracleEntry| {
+                held.ops.iter().any(|op| all.newest(op.0) == Some(held.version))
+            };
             self.0.retain(newest);
         }
     }
 
     /// Whether a compaction removes an entry: it removes every entry without a value that is the
     /// newest of its key.
-    fn drops(&self, held: &Held, up_to: u64) -> bool {
+    fn drops(&self, held: &OracleEntry, up_to: u64) -> bool {
         let is_value =
             |op: &(u8, Option<u8>)| op.1.is_some() && self.newest(op.0) == Some(held.version);
         held.version <= up_to && !held.ops.iter().any(is_value)
     }
 
     /// Whether readers see the same after a compaction.
-    fn is_sound(&self, up_to: u64) -> bool {
+    fn preserves_values(&self, up_to: u64) -> bool {
         let mut after = self.clone();
         after.0.retain(|held| !self.drops(held, up_to));
         (0..KEYS).all(|key| self.value(key) == after.value(key))
@@ -59,56 +60,59 @@ impl List {
 
 const KEYS: u8 = 20;
 
-fn seen(update: Update<'_>) -> (u64, u8, Option<u8>) {
+fn as_tuple(update: Update<'_>) -> (u64, u8, Option<u8>) {
     (update.version, update.key[0], update.value.map(|value| value[0]))
 }
 
-fn check(log: &Log, list: &List, hasher: &KeyHasher, rng: &mut fastrand::Rng) {
-    let kept = |from: u64| list.0.iter().filter(move |held| held.version > from);
-    let from = rng.u64(..=list.0.last().map_or(0, |last| last.version));
+fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng) {
+    let kept = |from: u64| oracle.0.iter().filter(move |held| held.version > from);
+    let from = rng.u64(..=oracle.0.last().map_or(0, |last| last.version));
     assert!(log.after(from).map(|e| e.bytes).eq(kept(from).map(|held| &held.bytes[..])));
-    assert_eq!(log.after(from).left(), kept(from).count());
+    assert_eq!(log.after(from).remaining(), kept(from).count());
     assert_eq!(log.len(), kept(0).map(|held| held.bytes.len()).sum::<usize>());
 
-    let values = (0..KEYS).filter(|key| list.value(*key).is_some());
+    let values = (0..KEYS).filter(|key| oracle.value(*key).is_some());
     assert_eq!(log.keys(), values.clone().count());
     assert!(log.newest().iter().map(|update| update.key[0]).eq(values));
     let key = rng.u8(..KEYS);
     let all = kept(0).flat_map(|held| held.ops.iter().map(|op| (held.version, op.0, op.1)));
     let mut of_key: Vec<_> = all.filter(|update| update.1 == key).collect();
     of_key.reverse();
-    assert_eq!(log.get(&[key], hasher).map(seen).as_ref(), of_key.first());
-    let history: Vec<_> = log.history(&[key], hasher).into_iter().map(seen).collect();
+    assert_eq!(log.get(&[key], hasher).map(as_tuple).as_ref(), of_key.first());
+    let history: Vec<_> = log.history(&[key], hasher).into_iter().map(as_tuple).collect();
     assert_eq!(history, of_key);
     // Everything that a compaction would remove, and the tombstones that it would keep.
-    let is_dead = |held: &&Held| {
+    let is_dead = |held: &&OracleEntry| {
         let is_value =
-            |op: &(u8, Option<u8>)| op.1.is_some() && list.newest(op.0) == Some(held.version);
+            |op: &(u8, Option<u8>)| op.1.is_some() && oracle.newest(op.0) == Some(held.version);
         !held.ops.iter().any(is_value)
     };
     let dead: usize = kept(0).filter(is_dead).map(|held| held.bytes.len()).sum();
     assert_eq!(log.dead(), dead);
     if let Store::Large(index) = &log.store {
-        let is_newest =
-            |held: &Held| held.ops.iter().any(|op| list.newest(op.0) == Some(held.version));
+        let is_newest = |held: &OracleEntry| {
+            held.ops.iter().any(|op| oracle.newest(op.0) == Some(held.version))
+        };
         let superseded = kept(0).filter(|held| !is_newest(held)).map(|held| held.bytes.len());
         assert_eq!(index.superseded(), superseded.sum::<usize>());
     }
 
-    let room = Room { bytes: rng.usize(..=log.len() + 3), entries: rng.usize(..60) };
-    let cut = log.after(from).cut(room);
+    let quota = Quota { bytes: rng.usize(..=log.len() + 3), entries: rng.usize(..60) };
+    let prefix = log.after(from).prefix(quota);
     let mut bytes = Vec::new();
-    let to = from.max(cut.last);
-    log.after(from).copy(cut.len, &mut bytes);
-    assert!(cut.len == bytes.len() && cut.len <= room.bytes && cut.count <= room.entries);
+    let to = from.max(prefix.last);
+    log.after(from).copy(prefix.len, &mut bytes);
+    assert!(
+        prefix.len == bytes.len() && prefix.len <= quota.bytes && prefix.count <= quota.entries
+    );
     let mut reader = Reader::new(&bytes);
     let copied = core::iter::from_fn(|| Entry::read(&mut reader).ok());
     let expected = kept(from).map(|held| held.version).take_while(|version| *version <= to);
     assert!(copied.map(|entry| entry.version).eq(expected.clone()));
-    assert_eq!(expected.count(), cut.count);
+    assert_eq!(expected.count(), prefix.count);
     let next = log.after(to).next().map(|entry| entry.bytes.len());
-    assert_eq!(cut.refused, next);
-    let is_full = |next| cut.len + next > room.bytes || cut.count == room.entries;
+    assert_eq!(prefix.next_len, next);
+    let is_full = |next| prefix.len + next > quota.bytes || prefix.count == quota.entries;
     assert!(next.is_none_or(is_full));
 }
 
@@ -120,7 +124,7 @@ fn stored(log: &Log) -> &Vec<u8> {
     }
 }
 
-fn draw(version: u64, has_batches: bool, rng: &mut fastrand::Rng) -> Held {
+fn random_entry(version: u64, has_batches: bool, rng: &mut fastrand::Rng) -> OracleEntry {
     let count = if has_batches && rng.u8(..8) == 0 { rng.usize(2..6) } else { 1 };
     let mut ops: BTreeMap<u8, Option<u8>> = BTreeMap::new();
     while ops.len() < count {
@@ -136,7 +140,7 @@ fn draw(version: u64, has_batches: bool, rng: &mut fastrand::Rng) -> Held {
         .collect();
     let mut bytes = Vec::new();
     entry::put_ops(&mut bytes, version, &borrowed);
-    Held { version, ops: ops.into_iter().collect(), bytes }
+    OracleEntry { version, ops: ops.into_iter().collect(), bytes }
 }
 
 #[test]
@@ -145,37 +149,37 @@ fn a_log_agrees_with_a_list() {
     for round in 0..300 {
         let history = round % 2 == 0;
         let hasher = KeyHasher::with_seed(round);
-        let (mut log, mut list) = (Log::default(), List::default());
+        let (mut log, mut oracle) = (Log::default(), Oracle::default());
         let mut version = 0;
         let mut clones = Vec::new();
         for _ in 0..rng.usize(..100) {
             if rng.u8(..10) == 0 {
-                clones.push((log.clone(), list.clone()));
+                clones.push((log.clone(), oracle.clone()));
             }
             version += rng.u64(1..100);
-            let held = draw(version, round % 4 < 2, &mut rng);
+            let held = random_entry(version, round % 4 < 2, &mut rng);
             let entry = Entry::read(&mut Reader::new(&held.bytes)).expect("just written");
             log.append(&entry, history, &hasher);
-            list.append(held.clone(), history);
+            oracle.append(held.clone(), history);
             if rng.u8(..20) == 0 {
                 let asked = rng.u64(..=version);
-                let (up_to, tangled) = log.compactable(asked, &hasher);
-                assert!(list.is_sound(up_to) && (up_to == asked || !tangled.is_empty()));
-                let before = list.clone();
-                list.0.retain(|held| !before.drops(held, up_to));
+                let (up_to, blocking) = log.compactable(asked, &hasher);
+                assert!(oracle.preserves_values(up_to) && (up_to == asked || !blocking.is_empty()));
+                let before = oracle.clone();
+                oracle.0.retain(|held| !before.drops(held, up_to));
                 let removed = before.0.iter().filter(|held| before.drops(held, up_to));
-                let is_tombstone = |held: &&Held| {
+                let is_tombstone = |held: &&OracleEntry| {
                     let is_newest = |op: &(u8, _)| before.newest(op.0) == Some(held.version);
                     held.ops.iter().any(is_newest)
                 };
                 let deleted = removed.filter(is_tombstone).map(|held| held.version).max();
                 assert_eq!(log.compact(up_to, &hasher), deleted.unwrap_or(0));
-                assert!((0..KEYS).all(|key| list.value(key) == before.value(key)));
+                assert!((0..KEYS).all(|key| oracle.value(key) == before.value(key)));
             }
-            check(&log, &list, &hasher, &mut rng);
+            check(&log, &oracle, &hasher, &mut rng);
         }
-        for (clone, list) in clones {
-            check(&clone, &list, &hasher, &mut rng);
+        for (clone, oracle) in clones {
+            check(&clone, &oracle, &hasher, &mut rng);
         }
     }
 }
@@ -211,5 +215,5 @@ fn a_compaction_replaces_the_one_before() {
         let entry = Entry::read(&mut Reader::new(&bytes)).expect("it was just written");
         log.append(&entry, true, &hasher);
     }
-    assert_eq!((log.after(0).left(), log.len(), log.dead()), (1, bytes.len(), 0));
+    assert_eq!((log.after(0).remaining(), log.len(), log.dead()), (1, bytes.len(), 0));
 }

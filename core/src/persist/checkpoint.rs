@@ -5,7 +5,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::persist::record::{Growth, Life, Record, put_copy, put_deadlines};
+use crate::persist::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines};
 use crate::persist::saving::stored_view;
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
@@ -13,7 +13,7 @@ use crate::replica::view::View;
 use crate::wire::short::ShortId;
 
 /// Small records are put together until they have about this many bytes.
-const CHUNK: usize = 64 << 10;
+const CHUNK_LEN: usize = 64 << 10;
 
 /// Everything that a store keeps of a host at one moment. It replaces all earlier records.
 #[derive(Debug)]
@@ -21,7 +21,7 @@ pub struct Checkpoint {
     view: View,
     /// The nonces of the processes that had the host in this generation.
     nonces: Vec<u64>,
-    untimed: Option<u64>,
+    untimed_above: Option<u64>,
     is_relaxed: bool,
 }
 
@@ -30,7 +30,7 @@ impl Checkpoint {
     /// the host is relaxed.
     pub fn new(host: &mut Host) -> Self {
         let view = stored_view(host);
-        let mut nonces = host.identity.earlier.clone();
+        let mut nonces = host.identity.earlier_nonces.clone();
         nonces.push(view.nonce);
         let mut is_relaxed = false;
         if let Some(durable) = &mut host.durable {
@@ -40,7 +40,7 @@ impl Checkpoint {
                 durable.stored = durable.made;
             }
         }
-        Checkpoint { view, nonces, untimed: host.upkeep.untimed, is_relaxed }
+        Checkpoint { view, nonces, untimed_above: host.upkeep.untimed_above, is_relaxed }
     }
 
     /// The approximate size of a checkpoint of the host now, in bytes.
@@ -50,18 +50,18 @@ impl Checkpoint {
 
     /// The records of the checkpoint. Small records are put together.
     pub fn records(&self) -> impl Iterator<Item = Vec<u8>> {
-        let Checkpoint { view, nonces, untimed, is_relaxed } = self;
+        let Checkpoint { view, nonces, untimed_above, is_relaxed } = self;
         let mut next = Vec::new();
         for nonce in nonces {
             let (cluster, id) = (view.cluster, view.id());
-            let life = Life { cluster, id, nonce: *nonce, is_relaxed: *is_relaxed };
-            Record::Process(life).put(&mut next);
+            let process = ProcessInfo { cluster, id, nonce: *nonce, is_relaxed: *is_relaxed };
+            Record::Process(process).put(&mut next);
         }
         put_copy(&mut next, view.own());
         if let Some(clock) = view.clock {
             Record::Clock(clock).put(&mut next);
         }
-        if let Some(version) = untimed {
+        if let Some(version) = untimed_above {
             Record::Untimed(*version).put(&mut next);
         }
         if !view.expiry.is_empty() {
@@ -69,7 +69,7 @@ impl Checkpoint {
         }
         let mut others = view.all_others();
         core::iter::from_fn(move || {
-            while next.len() < CHUNK
+            while next.len() < CHUNK_LEN
                 && let Some((_, copy)) = others.next()
             {
                 put_copy(&mut next, copy);
@@ -81,20 +81,20 @@ impl Checkpoint {
 
 /// The state of a copy at the time when it was stored, in a few numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Mark {
+struct CopySummary {
     reached: (u64, u64),
     gc_version: u64,
     is_plain: bool,
 }
 
-impl Mark {
+impl CopySummary {
     fn of(copy: &Replica) -> Self {
         let Replica { gc_version, .. } = *copy;
-        Mark { reached: copy.reached(), gc_version, is_plain: copy.is_plain() }
+        CopySummary { reached: copy.reached(), gc_version, is_plain: copy.is_plain() }
     }
 
     /// Whether the copy has only received more entries since `before`.
-    fn continues(&self, before: &Mark) -> bool {
+    fn continues(&self, before: &CopySummary) -> bool {
         let has_grown = self.reached.0 == before.reached.0 && self.reached.1 > before.reached.1;
         has_grown && self.is_plain && before.is_plain && self.gc_version == before.gc_version
     }
@@ -103,23 +103,24 @@ impl Mark {
 /// A summary of the copies of other participants in a store. It shows which changes the store
 /// lacks.
 #[derive(Debug, Default)]
-pub struct Kept {
-    marks: BTreeMap<ShortId, Mark>,
+pub struct StoredCopies {
+    summaries: BTreeMap<ShortId, CopySummary>,
     clock: Option<Clock>,
 }
 
-impl Kept {
+impl StoredCopies {
     /// The summary of a store that contains this checkpoint.
     pub fn new(checkpoint: &Checkpoint) -> Self {
-        let marks = checkpoint.view.all_others().map(|(short, copy)| (short, Mark::of(copy)));
-        Kept { marks: marks.collect(), clock: checkpoint.view.clock }
+        let summaries =
+            checkpoint.view.all_others().map(|(short, copy)| (short, CopySummary::of(copy)));
+        StoredCopies { summaries: summaries.collect(), clock: checkpoint.view.clock }
     }
 
     /// The records of everything that the view contains and the store lacks. The store must contain
     /// them from now on. They are empty if it lacks nothing.
     pub fn update(&mut self, view: &View) -> Vec<u8> {
         let mut out = Vec::new();
-        self.marks.retain(|short, _| {
+        self.summaries.retain(|short, _| {
             let is_known = view.at(*short).is_some();
             if !is_known {
                 Record::Forgotten(*short).put(&mut out);
@@ -127,8 +128,8 @@ impl Kept {
             is_known
         });
         for (short, copy) in view.all_others() {
-            let now = Mark::of(copy);
-            match self.marks.insert(short, now) {
+            let now = CopySummary::of(copy);
+            match self.summaries.insert(short, now) {
                 Some(before) if before == now => {}
                 Some(before) if now.continues(&before) => put_growth(&mut out, copy, before),
                 _ => put_copy(&mut out, copy),
@@ -142,7 +143,7 @@ impl Kept {
     }
 }
 
-fn put_growth(out: &mut Vec<u8>, copy: &Replica, before: Mark) {
+fn put_growth(out: &mut Vec<u8>, copy: &Replica, before: CopySummary) {
     let from = before.reached.1;
     let mut entries = Vec::new();
     copy.log.after(from).for_each(|entry| entries.extend_from_slice(entry.bytes));

@@ -37,7 +37,7 @@ use crate::wire::short::ShortId;
 use crate::wire::varint;
 
 const ENTRY: u8 = 1;
-const STANDING: u8 = 2;
+const MEMBERSHIP: u8 = 2;
 const START: u8 = 3;
 const CLOCK: u8 = 4;
 const COPY: u8 = 5;
@@ -50,7 +50,7 @@ const FORGOTTEN: u8 = 11;
 const UNTIMED: u8 = 12;
 const RENAME: u8 = 13;
 
-const UNSOUND: Error = Error::Malformed("the bytes are not a record of a host");
+const MALFORMED: Error = Error::Malformed("the bytes are not a record of a host");
 
 /// The entries that a copy has received since it was stored.
 #[derive(Clone, Copy, Debug)]
@@ -65,7 +65,7 @@ pub(crate) struct Growth<'a> {
 
 /// A process that took the host over.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Life<'a> {
+pub(crate) struct ProcessInfo<'a> {
     pub(crate) cluster: u64,
     pub(crate) id: &'a [u8],
     pub(crate) nonce: u64,
@@ -84,7 +84,7 @@ pub(crate) enum Record<'a> {
     Growth(Growth<'a>),
     Forgotten(ShortId),
     Untimed(u64),
-    Process(Life<'a>),
+    Process(ProcessInfo<'a>),
     End,
 }
 
@@ -96,15 +96,15 @@ impl<'a> Record<'a> {
                 let (version, deadline) = (reader.version()?, reader.varint()?);
                 Record::Own(OwnChange::Deadline { version, deadline })
             }
-            STANDING => {
+            MEMBERSHIP => {
                 let generation = reader.generation()?;
                 let status = Status::read(reader)?;
-                let farewell = flag(reader)?.then(|| Entry::read(reader)).transpose()?;
-                Record::Own(OwnChange::Standing { generation, status, farewell })
+                let leave_entry = flag(reader)?.then(|| Entry::read(reader)).transpose()?;
+                Record::Own(OwnChange::Membership { generation, status, leave_entry })
             }
             START => {
-                let (now_ms, told_ms) = (reader.varint()?, reader.varint()?);
-                Record::Own(OwnChange::Start { now_ms, told_ms })
+                let (now_ms, wall_ms) = (reader.varint()?, reader.varint()?);
+                Record::Own(OwnChange::Start { now_ms, wall_ms })
             }
             RENAME => {
                 let (id, generation) = (reader.id()?, reader.generation()?);
@@ -112,7 +112,7 @@ impl<'a> Record<'a> {
             }
             CLOCK => Record::Clock(Clock {
                 now_ms: reader.varint()?,
-                told_ms: reader.varint()?,
+                wall_ms: reader.varint()?,
                 latest_ms: reader.varint()?,
                 step_ms: 0,
             }),
@@ -126,7 +126,7 @@ impl<'a> Record<'a> {
                 horizon: reader.version()?,
                 entries: reader.slice()?,
             }),
-            PROCESS => Record::Process(Life {
+            PROCESS => Record::Process(ProcessInfo {
                 cluster: reader.u64()?,
                 id: reader.id()?,
                 nonce: reader.u64()?,
@@ -135,7 +135,7 @@ impl<'a> Record<'a> {
             END => Record::End,
             FORGOTTEN => Record::Forgotten(reader.u64()?),
             UNTIMED => Record::Untimed(reader.version()?),
-            _ => return Err(UNSOUND),
+            _ => return Err(MALFORMED),
         })
     }
 
@@ -143,9 +143,9 @@ impl<'a> Record<'a> {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         match self {
             Record::Own(change) => change.put(out),
-            Record::Clock(Clock { now_ms, told_ms, latest_ms, .. }) => {
+            Record::Clock(Clock { now_ms, wall_ms, latest_ms, .. }) => {
                 out.push(CLOCK);
-                put_numbers(out, [*now_ms, *told_ms, *latest_ms]);
+                put_numbers(out, [*now_ms, *wall_ms, *latest_ms]);
             }
             Record::Copy => out.push(COPY),
             Record::Deadlines => out.push(DEADLINES),
@@ -163,7 +163,7 @@ impl<'a> Record<'a> {
                 out.push(UNTIMED);
                 put_numbers(out, [*version]);
             }
-            Record::Process(Life { cluster, id, nonce, is_relaxed }) => {
+            Record::Process(ProcessInfo { cluster, id, nonce, is_relaxed }) => {
                 out.push(PROCESS);
                 out.extend_from_slice(&cluster.to_be_bytes());
                 put_bytes(out, id);
@@ -199,16 +199,16 @@ impl OwnChange<'_> {
                 out.push(DEADLINE);
                 put_numbers(out, [*version, *deadline]);
             }
-            OwnChange::Standing { generation, status, farewell } => {
-                out.push(STANDING);
+            OwnChange::Membership { generation, status, leave_entry } => {
+                out.push(MEMBERSHIP);
                 put_numbers(out, [*generation]);
                 out.push(*status as u8);
-                out.push(u8::from(farewell.is_some()));
-                out.extend_from_slice(farewell.map_or(&[], |farewell| farewell.bytes));
+                out.push(u8::from(leave_entry.is_some()));
+                out.extend_from_slice(leave_entry.map_or(&[], |leave_entry| leave_entry.bytes));
             }
-            OwnChange::Start { now_ms, told_ms } => {
+            OwnChange::Start { now_ms, wall_ms } => {
                 out.push(START);
-                put_numbers(out, [*now_ms, *told_ms]);
+                put_numbers(out, [*now_ms, *wall_ms]);
             }
             OwnChange::Rename { id, generation } => {
                 out.push(RENAME);
@@ -223,7 +223,7 @@ fn flag(reader: &mut Reader<'_>) -> Result<bool, Error> {
     match reader.byte()? {
         0 => Ok(false),
         1 => Ok(true),
-        _ => Err(UNSOUND),
+        _ => Err(MALFORMED),
     }
 }
 

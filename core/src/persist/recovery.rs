@@ -10,7 +10,7 @@ use crate::config::{Config, Process};
 use crate::error::Error;
 use crate::host::Host;
 use crate::host::durable::{Durable, Written};
-use crate::persist::record::{Growth, Life, Record};
+use crate::persist::record::{Growth, ProcessInfo, Record};
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
@@ -24,9 +24,9 @@ use crate::wire::reader::Reader;
 /// The number of earlier processes of one generation that the host remembers. If a late message
 /// comes from an even earlier process, the host believes that this process is still running, and
 /// takes a new generation.
-const MAX_EARLIER: usize = 16;
+const MAX_EARLIER_NONCES: usize = 16;
 
-const UNSOUND: Error = Error::Malformed("the records of a host contradict each other");
+const MALFORMED: Error = Error::Malformed("the records of a host contradict each other");
 
 /// The time at which others see a change of a host with a store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -55,7 +55,7 @@ pub struct Recovery {
     has_ended: bool,
     /// The configured limit on departed participants.
     departed: u64,
-    untimed: Option<u64>,
+    untimed_above: Option<u64>,
 }
 
 impl Recovery {
@@ -112,7 +112,7 @@ impl Recovery {
             last: None,
             has_ended: false,
             departed,
-            untimed: None,
+            untimed_above: None,
         }
     }
 
@@ -140,43 +140,43 @@ impl Recovery {
             _ => self.has_own && !self.has_ended,
         };
         if !can_follow {
-            return Err(UNSOUND);
+            return Err(MALFORMED);
         }
         match record {
-            Record::Process(life) => {
-                if life.cluster != state.cluster {
+            Record::Process(process) => {
+                if process.cluster != state.cluster {
                     return Err(Error::Foreign);
                 }
-                if *life.id != *state.own().id {
+                if *process.id != *state.own().id {
                     if self.last.is_some() {
-                        return Err(UNSOUND);
+                        return Err(MALFORMED);
                     }
                     let generation = state.own().generation;
-                    state.apply_own(&OwnChange::Rename { id: life.id, generation });
+                    state.apply_own(&OwnChange::Rename { id: process.id, generation });
                 }
-                remember(&mut identity.earlier, life.nonce);
-                let is_relaxed = life.is_relaxed;
+                remember(&mut identity.earlier_nonces, process.nonce);
+                let is_relaxed = process.is_relaxed;
                 let last = if is_relaxed { Durability::Relaxed } else { Durability::Full };
                 (self.last, self.has_ended) = (Some(last), false);
             }
             Record::Own(change) => {
                 if !change.can_follow(state.own()) {
-                    return Err(UNSOUND);
+                    return Err(MALFORMED);
                 }
-                if let OwnChange::Start { now_ms, told_ms } = change {
+                if let OwnChange::Start { now_ms, wall_ms } = change {
                     if state.clock.is_some() {
                         // This changes all deadlines, so it must not come again and again.
-                        return Err(UNSOUND);
+                        return Err(MALFORMED);
                     }
-                    let clock = Clock { now_ms, ..Clock::first(told_ms) };
+                    let clock = Clock { now_ms, ..Clock::first(wall_ms) };
                     state.view_mut().clock = Some(clock);
                 }
                 let before = state.own().generation;
                 state.apply_own(&change);
                 if state.own().generation > before {
                     // Only the last process has been in this generation.
-                    let last = identity.earlier.len().saturating_sub(1);
-                    identity.earlier.drain(..last);
+                    let last = identity.earlier_nonces.len().saturating_sub(1);
+                    identity.earlier_nonces.drain(..last);
                 }
             }
             Record::Copy => {
@@ -213,9 +213,9 @@ impl Recovery {
             }
             Record::Clock(clock) => {
                 state.view_mut().clock = Some(clock);
-                self.untimed = None;
+                self.untimed_above = None;
             }
-            Record::Untimed(version) => self.untimed = Some(version),
+            Record::Untimed(version) => self.untimed_above = Some(version),
             Record::End => self.has_ended = true,
         }
         Ok(())
@@ -235,7 +235,7 @@ impl Recovery {
     pub fn finish(self) -> Result<Host, Error> {
         let Recovery { mut host, id, durability, has_own, last, has_ended, departed, .. } = self;
         if last.is_some() != has_own {
-            return Err(UNSOUND);
+            return Err(MALFORMED);
         }
         if id.is_some_and(|id| *id != *host.id()) {
             return Err(Error::Foreign);
@@ -247,22 +247,23 @@ impl Recovery {
         }
         Arc::make_mut(&mut host.state.view_mut().config).limits.departed = departed;
         host.state.forget_departed();
-        host.take_over(self.untimed);
+        host.take_over(self.untimed_above);
         if has_own && !has_lost {
             host.identity.taken_over = Some((host.generation(), host.state.own().max_version));
         }
-        host.begin_life();
+        host.reset_instance_id();
 
         let is_relaxed = durability == Durability::Relaxed;
         let (own, expiry) = (host.state.own().clone(), Arc::clone(&host.state.expiry));
         let mut durable = Durable::new((!is_relaxed).then_some(Written { own, expiry }));
         let view = host.view();
-        let life = Life { cluster: view.cluster, id: view.id(), nonce: view.nonce, is_relaxed };
+        let process =
+            ProcessInfo { cluster: view.cluster, id: view.id(), nonce: view.nonce, is_relaxed };
         let (generation, status) = (view.generation(), view.own().status);
         durable.push(|out| {
-            Record::Process(life).put(out);
+            Record::Process(process).put(out);
             if has_lost {
-                OwnChange::Standing { generation, status, farewell: None }.put(out);
+                OwnChange::Membership { generation, status, leave_entry: None }.put(out);
             }
         });
         host.durable = Some(durable.into());
@@ -278,7 +279,7 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     let entries = Entries::new(entries);
     let has_left = entries.check(from, to)?;
     if to <= from || horizon < to || has_left {
-        return Err(UNSOUND);
+        return Err(MALFORMED);
     }
     let short = state.short(id);
     let copy = state.at(short).filter(|copy| *copy.id == *id && short != state.own_short());
@@ -290,7 +291,7 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
             for entry in entries {
                 copy.log.append(&entry, settings.config.state.history, settings.hasher);
                 if let Body::Compact { up_to } = entry.body {
-                    copy.must_compact(up_to);
+                    copy.schedule_compaction(up_to);
                 }
             }
             copy.max_version = to;
@@ -301,10 +302,10 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
 }
 
 /// Remember the nonce of one more process, the last one.
-fn remember(earlier: &mut Vec<u64>, nonce: u64) {
-    earlier.retain(|other| *other != nonce);
-    if earlier.len() >= MAX_EARLIER {
-        earlier.remove(0);
+fn remember(earlier_nonces: &mut Vec<u64>, nonce: u64) {
+    earlier_nonces.retain(|other| *other != nonce);
+    if earlier_nonces.len() >= MAX_EARLIER_NONCES {
+        earlier_nonces.remove(0);
     }
-    earlier.push(nonce);
+    earlier_nonces.push(nonce);
 }

@@ -42,7 +42,7 @@ pub fn snapshot(view: &View) -> Vec<u8> {
     out
 }
 
-const TORN: Error = Error::Malformed("the bytes are not a whole snapshot");
+const MALFORMED: Error = Error::Malformed("the bytes are not a whole snapshot");
 
 impl Host {
     /// The whole host as bytes: its own map, its copies of all others, the deadlines and the clock.
@@ -80,11 +80,11 @@ impl Host {
     /// from another cluster, and otherwise as [`Host::new`]. The limits in `config` apply only to
     /// later changes.
     pub fn restore(snapshot: &[u8], process: Process, config: Config) -> Result<Host, Error> {
-        let (body, crc) = snapshot.split_last_chunk::<4>().ok_or(TORN)?;
+        let (body, crc) = snapshot.split_last_chunk::<4>().ok_or(MALFORMED)?;
         if crc32c(body) != u32::from_le_bytes(*crc) {
-            return Err(TORN);
+            return Err(MALFORMED);
         }
-        let mut reader = Reader::new(body.strip_prefix(MAGIC).ok_or(TORN)?);
+        let mut reader = Reader::new(body.strip_prefix(MAGIC).ok_or(MALFORMED)?);
         let cluster = reader.u64()?;
         let has_clock = reader.byte()?;
         let now_ms = reader.varint()?;
@@ -95,18 +95,18 @@ impl Host {
             return Err(Error::Foreign);
         }
         if has_clock > 1 || (has_clock == 0 && now_ms > 0) {
-            return Err(TORN);
+            return Err(MALFORMED);
         }
         let clock = Clock::first(now_ms);
         host.state.view_mut().clock = (has_clock == 1).then_some(clock);
         host.state.adopt_own(own)?;
         host.renew()?;
         host.state.change_own(|own, _| own.generation = own.generation.max(process.generation));
-        host.begin_life();
+        host.reset_instance_id();
         for _ in 1..count {
             let copy = Replica::read(&mut reader, host.state.settings())?;
             if host.state.at(host.state.short_of(&copy)).is_some() {
-                return Err(TORN);
+                return Err(MALFORMED);
             }
             if copy.is_shared {
                 host.state.adopt_shared(&copy);
@@ -117,13 +117,13 @@ impl Host {
         let max_version = host.state.own().max_version;
         host.state.view_mut().expiry = Arc::new(Expiry::read(&mut reader, max_version)?);
         host.take_over(None);
-        if reader.is_empty() { Ok(host) } else { Err(TORN) }
+        if reader.is_empty() { Ok(host) } else { Err(MALFORMED) }
     }
 
     /// Record that the host was restored, and that its clock is not set yet. `untimed`: the earlier
     /// process had not set its clock either, and its deadlines above this version do not count yet.
-    pub(super) fn take_over(&mut self, untimed: Option<u64>) {
+    pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.state.own().max_version;
-        self.upkeep.untimed = self.state.clock.map(|_| untimed.unwrap_or(max_version));
+        self.upkeep.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
     }
 }

@@ -34,10 +34,10 @@ use alloc::vec::Vec;
 
 use crate::log::After;
 use crate::log::index::KeyHasher;
-use crate::log::scan::{Cut, Room};
+use crate::log::scan::{Prefix, Quota};
 use crate::log::subject::Subject;
 use crate::replica::copy::Replica;
-use crate::replica::rare::Missed;
+use crate::replica::extras::MissedCompaction;
 use crate::replica::suspects::Suspects;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::entry::{Entry, Op};
@@ -64,16 +64,16 @@ pub(crate) fn accept(
         return Some(catch_up);
     }
     // A new catch-up must check everything that the copy holds.
-    let begun = section.keep?.catch_up;
-    let checks_all = begun.checked_to == 0 && begun.check_until >= max_version;
-    (begun.compacted_to == gc_version && checks_all).then_some(Some(begun))
+    let started = section.keep?.catch_up;
+    let checks_all = started.checked_to == 0 && started.check_until >= max_version;
+    (started.compacted_to == gc_version && checks_all).then_some(Some(started))
 }
 
 impl Replica {
     /// Set how far the copy has caught up.
     pub(crate) fn set_catch_up(&mut self, catch_up: Option<CatchUp>) {
-        if catch_up.is_some() || self.rare.missed.is_some() {
-            self.rare.change(|rare| rare.missed.get_or_insert_default().catch_up = catch_up);
+        if catch_up.is_some() || self.extras.missed.is_some() {
+            self.extras.change(|extras| extras.missed.get_or_insert_default().catch_up = catch_up);
         }
     }
 
@@ -88,13 +88,14 @@ impl Replica {
     }
 
     /// Compare the copy's entries with a keep list. Those that are not in it become suspects.
-    pub(crate) fn check(&mut self, keep: &KeepList<'_>) {
+    pub(crate) fn apply_keep_list(&mut self, keep: &KeepList<'_>) {
         if !self.is_continued_by(keep) {
             return;
         }
-        let Replica { log, rare, .. } = self;
-        rare.change(|rare| {
-            let Missed { catch_up, suspects } = &mut **rare.missed.get_or_insert_default();
+        let Replica { log, extras, .. } = self;
+        extras.change(|extras| {
+            let MissedCompaction { catch_up, suspects } =
+                &mut **extras.missed.get_or_insert_default();
             let mut kept = keep.versions().peekable();
             let mut entries = log.after(keep.catch_up.checked_to);
             // All entries since the last one that is in the list.
@@ -126,17 +127,17 @@ impl Replica {
             && self.max_version >= compacted_to
         {
             self.set_catch_up(None);
-            self.has_compacted(compacted_to);
+            self.mark_compacted(compacted_to);
         }
         if self.max_version >= self.horizon && self.catch_up().is_none() {
             self.drop_suspects(before, hasher);
-            if self.rare.compact_to > self.gc_version {
-                self.compact(self.rare.compact_to, hasher);
+            if self.extras.compact_to > self.gc_version {
+                self.compact(self.extras.compact_to, hasher);
             }
         }
-        let missed = self.rare.missed.as_ref();
+        let missed = self.extras.missed.as_ref();
         if missed.is_some_and(|missed| missed.catch_up.is_none() && missed.suspects.is_empty()) {
-            self.rare.clear(|rare| rare.missed = None);
+            self.extras.clear(|extras| extras.missed = None);
         }
     }
 
@@ -146,7 +147,7 @@ impl Replica {
     /// This reads the whole log. Without the condition, a peer could make the host do so for each
     /// suspect.
     pub(crate) fn drop_suspects(&mut self, before: u64, hasher: &KeyHasher) {
-        let Some(missed) = self.rare.missed.as_ref() else {
+        let Some(missed) = self.extras.missed.as_ref() else {
             return;
         };
         let suspects = &missed.suspects;
@@ -163,8 +164,8 @@ impl Replica {
         // Readers see these keys vanish now, and nobody knows the versions of the deletes.
         let has_visible = dropped.any(|entry| is_visible(&entry));
         self.log.retain(hasher, |entry| !suspects.contains(entry.version));
-        self.rare.change(|rare| {
-            if let Some(missed) = &mut rare.missed {
+        self.extras.change(|extras| {
+            if let Some(missed) = &mut extras.missed {
                 missed.suspects = Suspects::default();
             }
         });
@@ -176,7 +177,7 @@ impl Replica {
 
     /// The entries above `version` that may be sent to others.
     pub(crate) fn sendable_after(&self, version: u64) -> Sendable<'_> {
-        let suspects = self.rare.missed.as_ref().map(|missed| &missed.suspects);
+        let suspects = self.extras.missed.as_ref().map(|missed| &missed.suspects);
         let suspects = suspects.filter(|suspects| !suspects.is_empty());
         Sendable { after: self.log.after(version), suspects }
     }
@@ -196,8 +197,8 @@ impl<'a> Sendable<'a> {
     }
 
     /// An upper bound for the number of entries.
-    pub(crate) fn left(&self) -> usize {
-        self.after.left()
+    pub(crate) fn remaining(&self) -> usize {
+        self.after.remaining()
     }
 
     /// An upper bound for the size of the entries, in bytes.
@@ -206,10 +207,10 @@ impl<'a> Sendable<'a> {
     }
 
     /// The first entries that fit into `room`.
-    pub(crate) fn cut(&self, room: Room) -> Cut {
+    pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.suspects {
-            None => self.after.cut(room),
-            Some(_) => Cut::of(self.clone(), room),
+            None => self.after.prefix(quota),
+            Some(_) => Prefix::of(self.clone(), quota),
         }
     }
 

@@ -18,9 +18,9 @@ pub(crate) enum OwnChange<'a> {
     Deadline { version: u64, deadline: u64 },
     /// The participant took a generation, left or came back. If it left, `farewell` is the entry
     /// that says so.
-    Standing { generation: u64, status: Status, farewell: Option<Entry<'a>> },
+    Membership { generation: u64, status: Status, leave_entry: Option<Entry<'a>> },
     /// The clock was set for the first time.
-    Start { now_ms: u64, told_ms: u64 },
+    Start { now_ms: u64, wall_ms: u64 },
     /// The participant took another id and a newer generation.
     Rename { id: &'a [u8], generation: u64 },
 }
@@ -34,12 +34,12 @@ impl OwnChange<'_> {
                 let is_next = entry.version > own.max_version;
                 is_next && own.status == Status::Present && entry.body != Body::Leave
             }
-            OwnChange::Standing { generation, status, farewell } => {
+            OwnChange::Membership { generation, status, leave_entry } => {
                 let leaves = *status == Status::Left && own.status == Status::Present;
-                let is_farewell = farewell.is_none_or(|farewell| {
-                    farewell.body == Body::Leave && farewell.version > own.max_version
+                let is_valid_leave = leave_entry.is_none_or(|leave_entry| {
+                    leave_entry.body == Body::Leave && leave_entry.version > own.max_version
                 });
-                *generation >= own.generation && leaves == farewell.is_some() && is_farewell
+                *generation >= own.generation && leaves == leave_entry.is_some() && is_valid_leave
             }
             OwnChange::Start { .. } => true,
             OwnChange::Rename { generation, .. } => *generation > own.generation,
@@ -51,17 +51,17 @@ impl OwnChange<'_> {
     pub(crate) fn apply(&self, own: &mut Replica, settings: Settings<'_>) {
         match self {
             OwnChange::Entry(entry) => append(own, entry, settings),
-            OwnChange::Standing { generation, status, farewell } => {
+            OwnChange::Membership { generation, status, leave_entry } => {
                 let first = own.first_generation();
                 own.generation = *generation;
                 if own.status != *status {
                     own.depart(*status);
                 } else {
-                    own.rare.change(|rare| rare.first_generation = Some(first));
+                    own.extras.change(|extras| extras.first_generation = Some(first));
                 }
-                if let Some(farewell) = farewell {
-                    own.max_version = farewell.version;
-                    own.log.append(farewell, true, settings.hasher);
+                if let Some(leave_entry) = leave_entry {
+                    own.max_version = leave_entry.version;
+                    own.log.append(leave_entry, true, settings.hasher);
                 }
             }
             OwnChange::Rename { id, generation } => {
@@ -83,7 +83,7 @@ impl OwnChange<'_> {
             OwnChange::Deadline { version, deadline } => {
                 Arc::make_mut(expiry).insert(*version, *deadline);
             }
-            OwnChange::Standing { status, .. } => {
+            OwnChange::Membership { status, .. } => {
                 if *status != own.status && !expiry.is_empty() {
                     *expiry = Arc::default();
                 }

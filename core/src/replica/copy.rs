@@ -8,8 +8,8 @@ use crate::log::Log;
 use crate::log::index::KeyHasher;
 use crate::log::memory::Size;
 use crate::log::subject::Subject;
+use crate::replica::extras::LazyExtras;
 use crate::replica::id::Id;
-use crate::replica::rare::Rare;
 use crate::replica::status::Status;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
@@ -70,7 +70,7 @@ pub(crate) struct Replica {
     /// exist up to this version.
     pub(crate) horizon: u64,
     pub(crate) log: Log,
-    pub(crate) rare: Rare,
+    pub(crate) extras: LazyExtras,
     /// The place of the copy's last record in the journal.
     pub(crate) changed_at: u64,
 }
@@ -86,7 +86,7 @@ impl Replica {
             gc_version: 0,
             horizon: 0,
             log: Log::default(),
-            rare: Rare::default(),
+            extras: LazyExtras::default(),
             changed_at: 0,
         }
     }
@@ -110,28 +110,28 @@ impl Replica {
 
     /// The progress of the copy in catching up, if it missed a compaction.
     pub(crate) fn catch_up(&self) -> Option<CatchUp> {
-        self.rare.missed.as_ref()?.catch_up
+        self.extras.missed.as_ref()?.catch_up
     }
 
     /// Whether the copy has to catch up, or holds a part of its next update.
     pub(crate) fn is_unfinished(&self) -> bool {
-        self.rare.fragment.is_some() || self.catch_up().is_some()
+        self.extras.partial.is_some() || self.catch_up().is_some()
     }
 
     /// The checksum of the map. 0: it is not known, or the copy can lack values.
     pub(crate) fn checksum(&self) -> u32 {
-        let is_complete = self.rare.missed.is_none() && self.horizon <= self.max_version;
+        let is_complete = self.extras.missed.is_none() && self.horizon <= self.max_version;
         self.log.checksum().filter(|_| is_complete).map_or(0, |checksum| checksum.0)
     }
 
     /// Whether the participant is present and its copy consists of nothing but entries.
     pub(crate) fn is_plain(&self) -> bool {
-        self.status == Status::Present && self.rare.missed.is_none() && !self.is_shared
+        self.status == Status::Present && self.extras.missed.is_none() && !self.is_shared
     }
 
     /// The first generation that had this map. Since then, there were only further changes.
     pub(crate) fn first_generation(&self) -> u64 {
-        self.rare.first_generation.unwrap_or(self.generation)
+        self.extras.first_generation.unwrap_or(self.generation)
     }
 
     /// Begin a newer generation with an empty copy.
@@ -142,10 +142,10 @@ impl Replica {
 
     /// Record that the log now goes up to `version`. The pieces of an update up to there are no
     /// longer needed.
-    pub(crate) fn reach(&mut self, version: u64) {
+    pub(crate) fn advance_to(&mut self, version: u64) {
         self.max_version = version;
-        if self.rare.fragment.as_ref().is_some_and(|fragment| fragment.version() <= version) {
-            self.rare.clear(|rare| rare.fragment = None);
+        if self.extras.partial.as_ref().is_some_and(|partial| partial.version() <= version) {
+            self.extras.clear(|extras| extras.partial = None);
         }
     }
 
@@ -156,36 +156,36 @@ impl Replica {
         self.gc_version = 0;
         self.horizon = 0;
         self.log = Log::default();
-        self.rare = Rare::default();
+        self.extras = LazyExtras::default();
     }
 
     /// Record that the owner compacted up to `up_to`. The copy does the same when it has everything
     /// that came before the compaction.
-    pub(crate) fn must_compact(&mut self, up_to: u64) {
-        if up_to > self.gc_version.max(self.rare.compact_to) {
-            self.rare.change(|rare| rare.compact_to = up_to);
+    pub(crate) fn schedule_compaction(&mut self, up_to: u64) {
+        if up_to > self.gc_version.max(self.extras.compact_to) {
+            self.extras.change(|extras| extras.compact_to = up_to);
         }
     }
 
     /// Record that the log has no tombstones up to `up_to` any more.
-    pub(crate) fn has_compacted(&mut self, up_to: u64) {
+    pub(crate) fn mark_compacted(&mut self, up_to: u64) {
         self.gc_version = self.gc_version.max(up_to);
-        if self.rare.compact_to <= self.gc_version {
-            self.rare.clear(|rare| rare.compact_to = 0);
+        if self.extras.compact_to <= self.gc_version {
+            self.extras.clear(|extras| extras.compact_to = 0);
         }
     }
 
     /// Compact the log as its owner did.
     pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) {
-        self.has_compacted(up_to);
+        self.mark_compacted(up_to);
         let deleted = self.log.compact(self.gc_version, hasher);
         self.forget_deletes(deleted);
     }
 
     /// Record that the log no longer shows all deletes up to `up_to`.
     pub(crate) fn forget_deletes(&mut self, up_to: u64) {
-        if up_to > self.rare.forgotten_deletes {
-            self.rare.change(|rare| rare.forgotten_deletes = up_to);
+        if up_to > self.extras.forgotten_deletes {
+            self.extras.change(|extras| extras.forgotten_deletes = up_to);
         }
     }
 
@@ -207,36 +207,37 @@ impl Replica {
     /// Entries that make the copy smaller are always accepted: a `Leave`, a compaction, and
     /// tombstones of keys that have a value. Otherwise a full copy could never be emptied.
     #[inline]
-    pub(crate) fn check_room(
+    pub(crate) fn check_limits(
         &self,
         entry: &Entry<'_>,
         settings: Settings<'_>,
-        room: u64,
-        besides: usize,
+        state_free: u64,
+        overhead: usize,
     ) -> Result<(), Error> {
         let limits = &settings.config.limits;
         let values = match entry.body {
             Body::One(op) => u64::from(op.value.is_some()),
             _ => entry.ops().filter(|op| op.value.is_some()).count() as u64,
         };
-        let most = Size::of(entry).most() as u64;
-        let free = limits.participant_bytes.saturating_sub((self.log.memory() + besides) as u64);
-        if self.log.keys() as u64 + values <= limits.keys_per_participant && most <= free.min(room)
+        let max_growth = Size::of(entry).max_growth() as u64;
+        let free = limits.participant_bytes.saturating_sub((self.log.memory() + overhead) as u64);
+        if self.log.keys() as u64 + values <= limits.keys_per_participant
+            && max_growth <= free.min(state_free)
         {
             return Ok(());
         }
-        self.check_exact_room(entry, values, settings, room, besides)
+        self.check_limits_exactly(entry, values, settings, state_free, overhead)
     }
 
     /// Check the limits exactly. Near a limit, it matters which older entries the new one replaces.
     #[cold]
-    fn check_exact_room(
+    fn check_limits_exactly(
         &self,
         entry: &Entry<'_>,
         values: u64,
         Settings { config, hasher }: Settings<'_>,
-        room: u64,
-        besides: usize,
+        state_free: u64,
+        overhead: usize,
     ) -> Result<(), Error> {
         let limits = &config.limits;
         let (mut keys, mut freed) = (self.log.keys() as u64, Size::default());
@@ -262,8 +263,8 @@ impl Replica {
         Limit::KeysPerParticipant.check(keys, 0, limits.keys_per_participant)?;
         let size = self.log.size();
         let after = (size + Size::of(entry) - freed).memory();
-        Limit::ParticipantBytes.check((after + besides) as u64, 0, limits.participant_bytes)?;
-        Limit::StateBytes.check(after.saturating_sub(size.memory()) as u64, 0, room)
+        Limit::ParticipantBytes.check((after + overhead) as u64, 0, limits.participant_bytes)?;
+        Limit::StateBytes.check(after.saturating_sub(size.memory()) as u64, 0, state_free)
     }
 }
 

@@ -9,7 +9,7 @@ use crate::wire::reader::Reader;
 use crate::wire::varint;
 
 /// The approximate size of a deadline in memory, in bytes.
-const DEADLINE: usize = 64;
+const DEADLINE_BYTES: usize = 64;
 
 /// The deadlines of the host's own updates, by the host's clock. Before the clock is set for the
 /// first time, they are durations.
@@ -55,7 +55,7 @@ impl Expiry {
 
     /// The memory that the deadlines take, in bytes.
     pub(crate) fn memory(&self) -> usize {
-        DEADLINE * self.by_version.len()
+        DEADLINE_BYTES * self.by_version.len()
     }
 
     pub(crate) fn is_empty(&self) -> bool {

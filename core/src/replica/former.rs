@@ -32,7 +32,7 @@ impl State {
             && let Some((mut copy, now)) = shown.zip(now_ms)
             && self.at(short).is_some()
         {
-            copy.rare.clear(|rare| rare.fragment = None);
+            copy.extras.clear(|extras| extras.partial = None);
             self.others_cost += copy.cost();
             let until = now.saturating_add(SILENCE_MS);
             Arc::make_mut(&mut self.view_mut().former).insert(short, (until, copy));
@@ -42,11 +42,11 @@ impl State {
     /// Whether a participant can be alive although another host evicts it. After half of the
     /// silence that leads to an eviction, it is probably gone.
     fn seems_alive(&self, short: ShortId, shown: &Replica) -> bool {
-        let patience = self.config.evict_after.map_or(SILENCE_MS, millis) / 2;
-        let heard_at = shown.rare.evidence.as_ref().and_then(|evidence| evidence.heard_at);
+        let threshold = self.config.evict_after.map_or(SILENCE_MS, millis) / 2;
+        let heard_at = shown.extras.evidence.as_ref().and_then(|evidence| evidence.heard_at);
         let age = self.now_ms().zip(heard_at).map(|(now, at)| now.saturating_sub(at));
         // Between two evictions, an evicted participant cannot be heard of.
-        self.former.contains_key(&short) || age.is_some_and(|age| age < patience)
+        self.former.contains_key(&short) || age.is_some_and(|age| age < threshold)
     }
 
     /// Show the evictions of all participants that have not come back in time.
@@ -76,7 +76,7 @@ impl State {
     }
 
     /// If a participant that was evicted has come back with its whole map, readers see that map.
-    pub(super) fn welcome(&mut self, short: ShortId) {
+    pub(super) fn handle_return(&mut self, short: ShortId) {
         let is_back =
             |copy: &Replica| copy.status != Status::Evicted && copy.max_version >= copy.horizon;
         if !self.at(short).is_some_and(is_back) {
@@ -86,7 +86,8 @@ impl State {
             && self.at(short).is_some_and(|copy| continues(copy, &former, &self.hasher))
         {
             self.change(short, |copy, _, _| {
-                copy.rare.change(|rare| rare.first_generation = Some(former.first_generation()));
+                copy.extras
+                    .change(|extras| extras.first_generation = Some(former.first_generation()));
                 // Readers that have not seen the whole former copy are sent everything again.
                 copy.forget_deletes(former.max_version);
             });

@@ -3,26 +3,26 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::log::memory::make_room;
+use crate::log::memory::reserve_tight;
 use crate::wire::delta::Piece;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 
 /// After this many pieces of other updates in a row, the host gives up the unfinished update. No
 /// peer seems to have it any more.
-const PATIENCE: u8 = 8;
+const MAX_UNRELATED_FRAGMENTS: u8 = 8;
 
 /// The approximate size of an unfinished update in memory, without its bytes.
-pub(crate) const FRAGMENT_COST: usize = 200;
+pub(crate) const PARTIAL_UPDATE_COST: usize = 200;
 
 /// The first bytes of a participant's next update.
 #[derive(Clone, Debug)]
-pub(crate) struct Fragment {
+pub(crate) struct PartialUpdate {
     version: u64,
     total: u64,
     bytes: Vec<u8>,
     /// The number of pieces of other updates that have arrived since the last piece of this one.
-    others: u8,
+    unrelated: u8,
     /// The value of `Room::refusals` when the last piece arrived. It tells how long ago that was.
     touched: u64,
 }
@@ -31,7 +31,7 @@ pub(crate) struct Fragment {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
     /// The piece was added.
-    Taken,
+    Added,
     /// The piece was known already, does not follow the bytes that are held, or belongs to another
     /// update.
     Ignored,
@@ -41,7 +41,7 @@ pub(crate) enum Outcome {
     TooLarge,
 }
 
-impl Fragment {
+impl PartialUpdate {
     /// The version of the update.
     pub(crate) const fn version(&self) -> u64 {
         self.version
@@ -54,7 +54,7 @@ impl Fragment {
 
     /// The number of bytes that count towards `fragment_bytes`.
     pub(crate) fn memory(&self) -> usize {
-        FRAGMENT_COST + self.bytes.len()
+        PARTIAL_UPDATE_COST + self.bytes.len()
     }
 
     /// The value of [`Room::refusals`] when the last piece arrived.
@@ -70,54 +70,58 @@ impl Fragment {
 
 /// The room for pieces.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Room {
+pub(crate) struct Capacity {
     /// The number of bytes that this participant may take for unfinished updates.
-    pub(crate) len: u64,
+    pub(crate) free_bytes: u64,
     /// The size of the largest update, in bytes.
-    pub(crate) max: u64,
+    pub(crate) max_update_bytes: u64,
     /// The number of pieces that this host has refused so far because there was no room.
     pub(crate) refusals: u64,
 }
 
 /// Add a piece if there is room.
-pub(crate) fn take(fragment: &mut Option<Arc<Fragment>>, piece: &Piece<'_>, room: Room) -> Outcome {
-    let Piece { version, total, offset, bytes } = *piece;
-    if total > room.max {
+pub(crate) fn add(
+    partial: &mut Option<Arc<PartialUpdate>>,
+    fragment: &Piece<'_>,
+    capacity: Capacity,
+) -> Outcome {
+    let Piece { version, total, offset, bytes } = *fragment;
+    if total > capacity.max_update_bytes {
         return Outcome::TooLarge;
     }
-    let is_other = fragment.as_ref().is_none_or(|s| (s.version, s.total) != (version, total));
+    let is_other = partial.as_ref().is_none_or(|s| (s.version, s.total) != (version, total));
     if is_other {
-        if let Some(fragment) = fragment {
-            let fragment = Arc::make_mut(fragment);
-            fragment.others = fragment.others.saturating_add(1);
-            if fragment.others < PATIENCE {
+        if let Some(partial) = partial {
+            let partial = Arc::make_mut(partial);
+            partial.unrelated = partial.unrelated.saturating_add(1);
+            if partial.unrelated < MAX_UNRELATED_FRAGMENTS {
                 return Outcome::Ignored;
             }
         }
         if offset > 0 {
             return Outcome::Ignored;
         }
-        *fragment = None;
+        *partial = None;
     }
-    if room.len < offset + bytes.len() as u64 {
+    if capacity.free_bytes < offset + bytes.len() as u64 {
         return Outcome::Full;
     }
-    let fragment = fragment.get_or_insert_with(|| {
-        Arc::new(Fragment { version, total, bytes: Vec::new(), others: 0, touched: 0 })
+    let partial = partial.get_or_insert_with(|| {
+        Arc::new(PartialUpdate { version, total, bytes: Vec::new(), unrelated: 0, touched: 0 })
     });
-    let known = fragment.bytes.len() as u64;
+    let known = partial.bytes.len() as u64;
     let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {
         return Outcome::Ignored;
     };
     let Some(more) = bytes.get(skip..).filter(|more| !more.is_empty()) else {
         return Outcome::Ignored;
     };
-    let fragment = Arc::make_mut(fragment);
-    make_room(&mut fragment.bytes, more.len());
-    fragment.bytes.extend_from_slice(more);
-    fragment.others = 0;
-    fragment.touched = room.refusals;
-    Outcome::Taken
+    let partial = Arc::make_mut(partial);
+    reserve_tight(&mut partial.bytes, more.len());
+    partial.bytes.extend_from_slice(more);
+    partial.unrelated = 0;
+    partial.touched = capacity.refusals;
+    Outcome::Added
 }
 
 /// The entry in `bytes`. `None`: the bytes are not exactly one entry with the given version.
@@ -131,48 +135,52 @@ pub(crate) fn entry(version: u64, bytes: &[u8]) -> Option<Entry<'_>> {
 mod tests {
     use super::*;
 
-    const ROOM: Room = Room { len: 100, max: 100, refusals: 0 };
+    const CAPACITY: Capacity = Capacity { free_bytes: 100, max_update_bytes: 100, refusals: 0 };
 
-    fn piece(version: u64, offset: u64, bytes: &[u8]) -> Piece<'_> {
+    fn fragment(version: u64, offset: u64, bytes: &[u8]) -> Piece<'_> {
         Piece { version, total: 6, offset, bytes }
     }
 
     #[test]
-    fn pieces_overlap_repeat_and_come_out_of_order() {
-        let mut fragment = None;
-        let mut put = |piece: &Piece<'_>| take(&mut fragment, piece, ROOM);
-        assert_eq!(put(&piece(3, 2, b"cd")), Outcome::Ignored);
-        assert_eq!(put(&piece(3, 0, b"ab")), Outcome::Taken);
-        assert_eq!(put(&piece(3, 0, b"ab")), Outcome::Ignored);
-        assert_eq!(put(&piece(3, 3, b"d")), Outcome::Ignored);
-        assert_eq!(put(&piece(3, 1, b"bcd")), Outcome::Taken);
-        assert_eq!(put(&piece(3, 4, b"ef")), Outcome::Taken);
-        assert_eq!(fragment.as_ref().and_then(|fragment| fragment.whole()), Some(&b"abcdef"[..]));
+    fn fragments_may_overlap_repeat_and_arrive_out_of_order() {
+        let mut partial = None;
+        let mut put = |fragment: &Piece<'_>| add(&mut partial, fragment, CAPACITY);
+        assert_eq!(put(&fragment(3, 2, b"cd")), Outcome::Ignored);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Ignored);
+        assert_eq!(put(&fragment(3, 3, b"d")), Outcome::Ignored);
+        assert_eq!(put(&fragment(3, 1, b"bcd")), Outcome::Added);
+        assert_eq!(put(&fragment(3, 4, b"ef")), Outcome::Added);
+        assert_eq!(partial.as_ref().and_then(|partial| partial.whole()), Some(&b"abcdef"[..]));
     }
 
     #[test]
-    fn an_update_that_nobody_continues_is_given_up() {
-        let mut fragment = None;
-        let mut put = |piece: &Piece<'_>| take(&mut fragment, piece, ROOM);
-        assert_eq!(put(&piece(3, 0, b"ab")), Outcome::Taken);
-        for _ in 1..PATIENCE {
-            assert_eq!(put(&piece(5, 0, b"AB")), Outcome::Ignored);
+    fn a_stalled_partial_update_is_discarded() {
+        let mut partial = None;
+        let mut put = |fragment: &Piece<'_>| add(&mut partial, fragment, CAPACITY);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
+        for _ in 1..MAX_UNRELATED_FRAGMENTS {
+            assert_eq!(put(&fragment(5, 0, b"AB")), Outcome::Ignored);
         }
-        assert_eq!(put(&piece(5, 0, b"AB")), Outcome::Taken);
-        assert_eq!(fragment.map(|fragment| fragment.version()), Some(5));
+        assert_eq!(put(&fragment(5, 0, b"AB")), Outcome::Added);
+        assert_eq!(partial.map(|partial| partial.version()), Some(5));
     }
 
     #[test]
-    fn a_refused_piece_changes_nothing() {
-        let mut fragment = None;
+    fn a_refused_fragment_changes_nothing() {
+        let mut partial = None;
         assert_eq!(
-            take(&mut fragment, &piece(3, 0, b"abc"), Room { len: 2, ..ROOM }),
+            add(&mut partial, &fragment(3, 0, b"abc"), Capacity { free_bytes: 2, ..CAPACITY }),
             Outcome::Full
         );
         assert_eq!(
-            take(&mut fragment, &piece(3, 0, b"abc"), Room { max: 5, ..ROOM }),
+            add(
+                &mut partial,
+                &fragment(3, 0, b"abc"),
+                Capacity { max_update_bytes: 5, ..CAPACITY }
+            ),
             Outcome::TooLarge
         );
-        assert!(fragment.is_none());
+        assert!(partial.is_none());
     }
 }

@@ -5,29 +5,29 @@ use alloc::boxed::Box;
 use core::ops::Deref;
 
 /// The length of the longest id that is stored in place. With this length, an `Id` takes 24 bytes.
-const SHORT: usize = 22;
+const MAX_INLINE_LEN: usize = 22;
 
 /// An id. It can be read as bytes.
 #[derive(Clone, Debug)]
 pub(crate) enum Id {
-    Short { len: u8, bytes: [u8; SHORT] },
-    Long(Box<[u8]>),
+    Inline { len: u8, bytes: [u8; MAX_INLINE_LEN] },
+    Heap(Box<[u8]>),
 }
 
 impl Default for Id {
     fn default() -> Self {
-        Id::Short { len: 0, bytes: [0; SHORT] }
+        Id::Inline { len: 0, bytes: [0; MAX_INLINE_LEN] }
     }
 }
 
 impl From<&[u8]> for Id {
     fn from(id: &[u8]) -> Self {
-        let mut bytes = [0; SHORT];
+        let mut bytes = [0; MAX_INLINE_LEN];
         match bytes.get_mut(..id.len()) {
-            Some(place) => place.copy_from_slice(id),
-            None => return Id::Long(id.into()),
+            Some(prefix) => prefix.copy_from_slice(id),
+            None => return Id::Heap(id.into()),
         }
-        Id::Short { len: id.len() as u8, bytes }
+        Id::Inline { len: id.len() as u8, bytes }
     }
 }
 
@@ -36,8 +36,8 @@ impl Deref for Id {
 
     fn deref(&self) -> &[u8] {
         match self {
-            Id::Short { len, bytes } => &bytes[..usize::from(*len)],
-            Id::Long(bytes) => bytes,
+            Id::Inline { len, bytes } => &bytes[..usize::from(*len)],
+            Id::Heap(bytes) => bytes,
         }
     }
 }

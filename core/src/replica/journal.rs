@@ -17,7 +17,7 @@ use crate::wire::short::ShortId;
 /// The generation, the status and the version of a copy at some moment, and whether its participant
 /// was alive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Standing {
+pub(crate) struct CopyState {
     pub(crate) generation: u64,
     /// `None`: this host did not know the participant.
     pub(crate) status: Option<Status>,
@@ -26,8 +26,8 @@ pub(crate) struct Standing {
     pub(crate) member_state: Option<MemberState>,
 }
 
-impl Standing {
-    pub(crate) const UNKNOWN: Standing = Standing {
+impl CopyState {
+    pub(crate) const UNKNOWN: CopyState = CopyState {
         generation: 0,
         status: None,
         version: 0,
@@ -36,8 +36,8 @@ impl Standing {
 
     pub(crate) fn of(copy: &Replica) -> Self {
         let Replica { generation, status, max_version, .. } = *copy;
-        let member_state = Some(copy.rare.member_state);
-        Standing { generation, status: Some(status), version: max_version, member_state }
+        let member_state = Some(copy.extras.member_state);
+        CopyState { generation, status: Some(status), version: max_version, member_state }
     }
 }
 
@@ -57,18 +57,18 @@ impl Record {
     const MEMBER_STATE: [MemberState; 4] =
         [MemberState::Alive, MemberState::Suspect, MemberState::Failed, MemberState::Stopped];
 
-    fn new(short: ShortId, standing: Standing) -> Self {
-        let Standing { generation, status, version, member_state } = standing;
+    fn new(short: ShortId, copy_state: CopyState) -> Self {
+        let CopyState { generation, status, version, member_state } = copy_state;
         let status = status.map_or(0, |status| status as u64 + 1);
         let member_state = member_state.unwrap_or_default() as u64;
         Record { short, generation, version: member_state << 62 | status << 60 | version }
     }
 
-    fn standing(&self) -> Standing {
+    fn copy_state(&self) -> CopyState {
         let Record { generation, version, .. } = *self;
         let status = Record::STATUS[(version >> 60) as usize % 4];
         let member_state = Some(Record::MEMBER_STATE[(version >> 62) as usize]);
-        Standing { generation, status, version: version & MAX_VERSION, member_state }
+        CopyState { generation, status, version: version & MAX_VERSION, member_state }
     }
 }
 
@@ -98,14 +98,14 @@ pub(crate) struct Forgotten {
     /// The participant, or the writer of the shared key.
     pub(crate) id: Box<[u8]>,
     pub(crate) generation: u64,
-    pub(crate) fate: Fate,
+    pub(crate) kind: ForgottenKind,
 }
 
 /// The thing that the host has forgotten.
 #[derive(Debug)]
-pub(crate) enum Fate {
+pub(crate) enum ForgottenKind {
     /// A participant that left or was evicted.
-    Gone(Status),
+    Participant(Status),
     /// This shared key, which still had a value.
     Shared(Box<[u8]>),
 }
@@ -138,43 +138,48 @@ impl Journal {
 
     /// Record where a copy stands, because the copy is about to change. Its last record until now
     /// is at `changed_at`. Returns the place of its last record from now on.
-    pub(crate) fn note(&mut self, short: ShortId, changed_at: u64, before: Standing) -> u64 {
+    pub(crate) fn note(&mut self, short: ShortId, changed_at: u64, before: CopyState) -> u64 {
         self.changes += 1;
         if changed_at > self.issued {
             return changed_at;
         }
         self.push(short, before);
-        let place = self.end();
+        let position = self.end();
         self.trim();
-        place
+        position
     }
 
     /// Record that another process writes under the host's id. The record belongs to the host's own
     /// copy.
-    pub(crate) fn note_conflict(&mut self, own: ShortId, changed_at: u64, before: Standing) -> u64 {
-        let place = self.note(own, changed_at, before);
-        self.conflict = place;
-        place
+    pub(crate) fn note_conflict(
+        &mut self,
+        own: ShortId,
+        changed_at: u64,
+        before: CopyState,
+    ) -> u64 {
+        let position = self.note(own, changed_at, before);
+        self.conflict = position;
+        position
     }
 
     /// Record that the host forgets something. Readers must still learn that it is gone.
-    pub(crate) fn note_forgotten(&mut self, id: &[u8], generation: u64, fate: Fate) {
+    pub(crate) fn note_forgotten(&mut self, id: &[u8], generation: u64, kind: ForgottenKind) {
         self.changes += 1;
-        let place = self.end() + 1;
+        let position = self.end() + 1;
         // The empty record creates a place that no cursor has passed yet.
-        self.push(0, Standing::UNKNOWN);
-        self.forgotten.push_back((place, Forgotten { id: id.into(), generation, fate }));
+        self.push(0, CopyState::UNKNOWN);
+        self.forgotten.push_back((position, Forgotten { id: id.into(), generation, kind }));
         if self.forgotten.len() > self.max
-            && let Some((place, _)) = self.forgotten.pop_front()
+            && let Some((position, _)) = self.forgotten.pop_front()
         {
-            self.forgotten_before = place;
+            self.forgotten_before = position;
         }
         self.trim();
     }
 
     /// Let all readers begin again.
     pub(crate) fn restart(&mut self) {
-        self.push(0, Standing::UNKNOWN);
+        self.push(0, CopyState::UNKNOWN);
         self.forgotten_before = self.end();
         self.trim();
     }
@@ -187,13 +192,16 @@ impl Journal {
 
     /// The things that were forgotten after `place`. `None`: the journal does not reach back
     /// that far.
-    pub(crate) fn forgotten_since(&self, place: u64) -> Option<impl Iterator<Item = &Forgotten>> {
-        let since = self.forgotten.iter().filter(move |(at, _)| *at > place);
-        (place >= self.forgotten_before.max(self.forgotten_shared))
+    pub(crate) fn forgotten_since(
+        &self,
+        position: u64,
+    ) -> Option<impl Iterator<Item = &Forgotten>> {
+        let since = self.forgotten.iter().filter(move |(at, _)| *at > position);
+        (position >= self.forgotten_before.max(self.forgotten_shared))
             .then(|| since.map(|(_, forgotten)| forgotten))
     }
 
-    fn push(&mut self, short: ShortId, before: Standing) {
+    fn push(&mut self, short: ShortId, before: CopyState) {
         if self.records.len() == self.records.capacity() {
             // Grow by a quarter instead of doubling.
             self.records.reserve_exact(self.records.len() / 4 + 1);
@@ -209,8 +217,8 @@ impl Journal {
     }
 
     /// Whether there was a conflict after `place`.
-    pub(crate) const fn has_conflict_since(&self, place: u64) -> bool {
-        self.conflict > place
+    pub(crate) const fn has_conflict_since(&self, position: u64) -> bool {
+        self.conflict > position
     }
 
     /// Record that a reader gets a cursor for the end of the journal. Returns that place.
@@ -220,16 +228,16 @@ impl Journal {
     }
 
     /// Whether the journal still has all records after `place`.
-    pub(crate) const fn reaches(&self, place: u64) -> bool {
-        self.first <= place + 1
+    pub(crate) const fn reaches(&self, position: u64) -> bool {
+        self.first <= position + 1
     }
 
     /// All copies that have changed after `place`, and where each of them stood at `place`.
-    pub(crate) fn since(&self, place: u64) -> BTreeMap<ShortId, Standing> {
-        let skip = usize::try_from((place + 1).saturating_sub(self.first)).unwrap_or(usize::MAX);
+    pub(crate) fn since(&self, position: u64) -> BTreeMap<ShortId, CopyState> {
+        let skip = usize::try_from((position + 1).saturating_sub(self.first)).unwrap_or(usize::MAX);
         let mut changed = BTreeMap::new();
         for record in self.records.iter().skip(skip) {
-            let before = record.standing();
+            let before = record.copy_state();
             let first = changed.entry(record.short).or_insert(before);
             // The host had forgotten the participant in between, so readers are told that it was
             // gone.
@@ -255,13 +263,13 @@ mod tests {
         let mut journal = Journal::new(3);
         let mut at = 0;
         for version in 0..10 {
-            at = journal.note(7, at, Standing { version, ..Standing::UNKNOWN });
+            at = journal.note(7, at, CopyState { version, ..CopyState::UNKNOWN });
         }
         assert_eq!((journal.end(), at), (1, 1));
         let cursor = journal.issue();
         assert!(journal.since(cursor).is_empty());
         for version in 10..20 {
-            at = journal.note(7, at, Standing { version, ..Standing::UNKNOWN });
+            at = journal.note(7, at, CopyState { version, ..CopyState::UNKNOWN });
         }
         let changed = journal.since(cursor);
         assert_eq!(changed.get(&7).map(|before| before.version), Some(10));
@@ -270,35 +278,36 @@ mod tests {
     #[test]
     fn changes_without_a_record_of_their_own_count_too() {
         let mut journal = Journal::new(3);
-        let at = journal.note(7, 0, Standing::UNKNOWN);
-        journal.note(7, at, Standing::UNKNOWN);
+        let at = journal.note(7, 0, CopyState::UNKNOWN);
+        journal.note(7, at, CopyState::UNKNOWN);
         assert_eq!((journal.end(), journal.changes()), (1, 2));
-        journal.note_forgotten(b"a", 1, Fate::Gone(Status::Left));
+        journal.note_forgotten(b"a", 1, ForgottenKind::Participant(Status::Left));
         assert_eq!(journal.changes(), 3);
     }
 
     #[test]
-    fn a_record_tells_where_a_copy_was() {
+    fn a_record_round_trips() {
         let statuses = [None, Some(Status::Present), Some(Status::Left), Some(Status::Evicted)];
         for status in statuses {
             for version in [0, 1, MAX_VERSION] {
                 for member_state in Record::MEMBER_STATE.map(Some) {
-                    let standing = Standing { generation: u64::MAX, status, version, member_state };
-                    assert_eq!(Record::new(7, standing).standing(), standing);
+                    let copy_state =
+                        CopyState { generation: u64::MAX, status, version, member_state };
+                    assert_eq!(Record::new(7, copy_state).copy_state(), copy_state);
                 }
             }
         }
     }
 
     #[test]
-    fn a_journal_that_is_full_does_not_reach_back() {
+    fn a_full_journal_drops_its_oldest_record() {
         let mut journal = Journal::new(3);
         let cursor = journal.issue();
         for short in 0..3 {
-            journal.note(short, 0, Standing::UNKNOWN);
+            journal.note(short, 0, CopyState::UNKNOWN);
         }
         assert!(journal.reaches(cursor) && journal.since(cursor).len() == 3);
-        journal.note(3, 0, Standing::UNKNOWN);
+        journal.note(3, 0, CopyState::UNKNOWN);
         assert!(!journal.reaches(cursor));
         assert!(journal.reaches(cursor + 1) && journal.since(cursor + 1).len() == 3);
     }

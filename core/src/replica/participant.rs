@@ -91,7 +91,7 @@ impl<'a> Participant<'a> {
     /// Whether the participant is alive, as the program has said
     /// ([`Host::mark`](crate::Host::mark)).
     pub fn member_state(&self) -> MemberState {
-        self.copy.rare.member_state
+        self.copy.extras.member_state
     }
 
     /// The time since the participant was last known to be alive: it sent a message to this host,
@@ -101,13 +101,13 @@ impl<'a> Participant<'a> {
     /// This news takes some rounds to arrive. In a cluster of N hosts, a participant that is alive
     /// can look silent for as long as N/2 rounds take.
     pub fn last_heard(&self) -> Option<Duration> {
-        self.since(self.copy.rare.evidence.as_ref().and_then(|evidence| evidence.heard_at))
+        self.since(self.copy.extras.evidence.as_ref().and_then(|evidence| evidence.heard_at))
     }
 
     /// The time since this copy was last known to be complete. Only changes made since then can be
     /// missing. 0 for the host itself. `None`: as for [`last_heard`](Participant::last_heard).
     pub fn staleness(&self) -> Option<Duration> {
-        let evidence = self.copy.rare.evidence.as_ref();
+        let evidence = self.copy.extras.evidence.as_ref();
         self.since(evidence.and_then(|evidence| evidence.complete_at(self.copy.max_version)))
     }
 

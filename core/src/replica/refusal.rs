@@ -8,7 +8,7 @@ use core::time::Duration;
 
 /// A host that has refused a write says so in its messages for this long, in milliseconds. So the
 /// writer learns of it.
-const TOLD_FOR: u64 = 60_000;
+const REPORT_FOR_MS: u64 = 60_000;
 
 /// A write of a shared key that a host has refused, because the clock of the writer is too far
 /// ahead ([`Config::generation_ahead`](crate::Config::generation_ahead)).
@@ -60,6 +60,6 @@ impl Refusals {
     /// The last refusal by the host `id` itself, if it is recent.
     pub(crate) fn recent(&self, id: &[u8], now_ms: u64) -> Option<&Refusal> {
         let last = self.last.as_deref().filter(|last| *last.refused_by == *id)?;
-        (now_ms - self.at_ms < TOLD_FOR).then_some(last)
+        (now_ms - self.at_ms < REPORT_FOR_MS).then_some(last)
     }
 }

@@ -18,16 +18,16 @@ impl Replica {
     }
 
     /// Whether this is the shared key with these bytes.
-    pub(crate) fn holds(&self, key: &[u8]) -> bool {
+    pub(crate) fn is_shared_key(&self, key: &[u8]) -> bool {
         self.is_shared && *self.id == *key
     }
 
     /// Hold the result of a write in place of the last one. Hosts have seen different writes, so a
     /// shared key has no history.
-    pub(crate) fn hold(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
+    pub(crate) fn set_shared_entry(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
         self.log = Log::default();
         self.log.append(entry, false, hasher);
-        self.reach(entry.version);
+        self.advance_to(entry.version);
     }
 
     /// The entry of a shared key. `None`: it has not arrived completely.

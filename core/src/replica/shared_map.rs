@@ -6,10 +6,10 @@ use crate::error::{Error, Limit};
 use crate::log::memory::Size;
 use crate::log::subject::Update;
 use crate::replica::copy::{COPY_COST, Replica, Settings};
-use crate::replica::journal::Fate;
+use crate::replica::journal::ForgottenKind;
 use crate::replica::refusal::Refusal;
-use crate::replica::remembered::Mark;
-use crate::replica::state::{Others, State};
+use crate::replica::remembered::Retention;
+use crate::replica::state::{OtherUsage, State};
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::Entry;
@@ -23,13 +23,13 @@ const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 impl View {
     /// The copy of a shared key, which can be deleted.
     pub(crate) fn shared_copy(&self, key: &[u8]) -> Option<&Replica> {
-        self.at(shared_short_id(self.cluster, key)).filter(|copy| copy.holds(key))
+        self.at(shared_short_id(self.cluster, key)).filter(|copy| copy.is_shared_key(key))
     }
 
     /// The time that decides whether a shared value has ended: the time that the program has set
     /// last. A host without a clock uses the time of the newest write that it knows.
     pub(crate) fn shared_now(&self) -> u64 {
-        self.clock.map_or(time_of(self.newest_shared), |clock| clock.told_ms)
+        self.clock.map_or(time_of(self.newest_shared), |clock| clock.wall_ms)
     }
 
     /// The value of a shared key. `None`: the key was deleted, or its value has ended.
@@ -63,7 +63,7 @@ impl View {
     /// write is not too far ahead.
     pub(crate) fn too_far_ahead(&self, version: u64) -> Option<u64> {
         let time = time_of(version);
-        (time > self.latest(MAX_WRITE_MS)).then(|| time.saturating_sub(self.shared_now()))
+        (time > self.max_accepted_ms(MAX_WRITE_MS)).then(|| time.saturating_sub(self.shared_now()))
     }
 }
 
@@ -71,15 +71,15 @@ impl State {
     /// Hold a write that wins over the one that the host holds.
     pub(crate) fn put_shared(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>) {
         let before = self.shared_now();
-        let hold = |copy: &mut Replica, settings: Settings<'_>, _: &Others| {
-            copy.hold(entry, settings.hasher);
+        let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
+            copy.set_shared_entry(entry, settings.hasher);
         };
         if self.change(short, hold).is_none() {
             self.insert(short, Replica::new_shared(key));
             self.change(short, hold);
         }
         // Without a clock, the time of the newest write counts.
-        self.note_ends(before);
+        self.note_expiries(before);
         self.forget_shared();
     }
 
@@ -87,7 +87,8 @@ impl State {
     /// while the host waits for its disk.
     pub(crate) fn adopt_shared(&mut self, stored: &Replica) {
         let short = self.short_of(stored);
-        let is_older = |held: &Replica| held.holds(&stored.id) && held.order() < stored.order();
+        let is_older =
+            |held: &Replica| held.is_shared_key(&stored.id) && held.order() < stored.order();
         // The clock can be corrected meanwhile too.
         let is_wanted =
             self.at(short).is_none_or(is_older) && self.too_far_ahead(stored.max_version).is_none();
@@ -98,13 +99,13 @@ impl State {
 
     /// Refuse a value for which there is no room in place of `held`. There is always room for a
     /// delete, and for a value that is not longer than the last one.
-    pub(crate) fn check_shared_room(
+    pub(crate) fn check_shared_limits(
         &self,
         held: Option<&Replica>,
         key: &[u8],
         entry: &Entry<'_>,
     ) -> Result<(), Error> {
-        if held.is_some_and(|held| !held.holds(key)) {
+        if held.is_some_and(|held| !held.is_shared_key(key)) {
             // Another key has the same short id. Of two given keys, this happens once in 2⁶⁰ times.
             return Limit::SharedKeys.check(u64::MAX, 0, self.config.limits.shared_keys);
         }
@@ -119,8 +120,10 @@ impl State {
 
     /// Whether the host would remember this write of a shared key.
     pub(crate) fn would_remember_shared(&self, short: ShortId, entry: &Entry<'_>) -> bool {
-        let mark = SharedValue::of(entry).map(|shared| Mark::new(entry.version, &shared));
-        mark.is_some_and(|mark| self.remembered.has_place(short, mark, self.config.remembered))
+        let retention = SharedValue::of(entry).map(|shared| Retention::new(entry.version, &shared));
+        retention.is_some_and(|retention| {
+            self.remembered.would_keep(short, retention, self.config.remembered)
+        })
     }
 
     /// Forget the oldest deletes, and the oldest keys with an end, if there are too many.
@@ -133,7 +136,7 @@ impl State {
     /// Remove a shared key of which the host holds neither a write nor a piece.
     pub(crate) fn remove_empty_shared(&mut self, short: ShortId) {
         let is_empty = |copy: &Replica| {
-            copy.is_shared && copy.max_version == 0 && copy.rare.fragment.is_none()
+            copy.is_shared && copy.max_version == 0 && copy.extras.partial.is_none()
         };
         if self.at(short).is_some_and(is_empty) {
             self.remove(short);
@@ -148,7 +151,7 @@ impl State {
         let writer = copy.shared().map_or_else(Vec::new, |shared| shared.writer.to_vec());
         let (key, changed_at) = (copy.id.to_vec(), copy.changed_at);
         if self.shared_value(copy).is_some() {
-            self.journal.note_forgotten(&writer, 0, Fate::Shared(key.into()));
+            self.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
         } else {
             self.journal.note_forgotten_shared(changed_at);
         }
@@ -157,7 +160,7 @@ impl State {
 
     /// Forget the keys that are too far ahead of the host's clock. There can be some if that clock
     /// was ahead too, and was set back. Returns their short ids.
-    pub(crate) fn forget_the_future(&mut self) -> Vec<ShortId> {
+    pub(crate) fn forget_future_writes(&mut self) -> Vec<ShortId> {
         if self.too_far_ahead(self.newest_shared).is_none() {
             return Vec::new();
         }
@@ -171,8 +174,8 @@ impl State {
 
     /// Tell readers about the keys whose value has ended since the time `before`. If the clock was
     /// set back, some values can be seen again.
-    pub(crate) fn note_ends(&mut self, before: u64) {
-        for short in self.remembered.ends_between(before, self.shared_now()) {
+    pub(crate) fn note_expiries(&mut self, before: u64) {
+        for short in self.remembered.expiring_between(before, self.shared_now()) {
             self.change(short, |_, _, _| {});
         }
     }

@@ -10,10 +10,10 @@ use crate::log::index::KeyHasher;
 use crate::replica::change::{self, OwnChange};
 use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
 use crate::replica::evidence::Evidence;
-use crate::replica::fragments::Fragment;
-use crate::replica::journal::{Journal, Standing};
+use crate::replica::fragments::PartialUpdate;
+use crate::replica::journal::{CopyState, Journal};
 use crate::replica::refusal::Refusals;
-use crate::replica::remembered::{Mark, Remembered};
+use crate::replica::remembered::{Remembered, Retention};
 use crate::replica::status::Status;
 use crate::replica::table::Table;
 use crate::replica::view::View;
@@ -30,21 +30,21 @@ const MAX_CANDIDATES: usize = 16;
 
 /// With this many unfinished updates, the host accepts no piece of a shared key that it does not
 /// know. Otherwise a peer could fill its memory with keys of which it sends one byte each.
-const MAX_UNFINISHED: usize = 1024;
+const MAX_PARTIALS: usize = 1024;
 
 /// The memory that all *other* copies take while one copy is changed.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Others {
+pub(crate) struct OtherUsage {
     pub(crate) cost: Cost,
     pub(crate) fragment_bytes: usize,
     /// The number of pieces that the host has refused so far because there was no room.
     pub(crate) refusals: u64,
 }
 
-impl Others {
+impl OtherUsage {
     /// The bytes that all copies together may still take, given the size of the copy that is
     /// changed.
-    pub(crate) fn room(&self, copy: &Replica, config: &Config) -> u64 {
+    pub(crate) fn free_bytes(&self, copy: &Replica, config: &Config) -> u64 {
         config.limits.state_bytes.saturating_sub((self.cost.memory + copy.cost().memory) as u64)
     }
 }
@@ -58,7 +58,7 @@ pub(crate) struct State {
     /// The size of all updates that have arrived in part, in bytes.
     fragment_bytes: usize,
     /// The participants whose next update has arrived in part.
-    with_fragment: BTreeSet<ShortId>,
+    with_partial: BTreeSet<ShortId>,
     refusals: u64,
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
@@ -73,7 +73,7 @@ impl State {
         let cluster = cluster_hash(&config.cluster);
         let own_short = short_id(cluster, &own.id);
         let mut journal = Journal::new(config.limits.change_records);
-        let changed_at = journal.note(own_short, 0, Standing::UNKNOWN);
+        let changed_at = journal.note(own_short, 0, CopyState::UNKNOWN);
         State {
             view: View {
                 config,
@@ -91,12 +91,12 @@ impl State {
                 elapsed_ms: 0,
                 expiry: Arc::default(),
                 unfinished: Arc::default(),
-                sums: None,
+                full_sketch: None,
                 forgotten: 0,
             },
             others_cost: Cost::default(),
             fragment_bytes: 0,
-            with_fragment: BTreeSet::new(),
+            with_partial: BTreeSet::new(),
             refusals: 0,
             departed: BTreeSet::new(),
             remembered: Remembered::default(),
@@ -120,7 +120,7 @@ impl State {
         change: impl FnOnce(&mut Replica, Settings<'_>) -> R,
     ) -> R {
         let View { own, own_short, config, hasher, .. } = &mut self.view;
-        own.changed_at = self.journal.note(*own_short, own.changed_at, Standing::of(own));
+        own.changed_at = self.journal.note(*own_short, own.changed_at, CopyState::of(own));
         change(own, Settings { config, hasher })
     }
 
@@ -130,7 +130,7 @@ impl State {
             return self.append(entry);
         }
         if let OwnChange::Rename { id, .. } = change {
-            self.take_place(id);
+            self.prepare_rename(id);
         }
         let View { own, expiry, hasher, .. } = &mut self.view;
         change.apply_to_expiry(expiry, own, hasher);
@@ -153,7 +153,7 @@ impl State {
     pub(crate) fn change<R>(
         &mut self,
         short: ShortId,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &Others) -> R,
+        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         self.change_copy(short, true, change)
     }
@@ -162,7 +162,7 @@ impl State {
     pub(crate) fn change_quietly<R>(
         &mut self,
         short: ShortId,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &Others) -> R,
+        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         self.change_copy(short, false, change)
     }
@@ -172,46 +172,56 @@ impl State {
     fn change_copy<R>(
         &mut self,
         short: ShortId,
-        is_told: bool,
-        change: impl FnOnce(&mut Replica, Settings<'_>, &Others) -> R,
+        is_reported: bool,
+        change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
         let View {
-            others, shared, newest_shared, config, hasher, unfinished, sums, former, ..
+            others,
+            shared,
+            newest_shared,
+            config,
+            hasher,
+            unfinished,
+            full_sketch,
+            former,
+            ..
         } = &mut self.view;
         let settings = Settings { config, hasher };
         let copy = match others.get_mut(short) {
             Some(copy) => copy,
             None => shared.get_mut(short)?,
         };
-        if is_told {
+        if is_reported {
             let shown = former.get(&short).map_or(&*copy, |(_, former)| former);
-            copy.changed_at = self.journal.note(short, copy.changed_at, Standing::of(shown));
+            copy.changed_at = self.journal.note(short, copy.changed_at, CopyState::of(shown));
         }
-        let fragment_cost = |copy: &Replica| copy.rare.fragment.as_deref().map(Fragment::memory);
-        let mut others = Others {
+        let partial_cost =
+            |copy: &Replica| copy.extras.partial.as_deref().map(PartialUpdate::memory);
+        let mut others = OtherUsage {
             cost: self.others_cost,
             fragment_bytes: self.fragment_bytes,
             refusals: self.refusals,
         };
         others.cost -= copy.cost();
-        others.fragment_bytes -= fragment_cost(copy).unwrap_or(0);
+        others.fragment_bytes -= partial_cost(copy).unwrap_or(0);
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
-        let mark = Mark::of(copy);
+        let retention = Retention::of(copy);
         let result = change(copy, settings, &others);
         if copy.is_shared {
-            self.remembered.change(short, mark, Mark::of(copy));
+            self.remembered.change(short, retention, Retention::of(copy));
             *newest_shared = copy.max_version.max(*newest_shared);
         }
 
         self.others_cost = others.cost;
         self.others_cost += copy.cost();
-        self.fragment_bytes = others.fragment_bytes + fragment_cost(copy).unwrap_or(0);
-        set_member(&mut self.with_fragment, short, fragment_cost(copy).is_some());
+        self.fragment_bytes = others.fragment_bytes + partial_cost(copy).unwrap_or(0);
+        set_member(&mut self.with_partial, short, partial_cost(copy).is_some());
         if copy.is_unfinished() != unfinished.contains(&short) {
             set_member(Arc::make_mut(unfinished), short, copy.is_unfinished());
         }
-        if let Some(sums) = sums.as_mut().filter(|_| copy.numbers() != numbers_before) {
-            Arc::make_mut(sums).change(short, numbers_before, copy.numbers());
+        if let Some(full_sketch) = full_sketch.as_mut().filter(|_| copy.numbers() != numbers_before)
+        {
+            Arc::make_mut(full_sketch).change(short, numbers_before, copy.numbers());
         }
         if (copy.status, copy.generation) != (status, generation) {
             self.departed.remove(&(generation, short));
@@ -220,14 +230,14 @@ impl State {
             }
         }
         if !former.is_empty() {
-            self.welcome(short);
+            self.handle_return(short);
         }
         Some(result)
     }
 
     /// Add an empty copy: of another participant, or of a shared key.
     pub(crate) fn insert(&mut self, short: ShortId, empty: Replica) {
-        let changed_at = self.journal.note(short, 0, Standing::UNKNOWN);
+        let changed_at = self.journal.note(short, 0, CopyState::UNKNOWN);
         let copy = Replica { changed_at, ..empty };
         self.others_cost += copy.cost();
         let View { others, shared, .. } = &mut self.view;
@@ -241,15 +251,15 @@ impl State {
             return;
         };
         self.forget_former(short);
-        self.remembered.change(short, Mark::of(&copy), None);
+        self.remembered.change(short, Retention::of(&copy), None);
         self.others_cost -= copy.cost();
-        self.fragment_bytes -= copy.rare.fragment.as_ref().map_or(0, |fragment| fragment.memory());
-        self.with_fragment.remove(&short);
+        self.fragment_bytes -= copy.extras.partial.as_ref().map_or(0, |partial| partial.memory());
+        self.with_partial.remove(&short);
         if self.view.unfinished.contains(&short) {
             Arc::make_mut(&mut self.view.unfinished).remove(&short);
         }
-        if let Some(sums) = &mut self.view.sums {
-            Arc::make_mut(sums).change(short, copy.numbers(), (0, 0));
+        if let Some(full_sketch) = &mut self.view.full_sketch {
+            Arc::make_mut(full_sketch).change(short, copy.numbers(), (0, 0));
         }
         self.departed.remove(&(copy.generation, short));
     }
@@ -322,27 +332,26 @@ impl State {
     /// participant. If there are too many unfinished updates, it gives up a shared key in any case.
     /// It looks at the next few participants only. This is enough for the longest update to become
     /// whole, because all others have fewer bytes.
-    pub(crate) fn give_up_fragment(&mut self, short: ShortId) -> bool {
+    pub(crate) fn discard_partial(&mut self, short: ShortId) -> bool {
         self.refusals += 1;
-        let fragment = |short| self.at(short).and_then(|copy| copy.rare.fragment.as_deref());
-        let rank = |short| (fragment(short).map_or(0, Fragment::len), Reverse(short));
-        let patience = MAX_REFUSALS * self.with_fragment.len() as u64;
+        let partial = |short| self.at(short).and_then(|copy| copy.extras.partial.as_deref());
+        let rank = |short| (partial(short).map_or(0, PartialUpdate::len), Reverse(short));
+        let threshold = MAX_REFUSALS * self.with_partial.len() as u64;
         let is_idle = |short: &ShortId| {
-            fragment(*short).is_some_and(|held| self.refusals - held.touched() > patience)
+            partial(*short).is_some_and(|held| self.refusals - held.touched() > threshold)
         };
-        let (before, after) =
-            (self.with_fragment.range(..short), self.with_fragment.range(short..));
+        let (before, after) = (self.with_partial.range(..short), self.with_partial.range(short..));
         let others = after.chain(before).copied().filter(|other| *other != short);
         let others = others.take(MAX_CANDIDATES);
         let smallest = others.clone().min_by_key(|other| rank(*other));
         let smaller = smallest.filter(|smallest| rank(*smallest) < rank(short));
-        let is_crowded = !self.has_room_for_unfinished();
+        let is_crowded = !self.can_start_partial();
         let shared = others.clone().filter(|other| is_crowded && self.shared.get(*other).is_some());
         let shared = shared.min_by_key(|other| rank(*other));
         let victim = others.clone().find(is_idle).or(smaller).or(shared);
         if let Some(victim) = victim {
             self.change_quietly(victim, |copy, _, _| {
-                copy.rare.clear(|rare| rare.fragment = None);
+                copy.extras.clear(|extras| extras.partial = None);
             });
             self.remove_empty_shared(victim);
         }
@@ -350,13 +359,13 @@ impl State {
     }
 
     /// Whether the host can begin to put together a shared key that it does not know yet.
-    pub(crate) fn has_room_for_unfinished(&self) -> bool {
-        self.with_fragment.len() < MAX_UNFINISHED
+    pub(crate) fn can_start_partial(&self) -> bool {
+        self.with_partial.len() < MAX_PARTIALS
     }
 
     /// Whether there is room for the copy of a participant that the host does not know yet, without
     /// its entries.
-    pub(crate) fn has_room_for(&self, id: &[u8]) -> bool {
+    pub(crate) fn has_space_for(&self, id: &[u8]) -> bool {
         let needed = self.others_cost.memory + COPY_COST + id.len();
         needed as u64 <= self.config.limits.state_bytes
     }
@@ -368,7 +377,7 @@ impl State {
 
     /// Record that a participant was alive `age_ms` ago. `generation` is the last 16 bits of its
     /// generation. `version` is the version that it had reached then, if that is known.
-    pub(crate) fn hear(
+    pub(crate) fn note_alive(
         &mut self,
         short: ShortId,
         generation: u16,
@@ -380,7 +389,7 @@ impl State {
             && short != self.own_short()
             && copy.status == Status::Present
         {
-            let mut evidence = copy.rare.evidence.unwrap_or(Evidence::new(now));
+            let mut evidence = copy.extras.evidence.unwrap_or(Evidence::new(now));
             evidence.add(now.saturating_sub(age_ms), version, copy.max_version);
             self.set_evidence(short, evidence);
         }
@@ -390,17 +399,17 @@ impl State {
     pub(crate) fn set_evidence(&mut self, short: ShortId, evidence: Evidence) {
         // Often nothing is new. Then the copy is not written, because a clone of the view may share
         // it.
-        if self.at(short).is_some_and(|copy| copy.rare.evidence != Some(evidence))
+        if self.at(short).is_some_and(|copy| copy.extras.evidence != Some(evidence))
             && let Some(copy) = self.view.others.get_mut(short)
         {
-            copy.rare.change(|rare| rare.evidence = Some(evidence));
+            copy.extras.change(|extras| extras.evidence = Some(evidence));
         }
     }
 
     /// Record that another process has written under the host's id. Readers of changes are told.
     pub(crate) fn note_conflict(&mut self) {
         let View { own, own_short, .. } = &mut self.view;
-        let before = Standing::of(own);
+        let before = CopyState::of(own);
         own.changed_at = self.journal.note_conflict(*own_short, own.changed_at, before);
     }
 }

@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::replica::copy::{Replica, Settings};
-use crate::replica::rare::Missed;
+use crate::replica::extras::MissedCompaction;
 use crate::replica::state::State;
 use crate::replica::status::Status;
 use crate::replica::suspects::Suspects;
@@ -21,7 +21,7 @@ use crate::wire::varint;
 /// The status of a shared key, which is not a participant.
 const SHARED: u8 = 3;
 
-const UNSOUND: Error = Error::Malformed("the bytes are not a whole copy of a participant");
+const MALFORMED: Error = Error::Malformed("the bytes are not a whole copy of a participant");
 
 impl Status {
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
@@ -29,7 +29,7 @@ impl Status {
             0 => Ok(Status::Present),
             1 => Ok(Status::Left),
             2 => Ok(Status::Evicted),
-            _ => Err(UNSOUND),
+            _ => Err(MALFORMED),
         }
     }
 }
@@ -47,7 +47,7 @@ impl Replica {
         if let Some(catch_up) = self.catch_up() {
             catch_up.put(out);
         }
-        let missed = self.rare.missed.as_ref().filter(|missed| !missed.suspects.is_empty());
+        let missed = self.extras.missed.as_ref().filter(|missed| !missed.suspects.is_empty());
         let suspects = missed.iter().flat_map(|missed| {
             let versions = self.log.after(0).map(|entry| entry.version);
             versions.filter(|version| missed.suspects.contains(*version))
@@ -71,13 +71,13 @@ impl Replica {
         let catch_up = match reader.byte()? {
             0 => None,
             1 => Some(CatchUp::read(reader)?),
-            _ => return Err(UNSOUND),
+            _ => return Err(MALFORMED),
         };
         let (mut suspects, mut last) = (Suspects::default(), 0);
         for _ in 0..reader.varint()? {
             let version = reader.version()?;
             if last >= version {
-                return Err(UNSOUND);
+                return Err(MALFORMED);
             }
             suspects.add((version, version));
             last = version;
@@ -85,14 +85,14 @@ impl Replica {
         let mut entries = Reader::new(reader.slice()?);
         while !entries.is_empty() {
             let entry = Entry::read(&mut entries)?;
-            let is_farewell = (entry.body == Body::Leave) == (copy.status == Status::Left);
-            if entry.version <= copy.max_version || entry.version > max_version || !is_farewell {
-                return Err(UNSOUND);
+            let is_valid_leave = (entry.body == Body::Leave) == (copy.status == Status::Left);
+            if entry.version <= copy.max_version || entry.version > max_version || !is_valid_leave {
+                return Err(MALFORMED);
             }
             copy.log.append(&entry, settings.config.state.history, settings.hasher);
             copy.max_version = entry.version;
             if let Body::Compact { up_to } = entry.body {
-                copy.must_compact(up_to);
+                copy.schedule_compaction(up_to);
             }
         }
         let is_gone = copy.status != Status::Present;
@@ -115,14 +115,14 @@ impl Replica {
             || (is_gone && keeps)
             || (copy.is_shared && !is_one_write)
         {
-            return Err(UNSOUND);
+            return Err(MALFORMED);
         }
         copy.max_version = max_version;
-        copy.has_compacted(gc_version);
+        copy.mark_compacted(gc_version);
         copy.horizon = horizon;
         if must_catch_up {
-            let missed = Missed { catch_up, suspects };
-            copy.rare.change(|rare| rare.missed = Some(Box::new(missed)));
+            let missed = MissedCompaction { catch_up, suspects };
+            copy.extras.change(|extras| extras.missed = Some(Box::new(missed)));
         }
         Ok(copy)
     }
@@ -132,7 +132,7 @@ impl State {
     /// Replace the host's own copy with one that was stored.
     pub(crate) fn adopt_own(&mut self, own: Replica) -> Result<(), Error> {
         if own.catch_up().is_some() {
-            return Err(UNSOUND);
+            return Err(MALFORMED);
         }
         self.change_own(|copy, _| *copy = Replica { changed_at: copy.changed_at, ..own });
         Ok(())
@@ -144,7 +144,7 @@ impl State {
         let short = self.short(&stored.id);
         match self.at(short) {
             Some(other) if *other.id != *stored.id || short == self.own_short() => {
-                return Err(UNSOUND);
+                return Err(MALFORMED);
             }
             Some(_) => {}
             None => self.insert(short, Replica::new(&stored.id, stored.generation)),

@@ -55,8 +55,8 @@ impl Table {
     }
 
     /// Insert a copy. It replaces the one that had this short id.
-    pub(crate) fn insert(&mut self, short: ShortId, held: Replica) {
-        let row = (short, Arc::new(held));
+    pub(crate) fn insert(&mut self, short: ShortId, copy: Replica) {
+        let row = (short, Arc::new(copy));
         let at = self.chunk(short);
         let Some(chunk) = self.chunks.get_mut(at) else {
             self.chunks.push(Chunk { first: short, rows: Arc::new(Vec::from([row])) });
@@ -65,14 +65,14 @@ impl Table {
         };
         let rows = Arc::make_mut(&mut chunk.rows);
         match find(rows, short) {
-            Ok(place) => rows[place] = row,
-            Err(place) => {
+            Ok(position) => rows[position] = row,
+            Err(position) => {
                 if rows.len() == rows.capacity() {
                     // The chunk grows a little at a time, because there can be very many small
                     // copies.
                     rows.reserve_exact(MAX_CHUNK / 8);
                 }
-                rows.insert(place, row);
+                rows.insert(position, row);
                 self.len += 1;
             }
         }
@@ -87,9 +87,9 @@ impl Table {
 
     pub(crate) fn remove(&mut self, short: ShortId) -> Option<Arc<Replica>> {
         let at = self.chunk(short);
-        let place = find(&self.chunks.get(at)?.rows, short).ok()?;
+        let position = find(&self.chunks.get(at)?.rows, short).ok()?;
         let rows = Arc::make_mut(&mut self.chunks[at].rows);
-        let (_, held) = rows.remove(place);
+        let (_, copy) = rows.remove(position);
         self.len -= 1;
         if rows.is_empty() {
             self.chunks.remove(at);
@@ -98,7 +98,7 @@ impl Table {
             self.merge(at);
             self.merge(at.saturating_sub(1));
         }
-        Some(held)
+        Some(copy)
     }
 
     /// Join a chunk with the next one if both have become small.
@@ -121,7 +121,7 @@ impl Table {
     pub(crate) fn rank(&self, short: ShortId) -> usize {
         let at = self.chunk(short);
         let below: usize = self.chunks[..at].iter().map(|chunk| chunk.rows.len()).sum();
-        below + self.chunks.get(at).map_or(0, |chunk| place(&chunk.rows, short))
+        below + self.chunks.get(at).map_or(0, |chunk| position(&chunk.rows, short))
     }
 
     /// The short id of the copy at position `nth`.
@@ -140,18 +140,19 @@ impl Table {
     pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_> {
         let at = self.chunk(first);
         let mut chunks = self.chunks.get(at..).unwrap_or_default().iter();
-        let rows = chunks.next().map_or(&[][..], |chunk| &chunk.rows[place(&chunk.rows, first)..]);
+        let rows =
+            chunks.next().map_or(&[][..], |chunk| &chunk.rows[position(&chunk.rows, first)..]);
         Rows { rows: rows.iter(), chunks, last }
     }
 }
 
 fn find(rows: &[Row], short: ShortId) -> Result<usize, usize> {
-    rows.binary_search_by_key(&short, |(held, _)| *held)
+    rows.binary_search_by_key(&short, |(copy, _)| *copy)
 }
 
 /// The position of this short id, or the position that it would get.
-fn place(rows: &[Row], short: ShortId) -> usize {
-    find(rows, short).unwrap_or_else(|place| place)
+fn position(rows: &[Row], short: ShortId) -> usize {
+    find(rows, short).unwrap_or_else(|position| position)
 }
 
 /// Iterator over the copies in a range.
@@ -167,14 +168,14 @@ impl<'a> Iterator for Rows<'a> {
 
     fn next(&mut self) -> Option<Self::Item> {
         read_count::add(1);
-        let (short, held) = match self.rows.next() {
+        let (short, copy) = match self.rows.next() {
             Some(row) => row,
             None => {
                 self.rows = self.chunks.next()?.rows.iter();
                 self.rows.next()?
             }
         };
-        (*short <= self.last).then_some((*short, held))
+        (*short <= self.last).then_some((*short, copy))
     }
 }
 
@@ -186,60 +187,61 @@ mod tests {
 
     use super::*;
 
-    fn held(generation: u64) -> Replica {
+    fn copy(generation: u64) -> Replica {
         Replica::new(b"x", generation)
     }
 
     /// The contents of a table, as (short id, generation).
-    fn told(table: &Table) -> Vec<(ShortId, u64)> {
-        table.range(0, ShortId::MAX).map(|(short, held)| (short, held.generation)).collect()
+    fn contents(table: &Table) -> Vec<(ShortId, u64)> {
+        table.range(0, ShortId::MAX).map(|(short, copy)| (short, copy.generation)).collect()
     }
 
-    fn check(table: &Table, model: &BTreeMap<ShortId, u64>, rng: &mut Rng, most: ShortId) {
-        assert_eq!(table.len(), model.len());
-        let (first, last) = (rng.u64(..=most), rng.u64(..=most));
+    fn check(table: &Table, oracle: &BTreeMap<ShortId, u64>, rng: &mut Rng, max: ShortId) {
+        assert_eq!(table.len(), oracle.len());
+        let (first, last) = (rng.u64(..=max), rng.u64(..=max));
         let range: Vec<ShortId> = table.range(first, last).map(|(short, _)| short).collect();
-        let in_model = model.keys().copied().filter(|short| (first..=last).contains(short));
-        assert_eq!(range, in_model.collect::<Vec<_>>());
-        assert_eq!(table.rank(first), model.range(..first).count());
-        let nth = rng.usize(..=model.len());
-        assert_eq!(table.nth(nth), model.keys().nth(nth).copied());
-        assert_eq!(table.get(first).map(|held| held.generation), model.get(&first).copied());
+        let in_oracle = oracle.keys().copied().filter(|short| (first..=last).contains(short));
+        assert_eq!(range, in_oracle.collect::<Vec<_>>());
+        assert_eq!(table.rank(first), oracle.range(..first).count());
+        let nth = rng.usize(..=oracle.len());
+        assert_eq!(table.nth(nth), oracle.keys().nth(nth).copied());
+        assert_eq!(table.get(first).map(|copy| copy.generation), oracle.get(&first).copied());
         let chunks = &table.chunks;
         assert!(chunks.iter().all(|chunk| chunk.first == chunk.rows[0].0));
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
         // There are never many small chunks.
-        let least = |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
-        assert!(chunks.windows(2).all(least), "{}", chunks.len());
+        let is_large_enough =
+            |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
+        assert!(chunks.windows(2).all(is_large_enough), "{}", chunks.len());
     }
 
     #[test]
     fn a_table_is_a_sorted_map() {
-        for (seed, most) in [(1, 100), (2, 1_000), (3, 10_000), (4, ShortId::MAX)] {
+        for (seed, max) in [(1, 100), (2, 1_000), (3, 10_000), (4, ShortId::MAX)] {
             let mut rng = Rng::with_seed(seed);
-            let (mut table, mut model) = (Table::default(), BTreeMap::new());
+            let (mut table, mut oracle) = (Table::default(), BTreeMap::new());
             for step in 0..20_000 {
-                let short = rng.u64(..=most);
+                let short = rng.u64(..=max);
                 // The table grows, and shrinks again until it is empty.
                 let grows = step / 4_000 % 2 == 0;
                 if rng.u32(..10) < if grows { 8 } else { 2 } {
-                    table.insert(short, held(step));
-                    model.insert(short, step);
+                    table.insert(short, copy(step));
+                    oracle.insert(short, step);
                 } else {
-                    let next = model.range(short..).next().map_or(short, |(next, _)| *next);
-                    let removed = table.remove(next).map(|held| held.generation);
-                    assert_eq!(removed, model.remove(&next));
+                    let next = oracle.range(short..).next().map_or(short, |(next, _)| *next);
+                    let removed = table.remove(next).map(|copy| copy.generation);
+                    assert_eq!(removed, oracle.remove(&next));
                 }
                 if step % 50 == 0 {
-                    check(&table, &model, &mut rng, most);
+                    check(&table, &oracle, &mut rng, max);
                 }
             }
-            for (short, generation) in &mut model {
+            for (short, generation) in &mut oracle {
                 *generation += 1;
                 table.get_mut(*short).expect("it is there").generation += 1;
             }
-            assert_eq!(told(&table), Vec::from_iter(model.clone()));
-            for short in model.into_keys() {
+            assert_eq!(contents(&table), Vec::from_iter(oracle.clone()));
+            for short in oracle.into_keys() {
                 assert!(table.remove(short).is_some() && table.remove(short).is_none());
             }
             assert!(table.chunks.is_empty() && table.nth(0).is_none());
@@ -255,20 +257,20 @@ mod tests {
             let short = rng.u64(..1_000);
             match rng.u32(..4) {
                 0 => drop(table.remove(short)),
-                1 => table.get_mut(short).into_iter().for_each(|held| held.generation = step),
-                _ => table.insert(short, held(step)),
+                1 => table.get_mut(short).into_iter().for_each(|copy| copy.generation = step),
+                _ => table.insert(short, copy(step)),
             }
             if step % 500 == 0 {
-                clones.push((table.clone(), told(&table)));
+                clones.push((table.clone(), contents(&table)));
             }
         }
-        assert!(clones.iter().all(|(clone, was)| told(clone) == *was));
+        assert!(clones.iter().all(|(clone, was)| contents(clone) == *was));
     }
 
     #[test]
-    fn a_write_after_a_clone_copies_one_and_its_chunk() {
+    fn a_write_after_a_clone_duplicates_one_row_and_its_chunk() {
         let mut table = Table::default();
-        (0..1_000).for_each(|short| table.insert(short, held(1)));
+        (0..1_000).for_each(|short| table.insert(short, copy(1)));
         let clone = table.clone();
         table.get_mut(500).expect("it is there").generation = 2;
         let shared = table.chunks.iter().zip(&clone.chunks);

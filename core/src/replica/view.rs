@@ -79,7 +79,7 @@ pub struct View {
     /// The copies that have to catch up, or that hold a part of their next update.
     pub(crate) unfinished: Arc<BTreeSet<ShortId>>,
     /// The sums over all copies but the host's own. `None` until they are first needed.
-    pub(super) sums: Option<Arc<FullSketch>>,
+    pub(super) full_sketch: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
 }
 
@@ -274,16 +274,16 @@ impl View {
     }
 
     /// A sketch with `size` cells of everything that the host holds, and the sums that the sketch
-    /// was made from. `None`: [`State::keep_sums`](super::state::State::keep_sums) was not called
+    /// was made from. `None`: [`State::track_full_sketch`](super::state::State::track_full_sketch) was not called
     /// yet.
     pub(crate) fn sketch(&self, size: usize) -> Option<(&FullSketch, Vec<Cell>)> {
-        let sums = self.sums.as_deref()?;
-        Some((sums, sums.sketch(size, self.own_short, self.own.numbers())))
+        let full_sketch = self.full_sketch.as_deref()?;
+        Some((full_sketch, full_sketch.sketch(size, self.own_short, self.own.numbers())))
     }
 
     /// Whether a generation is further ahead of the host's clock than `generation_ahead` allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
-        generation >> 16 > self.latest(MAX_GENERATION_MS)
+        generation >> 16 > self.max_accepted_ms(MAX_GENERATION_MS)
     }
 
     /// The latest time that the host accepts in a generation or in a write. `most` is that time
@@ -291,10 +291,10 @@ impl View {
     ///
     /// This time must move. Otherwise nothing could replace a forged generation or write that names
     /// exactly this time.
-    pub(super) fn latest(&self, most: u64) -> u64 {
+    pub(super) fn max_accepted_ms(&self, default_ms: u64) -> u64 {
         match self.clock.zip(self.config.generation_ahead) {
-            Some((clock, ahead)) => clock.told_ms.saturating_add(millis(ahead)),
-            None => most + self.elapsed_ms,
+            Some((clock, ahead)) => clock.wall_ms.saturating_add(millis(ahead)),
+            None => default_ms + self.elapsed_ms,
         }
     }
 }

@@ -2,10 +2,10 @@
 
 use alloc::vec::Vec;
 
-use crate::log::index::dead::Dead;
-use crate::log::index::{HOLE, Index, KeyHasher, LOST, Place, Slot, hash};
+use crate::log::index::position_set::PositionSet;
+use crate::log::index::{HOLE, Index, KeyHasher, OLDER_REMOVED, Row, Slot, hash};
 use crate::log::scan::entry_at;
-use crate::log::subject::{Subject, is_lasting};
+use crate::log::subject::{Subject, survives_compaction};
 
 impl Index {
     /// The size of the entries that are the newest about nothing, in bytes.
@@ -30,12 +30,12 @@ impl Index {
             if older == HOLE {
                 continue;
             }
-            if older < LOST && !self.is_hole(older as usize) {
+            if older < OLDER_REMOVED && !self.is_hole(older as usize) {
                 self.dead.add(older as usize);
             }
             let entry = self.entry(at);
             let op = entry.ops().next();
-            if Subject::of(&entry).is_some_and(|subject| !is_lasting(subject, op)) {
+            if Subject::of(&entry).is_some_and(|subject| !survives_compaction(subject, op)) {
                 self.dead.add(at);
             }
         }
@@ -53,13 +53,13 @@ impl Index {
 
     /// Remove the dead entry at position `at`. The log must have no batches. Returns the version
     /// of the entry if it was the newest of its key, which is a tombstone then.
-    pub(crate) fn bury(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
+    pub(crate) fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
         let Index { bytes, slots, newest, .. } = self;
         let entry = entry_at(bytes, slots[at].start as usize);
         let (version, len, op) = (entry.version, entry.bytes.len(), entry.ops().next());
-        let is_it = |held: &Place| held.slot as usize == at;
+        let is_its_row = |held: &Row| held.slot as usize == at;
         let row = Subject::of(&entry).and_then(|subject| {
-            newest.find_entry(Place::spread(hash(subject, hasher)), is_it).ok()
+            newest.find_entry(Row::spread(hash(subject, hasher)), is_its_row).ok()
         });
         let is_newest = row.map(|row| row.remove()).is_some();
         self.superseded -= if is_newest { 0 } else { len };
@@ -72,7 +72,7 @@ impl Index {
     /// Remove all dead entries up to that version. The log must have no batches. This looks at
     /// every entry. `is_all_values`: the log has no tombstones. Returns the greatest version of the
     /// removed tombstones.
-    pub(crate) fn bury_all(
+    pub(crate) fn remove_all_dead(
         &mut self,
         up_to: u64,
         is_all_values: bool,
@@ -92,12 +92,12 @@ impl Index {
             }
             let entry = self.entry(at);
             let op = entry.ops().next();
-            if Subject::of(&entry).is_some_and(|subject| !is_lasting(subject, op)) {
-                deleted = self.bury(at, hasher).or(deleted);
+            if Subject::of(&entry).is_some_and(|subject| !survives_compaction(subject, op)) {
+                deleted = self.remove_dead(at, hasher).or(deleted);
             }
         }
         // The next search for dead entries begins again.
-        (self.dead, self.searched) = (Dead::default(), 0);
+        (self.dead, self.searched) = (PositionSet::default(), 0);
         deleted
     }
 
@@ -130,10 +130,10 @@ impl Index {
                 }
                 gap += end - start;
                 run = end;
-                moved.push(LOST);
+                moved.push(OLDER_REMOVED);
                 continue;
             }
-            let older = if older < LOST { moved[older as usize] } else { older };
+            let older = if older < OLDER_REMOVED { moved[older as usize] } else { older };
             slots[kept] = Slot { start: start - gap as u32, older };
             moved.push(kept as u32);
             kept += 1;
@@ -153,7 +153,7 @@ impl Index {
     }
 
     /// Whether the table has room for more than four times as many keys as there are.
-    pub(crate) fn is_too_roomy(&self) -> bool {
+    pub(crate) fn is_table_oversized(&self) -> bool {
         self.newest.len() < self.newest.capacity() / 4
     }
 
@@ -166,6 +166,6 @@ impl Index {
 
     /// Give back the memory of the table that is not used.
     pub(crate) fn shrink_keys_to_fit(&mut self) {
-        self.newest.shrink_to_fit(|held| Place::spread(held.hash));
+        self.newest.shrink_to_fit(|held| Row::spread(held.hash));
     }
 }

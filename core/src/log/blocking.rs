@@ -19,9 +19,9 @@ impl Log {
     /// The version up to which the log can be compacted as it is, at most `up_to`, and the versions
     /// of the tangled batches that are in the way.
     pub(crate) fn compactable(&self, up_to: u64, hasher: &KeyHasher) -> (u64, BTreeSet<u64>) {
-        let (mut end, mut tangled) = (up_to, BTreeSet::new());
+        let (mut end, mut blocking) = (up_to, BTreeSet::new());
         if !self.has_batches() {
-            return (end, tangled);
+            return (end, blocking);
         }
         for entry in self.after(0).filter(|entry| matches!(entry.body, Body::Batch(_))) {
             let values = || entry.ops().filter(|op| op.value.is_some());
@@ -34,9 +34,9 @@ impl Log {
                 newest.filter(|update| update.value.is_none() && update.version <= up_to);
             if let Some(first) = deletion.map(|update| update.version).min() {
                 end = end.min(first - 1);
-                tangled.insert(entry.version);
+                blocking.insert(entry.version);
             }
         }
-        (end, tangled)
+        (end, blocking)
     }
 }

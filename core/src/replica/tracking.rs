@@ -10,22 +10,22 @@ use crate::wire::short::ShortId;
 
 impl State {
     /// Keep the sums for sketches up to date from now on. Small fleets never need them.
-    pub(crate) fn keep_sums(&mut self) {
-        if self.sums.is_none() {
-            let mut sums = FullSketch::new(self.cluster);
+    pub(crate) fn track_full_sketch(&mut self) {
+        if self.full_sketch.is_none() {
+            let mut full_sketch = FullSketch::new(self.cluster);
             for (short, copy) in self.all_others() {
-                sums.change(short, (0, 0), copy.numbers());
+                full_sketch.change(short, (0, 0), copy.numbers());
             }
-            self.view_mut().sums = Some(Arc::new(sums));
+            self.view_mut().full_sketch = Some(Arc::new(full_sketch));
         }
     }
 
     /// Keep the checksums of the host's own map and of the copy of a peer up to date from now on.
-    pub(crate) fn keep_checksums(&mut self, peer: ShortId) {
+    pub(crate) fn track_checksums(&mut self, peer: ShortId) {
         let View { own, hasher, .. } = self.view_mut();
-        own.log.keep_checksum(hasher);
+        own.log.track_checksum(hasher);
         if self.at(peer).is_some_and(|copy| copy.log.checksum().is_none()) {
-            self.change_quietly(peer, |copy, settings, _| copy.log.keep_checksum(settings.hasher));
+            self.change_quietly(peer, |copy, settings, _| copy.log.track_checksum(settings.hasher));
         }
     }
 }

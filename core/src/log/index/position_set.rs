@@ -7,14 +7,14 @@ use crate::read_count;
 /// A set of positions. It takes one bit for each entry, and finds the next position after reading
 /// hardly anything. So the work of a compaction depends only on what it removes.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Dead {
+pub(super) struct PositionSet {
     /// One bit for each position.
     bits: Vec<u64>,
     /// One bit for each number in `bits`: whether it is not 0.
     filled: Vec<u64>,
 }
 
-impl Dead {
+impl PositionSet {
     pub(super) fn add(&mut self, at: usize) {
         set(&mut self.bits, at);
         set(&mut self.filled, at / 64);
