@@ -142,7 +142,7 @@ pub(crate) fn decompress<'f>(
     let len = reader.varint()?;
     Limit::MessageBytes.check(len, 1, MAX_STREAM_MESSAGE as u64)?;
     if len as usize > MAX_RATIO * frame.len() {
-        return Err(Error::Malformed("a compressed message has less than 1/64 of its length"));
+        return Err(Error::Malformed("the compression ratio is above 64"));
     }
     reader.slice()?;
     let message = (compression.decompress)(reader.rest(), len as usize);

@@ -20,7 +20,7 @@ use crate::host::Host;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 
-const NO_HELLO: Error = Error::Malformed("a stream does not begin with a hello");
+const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
 
 /// Which host receives updates in a round on a stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -183,7 +183,7 @@ impl Endpoint {
         // The hosts take turns. Otherwise a peer that never reads could make this host pile up
         // answers.
         let Some(expected) = self.expected.filter(|_| self.outbound.is_empty()) else {
-            return Err(Error::Malformed("a message out of turn"));
+            return Err(Error::Malformed("a message arrived out of turn"));
         };
         let answer = respond(frame, self.terms(expected))?;
         self.asked = answer.asked;
@@ -192,7 +192,7 @@ impl Endpoint {
             Some(message) => self.push(message),
             // Every Syn is answered, unless its sender has the id of this host.
             None if expected == Kind::Syn => {
-                return Err(Error::Malformed("the other end has the id of this host"));
+                return Err(Error::Malformed("the peer has the same id as this host"));
             }
             None => {}
         }

@@ -104,7 +104,7 @@ class Reader:
         self.rest = data
 
     def take(self, count):
-        require(count <= len(self.rest), "the message ends too early")
+        require(count <= len(self.rest), "the message is truncated")
         taken, self.rest = self.rest[:count], self.rest[count:]
         return taken
 
@@ -138,7 +138,7 @@ class Reader:
         names = ("compacted_to", "checked_to", "check_until")
         catch_up = {name: self.version() for name in names}
         compacted_to, checked_to, check_until = catch_up.values()
-        require(checked_to <= check_until < compacted_to, "a catch-up can never end")
+        require(checked_to <= check_until < compacted_to, "a catch-up has inconsistent versions")
         return catch_up
 
     def end(self):
@@ -159,7 +159,7 @@ def hex64(value):
 
 def decode(data):
     """The fields of a message, as in messages.json."""
-    require(len(data) > 4, "the message ends too early")
+    require(len(data) > 4, "the message is truncated")
     body, crc = data[:-4], data[-4:]
     require(body[0] == 1, "the wire version is not 1")
     require(crc32c(body) == int.from_bytes(crc, "little"), "the checksum does not match")
@@ -271,7 +271,7 @@ def acked(reader):
     generation, version = reader.varint(), reader.version()
     checksum = int.from_bytes(reader.take(4), "big")
     horizon = reader.version() if reader.rest else None
-    require(horizon is None or horizon > version, "a horizon that says nothing")
+    require(horizon is None or horizon > version, "an explicit horizon is redundant")
     return {
         "generation": generation,
         "version": version,
@@ -282,7 +282,7 @@ def acked(reader):
 
 def fragment(reader):
     version, length = reader.version(), reader.varint()
-    require(version and length, "a fragment of nothing")
+    require(version and length, "a fragment line has version 0 or length 0")
     return {"version": version, "length": length}
 
 
@@ -454,7 +454,7 @@ def decode_participant_delta(reader):
     require(parts < 32, "a part is unknown")
     is_shared = parts & 16 != 0
     gc_version = reader.version() if parts & 1 else 0
-    require(gc_version or not parts & 1, "a gc_version of 0 is written")
+    require(gc_version or not parts & 1, "an explicit gc_version is 0")
     horizon = reader.version() if parts & 2 else to
     require(horizon != to or not parts & 2, "a horizon is written that is equal to `to`")
     keep = decode_keep_list(Reader(reader.bytes())) if parts & 4 else None
@@ -509,7 +509,7 @@ def decode_keep_list(reader):
     while reader.rest:
         gap = reader.version()
         version += gap
-        require(gap and version <= keep["end"], "a keep list does not ascend to its end")
+        require(gap and version <= keep["end"], "a keep list repeats a version or exceeds its end")
         keep["versions"].append(version)
     return keep
 
@@ -517,7 +517,7 @@ def decode_keep_list(reader):
 def decode_piece(reader):
     version, total, offset = reader.version(), reader.varint(), reader.varint()
     data = reader.bytes()
-    require(data and offset + len(data) <= total, "a piece is empty, or ends after its entry")
+    require(data and offset + len(data) <= total, "a fragment is empty or extends past its entry")
     return {"version": version, "total": total, "offset": offset, "bytes": data.hex()}
 
 
@@ -526,7 +526,7 @@ def decode_entries(reader, after, to):
     while reader.rest:
         version, kind, body = reader.version(), reader.byte(), Reader(reader.bytes())
         require(after < version <= to, "the versions do not ascend from `from` to `to`")
-        require("Leave" not in kinds, "an entry after its owner left")
+        require("Leave" not in kinds, "an entry follows a Leave")
         after = version
         name, fields = decode_entry(kind, version, body)
         body.end()
@@ -551,7 +551,7 @@ def decode_entry(kind, version, body):
         return "Leave", {}
     if kind == 6:
         return "Evict", {"id": body.id().hex(), "generation": body.varint()}
-    require(kind == 7, "an entry of an unknown kind")
+    require(kind == 7, "an entry has an unknown kind")
     require(len(body.rest) <= 4096, "a card has more than 4096 bytes")
     return "Card", {"text": body.take(len(body.rest)).hex()}
 
@@ -563,7 +563,7 @@ def decode_batch(body):
         require(kind in (1, 2), "a change of an unknown kind")
         require(not ops or ops[-1]["key"] < name, "the keys do not ascend")
         ops.append({"key": name, "value": body.bytes().hex() if kind == 1 else None})
-    require(len(ops) >= 2, "a batch of fewer than two changes")
+    require(len(ops) >= 2, "a batch has fewer than two changes")
     return ops
 
 

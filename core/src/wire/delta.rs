@@ -69,7 +69,7 @@ impl<'a> Piece<'a> {
         let bytes = reader.slice()?;
         let end = offset.checked_add(bytes.len() as u64);
         if bytes.is_empty() || end.is_none_or(|end| end > total) {
-            return Err(Error::Malformed("a piece is empty, or ends after its entry"));
+            return Err(Error::Malformed("a fragment is empty or extends past its entry"));
         }
         Ok(Piece { version, total, offset, bytes })
     }
@@ -91,7 +91,7 @@ impl<'a> ParticipantDelta<'a> {
         let entries = Entries::new(reader.slice()?);
         let to = reader.reached()?;
         let parts = reader.byte()?;
-        require(parts & !part::ALL == 0, "a participant delta has an unknown part")?;
+        require(parts & !part::ALL == 0, "a participant delta has an unknown flag")?;
         let has = |part| parts & part != 0;
         let gc_version = if has(part::GC_VERSION) { reader.version()? } else { 0 };
         let horizon = if has(part::HORIZON) { reader.version()? } else { to };
@@ -125,19 +125,25 @@ impl<'a> ParticipantDelta<'a> {
         let has_news = self.from < self.to || self.keep.is_some() || self.piece.is_some();
         let is_new_generation = self.to == 0 && parts == 0;
         let is_valid = self.from <= self.to && (has_news || is_new_generation);
-        require(is_valid, "a participant delta without news")?;
-        require(!has(part::GC_VERSION) || self.gc_version > 0, "a gc_version of 0 is written")?;
-        require(!has(part::HORIZON) || self.horizon != self.to, "a horizon that says nothing")?;
+        require(is_valid, "a participant delta has an empty version range")?;
+        require(!has(part::GC_VERSION) || self.gc_version > 0, "an explicit gc_version is 0")?;
+        require(
+            !has(part::HORIZON) || self.horizon != self.to,
+            "an explicit horizon is redundant",
+        )?;
         // A sender that is behind the receiver can still send it a keep list.
         let within_horizon = self.horizon >= self.to || self.from == self.to;
-        require(within_horizon && self.gc_version <= self.horizon, "updates beyond the horizon")?;
+        require(
+            within_horizon && self.gc_version <= self.horizon,
+            "a version is above the horizon",
+        )?;
         if let Some(keep) = self.keep {
             let is_compacted = keep.catch_up.compacted_to <= self.gc_version;
-            require(is_compacted, "a keep list for a compaction that the sender missed")?;
+            require(is_compacted, "a keep list's compacted_to is above the gc_version")?;
         }
         if let Some(piece) = self.piece {
             let is_next = self.to < piece.version && piece.version <= self.horizon;
-            require(is_next, "a piece of an update that does not follow")?;
+            require(is_next, "a fragment's version is out of range")?;
         }
         Ok(())
     }
@@ -158,7 +164,7 @@ impl<'a> ParticipantDelta<'a> {
             _ => false,
         };
         let is_valid = is_valid && is_bare && self.keep.is_none() && values.next().is_none();
-        require(is_valid, "a shared key without exactly one value")
+        require(is_valid, "a shared key does not have exactly one write")
     }
 
     /// Check the entries.
@@ -172,7 +178,7 @@ impl<'a> ParticipantDelta<'a> {
             && self.horizon == self.to
             && self.keep.is_none()
             && self.piece.is_none();
-        require(!has_left || is_plain, "a participant that left keeps something")
+        require(!has_left || is_plain, "a delta with a Leave has optional parts")
     }
 
     /// The generation and version that the sender's copy has reached for certain.

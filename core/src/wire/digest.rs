@@ -139,10 +139,10 @@ impl<'a> Digest<'a> {
             let last = codec.steps;
             codec.read(&mut reader)?;
             if codec.steps == last && !is_first {
-                return Err(Error::Malformed("a digest names a participant twice"));
+                return Err(Error::Malformed("a digest lists a participant twice"));
             }
             if codec.steps > range.distance(range.last) >> STEP_BITS {
-                return Err(Error::Malformed("a digest names a participant out of its range"));
+                return Err(Error::Malformed("a digest line is out of range"));
             }
             is_first = false;
         }

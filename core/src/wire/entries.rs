@@ -37,15 +37,15 @@ impl<'a> Entries<'a> {
             }
             let entry = Entry::read(&mut reader)?;
             if entry.version <= last {
-                return Err(Error::Malformed("versions do not ascend"));
+                return Err(Error::Malformed("versions are not in ascending order"));
             }
             if has_left {
-                return Err(Error::Malformed("an entry after its owner left"));
+                return Err(Error::Malformed("an entry follows a Leave"));
             }
             last = entry.version;
             match entry.body {
                 Body::Compact { .. } if compactions == 1 => {
-                    return Err(Error::Malformed("two compactions in one participant delta"));
+                    return Err(Error::Malformed("a participant delta has two compactions"));
                 }
                 Body::Compact { .. } => compactions = 1,
                 Body::Leave => has_left = true,
@@ -53,7 +53,7 @@ impl<'a> Entries<'a> {
             }
         }
         if last > to || (has_left && last < to) {
-            return Err(Error::Malformed("a participant delta does not end where its entries do"));
+            return Err(Error::Malformed("the entries do not match the delta's version range"));
         }
         Ok(has_left)
     }

@@ -199,7 +199,7 @@ fn read_other<'a>(
         COMPACT => {
             let up_to = reader.version()?;
             if up_to == 0 || up_to >= version {
-                return Err(Error::Malformed("a compaction up to its own version, or up to 0"));
+                return Err(Error::Malformed("a compaction's up_to is out of range"));
             }
             Body::Compact { up_to }
         }
@@ -209,9 +209,9 @@ fn read_other<'a>(
             return Err(Error::Malformed("a card has more than 4096 bytes"));
         }
         CARD => return Ok(Body::Card(body)),
-        _ => return Err(Error::Malformed("an entry of an unknown kind")),
+        _ => return Err(Error::Malformed("an entry has an unknown kind")),
     };
-    if reader.is_empty() { Ok(decoded) } else { Err(Error::Malformed("an entry is too long")) }
+    if reader.is_empty() { Ok(decoded) } else { Err(Error::Malformed("an entry has extra bytes")) }
 }
 
 /// Iterator over the changes of keys in an entry.
@@ -244,7 +244,7 @@ impl<'a> Ops<'a> {
             count += 1;
         }
         if count < 2 {
-            return Err(Error::Malformed("a batch of fewer than two changes"));
+            return Err(Error::Malformed("a batch has fewer than two changes"));
         }
         Ok(Ops { first: None, rest: body })
     }
@@ -285,7 +285,7 @@ impl<'a> Op<'a> {
         let value = match kind {
             SET => Some(reader.slice()?),
             DELETE => None,
-            _ => return Err(Error::Malformed("a change in a batch is of an unknown kind")),
+            _ => return Err(Error::Malformed("a change in a batch has an unknown kind")),
         };
         Ok(Op { key, value })
     }

@@ -29,7 +29,7 @@ impl CatchUp {
         };
         let CatchUp { compacted_to, checked_to, check_until } = catch_up;
         if checked_to > check_until || check_until >= compacted_to {
-            return Err(Error::Malformed("a catch-up can never end"));
+            return Err(Error::Malformed("a catch-up has inconsistent versions"));
         }
         Ok(catch_up)
     }
@@ -62,7 +62,7 @@ impl<'a> KeepList<'a> {
             let gap = reader.version()?;
             version += gap;
             if gap == 0 || version > end {
-                return Err(Error::Malformed("a keep list does not ascend to its end"));
+                return Err(Error::Malformed("a keep list repeats a version or exceeds its end"));
             }
         }
         if end < catch_up.checked_to || end > catch_up.check_until {

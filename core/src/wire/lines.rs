@@ -70,7 +70,7 @@ impl Line for FragmentLine {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
         let (short, version, len) = (reader.u64()?, reader.version()?, reader.varint()?);
         if version == 0 || len == 0 {
-            return Err(Error::Malformed("a fragment of nothing"));
+            return Err(Error::Malformed("a fragment line has version 0 or length 0"));
         }
         Ok(FragmentLine { short, version, len })
     }
@@ -165,10 +165,10 @@ impl Acked {
         if !reader.is_empty() {
             acked.horizon = reader.version()?;
             if acked.horizon <= version {
-                return Err(Error::Malformed("a horizon that says nothing"));
+                return Err(Error::Malformed("an explicit horizon is redundant"));
             }
         }
-        if reader.is_empty() { Ok(acked) } else { Err(Error::Malformed("acked is too long")) }
+        if reader.is_empty() { Ok(acked) } else { Err(Error::Malformed("acked has extra bytes")) }
     }
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
@@ -195,7 +195,11 @@ impl<'a> Refused<'a> {
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let refused = Refused { writer: reader.id()?, ahead_ms: reader.varint()? };
-        if reader.is_empty() { Ok(refused) } else { Err(Error::Malformed("refused is too long")) }
+        if reader.is_empty() {
+            Ok(refused)
+        } else {
+            Err(Error::Malformed("refused has extra bytes"))
+        }
     }
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {

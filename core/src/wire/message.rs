@@ -92,7 +92,7 @@ impl More {
     }
 }
 
-const TOO_LONG: Error = Error::Malformed("a section is too long");
+const TOO_LONG: Error = Error::Malformed("a section has extra bytes");
 
 /// A decoded message, borrowed from its bytes.
 #[derive(Clone, Debug)]
@@ -188,7 +188,7 @@ impl<'a> Message<'a> {
             }
             let tag = reader.varint()?;
             if tag < min_tag {
-                return Err(Error::Malformed("sections do not ascend"));
+                return Err(Error::Malformed("section tags are not in ascending order"));
             }
             min_tag = tag + 1;
             let body = reader.slice()?;
@@ -208,7 +208,7 @@ impl<'a> Message<'a> {
                 tag::ACKED => self.acked = Some(Acked::decode(body)?),
                 tag::REFUSED => self.refused = Some(Refused::decode(body)?),
                 _ if tag % 2 == 0 => self.skipped.push((tag, body)),
-                _ => return Err(Error::Malformed("a section with an odd tag is unknown")),
+                _ => return Err(Error::Malformed("a section has an unknown odd tag")),
             }
         }
         if reader.is_empty() {
@@ -222,7 +222,7 @@ impl<'a> Message<'a> {
         let requests = [self.digest.is_some(), self.sketch.is_some(), self.want.is_some()];
         let requests = requests.into_iter().filter(|is_present| *is_present).count();
         if (self.catch_up.is_some() || self.fragments.is_some()) && requests == 0 {
-            return Err(Error::Malformed("unfinished copies of which the message does not speak"));
+            return Err(Error::Malformed("catch-up or fragment lines come without a request"));
         }
         let is_allowed = match self.kind {
             Kind::Syn => {
@@ -236,7 +236,7 @@ impl<'a> Message<'a> {
         if is_allowed && requests <= 1 {
             return Ok(());
         }
-        Err(Error::Malformed("a section that this kind of message does not have"))
+        Err(Error::Malformed("the sections are invalid for this kind of message"))
     }
 
     /// Whether the message describes what the sender holds.

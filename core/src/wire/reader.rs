@@ -2,7 +2,7 @@
 
 use crate::error::Error;
 
-pub(crate) const TRUNCATED: Error = Error::Malformed("the message ends too early");
+pub(crate) const TRUNCATED: Error = Error::Malformed("the message is truncated");
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Reader<'a> {

@@ -44,7 +44,7 @@ impl Cell {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
         let cell = Cell { sum: reader.u64()?, places: reader.u64()?, checks: reader.u32()? };
         if cell.places >= P || u64::from(cell.checks) >= P_CHECK {
-            return Err(Error::Malformed("a sum in a sketch is not reduced"));
+            return Err(Error::Malformed("a sum in a sketch is not below its modulus"));
         }
         Ok(cell)
     }
@@ -73,7 +73,7 @@ impl<'a> Sketch<'a> {
         if size == 1 || ROW_LENGTHS.iter().any(|row| size == ROWS * row) {
             return Ok(sketch);
         }
-        Err(Error::Malformed("a sketch has an impossible number of cells"))
+        Err(Error::Malformed("a sketch has an invalid number of cells"))
     }
 
     /// The cells, row by row.

@@ -53,7 +53,7 @@ impl<'a> Want<'a> {
             let last = codec.0;
             codec.read(&mut reader)?;
             if (codec.0 == last && !is_first) || codec.0 > u64::MAX >> STEP_BITS {
-                return Err(Error::Malformed("a want names a participant twice, or none"));
+                return Err(Error::Malformed("a want has a repeated or out-of-range short id"));
             }
             is_first = false;
         }

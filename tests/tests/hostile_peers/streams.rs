@@ -48,9 +48,9 @@ struct Case {
 
 #[test]
 fn a_message_out_of_turn_ends_the_stream() {
-    let out_of_turn = Err(Error::Malformed("a message out of turn"));
+    let out_of_turn = Err(Error::Malformed("a message arrived out of turn"));
     let unexpected = Err(Error::Malformed("another kind of message was expected"));
-    let no_hello = Err(Error::Malformed("a stream does not begin with a hello"));
+    let no_hello = Err(Error::Malformed("the stream does not start with a hello"));
     let hello = HELLO.to_vec();
     // This Syn lists a participant that the host does not know. So the host asks for it, and waits
     // for an Ack.
@@ -96,7 +96,7 @@ fn an_answer_before_the_syn_ends_the_stream() {
         let mut stream = victim.create_stream(Rounds::Many, Mode::PushPull);
         let message = if kind == 1 { syn() } else { prefixed(&from(b"x", kind).finish()) };
         let result = stream.receive(&mut victim, &[HELLO.to_vec(), message].concat());
-        assert_eq!(result, Err(Error::Malformed("a message out of turn")));
+        assert_eq!(result, Err(Error::Malformed("a message arrived out of turn")));
     }
 }
 
@@ -107,7 +107,7 @@ fn a_syn_with_the_id_of_the_host_ends_the_stream() {
     let (mut victim, _) = victim(Rounds::One);
     let before = Dump::of(&victim);
     let call = |syn: &[u8], victim: &mut Host| {
-        let refused = Err(Error::Malformed("the other end has the id of this host"));
+        let refused = Err(Error::Malformed("the peer has the same id as this host"));
         assert_eq!(victim.exchange(Rounds::One).receive(victim, syn), refused);
     };
     let mut own = victim.create_stream(Rounds::One, Mode::Pull);
@@ -128,7 +128,7 @@ fn a_peer_that_never_reads_gets_one_answer() {
     let (mut victim, mut exchange) = victim(Rounds::Many);
     let requests = [HELLO.to_vec(), syn().repeat(1_000)].concat();
     let result = exchange.receive(&mut victim, &requests);
-    assert_eq!(result, Err(Error::Malformed("a message out of turn")));
+    assert_eq!(result, Err(Error::Malformed("a message arrived out of turn")));
     assert_eq!(exchange.transmit(usize::MAX), b"");
 
     // The same if it reads only a part of the answer.
