@@ -2,8 +2,8 @@
 //!
 //! # In this module
 //!
-//! [`Message::decode`] and [`Message::encode`] serve tests, tools and other implementations. A
-//! program that gossips needs neither, because [`Host`](crate::Host) takes and returns bytes.
+//! [`Message::decode`] and [`Message::encode`] are for tests, tools and other implementations. A
+//! program that gossips needs neither, because [`Host`](crate::Host) accepts and returns bytes.
 //!
 //! ```
 //! # use plasmid_core::{Config, Error, Host, Process, wire::Message};

@@ -1,14 +1,14 @@
-//! The checksum at the end of every message: CRC-32C. A single flipped bit in gossip state once
-//! stopped a large storage service for hours, and not every transport checks its data.
+//! The CRC-32C checksum at the end of every message. Not every transport detects corruption, and a
+//! single flipped bit in gossip state once stopped a large storage service for hours.
 
-/// The checksum of `bytes`, computed with the fastest instructions of the processor.
+/// Computes the checksum with the fastest instructions that the CPU supports.
 #[cfg(not(target_os = "none"))]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
     crc_fast::crc32_iscsi(bytes)
 }
 
-/// The checksum of `bytes`, computed with a table. Without an operating system, the fast version
-/// cannot find out which instructions the processor has.
+/// Computes the checksum with a lookup table. The faster `crc-fast` crate needs an operating system
+/// to detect CPU features.
 #[cfg(target_os = "none")]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
     const TABLE: crc::Crc<u32> = crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);

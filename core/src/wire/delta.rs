@@ -1,4 +1,4 @@
-//! `Delta := <ParticipantDelta>+`: the updates in one message, participant by participant.
+//! `Delta := <ParticipantDelta>+`: the updates in one message, grouped by participant.
 
 use alloc::vec::Vec;
 
@@ -11,7 +11,8 @@ use super::short::{ShortId, shared_short_id, short_id};
 use super::varint;
 use crate::error::Error;
 
-/// The optional parts of a participant delta, as bits.
+/// The flags in the `parts` byte of a participant delta. `SHARED` marks a shared key, and each
+/// other flag announces an optional field.
 mod part {
     pub(super) const GC_VERSION: u8 = 1;
     pub(super) const HORIZON: u8 = 2;
@@ -21,45 +22,47 @@ mod part {
     pub(super) const ALL: u8 = 31;
 }
 
-/// The updates of one participant with versions in (from, to], and what the receiver needs to know
-/// to apply them.
+/// The updates of one participant with versions in `(from, to]`, and the metadata that the receiver
+/// needs to apply them.
 #[derive(Clone, Copy, Debug)]
 pub struct ParticipantDelta<'a> {
-    /// The participant that wrote the updates. If `is_shared`, this is a shared key instead, and
-    /// the only entry is its last write.
+    /// The id of the participant that wrote the updates. If `is_shared` is set, this is a shared
+    /// key instead, and the only entry is the key's latest write.
     pub id: &'a [u8],
-    /// Whether this is a shared key.
+    /// Whether `id` is a shared key rather than a participant id.
     pub is_shared: bool,
-    /// The generation in which it wrote them.
+    /// The generation in which the participant wrote the updates.
     pub generation: u64,
-    /// The receiver must already have everything up to this version.
+    /// The version that the receiver's copy must already have reached for the updates to apply.
     pub from: u64,
-    /// The receiver's copy reaches this version, or 2⁶⁰ if the participant was evicted.
+    /// The version of the receiver's copy after the updates, or 2⁶⁰ if the participant was evicted.
     pub to: u64,
-    /// The sender's copy is compacted up to this version, so it has no tombstones up to here.
+    /// The version up to which the sender's copy is compacted, and thus has no tombstones.
     pub gc_version: u64,
-    /// The greatest version that the sender knows of. The sender may lack entries up to here, and
-    /// these may replace others.
+    /// The highest version of the participant that the sender knows to exist. The sender may not
+    /// have all entries up to this version yet, so the values that it sends may be outdated.
     pub horizon: u64,
-    /// The versions that the sender still holds, if the receiver missed a compaction.
+    /// The versions that the sender still holds. Present only if the receiver missed a compaction.
     pub keep: Option<KeepList<'a>>,
-    /// The updates, in ascending order of their versions. There are no gaps (paper, §3): if an
-    /// update is left out, every later update of this participant is left out too.
+    /// The updates, in ascending version order. If an update does not fit into the message, all
+    /// later updates of this participant are omitted too (Scuttlebutt paper,
+    /// 3).
     pub entries: Entries<'a>,
-    /// A part of the next update, which is too large for a message.
+    /// A fragment of the next update, if that update is too large for one message.
     pub piece: Option<Piece<'a>>,
 }
 
-/// A part of the entry that follows a participant delta.
+/// A fragment of an entry that is too large for one message. The entry is the first one after the
+/// participant delta's version `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Piece<'a> {
     /// The version of the entry.
     pub version: u64,
     /// The size of the whole entry, in bytes.
     pub total: u64,
-    /// The offset of this part in the entry.
+    /// The byte offset of this fragment in the encoded entry.
     pub offset: u64,
-    /// The part, at least one byte.
+    /// The bytes of the fragment. Never empty.
     pub bytes: &'a [u8],
 }
 
@@ -113,15 +116,15 @@ impl<'a> ParticipantDelta<'a> {
         Ok(updates)
     }
 
-    /// Check that the numbers fit together, and that each has its one possible form.
+    /// Checks that the version fields are consistent, and that no optional field is encoded with
+    /// its default value. `parts` is the flags byte.
     fn check_numbers(&self, parts: u8) -> Result<(), Error> {
         let has = |part| parts & part != 0;
         if self.to == EVICTED {
             let is_bare = self.from == 0 && parts == 0 && self.entries.bytes().is_empty();
             return require(is_bare, "an evicted participant has updates");
         }
-        // A participant delta without news is refused. A new generation is news, even without
-        // updates.
+        // An empty participant delta is valid only as the announcement of a new generation.
         let has_news = self.from < self.to || self.keep.is_some() || self.piece.is_some();
         let is_new_generation = self.to == 0 && parts == 0;
         let is_valid = self.from <= self.to && (has_news || is_new_generation);
@@ -131,7 +134,8 @@ impl<'a> ParticipantDelta<'a> {
             !has(part::HORIZON) || self.horizon != self.to,
             "an explicit horizon is redundant",
         )?;
-        // A sender that is behind the receiver can still send it a keep list.
+        // The horizon can be below `to` if there are no updates: a sender that is behind the
+        // receiver can still send a keep list.
         let within_horizon = self.horizon >= self.to || self.from == self.to;
         require(
             within_horizon && self.gc_version <= self.horizon,
@@ -153,7 +157,8 @@ impl<'a> ParticipantDelta<'a> {
         if self.is_shared { shared_short_id(cluster, self.id) } else { short_id(cluster, self.id) }
     }
 
-    /// Check that a shared key has one value, or a piece of one.
+    /// Checks that the delta of a shared key contains exactly one write, or one fragment of a
+    /// write.
     fn check_shared(&self) -> Result<(), Error> {
         let is_bare = self.generation == 0 && self.from == 0 && self.gc_version == 0;
         let mut values =
@@ -167,7 +172,6 @@ impl<'a> ParticipantDelta<'a> {
         require(is_valid, "a shared key does not have exactly one write")
     }
 
-    /// Check the entries.
     fn check_entries(&self) -> Result<(), Error> {
         if self.is_shared {
             self.check_shared()?;
@@ -181,10 +185,10 @@ impl<'a> ParticipantDelta<'a> {
         require(!has_left || is_plain, "a delta with a Leave has optional parts")
     }
 
-    /// The generation and version that the sender's copy has reached for certain.
+    /// Returns the generation, and a lower bound for the version, of the sender's copy.
     ///
-    /// A delta without updates ends where it starts. That is the version of the receiver, which may
-    /// belong to another generation, so it does not count.
+    /// If there are no updates, `to` only echoes the receiver's version, which may belong to
+    /// another generation. The bound is `gc_version` in that case.
     pub(crate) const fn reaches(&self) -> (u64, u64) {
         let version = if self.from < self.to { self.to } else { self.gc_version };
         (self.generation, version)
@@ -195,7 +199,7 @@ fn require(holds: bool, rule: &'static str) -> Result<(), Error> {
     if holds { Ok(()) } else { Err(Error::Malformed(rule)) }
 }
 
-/// Append the part of a participant delta that comes before its entries.
+/// Appends the fields of a participant delta that precede its entries.
 pub(crate) fn put_header(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u64) {
     varint::put(out, id.len() as u64);
     out.extend_from_slice(id);
@@ -203,20 +207,20 @@ pub(crate) fn put_header(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u6
     varint::put(out, from);
 }
 
-/// The part of a participant delta that comes after its entries.
+/// The fields of a participant delta that follow its entries.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Trailer<'a> {
     pub(crate) to: u64,
     pub(crate) gc_version: u64,
     pub(crate) horizon: u64,
-    /// An encoded keep list. Empty: there is none.
+    /// The encoded keep list, or an empty slice if there is none.
     pub(crate) keep: &'a [u8],
     pub(crate) piece: Option<Piece<'a>>,
     pub(crate) is_shared: bool,
 }
 
 impl Trailer<'_> {
-    /// The end of a participant delta without optional parts.
+    /// Creates a trailer without optional fields.
     pub(crate) const fn bare(to: u64) -> Self {
         Trailer { to, gc_version: 0, horizon: to, keep: &[], piece: None, is_shared: false }
     }
@@ -266,7 +270,7 @@ impl<'a> Delta<'a> {
         }
     }
 
-    /// Encode the delta again, and append it to `out`.
+    /// Appends the encoded delta to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         for updates in self.participants() {
             let ParticipantDelta { id, generation, from, to, gc_version, horizon, piece, .. } =
@@ -280,8 +284,8 @@ impl<'a> Delta<'a> {
         }
     }
 
-    /// The participants and their updates, in the order of the message. One participant can come
-    /// twice: the second part continues the first.
+    /// Returns the participant deltas in message order. A participant can appear twice, in which
+    /// case the second delta continues the first.
     pub fn participants(&self) -> ParticipantDeltas<'a> {
         ParticipantDeltas { reader: self.participants }
     }
@@ -297,7 +301,7 @@ impl<'a> Iterator for ParticipantDeltas<'a> {
     type Item = ParticipantDelta<'a>;
 
     fn next(&mut self) -> Option<ParticipantDelta<'a>> {
-        // `Delta::decode` checked them, so a read fails only at the end.
+        // `Delta::decode` validated the bytes, so a read fails only at the end.
         ParticipantDelta::read(&mut self.reader).ok()
     }
 }

@@ -1,7 +1,7 @@
-//! `Digest := <scope> <DigestLine>*`: the version of each participant that the sender holds.
+//! `Digest := <scope> <DigestLine>*`: the generation and version of each of the sender's copies.
 //!
-//! A digest that does not fit into its message is complete for a range of short ids only. Short ids
-//! form a circle, so a range can begin anywhere and wrap around.
+//! If the full digest does not fit into a message, the digest covers only a range of short ids.
+//! Short ids form a ring, so a range can start anywhere and wrap around.
 
 use alloc::vec::Vec;
 
@@ -13,9 +13,8 @@ use crate::error::Error;
 const COMPLETE: u8 = 0;
 const RANGE: u8 = 1;
 
-/// The participants that a digest covers: those with a short id from `first` to `last`, both
-/// included, going up around the circle. The sender does not know a participant in the range that
-/// the digest does not list.
+/// The inclusive range of short ids that a digest covers. It wraps around if `last < first`. If a
+/// participant is in the range but not in the digest, the sender has no copy of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Range {
     pub(crate) first: ShortId,
@@ -25,7 +24,7 @@ pub(crate) struct Range {
 impl Range {
     pub(crate) const COMPLETE: Range = Range { first: 0, last: ShortId::MAX };
 
-    /// The distance from `first` to `short`, going up around the circle.
+    /// Returns the distance from `first` up to `short`, wrapping around.
     #[inline]
     pub(crate) const fn distance(&self, short: ShortId) -> u64 {
         short.wrapping_sub(self.first)
@@ -36,7 +35,7 @@ impl Range {
         self.distance(short) <= self.distance(self.last)
     }
 
-    /// The first short id after the range. `None`: the range goes up to the last one.
+    /// Returns the exclusive end of the range, or `None` if the range ends at the highest short id.
     pub(crate) const fn end(&self) -> Option<ShortId> {
         if self.last >= ShortId::MAX - (STEP - 1) { None } else { Some(self.last.wrapping_add(1)) }
     }
@@ -45,7 +44,7 @@ impl Range {
         self.distance(self.last) == u64::MAX
     }
 
-    /// Append the scope of a digest over this range.
+    /// Appends the range, encoded as the header (`scope`) of a digest.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         if self.is_complete() {
             out.push(COMPLETE);
@@ -78,27 +77,28 @@ pub struct DigestLine {
     pub short: ShortId,
     /// The generation of the copy.
     pub generation: u64,
-    /// The greatest version of the copy. 0: the participant wrote nothing in this generation. 2⁶⁰:
-    /// it was evicted in this generation.
+    /// The highest version of the copy. It is 0 if the participant wrote nothing in this
+    /// generation, and 2⁶⁰ if the participant was evicted in this generation.
     pub max_version: u64,
 }
 
-/// The last line so far. The next line contains only the differences from it.
+/// Encodes and decodes digest lines. Each line is encoded relative to the previous one, whose
+/// values this type stores.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LineCodec {
     first: ShortId,
-    /// The number of steps from `first` to the last line.
+    /// The distance from `first` to the previous line's short id, in units of `STEP`.
     steps: u64,
     generation: u64,
 }
 
 impl LineCodec {
-    /// The start of a digest over that range.
+    /// Creates the codec for a digest that covers `range`.
     pub(crate) const fn start(range: Range) -> Self {
         LineCodec { first: range.first, steps: 0, generation: 0 }
     }
 
-    /// Append the next line: the steps from the last line, the bits of the generation that changed,
+    /// Appends a line: the gap from the previous short id, the XOR with the previous generation,
     /// and the version.
     pub(crate) fn put(&mut self, out: &mut Vec<u8>, line: &DigestLine) {
         let steps = line.short.wrapping_sub(self.first) >> STEP_BITS;
@@ -111,7 +111,7 @@ impl LineCodec {
 
     fn read(&mut self, reader: &mut Reader<'_>) -> Result<DigestLine, Error> {
         let (gap, generation) = (reader.varint()?, reader.generation()?);
-        // `Digest::decode` refuses a line that is too far away.
+        // Saturating is safe: `Digest::decode` refuses the result as out of range.
         self.steps = self.steps.saturating_add(gap);
         self.generation ^= generation;
         Ok(DigestLine {
@@ -149,7 +149,7 @@ impl<'a> Digest<'a> {
         Ok(digest)
     }
 
-    /// The first and the last short id that the digest covers. `None`: it covers all.
+    /// The first and last short id that the digest covers, or `None` if it covers all short ids.
     pub fn range(&self) -> Option<(ShortId, ShortId)> {
         (!self.range.is_complete()).then_some((self.range.first, self.range.last))
     }
@@ -159,12 +159,13 @@ impl<'a> Digest<'a> {
         self.lines.rest().len()
     }
 
-    /// The lines, in ascending order from the start of the range, around the circle.
+    /// Returns the lines in ascending order from the start of the range, wrapping around after the
+    /// highest short id.
     pub fn lines(&self) -> DigestLines<'a> {
         DigestLines { codec: LineCodec::start(self.range), reader: self.lines }
     }
 
-    /// Encode the digest again, and append it to `out`.
+    /// Appends the encoded digest to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         self.range.put(out);
         let mut codec = LineCodec::start(self.range);
@@ -203,7 +204,7 @@ mod tests {
         range.put(&mut body);
         let mut codec = LineCodec::start(range);
         lines.iter().for_each(|line| codec.put(&mut body, line));
-        let digest = Digest::decode(&body).expect("it was just written");
+        let digest = Digest::decode(&body).expect("a valid encoding");
         assert_eq!(digest.range(), Some((range.first, range.last)));
         assert!(digest.lines().eq(lines));
         let mut again = Vec::new();

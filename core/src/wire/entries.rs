@@ -1,11 +1,11 @@
-//! `Entries := <Entry>*`: the entries in one participant delta, in ascending order of their
-//! versions.
+//! `Entries := <Entry>*`: the entries of one participant delta, in ascending version order.
 
 use super::entry::{Body, Entry};
 use super::reader::Reader;
 use crate::error::Error;
 
-/// The entries of one participant delta. They were checked when the message was decoded.
+/// Iterator over the entries of one participant delta. They were validated when the message was
+/// decoded.
 #[derive(Clone, Copy, Debug)]
 pub struct Entries<'a> {
     reader: Reader<'a>,
@@ -16,13 +16,13 @@ impl<'a> Entries<'a> {
         Entries { reader: Reader::new(bytes) }
     }
 
-    /// The bytes of all entries together.
+    /// The total encoded size of the entries, in bytes.
     pub const fn byte_len(&self) -> usize {
         self.reader.rest().len()
     }
 
-    /// Check that these are whole entries with ascending versions in (from, to], with at most one
-    /// compaction and with nothing after a `Leave`. Returns whether there is a `Leave`.
+    /// Checks that the entries are well-formed, have ascending versions in `(from, to]`, include at
+    /// most one compaction, and stop after a `Leave`. Returns whether there is a `Leave`.
     pub(crate) fn check(&self, from: u64, to: u64) -> Result<bool, Error> {
         let mut reader = self.reader;
         let (mut last, mut compactions, mut has_left) = (from, 0, false);
@@ -58,7 +58,7 @@ impl<'a> Entries<'a> {
         Ok(has_left)
     }
 
-    /// The entries above `version`.
+    /// Skips the entries up to and including `version`.
     pub(crate) fn after(mut self, version: u64) -> Self {
         let mut rest = self;
         while let Some(entry) = rest.next()
@@ -74,7 +74,7 @@ impl<'a> Entries<'a> {
         Entry::read(&mut self.reader).ok()
     }
 
-    /// The entries as bytes.
+    /// The encoded entries.
     pub fn bytes(&self) -> &'a [u8] {
         self.reader.rest()
     }

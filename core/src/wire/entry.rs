@@ -16,7 +16,7 @@ const LEAVE: u8 = 5;
 const EVICT: u8 = 6;
 const CARD: u8 = 7;
 
-/// The largest size of a card, in bytes.
+/// The maximum size of a card, in bytes.
 pub(crate) const MAX_CARD_BYTES: usize = 4_096;
 
 /// One entry, borrowed from the bytes that contain it.
@@ -26,7 +26,7 @@ pub struct Entry<'a> {
     pub version: u64,
     /// The update.
     pub body: Body<'a>,
-    /// The whole entry as bytes.
+    /// The whole encoded entry.
     pub bytes: &'a [u8],
 }
 
@@ -40,7 +40,7 @@ pub enum Body<'a> {
     /// The owner compacted its map: it removed tombstones and replaced values up to a version. All
     /// hosts do the same.
     Compact {
-        /// The last version that was compacted: at least 1, and below the version of this entry.
+        /// The highest version that was compacted: at least 1, and below the version of this entry.
         up_to: u64,
     },
     /// The owner left. Its map is empty and does not change any more in this generation.
@@ -52,16 +52,17 @@ pub enum Body<'a> {
         /// The generation in which it was evicted. Newer generations are not affected.
         generation: u64,
     },
-    /// The text that the owner publishes about itself beside its map, from now on.
+    /// The owner replaced its card: metadata, such as addresses, that it publishes separately from
+    /// its map.
     Card(&'a [u8]),
 }
 
-/// A change of one key.
+/// A change to one key: a set or a delete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Op<'a> {
     /// The key, at least one byte.
     pub key: &'a [u8],
-    /// The new value. `None`: the key was deleted.
+    /// The new value, or `None` if the key was deleted.
     pub value: Option<&'a [u8]>,
 }
 
@@ -71,8 +72,8 @@ impl<'a> Entry<'a> {
         Entry::read_as(reader, Ops::decode)
     }
 
-    /// The entry that starts at `at` in the bytes of a log. Entries are checked before they are
-    /// stored, so this does not check a batch again.
+    /// Decodes the entry at offset `at` of a log's bytes. Entries are validated before they are
+    /// stored, so this skips the validation of batches.
     #[inline(always)]
     pub(crate) fn stored(bytes: &'a [u8], at: usize) -> Self {
         let bytes = &bytes[at..];
@@ -82,7 +83,8 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// The key of the entry that starts at `at` in the bytes of a log, if it is a short `Set`.
+    /// Returns the key of the entry at offset `at` of a log's bytes, or `None` if the fast path
+    /// ([`short_set`](Entry::short_set)) cannot decode the entry.
     #[inline]
     pub(crate) fn key_at(bytes: &'a [u8], at: usize) -> Option<&'a [u8]> {
         match Entry::short_set(&bytes[at..])?.body {
@@ -97,7 +99,8 @@ impl<'a> Entry<'a> {
         Entry::read_long(&mut Reader::new(bytes), trust).expect("a log holds whole entries")
     }
 
-    /// The entry with these changes that was just written to `bytes`.
+    /// Returns the entry that the caller has just encoded into `bytes` from `version` and `ops`. If
+    /// there is a single op, this avoids decoding the bytes again.
     #[inline]
     pub(crate) fn written(version: u64, ops: &[Op<'a>], bytes: &'a [u8]) -> Self {
         match ops {
@@ -106,8 +109,10 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// Read a `Set` with short numbers. Nearly all entries are of this form. `None`: the entry is
-    /// of another form, or malformed.
+    /// Decodes a `Set` whose version is below 2²¹, whose body is under 16 KiB, and whose key is
+    /// under 128 bytes. This fast path handles nearly all entries.
+    ///
+    /// Returns `None` for other or malformed entries, and if `rest` has fewer than 8 bytes.
     #[inline(always)]
     pub(super) fn short_set(rest: &'a [u8]) -> Option<Self> {
         let head = rest.first_chunk::<8>()?;
@@ -170,7 +175,7 @@ impl<'a> Entry<'a> {
         Ok(Entry { version, body, bytes })
     }
 
-    /// The changes of keys in this entry. Some kinds of entries change no key.
+    /// Returns the sets and deletes in this entry. Only [`Body::One`] and [`Body::Batch`] have any.
     #[inline]
     pub fn ops(&self) -> Ops<'a> {
         match self.body {
@@ -185,7 +190,7 @@ fn non_empty(key: &[u8]) -> Result<&[u8], Error> {
     if key.is_empty() { Err(Error::Malformed("a key is empty")) } else { Ok(key) }
 }
 
-/// Read the body of an entry that is not a `Set`.
+/// Reads the body of an entry that is not a `Set`.
 fn read_other<'a>(
     kind: u8,
     body: &'a [u8],
@@ -214,7 +219,7 @@ fn read_other<'a>(
     if reader.is_empty() { Ok(decoded) } else { Err(Error::Malformed("an entry has extra bytes")) }
 }
 
-/// Iterator over the changes of keys in an entry.
+/// Iterator over the sets and deletes in an entry.
 #[derive(Clone, Copy, Debug)]
 pub struct Ops<'a> {
     first: Option<Op<'a>>,
@@ -230,13 +235,13 @@ impl PartialEq for Ops<'_> {
 impl Eq for Ops<'_> {}
 
 impl<'a> Ops<'a> {
-    /// Check that there are at least two changes, with keys in strictly ascending order.
+    /// Checks that there are at least two changes, with keys in strictly ascending order.
     fn decode(body: Reader<'a>) -> Result<Self, Error> {
         let mut reader = body;
         let (mut count, mut previous): (usize, &[u8]) = (0, &[]);
         while !reader.is_empty() {
             let op = Op::read(&mut reader)?;
-            // An empty key is refused here too, because it is not above the empty `previous`.
+            // This also refuses an empty first key, because `previous` starts out empty.
             if op.key <= previous {
                 return Err(Error::Malformed("a batch is not sorted, or has an empty key"));
             }
@@ -249,7 +254,7 @@ impl<'a> Ops<'a> {
         Ok(Ops { first: None, rest: body })
     }
 
-    /// The offset of each change in the bytes of its entry, which is a batch.
+    /// Returns the byte offset of each op within `entry`, the encoded batch that contains them.
     pub(crate) fn offsets_in(self, entry: &[u8]) -> impl Iterator<Item = u32> + use<'a> {
         let (mut ops, len) = (self, entry.len());
         core::iter::from_fn(move || {
@@ -273,12 +278,12 @@ impl<'a> Iterator for Ops<'a> {
 }
 
 impl<'a> Op<'a> {
-    /// The change that starts at `offset` in the bytes of a batch.
+    /// Decodes the op at `offset` in the encoded batch `entry`.
     pub(crate) fn at(entry: &'a [u8], offset: usize) -> Option<Self> {
         Op::read(&mut Reader::new(entry.get(offset..)?)).ok()
     }
 
-    /// Read a change in a batch: `<1> <key (Bytes)> <value (Bytes)>` or `<2> <key (Bytes)>`.
+    /// Reads a change in a batch: `<1> <key (Bytes)> <value (Bytes)>` or `<2> <key (Bytes)>`.
     fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
         let kind = reader.byte()?;
         let key = reader.slice()?;
@@ -305,17 +310,17 @@ fn put_head(out: &mut Vec<u8>, version: u64, kind: u8, body_len: usize) {
     varint::put(out, body_len as u64);
 }
 
-/// Append bytes with their length in front.
+/// Appends `bytes` with a length prefix.
 fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
     varint::put(out, bytes.len() as u64);
     out.extend_from_slice(bytes);
 }
 
-/// Append the `Set` of `key` to `value` at `version`.
+/// Appends a `Set` entry.
 pub(crate) fn put_set(out: &mut Vec<u8>, version: u64, key: &[u8], value: &[u8]) {
     let len = varint::prefixed_len(key.len()) + value.len();
     if version < 1 << 21 && len < 1 << 14 && key.len() < 1 << 7 {
-        // Nearly all entries take this path: the numbers before the key fit into seven bytes.
+        // Fast path for nearly all entries: the fields before the key fit into seven bytes.
         let head = Head::default().varint(version).byte(SET).varint(len as u64);
         head.byte(key.len() as u8).put(out);
     } else {
@@ -326,14 +331,14 @@ pub(crate) fn put_set(out: &mut Vec<u8>, version: u64, key: &[u8], value: &[u8])
     out.extend_from_slice(value);
 }
 
-/// Append the `Delete` of `key`.
+/// Appends a `Delete` entry.
 pub(crate) fn put_delete(out: &mut Vec<u8>, version: u64, key: &[u8]) {
     put_head(out, version, DELETE, key.len());
     out.extend_from_slice(key);
 }
 
-/// Append the entry that makes these changes at once. The keys are in ascending order. One change
-/// is a `Set` or a `Delete`, several are a `Batch`.
+/// Appends one entry for `ops`, which must be sorted by key: a `Set` or `Delete` for a single op,
+/// and a `Batch` for several.
 pub(crate) fn put_ops(out: &mut Vec<u8>, version: u64, ops: &[Op<'_>]) {
     match ops {
         [Op { key, value: Some(value) }] => put_set(out, version, key, value),
@@ -346,18 +351,18 @@ pub(crate) fn put_ops(out: &mut Vec<u8>, version: u64, ops: &[Op<'_>]) {
     }
 }
 
-/// Append a `Compact` up to the version `up_to`.
+/// Appends a `Compact` entry.
 pub(crate) fn put_compact(out: &mut Vec<u8>, version: u64, up_to: u64) {
     put_head(out, version, COMPACT, varint::len(up_to));
     varint::put(out, up_to);
 }
 
-/// Append a `Leave`.
+/// Appends a `Leave` entry.
 pub(crate) fn put_leave(out: &mut Vec<u8>, version: u64) {
     put_head(out, version, LEAVE, 0);
 }
 
-/// Append an `Evict`.
+/// Appends an `Evict` entry.
 pub(crate) fn put_evict(out: &mut Vec<u8>, version: u64, participant: &[u8], generation: u64) {
     let len = varint::prefixed_len(participant.len()) + varint::len(generation);
     put_head(out, version, EVICT, len);
@@ -365,7 +370,7 @@ pub(crate) fn put_evict(out: &mut Vec<u8>, version: u64, participant: &[u8], gen
     varint::put(out, generation);
 }
 
-/// Append a `Card`.
+/// Appends a `Card` entry.
 pub(crate) fn put_card(out: &mut Vec<u8>, version: u64, card: &[u8]) {
     put_head(out, version, CARD, card.len());
     out.extend_from_slice(card);

@@ -12,7 +12,8 @@ use crate::error::Error;
 /// The progress of a copy that is catching up after it missed a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CatchUp {
-    /// The version up to which the owner compacted. Deletes up to here may be missing.
+    /// The version up to which the owner compacted. The copy may have missed deletes up to this
+    /// version.
     pub compacted_to: u64,
     /// Entries up to this version have been checked against keep lists.
     pub checked_to: u64,
@@ -44,7 +45,7 @@ impl CatchUp {
 /// A decoded keep list, borrowed from its message.
 #[derive(Clone, Copy, Debug)]
 pub struct KeepList<'a> {
-    /// The catch-up that this list continues. The list begins after `catch_up.checked_to`.
+    /// The catch-up that this list belongs to. The list starts after `catch_up.checked_to`.
     pub catch_up: CatchUp,
     /// The version at which the list ends, at most `catch_up.check_until`.
     pub end: u64,
@@ -80,7 +81,6 @@ impl<'a> KeepList<'a> {
         })
     }
 
-    /// Encode the list again.
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut gaps = Vec::new();
         let mut last = self.catch_up.checked_to;
@@ -92,8 +92,8 @@ impl<'a> KeepList<'a> {
     }
 }
 
-/// A keep list of at most `room` bytes with as many of `versions` as fit, and the version at which
-/// it ends. `None`: not even an empty list fits.
+/// Encodes a keep list with as many of `versions` as fit into `space` bytes. Returns the list and
+/// its `end` version, or `None` if not even an empty list fits.
 pub(crate) fn list(
     catch_up: CatchUp,
     versions: impl Iterator<Item = u64>,
@@ -112,7 +112,8 @@ pub(crate) fn list(
     Some((encoded(catch_up, catch_up.check_until, &gaps), catch_up.check_until))
 }
 
-/// A keep list that ends where it begins. It has no versions, and only begins a catch-up.
+/// Encodes a keep list that covers no versions. Its only effect is to start the receiver's
+/// catch-up.
 pub(crate) fn empty(catch_up: CatchUp) -> Vec<u8> {
     encoded(catch_up, catch_up.checked_to, &[])
 }
@@ -130,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_list_that_is_cut_ends_at_its_last_version() {
+    fn a_truncated_list_ends_at_its_last_version() {
         let catch_up = CatchUp { compacted_to: 1000, checked_to: 10, check_until: 900 };
         let versions = [12, 300, 301, 899, 950];
         assert_eq!(list(catch_up, versions.into_iter(), 6), None);
@@ -138,8 +139,8 @@ mod tests {
             [(7, 10, 0), (8, 12, 1), (10, 300, 2), (11, 301, 3), (99, 900, 4)]
         {
             let (bytes, returned_end) =
-                list(catch_up, versions.into_iter(), space).expect("it has room");
-            let decoded = KeepList::decode(&bytes).expect("it was just written");
+                list(catch_up, versions.into_iter(), space).expect("enough space");
+            let decoded = KeepList::decode(&bytes).expect("a valid encoding");
             assert!(bytes.len() <= space);
             assert_eq!((decoded.end, decoded.versions().count()), (end, count), "{space}");
             assert_eq!(returned_end, end);

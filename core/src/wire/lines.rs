@@ -1,4 +1,5 @@
-//! Sections that consist of lines: each line has a short id and a few numbers.
+//! The small sections of a message. `catch-up`, `fragments` and `heard` are lists of lines, each
+//! with a short id and a few numbers. `acked` and `refused` are single records.
 
 use alloc::vec::Vec;
 use core::marker::PhantomData;
@@ -10,14 +11,14 @@ use super::short::ShortId;
 use super::varint;
 use crate::error::Error;
 
-/// One line of such a section.
+/// One record of a `catch-up`, `fragments` or `heard` section.
 pub(crate) trait Line: Sized {
     fn read(reader: &mut Reader<'_>) -> Result<Self, Error>;
     fn short(&self) -> ShortId;
     fn put(&self, out: &mut Vec<u8>);
 }
 
-/// A copy of the sender that missed a compaction and has not caught up yet.
+/// Reports that one of the sender's copies missed a compaction and has not caught up yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CatchUpLine {
     /// The participant.
@@ -26,14 +27,14 @@ pub struct CatchUpLine {
     pub catch_up: CatchUp,
 }
 
-/// An update that arrives in pieces, and of which the sender already holds the first bytes.
+/// Reports how much of a fragmented update the sender has received so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FragmentLine {
     /// The participant that wrote the update.
     pub short: ShortId,
     /// The version of the update.
     pub version: u64,
-    /// The number of bytes that the sender holds, at least 1.
+    /// The length of the prefix that the sender has received, in bytes. At least 1.
     pub len: u64,
 }
 
@@ -42,12 +43,13 @@ pub struct FragmentLine {
 pub struct HeardLine {
     /// The participant.
     pub short: ShortId,
-    /// The last 16 bits of its generation. They are enough to tell it from the previous generation.
+    /// The low 16 bits of the participant's generation, which are enough to distinguish it from the
+    /// previous generation.
     pub generation: u16,
-    /// The time since then, in milliseconds.
+    /// The time since the participant was known to be alive, in milliseconds.
     pub age_ms: u64,
-    /// The version that the participant had reached then. 0: the version is not known, because the
-    /// participant has no clock.
+    /// The participant's version at that time, or 0 if unknown. It is unknown for participants
+    /// without a clock, because they send no `heard` lines about themselves.
     pub version: u64,
 }
 
@@ -115,8 +117,8 @@ pub struct Lines<'a, T> {
     kind: PhantomData<T>,
 }
 
-/// Check that there is at least one line, and that all lines are within `range` and in strictly
-/// ascending order from its start.
+/// Decodes a section of lines. There must be at least one line, and the short ids must lie within
+/// `range` and ascend strictly from its start.
 pub(crate) fn decode<T: Line>(body: &[u8], range: Range) -> Result<Lines<'_, T>, Error> {
     let lines = Lines { reader: Reader::new(body), kind: PhantomData };
     let mut reader = lines.reader;
@@ -151,9 +153,10 @@ pub struct Acked {
     pub generation: u64,
     /// The version that the copy has reached.
     pub version: u64,
-    /// The checksum of the copy. 0: the sender does not know it.
+    /// The checksum of the copy, or 0 if unknown.
     pub checksum: u32,
-    /// The greatest version that the sender knows of. If it is `version`, it is not written.
+    /// The highest version that the sender knows to exist. It is not encoded if it equals
+    /// `version`.
     pub horizon: u64,
 }
 
@@ -181,13 +184,13 @@ impl Acked {
     }
 }
 
-/// `<writer (Id)> <ahead (Varint)>`: the sender has refused a write of a shared key, because the
-/// write was too far ahead of its clock.
+/// `<writer (Id)> <ahead (Varint)>`: reports that the sender refused a write of a shared key,
+/// because the write's timestamp was too far ahead of the sender's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refused<'a> {
     /// The participant that wrote the key.
     pub writer: &'a [u8],
-    /// The time by which the write was ahead, in milliseconds.
+    /// How far the write's timestamp was ahead of the sender's clock, in milliseconds.
     pub ahead_ms: u64,
 }
 

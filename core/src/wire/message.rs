@@ -14,7 +14,7 @@ use super::varint;
 use super::want::{self, Want};
 use crate::error::Error;
 
-/// The first byte of every message. It names this version of the format.
+/// The version of the wire format, which is the first byte of every message.
 const WIRE_VERSION: u8 = 1;
 
 /// The tags of sections. A receiver refuses a message with an unknown odd tag, and skips a section
@@ -31,50 +31,51 @@ pub(crate) mod tag {
     pub(crate) const HEARD: u64 = 16;
     pub(crate) const ACKED: u64 = 18;
     pub(crate) const REFUSED: u64 = 20;
-    /// A receiver skips this section, as every section with an unknown even tag.
+    /// The decoder has no case for padding: it skips the section like any unknown even tag.
     pub(crate) const PADDING: u64 = 22;
 }
 
-/// The most sections of a message. This bounds the memory that decoding takes.
+/// The maximum number of sections in a message. It bounds the memory that decoding uses.
 const MAX_SECTIONS: usize = 32;
 
 pub(crate) const CRC_LEN: usize = 4;
 
-/// The first size of the buffer for a message. Most messages are shorter, so their buffer need not
-/// grow.
+/// The initial capacity of a message buffer, in bytes. Most messages fit without reallocation.
 pub(crate) const INITIAL_CAPACITY: usize = 256;
 
-/// The kind of a message: its place in a round.
+/// The role of a message in a round.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// The initiator begins a round: it describes what it holds.
+    /// The initiator's first message, with a digest or sketch of its state.
     Syn = 1,
-    /// The responder answers: it sends what the initiator lacks, and asks for what it lacks itself.
+    /// The responder's answer, with the updates that the initiator lacks and a request for the
+    /// updates that the responder lacks.
     SynAck = 2,
-    /// All further messages: they bring what the SynAck, or another Ack, asked for.
+    /// Any later message. It contains the updates that the previous SynAck or Ack requested.
     Ack = 3,
 }
 
-/// The host that made a message.
+/// The host that sent a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sender<'a> {
     /// The id of the host's own participant.
     pub id: &'a [u8],
-    /// Its short id.
+    /// The short id derived from `id`.
     pub short: ShortId,
-    /// Its generation.
+    /// The sender's current generation.
     pub generation: u64,
-    /// The random number of its process.
+    /// A random number that identifies the sender's process.
     pub nonce: u64,
 }
 
-/// The sender had more to send than fits into the message.
+/// Reports that the sender has more updates than fit into the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct More {
-    /// An estimate of how many numbers (generations and versions) of the receiver stay behind.
+    /// An estimate of the differences that remain after this message. Each generation and each
+    /// version in which the receiver is still behind counts as one.
     pub left: u64,
-    /// On a stream, the message is complete for all participants below this short id. The receiver
-    /// asks for the rest.
+    /// On a stream, the short id at which the delta was truncated. The message is complete for all
+    /// lower short ids, and the receiver requests the rest. `None` in a datagram.
     pub from: Option<ShortId>,
 }
 
@@ -97,45 +98,46 @@ const TOO_LONG: Error = Error::Malformed("a section has extra bytes");
 /// A decoded message, borrowed from its bytes.
 #[derive(Clone, Debug)]
 pub struct Message<'a> {
-    /// The place of the message in the round.
+    /// The role of the message in its round.
     pub kind: Kind,
     /// The sender's cluster, as [`cluster_hash`](super::cluster_hash) of its name.
     pub cluster: u64,
-    /// The host that made the message.
+    /// The host that sent the message.
     pub sender: Sender<'a>,
-    /// In a Syn: the initiator wants to receive updates, and sends none.
+    /// Whether the initiator only receives updates in this round. Only a Syn can set this.
     pub pull: bool,
-    /// Updates for the receiver. It can hold those in a Syn already.
+    /// Updates for the receiver. Those in a Syn are unsolicited, so the receiver may already have
+    /// them.
     pub delta: Option<Delta<'a>>,
-    /// The sender had more updates than fit into the message.
+    /// Present if the sender has more updates than fit into the message.
     pub more: Option<More>,
-    /// Participants of which the sender lacks updates.
+    /// The participants whose updates the sender requests.
     pub want: Option<Want<'a>>,
     /// The participants that the sender knows, and their versions.
     pub digest: Option<Digest<'a>>,
-    /// The same information as in a digest, as a few sums.
+    /// A compact alternative to the digest, from which the receiver can compute the differences.
     pub sketch: Option<Sketch<'a>>,
-    /// Copies of the sender that missed a compaction and have not caught up yet.
+    /// The sender's copies that missed a compaction and have not caught up yet.
     pub catch_up: Option<Lines<'a, CatchUpLine>>,
-    /// Updates that the sender has received in part.
+    /// The fragmented updates that the sender has partially received.
     pub fragments: Option<Lines<'a, FragmentLine>>,
     /// A sample of participants, and when each was last known to be alive.
     pub heard: Option<Lines<'a, HeardLine>>,
     /// The version that the sender's copy of the receiver's map has reached.
     pub acked: Option<Acked>,
-    /// The sender has refused a write of a shared key.
+    /// Present if the sender recently refused a write of a shared key.
     pub refused: Option<Refused<'a>>,
-    /// Sections that this version does not know and skips, as (tag, body).
+    /// Padding and unknown optional sections, as `(tag, body)`.
     pub skipped: Vec<(u64, &'a [u8])>,
 }
 
 impl<'a> Message<'a> {
-    /// Decode a whole message and check every rule of the format. The memory that this takes does
-    /// not grow with the message.
+    /// Decodes a message and validates it against every rule of the format. The memory use does not
+    /// depend on the size of the message.
     ///
     /// # Errors
     ///
-    /// [`Error::Malformed`] names the first broken rule.
+    /// [`Error::Malformed`], with the first rule that the message breaks.
     pub fn decode(bytes: &'a [u8]) -> Result<Self, Error> {
         match bytes.first() {
             None => return Err(TRUNCATED),
@@ -192,7 +194,8 @@ impl<'a> Message<'a> {
             }
             min_tag = tag + 1;
             let body = reader.slice()?;
-            // The digest comes before the sections whose lines must be in its range.
+            // Catch-up and fragment lines must be in the digest's range. The digest has a lower
+            // tag, so it is decoded before them.
             let range = self.digest.map_or(Range::COMPLETE, |digest| digest.range);
             match tag {
                 tag::PULL if body.is_empty() => self.pull = true,
@@ -217,7 +220,7 @@ impl<'a> Message<'a> {
         Err(Error::Malformed("there are more than 32 sections"))
     }
 
-    /// Check that the sections go together, and that the kind of message may have them.
+    /// Checks that this combination of sections is valid for the kind of message.
     fn check_sections(&self) -> Result<(), Error> {
         let requests = [self.digest.is_some(), self.sketch.is_some(), self.want.is_some()];
         let requests = requests.into_iter().filter(|is_present| *is_present).count();
@@ -239,12 +242,11 @@ impl<'a> Message<'a> {
         Err(Error::Malformed("the sections are invalid for this kind of message"))
     }
 
-    /// Whether the message describes what the sender holds.
     pub(crate) const fn has_digest_or_sketch(&self) -> bool {
         self.digest.is_some() || self.sketch.is_some()
     }
 
-    /// The updates in the message, one participant after the other.
+    /// Returns the updates in the message, grouped by participant.
     pub fn updates(&self) -> impl Iterator<Item = ParticipantDelta<'a>> + use<'a> {
         self.delta.into_iter().flat_map(|delta| delta.participants())
     }
@@ -255,7 +257,7 @@ impl<'a> Message<'a> {
         self.has_digest_or_sketch() || self.want.is_some() || is_truncated
     }
 
-    /// Encode the message again. The result is exactly the bytes that it was decoded from.
+    /// Encodes the message. The result is identical to the bytes that it was decoded from.
     pub fn encode(&self) -> Vec<u8> {
         fn put_lines<T: Line>(out: &mut Vec<u8>, lines: Lines<'_, T>) {
             lines.for_each(|line| line.put(out));
@@ -301,16 +303,16 @@ fn put_sketch(out: &mut Vec<u8>, sketch: Sketch<'_>) {
     sketch.cells().for_each(|cell| cell.put(out));
 }
 
-/// A message that is being written. It never grows beyond its budget.
+/// Builds a message section by section, without exceeding its budget.
 #[derive(Debug)]
 pub(crate) struct Writer {
     out: Vec<u8>,
-    /// The length at which there is only room for the checksum.
+    /// The maximum length of `out`: the budget minus the checksum.
     end: usize,
 }
 
 impl Writer {
-    /// Begin a message. `budget` is at least `MIN_BUDGET`.
+    /// Starts a message by writing its header. `budget` must be at least `MIN_BUDGET`.
     pub(crate) fn new(kind: Kind, cluster: u64, sender: Sender<'_>, budget: usize) -> Self {
         let mut out = Vec::with_capacity(INITIAL_CAPACITY);
         out.push(WIRE_VERSION);
@@ -323,14 +325,14 @@ impl Writer {
         Writer { out, end: budget - CRC_LEN }
     }
 
-    /// Call `write` with room for only so many bytes.
+    /// Calls `write` with the remaining space temporarily limited to `space` bytes.
     pub(crate) fn within(&mut self, space: usize, write: impl FnOnce(&mut Self)) {
         let end = core::mem::replace(&mut self.end, self.out.len() + space);
         write(self);
         self.end = end;
     }
 
-    /// Remove the sections from `start` on, and return them.
+    /// Removes and returns the sections from byte offset `start` on.
     pub(crate) fn split_off(&mut self, start: usize) -> Vec<u8> {
         self.out.split_off(start)
     }
@@ -345,15 +347,17 @@ impl Writer {
         self.out.len()
     }
 
-    /// Append a section without a body.
+    /// Appends a section without a body.
     pub(crate) fn flag(&mut self, tag: u64) {
         self.out.extend_from_slice(&[tag as u8, 0]);
     }
 
-    /// Append a section of at most `room` bytes. Tags must ascend. `body` appends the body, and is
-    /// told how many bytes it may append. If it appends none, there is no section.
+    /// Appends a section of at most `space` bytes. Sections must be written in ascending tag order.
     ///
-    /// `expected` is about how long the body will be (see [`varint::put_prefixed`]).
+    /// `body` receives the buffer and the maximum number of bytes that it may append. If it appends
+    /// nothing, the section is omitted.
+    ///
+    /// `expected` is the estimated length of the body (see [`varint::put_prefixed`]).
     pub(crate) fn section<R>(
         &mut self,
         tag: u64,
@@ -377,12 +381,12 @@ impl Writer {
         result
     }
 
-    /// Append sections that were written elsewhere. They must fit into the room that is left.
+    /// Appends already encoded sections. They must fit into the remaining space.
     pub(crate) fn append(&mut self, sections: &[u8]) {
         self.out.extend_from_slice(sections);
     }
 
-    /// Append the checksum. Returns the message.
+    /// Appends the checksum and returns the encoded message.
     pub(crate) fn finish(mut self) -> Vec<u8> {
         let crc = crc32c(&self.out);
         self.out.extend_from_slice(&crc.to_le_bytes());

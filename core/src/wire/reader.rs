@@ -1,4 +1,4 @@
-//! Reads numbers and slices from the bytes of a peer. Every read checks how many bytes are left.
+//! Bounds-checked reading of numbers and slices from untrusted bytes.
 
 use crate::error::Error;
 
@@ -24,11 +24,11 @@ impl<'a> Reader<'a> {
         self.rest.is_empty()
     }
 
-    /// A minimal LEB128 number below 2⁶³.
+    /// Reads a LEB128 number, which must be below 2⁶³ and in its shortest form.
     #[inline]
     pub(crate) fn varint(&mut self) -> Result<u64, Error> {
         match *self.rest {
-            // Nearly all lengths and versions take one to three bytes.
+            // Fast path: nearly all lengths and versions use one to three bytes.
             [first, ref rest @ ..] if first < 0x80 => {
                 self.rest = rest;
                 Ok(u64::from(first))
@@ -79,20 +79,20 @@ impl<'a> Reader<'a> {
         Ok(taken)
     }
 
-    /// Skip bytes that were already looked at.
+    /// Skips `len` bytes that the caller has already parsed. Panics if fewer are left.
     #[inline]
     pub(crate) fn skip(&mut self, len: usize) {
         self.rest = &self.rest[len..];
     }
 
-    /// A length, then that many bytes.
+    /// Reads a length-prefixed slice.
     #[inline]
     pub(crate) fn slice(&mut self) -> Result<&'a [u8], Error> {
         let len = self.varint()?;
         self.take(len)
     }
 
-    /// Eight bytes, most significant first.
+    /// Reads a big-endian `u64`.
     #[inline]
     pub(crate) fn u64(&mut self) -> Result<u64, Error> {
         let (bytes, rest) = self.rest.split_first_chunk::<8>().ok_or(TRUNCATED)?;
@@ -100,7 +100,7 @@ impl<'a> Reader<'a> {
         Ok(u64::from_be_bytes(*bytes))
     }
 
-    /// Four bytes, most significant first.
+    /// Reads a big-endian `u32`.
     #[inline]
     pub(crate) fn u32(&mut self) -> Result<u32, Error> {
         let (bytes, rest) = self.rest.split_first_chunk::<4>().ok_or(TRUNCATED)?;
@@ -108,7 +108,7 @@ impl<'a> Reader<'a> {
         Ok(u32::from_be_bytes(*bytes))
     }
 
-    /// A participant id with its length in front.
+    /// Reads a length-prefixed participant id.
     pub(crate) fn id(&mut self) -> Result<&'a [u8], Error> {
         let id = self.slice()?;
         if id.is_empty() || id.len() > super::bounds::MAX_ID_BYTES {
@@ -121,7 +121,7 @@ impl<'a> Reader<'a> {
         self.varint()
     }
 
-    /// A version, or the number that stands for "evicted".
+    /// Reads a version, or the `EVICTED` sentinel.
     #[inline]
     pub(crate) fn reached(&mut self) -> Result<u64, Error> {
         let version = self.varint()?;

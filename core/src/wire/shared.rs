@@ -1,5 +1,5 @@
-//! `SharedValue := <has value (Byte)> <end (Varint)> <writer (Id)> <value>`: the contents of a
-//! shared key. They are sent as the value of its only entry.
+//! `SharedValue := <has value (Byte)> <end (Varint)> <writer (Id)> <value>`: one write of a shared
+//! key. It is sent as the value of a `Set` entry.
 
 use alloc::vec::Vec;
 
@@ -8,37 +8,40 @@ use super::reader::Reader;
 use super::short::keyed_hash;
 use super::varint;
 
-/// The key in the entry of a shared value. The shared key itself stands in place of an id.
+/// The placeholder key of the `Set` entry that carries a shared value. The real key is in the `id`
+/// field of the participant delta.
 const ENTRY_KEY: &[u8] = b"=";
 
-/// The number of low bits of a version that are a hash of the write.
+/// The number of low bits in a shared key's version that hold a hash of the write. The higher bits
+/// hold the timestamp.
 const HASH_BITS: u32 = 18;
 
-/// The number of further bits of the hash that decide between equal versions.
+/// The number of additional hash bits that break ties between writes with equal versions.
 const TIE_BITS: u32 = 14;
 
-/// More than the bytes that stand before the writer and the value, here and in an entry.
+/// An upper bound on the header size of a `SharedValue`, and on that of its entry. Used to reserve
+/// capacity.
 const MAX_HEAD_LEN: usize = 32;
 
-/// The result of one write of a shared key.
+/// One write of a shared key: a new value or a delete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SharedValue<'a> {
-    /// The id of the participant that wrote.
+    /// The id of the participant that wrote the key.
     pub writer: &'a [u8],
-    /// The time at which the value ends, in milliseconds since 1970. 0: it does not end.
+    /// The expiry time in milliseconds since 1970, or 0 if the value never expires.
     pub end_ms: u64,
-    /// The value. `None`: the key was deleted.
+    /// The value, or `None` if the key was deleted.
     pub value: Option<&'a [u8]>,
 }
 
 impl<'a> SharedValue<'a> {
-    /// The shared value in an entry. `None`: the entry is not that of a shared key.
+    /// Decodes the shared value in `entry`. Returns `None` if the entry does not contain one.
     pub fn of(entry: &Entry<'a>) -> Option<Self> {
         SharedValue::read(stored(entry)?)
     }
 
-    /// The writer of an entry of which only the first bytes are known. `None`: the writer is not
-    /// among them.
+    /// Extracts the writer's id from a prefix of an encoded entry. Returns `None` if the prefix is
+    /// too short or malformed.
     pub(crate) fn writer_in(start: &'a [u8]) -> Option<&'a [u8]> {
         let mut reader = Reader::new(start);
         let _version = reader.varint().ok()?;
@@ -60,8 +63,10 @@ impl<'a> SharedValue<'a> {
         Some(SharedValue { writer, end_ms, value })
     }
 
-    /// Append the entry of a write at that time. With `bits` below 18, fewer bits of the hash are
-    /// used, which serves tests.
+    /// Appends the entry that writes this value to `key` at `time_ms`, and returns its version.
+    ///
+    /// `bits` is the number of hash bits in the version. It is 18, except in tests that need equal
+    /// versions.
     pub(crate) fn put(&self, out: &mut Vec<u8>, time_ms: u64, key: &[u8], bits: u32) -> u64 {
         let (writer, value) = (self.writer, self.value.unwrap_or_default());
         let mut stored = Vec::with_capacity(MAX_HEAD_LEN + writer.len() + value.len());
@@ -84,12 +89,13 @@ fn stored<'a>(entry: &Entry<'a>) -> Option<&'a [u8]> {
     }
 }
 
-/// The time of the write with that version, in milliseconds since 1970.
+/// Returns the timestamp in a shared key's version, in milliseconds since 1970.
 pub(crate) const fn time_of(version: u64) -> u64 {
     version >> HASH_BITS
 }
 
-/// The number that decides between two entries of one key with equal versions.
+/// Returns the tie-breaker of a write. If two writes of a key have equal versions, the one with the
+/// greater tie-breaker wins.
 pub(crate) fn tie(key: &[u8], entry: &Entry<'_>) -> u64 {
     hash(key, stored(entry).unwrap_or_default()) >> HASH_BITS & ((1 << TIE_BITS) - 1)
 }

@@ -1,22 +1,22 @@
-//! `Sketch := <Cell>+`: the same information as in a digest, as a few sums. The difference of two
-//! sketches is a sketch of the differences between the two hosts.
+//! `Sketch := <Cell>+`: the encoding of a sketch, the compact alternative to a digest. The module
+//! `crate::sketch` explains how sketches work.
 
 use alloc::vec::Vec;
 
 use super::reader::Reader;
 use crate::error::Error;
 
-/// The greatest prime below 2⁶¹. Sums of places are taken modulo this number.
+/// The modulus of [`Cell::places`]: the largest prime below 2⁶¹.
 pub(crate) const P: u64 = (1 << 61) - 1;
 
-/// The greatest prime below 2³². Sums of checks are taken modulo this number.
+/// The modulus of [`Cell::checks`]: the largest prime below 2³².
 pub(crate) const P_CHECK: u64 = (1 << 32) - 5;
 
 /// The number of rows of a sketch with more than one cell.
 pub(crate) const ROWS: usize = 4;
 
-/// The possible lengths of a row. They all divide the longest one, so a long row can be folded into
-/// any shorter one.
+/// The valid row lengths, in cells. Each divides the maximum length, so a row of the maximum length
+/// can be folded into any of them.
 pub(crate) const ROW_LENGTHS: [usize; 18] =
     [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 768];
 
@@ -29,14 +29,16 @@ pub(crate) const MAX_CELLS: usize = ROWS * MAX_ROW;
 /// The size of a cell, in bytes.
 pub(crate) const CELL_LEN: usize = 8 + 8 + 4;
 
-/// The sums of all numbers that fall into one cell.
+/// One cell of a sketch: three sums over the numbers (generations and versions) that hash to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Cell {
     /// The sum of the numbers, modulo 2⁶⁴.
     pub sum: u64,
-    /// The sum of each number times its place, modulo 2⁶¹ − 1.
+    /// The sum of each number times its *place*, modulo 2⁶¹ − 1. The place is a reversible encoding
+    /// of the participant's short id.
     pub places: u64,
-    /// The sum of each number times its check, modulo 2³² − 5.
+    /// The sum of each number times its *check*, modulo 2³² − 5. The check is a hash of the place,
+    /// and verifies that the cell contains only one number.
     pub checks: u32,
 }
 
@@ -103,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn only_sizes_that_can_be_folded_are_sketches() {
+    fn only_foldable_sizes_are_valid() {
         for cells in 0..200 {
             let body = body(cells);
             let is_size = [1, 4, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192].contains(&cells);
@@ -117,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn sums_are_reduced() {
+    fn sums_must_be_below_their_modulus() {
         let refuses = |at: usize, bytes: &[u8]| {
             let mut body = body(1);
             body[at..at + bytes.len()].copy_from_slice(bytes);

@@ -1,30 +1,31 @@
-//! Varints: unsigned LEB128 numbers below 2⁶³, in at most nine bytes. Each number has exactly one
-//! form, the shortest.
+//! Varints: unsigned LEB128 numbers below 2⁶³, in at most nine bytes. Only the shortest encoding of
+//! a number is valid.
 
 use alloc::vec::Vec;
 
-/// The number of bytes that `value` takes.
+/// Returns the encoded length of `value`, in bytes.
 pub(crate) const fn len(value: u64) -> usize {
     let bits = 64 - (value | 1).leading_zeros() as usize;
-    // The bits divided by seven and rounded up, without a division.
+    // Equal to `bits.div_ceil(7)`, but compiles to a shift instead of a division.
     (bits * 9 + 64) / 64
 }
 
-/// The size of a body with its length in front, in bytes.
+/// Returns the size of `body` bytes plus their length prefix.
 pub(crate) const fn prefixed_len(body: usize) -> usize {
     len(body as u64) + body
 }
 
-/// The longest body that fits into `room` with its length in front.
+/// Returns the maximum length of a body that fits into `space` bytes together with its length
+/// prefix, or `None` if `space` is 0.
 pub(crate) const fn max_body_len(space: usize) -> Option<usize> {
     let Some(body) = space.checked_sub(len(space as u64)) else {
         return None;
     };
-    // At a boundary, a body that is one byte shorter needs a shorter length too.
+    // `body` may need a shorter prefix than `space` would, which frees one more byte.
     if prefixed_len(body + 1) <= space { Some(body + 1) } else { Some(body) }
 }
 
-/// Append `value`, which is below 2⁶³.
+/// Appends `value`, which must be below 2⁶³.
 #[inline]
 pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
     debug_assert!(value < 1 << 63);
@@ -35,10 +36,10 @@ pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
-/// Append what `body` appends, with its length in front.
+/// Calls `body` to append bytes, and inserts a length prefix before them.
 ///
-/// The length stands before the body, but is known only after it. So `expected` says about how long
-/// the body will be. The body is moved only if its real length takes more or fewer bytes.
+/// `expected` is the estimated length of the body, and determines how many bytes are reserved for
+/// the prefix. The body is moved only if the actual prefix has a different size.
 pub(crate) fn put_prefixed<R>(
     out: &mut Vec<u8>,
     expected: usize,
@@ -49,7 +50,7 @@ pub(crate) fn put_prefixed<R>(
     put(out, expected as u64);
     let body_start = out.len();
     let result = body(out);
-    // The length is written after the body first, and then takes its place.
+    // Encode the actual length at the end of the buffer, then move it over the placeholder.
     let end = out.len();
     put(out, (end - body_start) as u64);
     if out.len() - end == body_start - start {
@@ -62,10 +63,11 @@ pub(crate) fn put_prefixed<R>(
     result
 }
 
-/// Up to eight bytes of short numbers, collected in a register and appended at once.
+/// A buffer for up to eight bytes of an entry's header. It fits in a register, so several small
+/// fields can be appended with one write.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Head {
-    /// The first byte is the lowest.
+    /// The buffered bytes, in little-endian order.
     bytes: u64,
     len: u32,
 }
@@ -76,7 +78,7 @@ impl Head {
         Head { bytes: self.bytes | (byte as u64) << (8 * self.len), len: self.len + 1 }
     }
 
-    /// A number below 2²¹: at most three bytes.
+    /// Adds a varint. `value` must be below 2²¹, so that it uses at most three bytes.
     #[inline]
     pub(crate) fn varint(self, value: u64) -> Self {
         debug_assert!(value < 1 << 21 && self.len <= 5);
@@ -103,7 +105,7 @@ mod tests {
     use crate::wire::reader::Reader;
 
     #[test]
-    fn every_boundary_round_trips_and_has_the_length_it_says() {
+    fn boundary_values_round_trip_with_the_predicted_length() {
         for shift in 0..63 {
             for value in [(1u64 << shift) - 1, 1 << shift, (1 << shift) + 1] {
                 let mut bytes = Vec::new();
@@ -118,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_body_has_its_length_in_front_whatever_was_expected() {
+    fn the_length_prefix_is_correct_for_any_estimate() {
         for len in [0, 1, 127, 128, 20_000] {
             for expected in [0, 127, 128, 1 << 20] {
                 let body = alloc::vec![7; len];
@@ -132,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn a_head_is_what_its_numbers_are() {
+    fn head_encodes_like_put() {
         for first in [0, 1, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
             for second in [0, 0x7f, 0x80, 0x3fff, 0x4000, (1 << 21) - 1] {
                 let (mut head, mut bytes) = (Vec::from([9]), Vec::from([9]));
@@ -146,17 +148,17 @@ mod tests {
     }
 
     #[test]
-    fn a_body_fills_the_room_for_it_exactly_when_it_can() {
+    fn max_body_len_is_exact() {
         assert_eq!(max_body_len(0), None);
         for space in 1..40_000 {
-            let body = max_body_len(space).expect("one byte is room for an empty body");
+            let body = max_body_len(space).expect("an empty body fits into one byte");
             assert!(prefixed_len(body) <= space);
             assert!(prefixed_len(body + 1) > space, "{space}");
         }
     }
 
     #[test]
-    fn longer_forms_than_needed_and_larger_values_are_refused() {
+    fn overlong_truncated_and_too_large_varints_are_refused() {
         for bytes in [
             &[0x80, 0x00][..],
             &[0xff, 0x80, 0x00],

@@ -1,4 +1,4 @@
-//! `Want := <WantLine>+`: the participants of which the sender lacks updates.
+//! `Want := <WantLine>+`: the participants whose updates the sender requests.
 
 use alloc::vec::Vec;
 
@@ -7,13 +7,13 @@ use super::short::{STEP_BITS, ShortId};
 use super::varint;
 use crate::error::Error;
 
-/// A participant of which the sender lacks updates.
+/// A request for the updates of one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct WantLine {
     /// The participant.
     pub short: ShortId,
-    /// The sender has everything up to this version of the generation that the receiver knows. 0:
-    /// it has nothing of that generation.
+    /// The version after which updates are requested. It is 0 if the sender's copy is missing, or
+    /// has a different generation than the receiver's copy.
     pub from: u64,
 }
 
@@ -23,8 +23,8 @@ pub struct Want<'a> {
     lines: Reader<'a>,
 }
 
-/// The number of steps from short id 0 to the last line. Each line contains only its distance from
-/// the line before it.
+/// Encodes and decodes want lines. Each short id is encoded relative to the previous one, which
+/// this type stores without its low zero bits.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LineCodec(u64);
 
@@ -35,7 +35,7 @@ impl LineCodec {
         Ok(WantLine { short: self.0 << STEP_BITS, from: reader.version()? })
     }
 
-    /// Append the next line.
+    /// Appends the next line.
     pub(crate) fn put(&mut self, out: &mut Vec<u8>, line: &WantLine) {
         let steps = line.short >> STEP_BITS;
         varint::put(out, steps - self.0);
@@ -73,19 +73,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_come_back_in_order() {
+    fn lines_round_trip() {
         let lines = [(0, 0), (16, 5), (!15, 1 << 59)];
         let lines = lines.map(|(short, from)| WantLine { short, from });
         for count in 1..=3 {
             let (mut body, mut codec) = (Vec::new(), LineCodec::default());
             lines[..count].iter().for_each(|line| codec.put(&mut body, line));
-            let want = Want::decode(&body).expect("it was just written");
+            let want = Want::decode(&body).expect("a valid encoding");
             assert!(want.lines().eq(lines.iter().copied().take(count)));
         }
     }
 
     #[test]
-    fn a_want_names_each_participant_once() {
+    fn empty_repeated_and_out_of_range_wants_are_refused() {
         for (gaps, is_valid) in [
             (&[][..], false),
             (&[0, 1], true),

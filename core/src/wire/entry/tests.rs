@@ -1,15 +1,15 @@
-//! Entries read back as they were written, and the fast path reads the same as the slow one.
+//! Tests that entries survive a round trip, and that the fast and slow decoders agree.
 
 use super::*;
 
 fn read(bytes: &[u8]) -> Entry<'_> {
-    let entry = Entry::read(&mut Reader::new(bytes)).expect("it was just written");
+    let entry = Entry::read(&mut Reader::new(bytes)).expect("a valid encoding");
     assert_eq!(entry.bytes, bytes);
     entry
 }
 
 #[test]
-fn a_set_reads_back() {
+fn a_set_round_trips() {
     for (version, key, value) in [(1, 1, 0), (127, 5, 120), (128, 127, 128), (1 << 59, 300, 70)] {
         let (key, value) = (alloc::vec![7u8; key], alloc::vec![9u8; value]);
         let mut bytes = Vec::new();
@@ -20,7 +20,7 @@ fn a_set_reads_back() {
 }
 
 #[test]
-fn changes_of_keys_read_back() {
+fn sets_deletes_and_batches_round_trip() {
     let set = |key| Op { key, value: Some(&b"value"[..]) };
     let delete = |key| Op { key, value: None };
     let (a, b, c) = (&b"a"[..], &b"bb"[..], &b"ccc"[..]);
@@ -38,7 +38,7 @@ fn changes_of_keys_read_back() {
 }
 
 #[test]
-fn entries_that_change_no_key_read_back() {
+fn entries_that_change_no_key_round_trip() {
     let id = [7; 128];
     let mut bytes = Vec::new();
     put_compact(&mut bytes, 300, 299);
@@ -53,8 +53,8 @@ fn entries_that_change_no_key_read_back() {
     assert_eq!(read(&bytes).ops().count(), 0);
 }
 
-/// Bytes that are nearly an entry: mostly small numbers, and sometimes one that does not fit.
-fn draw(rng: &mut fastrand::Rng) -> Vec<u8> {
+/// Encodes a random `Set`, truncates or extends it, and corrupts up to two of its first bytes.
+fn mutated_entry(rng: &mut fastrand::Rng) -> Vec<u8> {
     let (bits, key) = (rng.u8(1..25), rng.usize(1..4));
     let mut bytes = Vec::new();
     put_set(&mut bytes, rng.u64(1..1 << bits), &[7; 3][..key], &[9; 20]);
@@ -71,7 +71,7 @@ fn the_fast_path_reads_the_same_as_the_slow_one() {
     let mut rng = fastrand::Rng::with_seed(1);
     let mut short = 0;
     for _ in 0..200_000 {
-        let bytes = draw(&mut rng);
+        let bytes = mutated_entry(&mut rng);
         if let Some(entry) = Entry::short_set(&bytes) {
             short += 1;
             let mut reader = Reader::new(&bytes);
