@@ -1,11 +1,11 @@
-//! The parts of a round, in the order in which a host uses them:
+//! Message handling. A host uses the main modules in this order:
 //!
-//! 1. [`apply`]: the updates that the peer has sent go into the copies here. Those of shared keys
-//!    follow other rules, in `apply_shared`.
-//! 2. [`compare`]: what does each of the two hosts lack?
-//! 3. [`answer`]: how is the room of the answer shared?
-//! 4. [`describe`]: what does this host say about its own copies?
-//! 5. [`select`]: which of the updates that the peer lacks fit beside that?
+//! 1. [`apply`] applies the peer's updates to the local copies. Shared keys follow different rules,
+//!    in `apply_shared`.
+//! 2. [`compare`] finds the updates that each of the two hosts lacks.
+//! 3. [`answer`] divides the budget of the answer between the next two parts.
+//! 4. [`describe`] writes this host's request: a digest, a sketch or a want.
+//! 5. [`select`] fills the remaining space with updates that the peer lacks.
 
 pub(crate) mod answer;
 pub(crate) mod apply;

@@ -1,14 +1,14 @@
-//! The protocol on one screen: how a host and a peer bring each other up to date.
+//! The top level of the protocol, by which a host and a peer bring each other up to date.
 //!
 //! ```text
-//! initiator                                                       responder
-//!     | -- Syn     "This is what I hold." --------------------------> |
-//!     | <- SynAck  "This is what you lack. This is what I lack." ---- |
-//!     | -- Ack     "This is what you lack." ------------------------> |
+//! initiator                                                               responder
+//!     | -- Syn     a summary of the initiator's state ------------------------> |
+//!     | <- SynAck  updates for the initiator, and a request for updates ------- |
+//!     | -- Ack     updates for the responder ---------------------------------> |
 //! ```
 //!
-//! A host handles every message in four steps: **decode, apply, answer, learn**. If threads share
-//! the host, it is locked for the second and the fourth step only.
+//! A host handles every message in four steps: **decode, apply, answer, learn**. Only apply and
+//! learn change the host, so only they need a lock if threads share it.
 
 use alloc::vec::Vec;
 
@@ -25,8 +25,8 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
 
 impl Host {
-    /// Begin a round: returns a Syn of at most `budget` bytes. The host does not remember the Syn,
-    /// so it may get lost.
+    /// Starts a round and returns its Syn, which has at most `budget` bytes. The host does not wait
+    /// for an answer, so losing the Syn is harmless.
     ///
     /// # Errors
     ///
@@ -38,28 +38,28 @@ impl Host {
         Ok(self.view().syn(&opening, &terms))
     }
 
-    /// Receive a message. Returns the answer to send back, which has at most `budget` bytes. With a
-    /// budget of 0, there is no answer.
+    /// Handles a received message. Returns the answer to send back, which has at most `budget`
+    /// bytes. With a budget of 0, there is no answer.
     ///
-    /// Messages may arrive late, twice or in any order. The host's own map never changes.
+    /// Messages may arrive late, twice or in any order. No message changes the host's own map.
     ///
     /// # Errors
     ///
-    /// [`Error::Malformed`], [`Error::Foreign`], [`Error::Unsealed`], [`Error::UnknownSecret`],
-    /// [`Error::Limit`] if the message has more than `message_bytes`, and
-    /// [`Error::BudgetTooSmall`] as [`initiate`](Host::initiate), unless `budget` is 0.
+    /// [`Error::Malformed`], [`Error::Foreign`], [`Error::Unsealed`] or [`Error::UnknownSecret`] if
+    /// the message is refused. [`Error::Limit`] if it is larger than `message_bytes`.
+    /// [`Error::BudgetTooSmall`] as for [`initiate`](Host::initiate), unless `budget` is 0.
     pub fn receive(&mut self, message: &[u8], budget: usize) -> Result<Answer, Error> {
         let terms = self.view().datagram_terms(budget)?;
         self.respond(message, terms)
     }
 
-    /// Handle a message, and count it if it is refused.
+    /// Handles a message, and updates the counters of refused messages on an error.
     pub(crate) fn respond(&mut self, bytes: &[u8], terms: Terms) -> Result<Answer, Error> {
         let answer = self.take_steps(bytes, terms);
         answer.inspect_err(|error| self.note_refused(error))
     }
 
-    /// Handle a message in four steps.
+    /// Runs the four steps: decode, apply, answer, learn.
     fn take_steps(&mut self, bytes: &[u8], mut terms: Terms) -> Result<Answer, Error> {
         let bytes = terms.unpack(bytes)?;
         let message = terms.decode(&bytes)?;
@@ -69,7 +69,7 @@ impl Host {
         Ok(answer)
     }
 
-    /// Handle a message on a stream.
+    /// Handles a message on a stream.
     pub(crate) fn respond_on_stream(
         &mut self,
         bytes: &[u8],
@@ -78,7 +78,7 @@ impl Host {
         self.respond(bytes, self.view().stream_terms(terms))
     }
 
-    /// Step 2: apply the updates in the message. Only this step changes the copies of other
+    /// Applies the updates in a message (step 2 of 4). Only this step changes the copies of other
     /// participants.
     pub fn apply(&mut self, message: &Message<'_>) -> Applied {
         let mut applied = self.prepare(message);
@@ -86,10 +86,11 @@ impl Host {
         applied
     }
 
-    /// The first part of [`apply`](Host::apply): prepare the host for a message.
+    /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
+    /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
         if message.sketch.is_some() {
-            // The answer compares the peer's sketch with one that is made from these sums.
+            // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();
         }
         let peer = message.sender.short;
@@ -97,8 +98,8 @@ impl Host {
         Applied { peer, seed: self.rng.u64(..), ..Applied::default() }
     }
 
-    /// The second part of [`apply`](Host::apply): apply the updates of one participant. A program
-    /// whose threads share the host can do other things between two of these calls.
+    /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
+    /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let before = self.change_count();
         let is_complete = apply::apply(&mut self.state, updates, applied);
@@ -108,26 +109,26 @@ impl Host {
 }
 
 impl View {
-    /// Step 3: answer the message. This changes nothing.
+    /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
         if *message.sender.id == *self.id() {
-            // A message of this host has come back, or another process uses its id.
+            // Either this host received its own message, or another process uses its id.
             let is_for_twin = message.sender.nonce != self.nonce;
             return Answer { is_for_twin, ..Answer::default() };
         }
         let sample = Sample::new(terms.budget, terms.is_stream(), applied.seed);
         let Comparison { missing, wants, summary } = Comparison::new(self, message, sample);
         let request = match message.kind {
-            // The peer begins a round, but its sketch was too small to show all differences. This
-            // host describes itself, so that the peer finds them.
+            // The peer's sketch was too small to decode. Send a larger sketch or a digest, so that
+            // the peer can find the differences.
             Kind::Syn if !terms.is_sufficient(&summary) => {
                 Request::after_failure(message, summary.coverage)
             }
             // The peer only wants to receive.
             Kind::Syn if message.pull => Request::Nothing,
-            // The peer has described itself. This host asks for what it lacks.
+            // Request the updates that this host lacks, according to the comparison.
             Kind::Syn | Kind::SynAck => Request::Want(wants),
-            // The peer has sent what this host asked for.
+            // An Ack only delivers requested updates.
             Kind::Ack => Request::Nothing,
         };
         AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)

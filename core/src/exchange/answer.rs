@@ -1,4 +1,5 @@
-//! Writes one message: the updates that the peer lacks and the request of this host share its room.
+//! Builds an outgoing message, and divides its budget between the updates for the peer and this
+//! host's request.
 
 use alloc::vec::Vec;
 
@@ -17,21 +18,22 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message, More, Writer, tag};
 use crate::wire::short::ShortId;
 
-/// From this budget on, every message has room for a full description beside its updates. In a
-/// smaller one, updates can leave room for a request only.
+/// The minimum budget at which space is always reserved for the status sections (`heard` and
+/// `acked`). With a smaller budget, only the request has reserved space.
 const MIN_BUDGET_FOR_STATUS: usize = 1024;
 
-/// The room that updates leave at least to the description of this host.
+/// The number of bytes reserved for the request and the status sections together.
 const MIN_DESCRIPTION_LEN: usize = MIN_REQUEST_LEN + MAX_STATUS_LEN;
 
-/// The most bytes of the updates in a Syn. The peer can have received them from others by now.
+/// The maximum size of the updates in a Syn, in bytes. It is small because the peer may already
+/// have received these updates from another host.
 const MAX_SYN_DELTA_LEN: usize = 4096;
 
-/// The most bytes of the section that says that something was left out.
+/// The maximum size of the `more` section, in bytes.
 const MORE_LEN: usize = 20;
 
 impl View {
-    /// The Syn that begins a round.
+    /// Builds the Syn that starts a round.
     pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
         let request = opening.request.clone();
         let missing = opening.held.and_then(|held| self.own_updates(held));
@@ -46,11 +48,13 @@ impl View {
         write(self, contents, opening.seed, terms).bytes
     }
 
-    /// The updates of this host's own map after that version, for a Syn. `None`: there are none, or
-    /// too many. The peer then asks for what it lacks.
+    /// Returns this host's own updates after version `held`, to be sent in a Syn.
+    ///
+    /// Returns `None` if there are none, if they are too large, or if the map was compacted past
+    /// `held`. The peer then requests any missing updates in its SynAck.
     pub(crate) fn own_updates(&self, held: u64) -> Option<Missing<'_>> {
         let copy = self.own();
-        // After a compaction, a keep list would have to go with them.
+        // If `held` is below `gc_version`, the peer would also need a keep list.
         let is_simple = (copy.gc_version..copy.max_version).contains(&held);
         let updates = is_simple.then(|| copy.sendable_after(held))?;
         let (short, payload) = (self.own_short(), Payload::Updates(held));
@@ -63,47 +67,51 @@ impl View {
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Answer {
-    /// The message to send back to the peer. `None`: the round is over.
+    /// The message to send back to the peer, or `None` if the round is over.
     pub message: Option<Vec<u8>>,
-    /// The peer has more updates, and this message brought new ones. So it is worth starting
-    /// another round at once. Only one of the two hosts says so, even if both lack updates.
+    /// Whether to start another round immediately: the received message contained new updates, and
+    /// the peer has more. This is set at only one of the two hosts, even if both lack updates.
     pub again: bool,
-    /// The peer will answer this message.
+    /// Whether the peer will answer `message`.
     pub(crate) asks: bool,
-    /// The sender of the message.
+    /// The sender of the received message.
     pub(crate) peer: ShortId,
-    /// On a stream: this message asks for everything from this position on.
+    /// On a stream, the position from which `message` requests the remaining updates.
     pub(crate) asked: Option<Position>,
     pub(crate) learned: Learned,
-    /// Another process with the id of this host has sent the message.
+    /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
 }
 
 impl Answer {
-    /// Whether another process with the id of this host has sent the message. It gets no answer.
+    /// Whether the received message came from another process that uses this host's id. Such a
+    /// message is not answered.
     pub const fn is_for_twin(&self) -> bool {
         self.is_for_twin
     }
 
-    /// Whether the peer will answer the message. If not, the round is complete.
+    /// Whether the peer will reply to this answer. If not, the round is complete.
     pub const fn asks(&self) -> bool {
         self.asks
     }
 }
 
-/// The facts that a host remembers after a message. [`Host::learn`](crate::Host::learn) takes it.
+/// Results of the read-only answer step, which [`Host::learn`](crate::Host::learn) then stores in
+/// the host.
 #[derive(Debug, Default)]
 pub(crate) struct Learned {
-    /// The generation and version of this host's own state that the peer holds.
+    /// The generation and version of the peer's copy of this host's map.
     pub(crate) own: Option<(u64, u64)>,
-    /// About how many numbers differed between the two hosts.
+    /// The estimated number of generations and versions that differed between the two hosts.
     pub(crate) differences: Option<usize>,
-    /// The version and checksum of this host's own map, if the answer contains updates of anybody.
+    /// The version and checksum of this host's own map. Set if the answer contains updates of any
+    /// participant.
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
+    /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     pub(crate) room_needed: usize,
 }
 
-/// Everything from which an answer is made.
+/// The inputs from which an [`Answer`] is built.
 #[derive(Debug)]
 pub(crate) struct AnswerBuilder<'a, 'm> {
     pub(crate) message: &'m Message<'m>,
@@ -116,13 +124,13 @@ pub(crate) struct AnswerBuilder<'a, 'm> {
 }
 
 impl AnswerBuilder<'_, '_> {
-    /// Write the answer, if there is one.
+    /// Builds the answer. Its `message` is `None` if nothing needs to be sent.
     pub(crate) fn write(mut self, view: &View, terms: &Terms) -> Answer {
         let again = self.applied.is_news && self.message.more.is_some();
         let differences = differences(self.message, self.summary);
         let learned = Learned { own: self.summary.own, differences, ..Learned::default() };
         if terms.stream.is_some_and(|stream| stream.is_pull) {
-            // This end only receives.
+            // In pull mode, the initiator sends no updates.
             self.missing.clear();
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
@@ -132,12 +140,13 @@ impl AnswerBuilder<'_, '_> {
         let AnswerBuilder { message, applied, summary, missing, request } = self;
         let kind = if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack };
         let peer = Some((message.sender.short, message.sender.generation));
-        // A host that sends no updates leaves none out.
+        // `until` makes the peer request more updates, which is pointless in pull mode.
         let sends_updates = terms.stream.is_some_and(|stream| !stream.is_pull);
         let until =
             summary.until.into_iter().chain(summary.missing_until).min().filter(|_| sends_updates);
         let is_request = !request.is_empty();
-        // The peer would refuse the same keys again and again, and never receive anything else.
+        // If the peer refuses this host's shared writes, they lose their priority. Otherwise they
+        // would fill every message, and the peer would never receive anything else.
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
         let shared_first = !is_refused;
         let contents = Contents { kind, peer, missing, shared_first, until, request };
@@ -147,8 +156,8 @@ impl AnswerBuilder<'_, '_> {
         let sent = has_updates.then(|| (own.max_version, own.log.checksum()));
         Answer {
             message: Some(bytes),
-            // This answer may tell the peer to start another round. If both hosts started one, the
-            // number of rounds would double each time.
+            // An answer with a truncated delta makes the peer start another round. If this host
+            // started one too, the number of rounds would double each time.
             again: again && !(has_updates && more.is_some()),
             asks: is_request || more.is_some_and(|more| more.from.is_some()),
             peer: message.sender.short,
@@ -158,12 +167,13 @@ impl AnswerBuilder<'_, '_> {
         }
     }
 
-    /// If this end of a stream has not received everything, ask for the rest. Returns the position
-    /// from which it asks.
+    /// Requests the remaining updates if this end of a stream has not received all of them. Returns
+    /// the position at which the request starts.
     fn ask_for_rest(&mut self, view: &View, stream: StreamTerms) -> Option<Position> {
         let AnswerBuilder { message, summary, applied, .. } = self;
         let rest = Position::after(stream.asked, view, message, summary.until, applied.is_news)?;
-        // A message has only one request. So this one includes what the host lacks before the rest.
+        // A message has only one request, so this one replaces the want. It must therefore start no
+        // later than the first wanted participant.
         let first = match &self.request {
             Request::Want(wanted) => wanted.first().map(|wanted| wanted.line.short),
             _ => None,
@@ -173,7 +183,7 @@ impl AnswerBuilder<'_, '_> {
         Some(from)
     }
 
-    /// Whether the peer waits for an answer, or this host has something to tell it.
+    /// Whether the peer expects an answer, or this host has updates or a request to send.
     fn needs_answer(&self, terms: &Terms) -> bool {
         if terms.is_stream() {
             return self.message.asks();
@@ -183,14 +193,15 @@ impl AnswerBuilder<'_, '_> {
     }
 }
 
-/// About how many numbers (generations and versions) differed between the two hosts. `None`: the
-/// message does not tell.
+/// Estimates how many generations and versions differed between the two hosts. Returns `None` if
+/// the message allows no estimate.
 fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
     let numbers = |from: u64| if from == 0 { 2 } else { 1 };
     match summary.coverage {
         Coverage::Complete => Some(summary.differences),
         Coverage::PartialSketch { undecoded } => Some(summary.differences + undecoded),
-        // The peer has compared everything, and sends or asks for everything that differs.
+        // The peer did the comparison, so its delta, want and `more` sections add up to all
+        // differences.
         Coverage::Nothing if message.kind == Kind::SynAck => {
             let sent = message.delta.iter().flat_map(|delta| delta.participants());
             let wanted = message.want.iter().flat_map(|want| want.lines());
@@ -202,32 +213,33 @@ fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
     }
 }
 
-/// The contents of a message.
+/// The contents of an outgoing message, before they are fitted into the budget.
 #[derive(Debug)]
 struct Contents<'a> {
     kind: Kind,
     /// The short id and the generation of the peer, if it is known.
     peer: Option<(ShortId, u64)>,
-    /// The updates that the peer lacks. They are known only for participants below `until`.
+    /// The updates that the peer lacks.
     missing: Vec<Missing<'a>>,
-    /// Shared keys go first if there is not enough room.
+    /// Whether shared keys take priority if not all updates fit.
     shared_first: bool,
+    /// If set, `missing` is complete only for short ids below this one.
     until: Option<ShortId>,
     request: Request<'a>,
 }
 
-/// A message that was written.
+/// An encoded message, and a summary of its contents.
 #[derive(Debug)]
 struct Written {
     bytes: Vec<u8>,
     has_updates: bool,
-    /// The hint that the message leaves something out.
+    /// The `more` section, if updates were omitted.
     more: Option<More>,
-    /// The budget that the largest update needs to be sent whole. 0: no update is too large.
+    /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     room_needed: usize,
 }
 
-/// Write a message.
+/// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Written {
     let Contents { kind, peer, missing, shared_first, until, request } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
@@ -241,13 +253,15 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
     let max_delta = space - reserved;
     let for_updates = match request {
-        // On a stream, updates can follow later. But this host asks only once for what it lacks.
+        // On a stream, the want takes priority: it is sent only once per round, whereas updates can
+        // follow in later messages.
         Request::Want(_) | Request::Nothing if is_stream => 0,
         _ => space_for_updates(&missing, space, max_delta),
     };
     let start = out.len();
     out.within(space - for_updates, |out| describe(out, view, &request, peer, rng, is_stream));
-    // Updates come before the description. Most messages have none.
+    // The delta must precede the description on the wire, so set the description aside. Most
+    // messages have no delta and skip this copy.
     let has_more = !missing.is_empty() || until.is_some();
     let description = if has_more { out.split_off(start) } else { Vec::new() };
 
@@ -264,7 +278,7 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
     if kind == Kind::Syn || !request.is_empty() {
         terms.pad(&mut out, request.expects_in_sync());
     }
-    // With this budget, the largest update would fit if no other one went before it.
+    // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;
     let room_needed = if is_too_large { needed + view.config.seal_len() } else { 0 };
@@ -272,16 +286,16 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
     Written { bytes, has_updates, more, room_needed }
 }
 
-/// The room that the description of this host must leave to the updates: as much as they take, but
-/// at most half of `room`. If a single update needs more, and a message can hold it, it gets that.
+/// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.
+/// The cap is raised if a participant's next update needs more, but at most `max_delta` bytes.
 fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) -> usize {
     let all = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     let next = missing.iter().map(Missing::next_len).filter(|len| *len <= max_delta).max();
     all.min(space / 2).max(next.unwrap_or(0))
 }
 
-/// The hint that updates are left out. On a stream, the peer continues where the delta
-/// or the comparison ended, whichever comes first.
+/// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at
+/// the first omitted participant or at `until`, the end of the comparison, whichever is lower.
 fn more(omitted: &Omitted, until: Option<ShortId>, is_stream: bool) -> Option<More> {
     let from = omitted.first.into_iter().chain(until).min().filter(|_| is_stream);
     let is_truncated = omitted.first.is_some() || from.is_some();

@@ -1,7 +1,7 @@
 //! Applies the updates in a message to the copies of other participants.
 //!
-//! The whole message was decoded before. So the delta is well-formed, but a part of it can still be
-//! old, or impossible to apply. Such a part is skipped, and the others are applied.
+//! The message has already been validated, but a participant delta in it can still be outdated or
+//! impossible to apply. Such a participant delta is skipped, and the others are applied.
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -26,21 +26,22 @@ use crate::wire::short::ShortId;
 /// The result of applying a message.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Applied {
-    /// The message contained something new.
+    /// Whether the message advanced any copy.
     pub(crate) is_news: bool,
-    /// The number of unfinished updates that the message has pushed out.
+    /// The number of partially received updates that were discarded to free memory for the
+    /// fragments in this message.
     pub(crate) discarded_partials: usize,
     /// The sender of the message.
     pub(crate) peer: ShortId,
-    /// The seed of the random choices in the answer. They are drawn in this step, because the next
-    /// one cannot change the host.
+    /// The seed for the random choices in the answer. It is generated while applying, because the
+    /// answer step is read-only and cannot advance the host's random number generator.
     pub(crate) seed: u64,
 }
 
-/// Apply the updates of one participant. Returns `false` if some of them are new but cannot be
-/// applied: earlier updates are missing here, or a limit was reached.
+/// Applies the updates of one participant. Returns `false` if some are new but cannot be applied,
+/// because earlier updates are missing or a limit was reached.
 ///
-/// The host's own copy stays as it is, because only its owner writes it.
+/// Updates of this host's own map are ignored, because only the owner writes a map.
 pub(crate) fn apply(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
@@ -50,25 +51,26 @@ pub(crate) fn apply(
     let before = state.at(short).map(progress);
     let is_complete = apply_with_retries(state, updates, short, applied);
     applied.is_news |= match (before, state.at(short).map(progress)) {
-        // An unfinished update that was refused in the end leaves fewer bytes than before.
+        // The partial update must have grown. It shrinks to nothing if the reassembled update is
+        // refused, which is not progress.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
         (before, now) => before.is_none() && now.is_some(),
     };
     is_complete
 }
 
-/// How far a copy is: what it has reached and checked, and the bytes of its next update.
+/// Returns `(((generation, version), checked_to), bytes received of a partial update)`.
 fn progress(copy: &Replica) -> (((u64, u64), u64), usize) {
     let checked_to = copy.catch_up().map_or(0, |catch_up| catch_up.checked_to);
-    let fragment = copy.extras.partial.as_ref().map_or(0, |partial| partial.len());
-    ((copy.reached(), checked_to), fragment)
+    let partial = copy.extras.partial.as_ref().map_or(0, |partial| partial.len());
+    ((copy.reached(), checked_to), partial)
 }
 
-/// The most unfinished updates that one message may push out. Honest messages contain one piece.
-/// The limit bounds the time that others take.
+/// The maximum number of partially received updates that one message can displace. An honest
+/// message contains only one fragment. The limit bounds the work that a hostile message causes.
 const MAX_DISCARDED_PARTIALS: usize = 8;
 
-/// Apply the updates, and make room for them if necessary.
+/// Applies the updates. At the fragment or participant limit, tries to free capacity and retries.
 fn apply_with_retries(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
@@ -83,14 +85,14 @@ fn apply_with_retries(
             Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
                 return false;
             }
-            // If room was made, it must be used at once, before another piece takes it.
+            // Retry immediately after freeing memory, before another fragment can use it.
             Outcome::FragmentLimit => {
                 applied.discarded_partials += 1;
                 if !state.discard_partial(short) {
                     return false;
                 }
             }
-            // Only a participant that calls gets the place of another one.
+            // Only the sender of the message may replace a silent participant.
             Outcome::ParticipantLimit => {
                 let is_peer = short == applied.peer;
                 replaced = state.pick_silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
@@ -102,8 +104,8 @@ fn apply_with_retries(
     }
 }
 
-/// Apply the updates if there is room. If the host knows as many participants as it may, a new one
-/// gets the place of the participant `place`.
+/// Makes one attempt to apply the updates. If they add a participant beyond the participant limit,
+/// the host forgets the participant `replaced` in exchange.
 fn try_apply(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
@@ -134,7 +136,7 @@ fn try_apply(
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
-        // Nothing was applied, so there is nothing to remember of this participant.
+        // Nothing was applied, so remove the empty copy that was just inserted.
         state.remove(short);
         return if outcome == Outcome::FragmentLimit { outcome } else { Outcome::Skipped };
     }
@@ -150,15 +152,14 @@ fn try_apply(
     }
     state.forget_departed();
     if outcome == Outcome::Complete && updates.to > max_version && !is_new {
-        // A participant that writes is alive.
+        // New updates are evidence that the participant is alive.
         state.note_alive(short, updates.generation as u16, 0, None);
     }
     outcome
 }
 
-/// Decide whether the updates of a participant can be applied. Returns the version of the copy, and
-/// how far it will have caught up. `Err`: there is nothing to apply, or nothing that can be
-/// applied.
+/// Decides whether a participant's updates can be applied. Returns the version to continue from and
+/// the copy's new catch-up state, or `Err` with the final outcome if nothing is to be applied.
 fn accept(
     state: &State,
     updates: &ParticipantDelta<'_>,
@@ -166,7 +167,7 @@ fn accept(
     can_replace: bool,
 ) -> Result<(u64, Option<CatchUp>), Outcome> {
     if short == state.own_short() {
-        // Another id with the short id of this host can never be told apart from it.
+        // A different id that collides with this host's short id cannot be stored.
         let is_own = *state.own().id == *updates.id;
         return Err(if is_own { Outcome::Complete } else { Outcome::Skipped });
     }
@@ -182,13 +183,13 @@ fn accept(
         Some(copy) if copy.generation > updates.generation => return Err(Outcome::Complete),
         Some(copy) if copy.generation == updates.generation => match copy.status {
             Status::Evicted => return Err(Outcome::Complete),
-            // After a participant left, nothing more can come in that generation.
+            // A `Leave` is the last update of its generation.
             Status::Left if updates.to <= copy.max_version => return Err(Outcome::Complete),
             Status::Left => return Err(Outcome::Skipped),
             Status::Present if !is_news(copy, updates) => return Err(Outcome::Complete),
             Status::Present => (copy.max_version, copy.catch_up()),
         },
-        // The news of a generation without updates does not make an unknown participant known.
+        // Do not create a copy for an unknown participant that has no updates.
         None if updates.to == 0 && updates.piece.is_none() => return Err(Outcome::Complete),
         _ => (0, None),
     };
@@ -208,7 +209,7 @@ fn accept(
     Ok((max_version, catch_up))
 }
 
-/// Whether a delta for the generation of the copy brings anything new.
+/// Whether `updates` would advance `copy`. Both must have the same generation.
 fn is_news(copy: &Replica, updates: &ParticipantDelta<'_>) -> bool {
     let starts_check = |theirs: CatchUp| {
         copy.catch_up().is_none_or(|mine| mine.compacted_to < theirs.compacted_to)
@@ -220,7 +221,7 @@ fn is_news(copy: &Replica, updates: &ParticipantDelta<'_>) -> bool {
         || updates.piece.is_some_and(|piece| piece.version > copy.max_version)
 }
 
-/// One copy while it receives updates.
+/// The copy that a participant delta is being applied to, with the context needed to apply it.
 struct Target<'a> {
     copy: &'a mut Replica,
     /// The version of the copy before this delta.
@@ -255,8 +256,8 @@ impl Target<'_> {
         outcome
     }
 
-    /// If the owner has compacted, but this copy lacks too much to follow yet, the copy gives up
-    /// its history.
+    /// Drops the copy's replaced values if `updates` contains a compaction that has to wait for
+    /// missing entries. This frees part of the memory early.
     fn shrink(&mut self, updates: &ParticipantDelta<'_>) {
         let is_compact = |entry: Entry<'_>| matches!(entry.body, Body::Compact { .. });
         if self.copy.extras.compact_to > 0 && updates.entries.clone().any(is_compact) {
@@ -264,7 +265,7 @@ impl Target<'_> {
         }
     }
 
-    /// Append entries until one crosses a limit.
+    /// Appends entries in order, and stops at the first one that would exceed a limit.
     fn append_all(&mut self, entries: Entries<'_>) -> Outcome {
         let Settings { config, hasher } = self.settings;
         let size = entries.fold(Size::default(), |size, entry| size + Size::of(&entry));
@@ -275,7 +276,7 @@ impl Target<'_> {
         if has_space {
             copy.log.reserve(size.entries, size.len, hasher);
         }
-        // If there is room for all entries together, it need not be checked for each of them.
+        // Fast path: if all entries fit together, skip the capacity check for each one.
         let is_simple = |entry: &Entry<'_>| match entry.body {
             Body::One(op) => has_space && config.limits.check_op(op).is_ok(),
             _ => false,
@@ -292,7 +293,7 @@ impl Target<'_> {
         Outcome::Complete
     }
 
-    /// Append one entry. Returns `false` if it crosses a limit.
+    /// Appends one entry. Returns `false` if it would exceed a limit.
     fn append(&mut self, entry: &Entry<'_>) -> bool {
         let limits = &self.settings.config.limits;
         if entry.ops().any(|op| limits.check_op(op).is_err()) || !self.make_space(entry) {
@@ -312,8 +313,9 @@ impl Target<'_> {
         true
     }
 
-    /// Whether the copy has room for an entry. A full copy first gives up its history, and then the
-    /// entries that its owner may have deleted.
+    /// Frees space for `entry` if necessary, and returns whether it fits. A full copy first drops
+    /// its replaced values, then its suspects (entries that the owner has replaced or deleted,
+    /// according to a keep list).
     fn make_space(&mut self, entry: &Entry<'_>) -> bool {
         let Target { copy, before, settings, others, .. } = self;
         let has_space = |copy: &Replica| {
@@ -330,14 +332,14 @@ impl Target<'_> {
         has_space(copy)
     }
 
-    /// Add a piece of the next update, and append the update if it is whole then.
+    /// Adds a fragment of the next update, and appends the update once it is complete.
     fn apply_fragment(&mut self, piece: &Piece<'_>) -> Outcome {
-        let fragment = match add_fragment(self.copy, piece, self.settings.config, self.others) {
-            Ok(Some(fragment)) => fragment,
+        let partial = match add_fragment(self.copy, piece, self.settings.config, self.others) {
+            Ok(Some(partial)) => partial,
             Ok(None) => return Outcome::Complete,
             Err(outcome) => return outcome,
         };
-        let whole = fragment.whole();
+        let whole = partial.whole();
         let entry = whole.and_then(|bytes| fragments::entry(piece.version, bytes));
         let is_applied = entry.is_some_and(|entry| self.append(&entry));
         if is_applied { Outcome::Complete } else { Outcome::Skipped }
@@ -353,7 +355,7 @@ mod tests {
     use crate::wire::delta::{Delta, Trailer, put_header};
     use crate::wire::{entry, varint};
 
-    /// A delta with the first update of that participant.
+    /// Encodes a delta with the first update of participant `id`.
     fn first_update(id: &[u8]) -> Vec<u8> {
         let mut body = Vec::new();
         put_header(&mut body, id, 1, 0);
@@ -362,10 +364,10 @@ mod tests {
         body
     }
 
-    /// Returns whether the delta was news, and whether it was applied completely.
+    /// Applies the first update of `id`. Returns `(is_news, is_complete)`.
     fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
         let body = first_update(id);
-        let delta = Delta::decode(&body).expect("it was just written");
+        let delta = Delta::decode(&body).expect("a valid encoding");
         let mut applied = Applied::default();
         let is_complete = delta.participants().all(|updates| apply(state, &updates, &mut applied));
         (applied.is_news, is_complete)
@@ -379,8 +381,8 @@ mod tests {
     const NO_NEWS: (bool, bool) = (false, true);
     const SKIPPED: (bool, bool) = (false, false);
 
-    /// Two ids with the same short id cannot be found, so the test inserts a copy in the wrong
-    /// place.
+    /// A real collision is too expensive to find, so the test stores a copy under another id's
+    /// short id.
     #[test]
     fn the_second_of_two_ids_with_one_short_id_is_skipped() {
         let mut state = state(b"me");
@@ -388,7 +390,7 @@ mod tests {
         state.insert(short, Replica::new(b"first", 1));
         assert_eq!(receive(&mut state, b"second"), SKIPPED);
         assert!(state.copy(b"second").is_none());
-        let first = state.at(short).expect("it stays");
+        let first = state.at(short).expect("the first copy remains");
         assert_eq!((&*first.id, first.max_version, first.log.keys()), (&b"first"[..], 0, 0));
     }
 

@@ -1,5 +1,5 @@
-//! Applies the write of a shared key that a message brings. The newest write wins. The host checks
-//! nothing else: neither the writer nor the sender.
+//! Applies received writes of shared keys. The newest write wins, regardless of which participant
+//! wrote it or which peer sent it.
 
 use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::replica::copy::Replica;
@@ -28,7 +28,7 @@ pub(super) fn apply_shared(
     }
 }
 
-/// Apply a whole write.
+/// Applies a complete (unfragmented or reassembled) write.
 fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>) -> Outcome {
     let Some(SharedValue { writer, value, .. }) = SharedValue::of(entry) else {
         return Outcome::Skipped;
@@ -47,8 +47,8 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
     Outcome::Complete
 }
 
-/// Add a piece of a write, and apply the write if it is whole then. Until then, readers see the old
-/// value.
+/// Adds a fragment of a write, and applies the write once it is complete. Until then, readers see
+/// the old value.
 fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'_>) -> Outcome {
     let writer = SharedValue::writer_in(piece.bytes).filter(|_| piece.offset == 0);
     if state.refuses(piece.version, writer) {
@@ -63,14 +63,14 @@ fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'
     let added = state.change_quietly(short, |copy, settings, others| {
         let held = copy.extras.partial.as_ref().map(|partial| partial.version());
         if held.is_some_and(|held| held < piece.version) {
-            // Nobody needs the rest of a value that was replaced.
+            // A newer write makes the partially received one obsolete.
             copy.extras.clear(|extras| extras.partial = None);
         }
         add_fragment(copy, piece, settings.config, others)
     });
     let outcome = match added {
-        Some(Ok(Some(fragment))) => {
-            let whole = fragment.whole().and_then(|bytes| fragments::entry(piece.version, bytes));
+        Some(Ok(Some(partial))) => {
+            let whole = partial.whole().and_then(|bytes| fragments::entry(piece.version, bytes));
             whole.map_or(Outcome::Skipped, |entry| apply_write(state, key, short, &entry))
         }
         Some(Err(outcome)) => outcome,
@@ -96,7 +96,7 @@ mod tests {
         State::new(own, 1, Config { limits, ..Config::default() }.into(), 1)
     }
 
-    /// Apply a write with that time and value.
+    /// Applies a write with the given timestamp. A `value` of `None` is a delete.
     fn write(state: &mut State, key: &[u8], time_ms: u64, value: Option<&[u8]>) -> Outcome {
         let mut bytes = Vec::new();
         SharedValue { writer: b"w", end_ms: 0, value }.put(&mut bytes, time_ms, key, 18);
@@ -113,7 +113,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_host_keeps_what_it_has_and_accepts_deletes() {
+    fn a_full_host_keeps_its_values_and_accepts_deletes() {
         let mut state = state(Limits { state_bytes: 300, ..Limits::default() });
         assert_eq!(write(&mut state, KEY, 1, Some(b"on")), Outcome::Complete);
         assert_eq!(write(&mut state, b"other", 2, Some(b"on")), Outcome::Skipped);
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn the_greatest_version_wins_where_there_is_no_clock() {
+    fn the_greatest_version_wins_on_a_host_without_a_clock() {
         let mut state = state(Limits::default());
         let last = (MAX_VERSION >> 18) - 365 * 24 * 3600 * 1000;
         assert_eq!(write(&mut state, KEY, last, Some(b"on")), Outcome::Complete);

@@ -1,5 +1,5 @@
-//! Compares the copies here with what a message says about the peer's copies: what does each of the
-//! two hosts lack?
+//! Compares the local copies with the peer's digest, sketch or want, to find the updates that each
+//! of the two hosts lacks.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -24,39 +24,39 @@ use crate::wire::want::{Want, WantLine};
 /// The differences between two hosts.
 #[derive(Debug, Default)]
 pub(crate) struct Comparison<'a> {
-    /// The updates that the peer lacks, in the order of the message.
+    /// The updates that the peer lacks, in the order of the peer's request.
     pub(crate) missing: Vec<Missing<'a>>,
-    /// The participants of which this host lacks updates, sorted by short id.
+    /// The participants whose updates this host lacks, sorted by short id.
     pub(crate) wants: Vec<Wanted<'a>>,
     pub(crate) summary: Summary,
 }
 
-/// The description of the peer's copies, as far as a message contains one.
+/// The extent of a comparison, and its results other than the missing updates.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Summary {
     pub(crate) coverage: Coverage,
-    /// About how many numbers (generations and versions) differ, as far as was found.
+    /// The approximate number of differing generations and versions that were found.
     pub(crate) differences: usize,
-    /// The generation and version of this host's own state that the peer holds.
+    /// The generation and version of the peer's copy of this host's map.
     pub(crate) own: Option<(u64, u64)>,
-    /// The comparison covers only the participants below this short id. `None`: it covers
-    /// everything that the message asks for.
+    /// If set, the peer's state is known only for short ids below this one.
     pub(crate) until: Option<ShortId>,
-    /// The same for the updates that the peer lacks, if the host has compared fewer of them.
+    /// If set, [`Comparison::missing`] is complete only for short ids below this one. It can be
+    /// lower than `until`, because [`Sample`] limits the number of copies that are compared.
     pub(crate) missing_until: Option<ShortId>,
 }
 
-/// The completeness of such a description.
+/// The share of the peer's state that a comparison covered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Coverage {
-    /// The message does not describe them.
+    /// The message has neither a digest nor a sketch.
     #[default]
     Nothing,
-    /// The sketch shows only some of the differences. About `left` more numbers differ.
+    /// The sketch was only partly decoded. About `undecoded` differences remain.
     PartialSketch { undecoded: usize },
-    /// The digest covers some of the participants.
+    /// Only a range of short ids was compared with the digest.
     PartialDigest,
-    /// The message tells everything.
+    /// All differences were found.
     Complete,
 }
 
@@ -68,34 +68,35 @@ pub(crate) struct Missing<'a> {
     pub(crate) payload: Payload,
     /// The updates that the peer lacks.
     pub(crate) updates: Sendable<'a>,
-    /// The version of an update that the peer holds in part, and how many bytes it has.
+    /// The version of an update that the peer has partially received, and the bytes received so
+    /// far.
     pub(crate) partial: Option<(u64, u64)>,
 }
 
-/// A participant of which this host lacks updates.
+/// A participant whose updates this host lacks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted<'a> {
     pub(crate) line: WantLine,
-    /// The copy here, if it is of the same generation as the peer's copy.
+    /// The local copy, if it has the same generation as the peer's copy.
     pub(crate) copy: Option<&'a Replica>,
 }
 
 type PeekableLines<'m, T> = Peekable<core::iter::Flatten<core::option::IntoIter<Lines<'m, T>>>>;
 
-/// A comparison that is being made.
+/// The working state of a comparison.
 struct Comparer<'a, 'm> {
     view: &'a View,
     /// The short id of the peer.
     peer: ShortId,
     catch_ups: PeekableLines<'m, CatchUpLine>,
     fragments: PeekableLines<'m, FragmentLine>,
-    /// The peer has described its copies with a sketch.
+    /// Whether the peer's message contains a sketch.
     is_sketch: bool,
     found: Comparison<'a>,
 }
 
 impl<'a> Comparison<'a> {
-    /// Compare the copies here with what the message says.
+    /// Compares the copies in `view` with the digest, sketch or want in `message`.
     pub(crate) fn new(view: &'a View, message: &Message<'_>, sample: Sample) -> Self {
         let mut comparer = Comparer {
             view,
@@ -111,8 +112,8 @@ impl<'a> Comparison<'a> {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
             let unfinished = catch_ups.chain(sample.unfinished(view));
             comparer.sketch(sketch, message.sender.generation, unfinished);
-            // If a SynAck was not read completely, this host asks for everything. If a Syn was not,
-            // the peer finds the differences.
+            // If a SynAck's sketch was only partly decoded, a stream continues with digests from
+            // short id 0. For a Syn, the answer lets the peer find the differences instead.
             let is_partial = comparer.found.summary.coverage != Coverage::Complete;
             comparer.found.summary.until =
                 (is_partial && message.kind == Kind::SynAck).then_some(0);
@@ -125,7 +126,9 @@ impl<'a> Comparison<'a> {
 }
 
 impl<'a> Comparer<'a, '_> {
-    /// Compare one participant. `distance` is its distance from the start of the message's range.
+    /// Compares the local `copy` with the generation and version that the peer has `reached`.
+    ///
+    /// `distance` returns the sort key of the message's lines. Calls must follow that order.
     fn participant(
         &mut self,
         short: ShortId,
@@ -155,7 +158,7 @@ impl<'a> Comparer<'a, '_> {
         if let Some(copy) = copy {
             self.add_missing(short, copy, &theirs);
         }
-        // Nobody can bring the host's own state further.
+        // A host never requests updates of its own map.
         let wants = copy.is_none_or(|copy| can_help(copy, &theirs));
         if wants && short != self.view.own_short() {
             let is_same =
@@ -166,7 +169,8 @@ impl<'a> Comparer<'a, '_> {
         }
     }
 
-    /// Compare one shared key. One of the two hosts has the write that wins.
+    /// Compares one shared key. The key is sent if the local write wins, and requested if the
+    /// peer's write wins.
     fn shared(&mut self, short: ShortId, copy: &'a Replica, theirs: &PeerCopy) {
         let order = copy.compare(theirs.reached, self.is_sketch);
         self.found.summary.differences += usize::from(order != Ordering::Equal);
@@ -186,7 +190,7 @@ impl<'a> Comparer<'a, '_> {
         }
     }
 
-    /// Note what the peer lacks of one participant, if anything.
+    /// Records the data that the peer lacks about one participant, if any.
     fn add_missing(&mut self, short: ShortId, copy: &'a Replica, theirs: &PeerCopy) {
         let Some(payload) = decide(copy, theirs) else {
             return;
@@ -196,20 +200,20 @@ impl<'a> Comparer<'a, '_> {
             Payload::HeaderOnly(_) => u64::MAX,
         };
         let updates = copy.sendable_after(from);
-        // The unfinished update of an older generation is of no use.
+        // The peer's partial update cannot be continued if it belongs to an older generation.
         let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < copy.generation);
         let partial = theirs.partial.filter(|_| !is_older);
         self.found.missing.push(Missing { short, copy, payload, updates, partial });
     }
 
-    /// Compare the copies in a part of the range of a digest, and all that the digest lists. The
-    /// peer does not know those that are in the range but not listed.
+    /// Compares every participant that the digest lists, and every local copy in `part`, a subrange
+    /// of the digest's range. If a copy in `part` is not listed, the peer does not have it.
     fn digest(&mut self, digest: Digest<'_>, part: Range) {
         let (view, range) = (self.view, digest.range);
         let distance = |short| range.distance(short);
         let mut lines = digest.lines().peekable();
-        // The generation and version of this host that the peer holds. If the digest covers this
-        // host but does not list it, the peer holds nothing of it.
+        // The state of the peer's copy of this host's map. It counts as version 0 if the digest
+        // covers this host's short id but does not list it.
         let mut own = range.contains(view.own_short()).then_some((view.generation(), 0));
         let mut compare = |short, copy, line: Option<DigestLine>| {
             let reached = line.map(|line| (line.generation, line.max_version));
@@ -226,7 +230,7 @@ impl<'a> Comparer<'a, '_> {
             compare(short, Some(copy), lines.next_if(|line| line.short == short));
         }
         lines.for_each(|line| compare(line.short, view.at(line.short), Some(line)));
-        // The range of a digest can wrap around the circle.
+        // The wants can be out of order, because the range of a digest can wrap around.
         self.found.wants.sort_unstable_by_key(|wanted| wanted.line.short);
         let summary = &mut self.found.summary;
         summary.own = own;
@@ -235,7 +239,8 @@ impl<'a> Comparer<'a, '_> {
         (summary.until, summary.missing_until) = (range.end(), part.end());
     }
 
-    /// Compare the peer's sketch with that of this host. Unfinished copies are compared anyway.
+    /// Compares the participants in which the peer's sketch differs from this host's. Also compares
+    /// those in `unfinished`, because a sketch does not reflect catch-ups or partial updates.
     fn sketch(
         &mut self,
         theirs: Sketch<'_>,
@@ -261,7 +266,7 @@ impl<'a> Comparer<'a, '_> {
                 is_complete = false;
                 continue;
             };
-            // A sender that has not written anything is in no sketch, but knows itself.
+            // Sketches omit participants at version 0, but the sender always has its own map.
             let is_sender = short == self.peer;
             let reached = reached.or(is_sender.then_some((sender_generation, 0)));
             if short == view.own_short() {
@@ -273,22 +278,23 @@ impl<'a> Comparer<'a, '_> {
         if is_complete {
             self.found.summary.coverage = Coverage::Complete;
         } else {
-            // One of the two numbers of a copy can be missing, so they prove nothing.
+            // A partial decode can find a generation without its version or the reverse, so `own`
+            // is unreliable.
             self.found.summary.own = None;
             self.found.summary.coverage =
                 Coverage::PartialSketch { undecoded: peeled.undecoded.max(1) };
         }
     }
 
-    /// Find the updates that the peer asks for.
+    /// Finds the updates that the peer requests.
     fn want(&mut self, want: Want<'_>) {
         for WantLine { short, from } in want.lines() {
             let Some(copy) = self.view.at(short) else {
                 continue;
             };
             let reached = match from {
-                // The peer has nothing of this generation, so it may hold an older one. If there
-                // are no updates for it, it can still learn about the generation.
+                // No updates will be sent, because there are none or the peer is their owner.
+                // Assume that the peer has an older generation, so that it is sent this one.
                 0 if copy.reached().1 == 0 || short == self.peer => {
                     copy.generation.checked_sub(1).map(|older| (older, 0))
                 }
@@ -297,12 +303,12 @@ impl<'a> Comparer<'a, '_> {
             };
             self.participant(short, Some(copy), reached, |short| short);
         }
-        // A want says what the peer lacks. It says nothing about what the peer has.
+        // A want does not describe the peer's full state, so no requests can be derived from it.
         self.found.wants.clear();
     }
 
-    /// A SynAck can bring updates of older generations than those here. Its sender then learns of
-    /// the newer ones.
+    /// Finds participants for which a SynAck contains updates of an outdated generation, and
+    /// records that the peer lacks the newer generation.
     fn outdated(&mut self, message: &Message<'_>) {
         let view = self.view;
         let delta = message.delta.filter(|_| message.kind == Kind::SynAck);
@@ -329,9 +335,11 @@ impl<'a> Comparer<'a, '_> {
     }
 }
 
-/// The generation and version of the peer's copy, which is ahead of the copy here by that much.
-/// `None`: the peer has none. `Err`: no copy can be there, so the difference was not read
-/// correctly.
+/// Computes the generation and version of the peer's copy by adding a decoded sketch difference to
+/// the local copy.
+///
+/// Returns `Ok(None)` if the peer has no copy, and `Err` if the result is invalid, which means that
+/// the difference was not decoded correctly.
 fn add_difference(copy: Option<&Replica>, by: Difference) -> Result<Option<(u64, u64)>, ()> {
     let (generation, version) = copy.map_or((0, 0), Replica::numbers);
     let generation = generation.checked_add_signed(by.generation);

@@ -5,37 +5,39 @@ use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
 use crate::wire::keep::CatchUp;
 
-/// The answer to the question: what is sent to the peer about one participant?
+/// The data to send to the peer about one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Payload {
-    /// Only the generation and this version: 0 for a generation without updates, 2⁶⁰ for an
-    /// eviction.
+    /// No updates, only the generation and this value of `to`: 0 announces the generation, and
+    /// `EVICTED` announces an eviction.
     HeaderOnly(u64),
     /// The updates after this version.
     Updates(u64),
-    /// The updates after this version, and a keep list for the catch-up. If `is_needed`, the peer
-    /// accepts nothing without it.
+    /// The updates after version `from`, and a keep list for `catch_up`. If `is_required` is set,
+    /// the peer accepts no updates without the list.
     WithKeepList { from: u64, catch_up: CatchUp, is_required: bool },
 }
 
-/// The peer's copy of one participant.
+/// The state of the peer's copy of one participant, according to the peer's message.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct PeerCopy {
-    /// The generation and version. `None`: the peer does not know the participant.
+    /// The generation and version, or `None` if the peer has no copy.
     pub(super) reached: Option<(u64, u64)>,
     pub(super) catch_up: Option<CatchUp>,
+    /// The version of a partially received update, and the bytes received so far.
     pub(super) partial: Option<(u64, u64)>,
-    /// The peer *is* the participant.
+    /// Whether the peer is the participant itself.
     pub(super) is_owner: bool,
 }
 
-/// Decide what to send to the peer about one participant. The table is in PROTOCOL.md
-/// ("Answering").
+/// Decides what to send to the peer about one participant. Implements the table under "Answering"
+/// in PROTOCOL.md.
 pub(super) fn decide(copy: &Replica, theirs: &PeerCopy) -> Option<Payload> {
     let (generation, reached) = copy.reached();
     let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < generation);
-    // A copy that is catching up may contain deleted keys. But an owner may hear of a newer
-    // generation from nobody else, and takes no updates from it.
+    // A copy that is catching up may contain deleted keys, so it is not sent. The exception is an
+    // owner with an older generation: it gets only the generation, which no other host may be able
+    // to report to it.
     if copy.catch_up().is_some() && !(theirs.is_owner && is_older) {
         return None;
     }
@@ -70,7 +72,7 @@ pub(super) fn decide(copy: &Replica, theirs: &PeerCopy) -> Option<Payload> {
     if copy.status == Status::Left {
         return (reached > from).then_some(Payload::Updates(from));
     }
-    // A host that has missed the same compaction cannot help.
+    // This copy cannot help the peer catch up if it missed the same compaction.
     if theirs.catch_up.is_some_and(|theirs| copy.gc_version < theirs.compacted_to) {
         return None;
     }
@@ -83,7 +85,7 @@ pub(super) fn decide(copy: &Replica, theirs: &PeerCopy) -> Option<Payload> {
     (reached > from || catch_up.is_some()).then(|| with(from, catch_up, started.is_some()))
 }
 
-/// Whether the peer can send something that brings this copy further.
+/// Whether the peer has updates or a keep list that would advance `copy`.
 pub(super) fn can_help(copy: &Replica, theirs: &PeerCopy) -> bool {
     let Some(reached) = theirs.reached else {
         return false;
@@ -94,7 +96,7 @@ pub(super) fn can_help(copy: &Replica, theirs: &PeerCopy) -> bool {
     reached > copy.reached() || copy.catch_up().is_some_and(can_check)
 }
 
-/// Whether the two hosts have nothing to tell each other about a participant.
+/// Whether neither host has anything to send about this participant.
 pub(super) fn is_in_sync(copy: Option<&Replica>, theirs: &PeerCopy) -> bool {
     let Some(copy) = copy else {
         return theirs.reached.is_none_or(|theirs| theirs.1 == 0);

@@ -1,4 +1,5 @@
-//! Writes what a message says about the copies here, so that the peer can find out what is missing.
+//! Writes the sections that describe this host's state: the request (a digest, sketch or want) and
+//! the status sections (`heard`, `acked` and `refused`).
 
 use alloc::vec::Vec;
 
@@ -18,44 +19,47 @@ use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
 
-/// A digest of so few bytes is always used, because a sketch can fail to show the differences.
+/// A digest of up to this many bytes is preferred even to a smaller sketch, because decoding a
+/// sketch can fail.
 const SMALL_DIGEST_LEN: usize = 64;
 
-/// A digest line is hardly ever shorter. So a digest of very many participants need not be tried.
+/// A practical lower bound on the size of a digest line, in bytes. Used to skip building a complete
+/// digest that would not fit.
 const SHORT_LINE_LEN: usize = 8;
 
-/// The bytes of the longest digest line.
+/// The maximum size of a digest line, in bytes.
 const MAX_LINE_LEN: usize = 27;
 
-/// The most bytes of three section heads: a tag and a length each.
+/// The maximum total size of the headers (tag and length) of a request's three sections.
 const HEADS_LEN: usize = 3 * 5;
 
-/// The smallest sketch that is sent after another one could not be read.
+/// The minimum number of cells in the sketch that answers an undecodable sketch.
 const MIN_RETRY_CELLS: usize = 32;
 
-/// The room that a request needs at least: for a digest with one line, whose copy is unfinished.
+/// The minimum space for a request, in bytes: enough for one digest line with its catch-up line and
+/// fragment line.
 pub(crate) const MIN_REQUEST_LEN: usize = 128;
 
-/// The most bytes of the lines that say which participants are alive.
+/// The maximum size of the body of the `heard` section, in bytes.
 const MAX_HEARD_LEN: usize = 64;
 
-/// The most bytes of the section that says how far this host's copy of the peer is. The horizon is
-/// rarely written, and gets the room that is left.
+/// The maximum size of the `acked` section without its horizon, in bytes. The horizon is rarely
+/// needed, and is written only if space is left.
 const ACKED_LEN: usize = 24;
 const HORIZON_LEN: usize = 9;
 
-/// The most bytes of the section that says that this host has refused a write.
+/// The maximum size of the body of the `refused` section, in bytes.
 const REFUSED_LEN: usize = 2 + MAX_ID_BYTES + 9;
 
-/// The most bytes that a description takes beside the request, without refused writes. They are
-/// rare, and get the room that is left.
+/// The space reserved for the `heard` and `acked` sections, in bytes. The `refused` section is
+/// rare, and is written only if space is left.
 pub(crate) const MAX_STATUS_LEN: usize = MAX_HEARD_LEN + 2 + ACKED_LEN;
 
-/// The number of participants that are considered for these lines.
+/// The number of participants that are considered for the `heard` section.
 const MAX_HEARD_CANDIDATES: usize = 16;
 
-/// Describe this host in the room that `out` has: as the request needs it, and how far this host's
-/// copy of the peer is, and which participants are alive.
+/// Writes the request, and then as many of the `heard`, `acked` and `refused` sections as fit.
+/// `peer` is the receiver's short id and generation, if known.
 pub(crate) fn describe(
     out: &mut Writer,
     view: &View,
@@ -74,18 +78,19 @@ pub(crate) fn describe(
     }
     let rest = out.remaining();
     let copy = peer.and_then(|(peer, _)| Some((peer, view.at(peer)?)));
-    // Another process uses the id of the peer. The peer must know whether that process is alive.
+    // If the local copy has a newer generation than the peer itself, another process uses the
+    // peer's id. The peer needs to know whether that process is still alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
     out.section(tag::HEARD, rest, MAX_HEARD_LEN, |out, space| heard(view, twin, rng, out, space));
-    // Only with this section can the owner notice that the copy waits for something that never
-    // happened.
+    // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
+    // detect that the copy is waiting for a forged compaction.
     let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
     let copy = copy.map(|(_, copy)| copy).filter(should_ack);
     if let Some(copy) = copy.filter(|_| out.remaining() >= ACKED_LEN) {
         let version = copy.max_version;
         let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
-        // A participant that has left writes nothing more. If it still writes, a message was
-        // forged, and this copy accepts nothing else in its generation.
+        // A forged `Leave` would block this copy for the rest of the generation. The maximum
+        // horizon makes an owner that has not left notice this and start a new generation.
         let horizon = if copy.status == Status::Left { MAX_VERSION } else { copy.horizon };
         let horizon = if has_space { horizon.max(version) } else { version };
         let (generation, checksum) = (copy.generation, copy.checksum());
@@ -104,39 +109,40 @@ pub(crate) fn describe(
     }
 }
 
-/// The decisions with which a round begins.
+/// The plan for a Syn. [`Host::begin`](crate::Host::begin) creates it, and [`View::syn`] builds the
+/// message from it.
 #[derive(Debug)]
 pub struct Opening {
     pub(crate) request: Request<'static>,
-    /// The peer holds this host's own map up to this version. The Syn brings the rest, so that a
-    /// change needs only one message.
+    /// The version of this host's own map that the peer is known to have. The Syn includes the
+    /// later updates, so that a change arrives with the first message.
     pub(crate) held: Option<u64>,
     /// The seed of the random choices in the Syn.
     pub(crate) seed: u64,
 }
 
-/// The request in a message.
+/// The part of a message that asks the peer for updates.
 #[derive(Clone, Debug)]
 pub(crate) enum Request<'a> {
-    /// Nothing.
+    /// No request.
     Nothing,
-    /// Compare everything: here is a sketch with at least `cells` cells. If a digest takes at most
-    /// `times` as many bytes, it is sent instead.
+    /// A sketch with at least `cells` cells. A complete digest is sent instead if it is at most
+    /// `digest_factor` times as large.
     Sketch { cells: usize, digest_factor: usize },
-    /// Compare some participants: here is a digest of at most so many bytes.
+    /// A digest. In a datagram, it is truncated to this many bytes.
     Digest(usize),
-    /// Send everything that is missing from this short id on: here is a digest.
+    /// A digest that starts at this short id, to continue a round on a stream.
     Rest(ShortId),
-    /// Send the missing updates of these participants.
+    /// A want for these participants.
     Want(Vec<Wanted<'a>>),
 }
 
 impl Request<'_> {
-    /// The description of this host that answers a Syn whose sketch could not be read.
+    /// Chooses the request that answers a Syn whose sketch could not be decoded.
     ///
-    /// A larger sketch shows the differences, unless there is none. If nearly all cells were
-    /// filled, nobody knows how many numbers differ. A digest is then worth up to four times as
-    /// many bytes.
+    /// The request is normally a sketch four times as large, or a digest if the sketch cannot grow.
+    /// If nearly all cells were occupied, the larger sketch may fail too. A digest is then
+    /// preferred even at four times the size of that sketch.
     pub(crate) fn after_failure(message: &Message<'_>, coverage: Coverage) -> Self {
         let size = message.sketch.map_or(MAX_CELLS, |sketch| sketch.size());
         let is_full =
@@ -157,12 +163,13 @@ impl Request<'_> {
         }
     }
 
-    /// Whether the two hosts are probably in sync. Otherwise the sketch has more than one cell.
+    /// Whether this is a single-cell sketch, which a host sends when it expects to be in sync.
     pub(crate) const fn expects_in_sync(&self) -> bool {
         matches!(self, Request::Sketch { cells: 1, .. })
     }
 
-    /// Whether this request may need the sums for sketches. A small fleet always sends digests.
+    /// Whether a sketch may have to be built for this request. In a small cluster, the digest is
+    /// always small enough to be sent instead.
     pub(crate) fn needs_full_sketch(&self, view: &View) -> bool {
         let Request::Sketch { cells, digest_factor } = self else {
             return false;
@@ -170,7 +177,7 @@ impl Request<'_> {
         view.total() * MAX_LINE_LEN > max_digest_len(view, round_up_size(*cells), *digest_factor)
     }
 
-    /// The lines of the request, if there is one. As sections, they have at most `room` bytes.
+    /// Encodes the request in at most `space` bytes. Returns `None` if the request is empty.
     fn sections(
         &self,
         view: &View,
@@ -179,12 +186,11 @@ impl Request<'_> {
         is_stream: bool,
     ) -> Option<RequestSections> {
         let digest_from = |first: ShortId| {
-            // If the digest is cut, its range takes 16 more bytes.
+            // A truncated digest needs 16 more bytes for its range.
             digest_of(view, Range { first, last: ShortId::MAX }, space.saturating_sub(16)).0
         };
         let digest = |rng: &mut Rng, max_len: usize| {
-            // On a stream, a digest that does not fit is continued. So it begins at the start of
-            // the circle.
+            // On a stream, later messages continue a truncated digest, so it starts at short id 0.
             if is_stream { digest_from(0) } else { digest(view, rng, space.min(max_len)) }
         };
         Some(match self {
@@ -199,7 +205,8 @@ impl Request<'_> {
     }
 }
 
-/// The smaller of a sketch and a complete digest. `None`: neither fits.
+/// Encodes a complete digest if it is within [`max_digest_len`], and a sketch otherwise. Returns
+/// `None` if neither fits.
 fn sketch(
     view: &View,
     cells: usize,
@@ -221,7 +228,7 @@ fn sketch(
     fits.then_some(lines)
 }
 
-/// The most bytes of a digest that is sent in place of a sketch with `size` cells.
+/// Returns the maximum size in bytes at which a digest is preferred to a sketch with `size` cells.
 fn max_digest_len(view: &View, size: usize, digest_factor: usize) -> usize {
     match view.config.digests {
         Digests::Smallest => (digest_factor * size * CELL_LEN).max(SMALL_DIGEST_LEN),
@@ -230,16 +237,16 @@ fn max_digest_len(view: &View, size: usize, digest_factor: usize) -> usize {
     }
 }
 
-/// A digest of all participants, or if there is not enough room, of as many as fit.
+/// Encodes a digest of all participants, or of a random range of them if not all fit.
 fn digest(view: &View, rng: &mut Rng, space: usize) -> RequestSections {
     if let Some(digest) = complete_digest(view, space) {
         return digest;
     }
-    // The digest begins at a random copy, so that each gets its turn. It does not begin at a random
-    // short id: a peer could then choose ids that hide another participant behind them.
+    // Start at a random copy, so that all copies are equally likely to be covered. With a random
+    // short id, an attacker could crowd out a participant by placing many ids just before it.
     let first = view.random(rng);
-    // The range leaves out one number, which is no short id. A digest of the whole circle would be
-    // written as a complete one, whose lines begin at 0.
+    // Exclude `first - 1`, which is not a valid short id. A range over the whole ring would be
+    // encoded as a complete digest, whose lines must start at 0.
     digest_of(view, Range { first, last: first.wrapping_sub(2) }, space).0
 }
 
@@ -251,10 +258,10 @@ fn complete_digest(view: &View, space: usize) -> Option<RequestSections> {
     end.is_none().then_some(digest)
 }
 
-/// A digest of the participants in that range, or of the first ones that fit. Returns the short id
-/// of the first one that did not fit.
+/// Encodes a digest of `range`, truncated to `space` bytes. Also returns the first short id that
+/// did not fit, if any.
 fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Option<ShortId>) {
-    // The range takes 17 bytes, or one byte if it is complete.
+    // The encoded range uses 17 bytes, or one byte if it is complete.
     let range_len = if range == Range::COMPLETE { 1 } else { 17 };
     let mut lines = RequestSections::new(tag::DIGEST, space.saturating_sub(range_len));
     let mut before = digest::LineCodec::start(range);
@@ -274,7 +281,7 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     (lines, end)
 }
 
-/// The participants of which this host lacks updates, or as many of them as fit.
+/// Encodes a want for as many of `wanted` as fit into `space` bytes.
 fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
     let write = |wanted: &[Wanted<'_>]| {
         let (mut lines, mut before) =
@@ -293,7 +300,7 @@ fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
     if count == wanted.len() {
         return lines;
     }
-    // Begin at a random participant, so that each gets its turn.
+    // Not all fit. Start at a random participant, so that none is starved.
     let start = rng.usize(..wanted.len());
     let some = wanted[start..].iter().chain(&wanted[..start]).take(count.max(1));
     let mut some: Vec<Wanted<'_>> = some.copied().collect();
@@ -301,12 +308,13 @@ fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
     write(&some).0
 }
 
-/// Lines about copies, and beside them what is unfinished of these copies.
+/// The section bodies of a request: a digest, sketch or want, and the `catch-up` and `fragments`
+/// lines for the same copies. They share one size limit.
 #[derive(Debug)]
 struct RequestSections {
-    /// The tag of the first section.
+    /// The section tag for `body`: digest, sketch or want.
     tag: u64,
-    /// Only in a digest: the participants that it covers.
+    /// The range that the digest covers. `None` for a sketch or a want.
     range: Option<Range>,
     body: Vec<u8>,
     catch_up: Vec<u8>,
@@ -327,8 +335,8 @@ impl RequestSections {
         }
     }
 
-    /// Append what `line` appends, and what is unfinished of the copy. If there is not enough room,
-    /// nothing is appended, and this returns `false`.
+    /// Calls `line` to extend the body, and adds the catch-up and fragment lines of `copy`, if any.
+    /// Rolls back and returns `false` if the result does not fit.
     fn add(&mut self, copy: Option<(ShortId, &Replica)>, line: impl FnOnce(&mut Vec<u8>)) -> bool {
         let RequestSections { body, catch_up, fragments, space, .. } = self;
         let before = (body.len(), catch_up.len(), fragments.len());
@@ -337,8 +345,8 @@ impl RequestSections {
             if let Some(progress) = copy.catch_up() {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
             }
-            if let Some(fragment) = &copy.extras.partial {
-                let (version, len) = (fragment.version(), fragment.len() as u64);
+            if let Some(partial) = &copy.extras.partial {
+                let (version, len) = (partial.version(), partial.len() as u64);
                 FragmentLine { short, version, len }.put(fragments);
             }
         }
@@ -351,7 +359,7 @@ impl RequestSections {
         fits
     }
 
-    /// Append the lines as sections.
+    /// Appends the non-empty sections to the message.
     fn put(self, out: &mut Writer) {
         let RequestSections { tag, range, body, catch_up, fragments, .. } = self;
         out.section(tag, usize::MAX, body.len(), |out, _| {
@@ -364,9 +372,9 @@ impl RequestSections {
     }
 }
 
-/// Append a sample of participants, and when each was last known to be alive: the host itself, and
-/// some others, `first` before all. They take at most `room` bytes. A host without a clock appends
-/// nothing.
+/// Appends the body of the `heard` section, which reports when participants were last known to be
+/// alive. It covers this host, then `first`, then random others, up to `space` bytes. A host
+/// without a clock appends nothing.
 fn heard(
     view: &View,
     first: Option<(ShortId, &Replica)>,
@@ -383,9 +391,10 @@ fn heard(
         age_ms,
         version,
     };
-    // The clock stands still between two ticks. Without this, an age would shrink on its way.
+    // The clock advances only on ticks, so an age can be too low by one tick interval. Add the
+    // interval, so that a report does not look fresher each time it is forwarded.
     let step = view.clock.map_or(0, |clock| clock.step_ms);
-    // Begin at a random participant, not at a random short id, as digests do.
+    // Start at a random participant, not at a random short id. See `digest` for the reason.
     let start = view.nth(rng.usize(..view.count())).unwrap_or(0);
     let ring = Range { first: start, last: start.wrapping_sub(1) };
     let is_first = |short| first.is_some_and(|(first, _)| first == short);
@@ -395,7 +404,7 @@ fn heard(
         .filter(|(short, _)| !is_first(*short));
     let others = first.into_iter().chain(others).filter_map(|(short, copy)| {
         let evidence = copy.extras.evidence.as_ref()?;
-        // A participant without a clock never says how far it is, but it is alive all the same.
+        // A participant without a clock does not report its version, so use 0 (unknown).
         let (at, version) = evidence.seen.or(evidence.heard_at.map(|at| (at, 0)))?;
         Some(line(short, copy, now.saturating_sub(at).saturating_add(step), version))
     });

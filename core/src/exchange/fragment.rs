@@ -1,4 +1,4 @@
-//! Adds a piece of an update to the copy of a participant, or to a shared key.
+//! Adds a fragment of a large update to the copy of a participant or of a shared key.
 
 use alloc::sync::Arc;
 
@@ -11,25 +11,25 @@ use crate::wire::delta::Piece;
 /// The result of applying the updates of one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Outcome {
-    /// They were applied, or they are not news.
+    /// The updates were applied, or contained nothing new.
     Complete,
-    /// Some of them are new and cannot be applied.
+    /// Some updates are new but cannot be applied.
     Skipped,
-    /// The piece of an update has found no room. Everything else was applied.
+    /// The host has no capacity left for the fragment. Everything else was applied.
     FragmentLimit,
-    /// The host knows as many participants as it may, and not this one.
+    /// The participant is new, and the host has reached its participant limit.
     ParticipantLimit,
 }
 
-/// Add a piece of the next update of a copy. Returns the update if it is whole then. `Err`: the
-/// piece has found no room.
+/// Adds a fragment of the copy's next update. Returns the reassembled update once it is complete,
+/// or `Err` if the fragment would exceed a limit.
 pub(super) fn add_fragment(
     copy: &mut Replica,
     piece: &Piece<'_>,
     config: &Config,
     others: &OtherUsage,
 ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
-    // Of two writes of a shared key with equal versions, each can be the one that wins.
+    // For a shared key, a write with the same version can still win by its tie-breaker.
     if piece.version < copy.max_version || piece.version == copy.max_version && !copy.is_shared {
         return Ok(None);
     }

@@ -1,7 +1,7 @@
-//! Packs messages for their way to the peer, and unpacks those that arrive.
+//! Packs outgoing messages and unpacks incoming ones.
 //!
-//! On a stream, a large message is compressed first. Datagrams can be padded. If the host has
-//! secrets, the message is then sealed.
+//! Packing compresses large messages on a stream, or pads datagrams. If the host has secrets, it
+//! then seals the result.
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
@@ -15,16 +15,16 @@ use crate::wire::message::{CRC_LEN, Writer, tag};
 use crate::wire::short::keyed_hash;
 
 /// With [`pad_datagrams`](crate::Config::pad_datagrams), an answer is at most this many times as
-/// long as the message.
+/// long as the message that it answers.
 const MAX_AMPLIFICATION: usize = 3;
 
-/// No datagram has more bytes. A message with a larger budget travels in another way, such as a
-/// queue, and its answer goes back to its real sender.
+/// The maximum size of a datagram, in bytes. A larger budget implies another transport, such as a
+/// message queue, where the sender's address cannot be spoofed. Amplification is not limited there.
 const MAX_DATAGRAM: usize = 65_535;
 
 impl Terms {
-    /// Pad a message that asks for something, so that its answer can use the whole budget. If the
-    /// hosts are probably in sync, the smallest budget is enough for the answer.
+    /// Pads a request so that [`MAX_AMPLIFICATION`] allows the peer to answer with the full budget.
+    /// If `expects_in_sync` is set, pads only enough for an answer with the minimum budget.
     pub(crate) fn pad(&self, out: &mut Writer, expects_in_sync: bool) {
         if self.config.pad_datagrams && !self.is_stream() {
             let is_short = expects_in_sync || self.full_budget > MAX_DATAGRAM;
@@ -38,8 +38,8 @@ impl Terms {
         }
     }
 
-    /// The bytes to send for a message. `seed` is a random number that was drawn for this message
-    /// only.
+    /// Compresses and seals `message` as configured. `seed` determines the nonce, and must be a
+    /// fresh random number for each message.
     pub(crate) fn pack(&self, message: Vec<u8>, has_updates: bool, seed: u64) -> Vec<u8> {
         // Only updates are worth compressing.
         let can_compress = has_updates && self.stream.is_some_and(|end| end.accepts_compressed);
@@ -52,8 +52,10 @@ impl Terms {
         }
     }
 
-    /// The message in the bytes of a peer. If it is not sealed, the answer will not be sealed
-    /// either, because the peer may have no secret.
+    /// Opens and decompresses received bytes as needed, and returns the plain message.
+    ///
+    /// Also adjusts the terms of the answer. A short datagram can reduce the budget. An unsealed
+    /// message gets an unsealed answer, because the peer may have no secret.
     ///
     /// # Errors
     ///
@@ -84,7 +86,8 @@ impl Terms {
     }
 }
 
-/// The nonce of a sealed message. Observers see it, so it does not reveal the seed.
+/// Derives the nonce of a sealed message from `seed`. The nonce is sent in the clear, so the seed
+/// is hashed to keep it private.
 fn nonce(seed: u64) -> [u8; 12] {
     let [a, b] = [0, 1].map(|half| keyed_hash(seed, half, b"").to_be_bytes());
     core::array::from_fn(|at| if at < 8 { a[at] } else { b[at - 8] })

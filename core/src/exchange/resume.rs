@@ -1,8 +1,8 @@
-//! Where a host continues on a stream after a message that could not hold everything.
+//! Resumes a round on a stream after a truncated message.
 //!
-//! A message on a stream contains the updates of the first participants, sorted by short id, and
-//! names the short id where it was cut. The receiver asks for the rest from there on. So it goes
-//! around the circle of short ids once, and stores nothing but its position.
+//! On a stream, updates are sent in short id order, and a truncated message reports the short id at
+//! which it stops. The receiver requests the rest from there. A round thus makes one pass over all
+//! short ids, and the receiver stores only its position.
 
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
@@ -10,30 +10,29 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{STEP, ShortId};
 
-/// A place on the circle of short ids. A host that receives updates on a stream has asked for
-/// everything from there on.
+/// The point in the short id order from which a host requests the remaining updates on a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Position {
     pub(crate) short: ShortId,
-    /// The newest version of the participant at this place when its first updates arrived. 0: none
-    /// have arrived. Later changes of the participant belong to the next round. Otherwise a round
-    /// would not end while some participant writes faster than the stream transmits.
+    /// The version at which this round stops fetching participant `short`: the horizon that came
+    /// with its first updates, or 0 before they arrive. Without this bound, a round would never end
+    /// if a participant wrote faster than the stream transmits.
     until: u64,
 }
 
-/// Where a delta was cut.
+/// The participant and version at which a received delta was truncated.
 #[derive(Clone, Copy, Debug)]
 struct Truncation {
     short: ShortId,
     generation: u64,
-    /// The delta contains the updates of this participant up to this version. 0: it contains none.
+    /// The version up to which the delta contains this participant's updates, or 0 if it has none.
     to: u64,
-    /// The newest version that the sender knows of.
+    /// The highest version of this participant that the sender knows to exist.
     horizon: u64,
 }
 
 impl Truncation {
-    /// `None`: the delta was complete.
+    /// Returns where the delta of `message` was truncated, or `None` if it is complete.
     fn of(message: &Message<'_>) -> Option<Self> {
         let short = message.more?.from?;
         let last = message.delta.and_then(|delta| delta.participants().last());
@@ -46,7 +45,7 @@ impl Truncation {
         })
     }
 
-    /// Whether a copy holds the last updates of the delta. They can have come from another peer.
+    /// Whether `copy` has reached the truncation point, possibly with updates from another peer.
     fn is_held_by(&self, copy: Option<&Replica>) -> bool {
         self.to > 0 && copy.is_some_and(|copy| copy.reached() >= (self.generation, self.to))
     }
@@ -57,11 +56,12 @@ impl Position {
         Position { short, until: 0 }
     }
 
-    /// The position from which a host must ask for more, after it has applied a message to the
-    /// copies of `view`. `None`: it has received everything.
+    /// Returns the position from which to request more updates after `message` was applied to
+    /// `view`, or `None` if nothing remains.
     ///
-    /// `asked` is the last position from which it has asked. `until` is where its comparison with
-    /// the peer's description ends. `is_news`: the message contained something new.
+    /// `asked` is the position of the previous request. `until` is the short id at which the
+    /// comparison with the peer's digest or sketch stopped. `is_news` is whether the message
+    /// advanced any copy.
     pub(crate) fn after(
         asked: Option<Self>,
         view: &View,
@@ -82,7 +82,8 @@ impl Position {
         }
     }
 
-    /// The position after a delta that was cut. `is_accepted`: the host did not refuse its updates.
+    /// Returns the next position after a truncated delta. `is_accepted` is `false` if the host
+    /// refused the delta's updates.
     fn after_truncation(
         asked: Option<Self>,
         truncation: Truncation,
@@ -112,18 +113,18 @@ mod tests {
     }
 
     #[test]
-    fn the_position_goes_around_the_circle_once() {
+    fn the_position_makes_one_pass_over_the_short_ids() {
         let last = !(STEP - 1);
         for (asked, from, is_news, after) in [
             (None, 0, false, Some(at(0))),
             (None, 320, true, Some(at(320))),
             (Some(at(320)), 480, false, Some(at(480))),
-            // A large participant takes several messages.
+            // A large map needs several messages.
             (Some(at(320)), 320, true, Some(at(320))),
-            // This one is refused, so it is skipped.
+            // A participant whose updates are refused is skipped.
             (Some(at(320)), 320, false, Some(at(336))),
             (Some(at(last)), last, false, None),
-            // A peer cannot send the host back.
+            // A peer cannot move the position backwards.
             (Some(at(320)), 0, true, Some(at(320))),
             (Some(at(320)), 0, false, Some(at(336))),
         ] {

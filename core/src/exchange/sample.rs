@@ -1,4 +1,5 @@
-//! A short message can cover very many copies. This limits how many of them the host compares.
+//! Limits the number of copies that a host compares for one message. Otherwise a tiny message, such
+//! as an empty digest, could make the host scan all of its copies.
 
 use fastrand::Rng;
 
@@ -6,11 +7,11 @@ use crate::replica::view::View;
 use crate::wire::digest::{Digest, Range};
 use crate::wire::short::ShortId;
 
-/// The updates of one participant take at least this many bytes. This limits the number of
-/// participants in an answer.
+/// The assumed minimum size of a participant delta, in bytes. Used to estimate how many
+/// participants fit into an answer.
 const MIN_PARTICIPANT_DELTA_LEN: usize = 16;
 
-/// A choice of copies, as many as an answer can hold, but at least one.
+/// Chooses the copies to compare: as many as fit into an answer, but at least one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Sample {
     max_copies: usize,
@@ -19,21 +20,23 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    /// `budget` is the most bytes of the answer. `seed` decides which copies are compared.
+    /// Creates a sample for an answer of at most `budget` bytes. `seed` determines which copies are
+    /// chosen.
     pub(crate) fn new(budget: usize, is_stream: bool, seed: u64) -> Self {
         Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, is_stream }
     }
 
-    /// The part of a digest's range in which the host compares every copy. It contains at most one
-    /// copy for each byte of the digest, and as many more as an answer can hold. In a digest of
-    /// everything that a peer holds, each line takes several bytes, so this is the whole range.
+    /// Returns the subrange of the digest's range in which to compare every local copy.
+    ///
+    /// The subrange has at most `max_copies` copies, plus one for each byte of the digest. A digest
+    /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
     pub(super) fn part(&self, view: &View, digest: &Digest<'_>) -> Range {
         let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
         if view.total() <= max_copies || view.in_range(range).nth(max_copies).is_none() {
             return range;
         }
-        // On a stream, the next message continues where the part ends. In a datagram, the part
-        // begins at a random copy, so that each gets its turn.
+        // On a stream, the next message continues where the subrange ends. In a datagram, the
+        // subrange starts at a random copy, so that none is starved.
         let random = self.random(view);
         let is_random = !self.is_stream && range.contains(random);
         let first = if is_random { random } else { range.first };
@@ -41,15 +44,15 @@ impl Sample {
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }
 
-    /// The copies that are not finished, or as many of them as an answer can hold.
+    /// Returns up to `max_copies` of the copies that are catching up or have a partial update.
     pub(super) fn unfinished(&self, view: &View) -> impl Iterator<Item = ShortId> {
         let all = &view.unfinished;
         let first = if all.len() > self.max_copies { self.random(view) } else { 0 };
         all.range(first..).chain(all.range(..first)).copied().take(self.max_copies)
     }
 
-    /// A random copy. It is not a random short id: a peer could then choose ids that hide another
-    /// participant behind them.
+    /// Returns the short id of a random copy. If a sample started at a random short id instead, an
+    /// attacker could crowd out a participant by placing many ids just before it.
     fn random(&self, view: &View) -> ShortId {
         view.random(&mut Rng::with_seed(self.seed))
     }

@@ -1,7 +1,8 @@
 //! Selects the updates that fit into a message, and writes them.
 //!
-//! Participants can come in any order. But if an update is left out, every later update of the same
-//! participant is left out too (paper, §3). So each participant's updates are cut at one place.
+//! Participants can be sent in any order. But if an update is omitted, all later updates of the
+//! same participant must be omitted too (Scuttlebutt paper,
+//! 3).
 
 use alloc::vec::Vec;
 
@@ -19,32 +20,31 @@ use crate::wire::message::{Writer, tag};
 use crate::wire::short::ShortId;
 use crate::wire::varint;
 
-/// At most so many bytes of a participant delta are neither entries, nor the id, nor a keep list.
+/// An upper bound on the size of a participant delta without its id, entries and keep list.
 const HEAD_LEN: usize = 64;
 
-/// The updates that a delta leaves out.
+/// A summary of the updates that did not fit into a delta.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Omitted {
-    /// About how many numbers (generations and versions) of the peer stay behind.
+    /// The estimated number of generations and versions in which the peer remains behind.
     pub(crate) numbers: u64,
-    /// The first participant of which something is left out. On a stream, everything before it was
-    /// sent.
+    /// The first participant with omitted updates. On a stream, all lower short ids are complete.
     pub(crate) first: Option<ShortId>,
-    /// The bytes of the largest next update that no message of this size can hold. 0: there is
-    /// none.
+    /// The size in bytes of the largest update that is next in line but needs fragmenting, or 0 if
+    /// there is none.
     pub(crate) largest: usize,
 }
 
 /// The keep list in a participant delta.
 #[derive(Debug, Default)]
 struct EncodedKeepList {
-    /// The encoded list. Empty: there is none.
+    /// The encoded list. Empty if no list is sent.
     list: Vec<u8>,
-    /// The peer needs no further keep list.
+    /// Whether the peer needs no further keep list after this one.
     is_complete: bool,
 }
 
-/// The part of a participant's updates that was written.
+/// The share of a participant's missing updates that fit into the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fit {
     All,
@@ -52,11 +52,12 @@ enum Fit {
     Nothing,
 }
 
-/// The room for updates in a message.
+/// The space for the delta in a message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct DeltaBudget {
     pub(crate) bytes: usize,
-    /// The room in a message that contains little else. A larger update is sent in pieces.
+    /// The space that the delta would have next to a minimal request. An update that is larger than
+    /// this is fragmented.
     pub(crate) max_delta: usize,
 }
 
@@ -64,7 +65,8 @@ pub(crate) struct DeltaBudget {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Order {
     pub(crate) ordering: Ordering,
-    /// Shared keys go first, because each of them has only one update.
+    /// Whether shared keys go first. Each has only one update, so it would otherwise wait behind
+    /// all participants with more missing updates.
     pub(crate) shared_first: bool,
 }
 
@@ -74,11 +76,11 @@ impl Order {
     }
 }
 
-/// The most updates of a message on a stream. With the limit on its bytes, this bounds how long a
-/// host is locked while it applies the message.
+/// The maximum number of updates in a message on a stream. Together with the size limit, it bounds
+/// how long the receiving host is locked.
 const MAX_STREAM_UPDATES: usize = 4096;
 
-/// Write the updates that fit as a section. Returns what was left out.
+/// Writes the delta section with as many updates as fit. Returns a summary of the omitted ones.
 pub(crate) fn select(
     out: &mut Writer,
     mut missing: Vec<Missing<'_>>,
@@ -91,7 +93,7 @@ pub(crate) fn select(
         return Omitted::default();
     }
     if is_stream {
-        // The message will name the place where it was cut.
+        // The peer resumes a truncated delta by short id.
         missing.sort_by_key(|missing| missing.short);
     } else {
         sort(&mut missing, order, rng);
@@ -106,7 +108,7 @@ pub(crate) fn select(
     })
 }
 
-/// Sort the participants in the order in which their updates go into a datagram.
+/// Sorts the participants in the order in which their updates go into a datagram.
 fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     rng.shuffle(missing);
     if order.ordering == Ordering::Depth {
@@ -117,10 +119,10 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     }
 }
 
-/// Write the delta of a datagram: as many updates as there is room for, in the given order. If a
-/// participant's next update does not fit, others use the room.
+/// Writes the delta of a datagram: as many updates as fit, in the given order. If a participant's
+/// next update does not fit, other participants use the space.
 ///
-/// Of a large update, each message contains one piece.
+/// The delta contains at most one fragment of an oversized update.
 fn datagram(
     out: &mut Vec<u8>,
     missing: &[Missing<'_>],
@@ -135,8 +137,8 @@ fn datagram(
     let fragmented = if started.is_empty() { &large } else { &started };
     let fragmented = rng.choice(fragmented.iter()).copied();
 
-    // A piece gets the room that the other updates leave, and in half of the messages at least half
-    // of the room. Otherwise a steady stream of small updates could hold it up for ever.
+    // The fragment gets the leftover space. In half of the messages, half of the space is also
+    // reserved for it, so that a steady flow of small updates cannot starve it.
     let reserved = if fragmented.is_some() && rng.bool() { space / 2 } else { 0 };
     let start = out.len();
     let mut free = Quota { bytes: space - reserved, entries: usize::MAX };
@@ -159,8 +161,8 @@ fn datagram(
     omitted
 }
 
-/// Write the delta of a message on a stream: all updates of the first participant, then all of the
-/// next, until the room is used up. The next message continues there.
+/// Writes the delta of a message on a stream: all updates of one participant after another, until
+/// the message is full. The next message resumes at that point.
 fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitted {
     let (start, mut omitted) = (out.len(), Omitted::default());
     for missing in missing {
@@ -170,7 +172,7 @@ fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitte
                 continue;
             }
             if out.len() == start {
-                // Not even one update fits into a whole message.
+                // The first update alone is larger than a message.
                 missing.put_next_fragment(out, free.bytes);
             }
         }
@@ -179,7 +181,7 @@ fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitte
     omitted
 }
 
-/// Write the oldest update of every participant, then the second oldest, and so on.
+/// Writes the oldest update of every participant, then the second oldest, and so on.
 fn breadth(
     out: &mut Vec<u8>,
     missing: &[Missing<'_>],
@@ -228,8 +230,8 @@ impl Omitted {
 }
 
 impl<'a> Missing<'a> {
-    /// The numbers of the peer's copy that are behind: its generation, its version, or both. An
-    /// unknown participant has two.
+    /// Returns the number of sketch differences that this participant accounts for: 1 if only the
+    /// peer's version is behind, and 2 if the peer also lacks the generation.
     pub(crate) fn numbers(&self) -> u64 {
         match self.payload {
             Payload::Updates(1..) | Payload::WithKeepList { from: 1.., .. } => 1,
@@ -237,13 +239,13 @@ impl<'a> Missing<'a> {
         }
     }
 
-    /// At least as many bytes as a participant delta without updates takes.
+    /// An upper bound on the size of the participant delta without updates.
     fn head_len(&self) -> usize {
         HEAD_LEN + self.copy.id.len()
     }
 
-    /// A closer estimate than [`head_len`](Missing::head_len), which is still never too small. With
-    /// the rough one, breadth would leave room unused.
+    /// A tighter upper bound than [`head_len`](Missing::head_len), with which [`breadth`] would
+    /// leave space unused.
     fn tight_head_len(&self) -> usize {
         let Payload::Updates(from) = self.payload else {
             return self.head_len();
@@ -251,33 +253,34 @@ impl<'a> Missing<'a> {
         let Replica { id, generation, max_version, gc_version, horizon, .. } = self.copy;
         let to = (*max_version).max(from);
         let numbers = [*generation, from, to, *gc_version, to.max(*horizon), to.max(*horizon)];
-        // The lengths of the id and of the updates take two and four bytes, and the parts one.
+        // 7 = 2 bytes for the id's length + 4 for the entries' length + 1 for the flags.
         numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7
     }
 
-    /// At least as many bytes as the whole participant delta takes, without a keep list.
+    /// An upper bound on the size of the participant delta with all updates, but no keep list.
     pub(crate) fn len(&self) -> usize {
         self.head_len() + self.updates.len()
     }
 
-    /// At least as many bytes as a participant delta with only the next update takes.
+    /// An upper bound on the size of the participant delta with only the next update, or 0 if there
+    /// are no updates.
     pub(crate) fn next_len(&self) -> usize {
         self.updates.first().map_or(0, |entry| self.head_len() + entry.bytes.len())
     }
 
-    /// Whether the peer holds a part of the next update.
+    /// Whether the peer has partially received the next update.
     fn has_partial(&self) -> bool {
         let next = self.updates.first().map(|entry| entry.version);
         self.partial.is_some_and(|(version, _)| next == Some(version))
     }
 
-    /// Append what the peer lacks of this participant, as far as there is room, and reduce the
-    /// room.
+    /// Appends a participant delta with as many updates as fit, and deducts it from `space`.
     fn put(&self, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
         self.put_with(self.keep_list(space.bytes), out, space)
     }
 
-    /// Append it with this keep list. `None`: the keep list does not fit, so nothing does.
+    /// Like [`put`](Missing::put), with a precomputed keep list. If `keep` is `None`, a required
+    /// list did not fit, and nothing is appended.
     fn put_with(&self, keep: Option<EncodedKeepList>, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
         let start = out.len();
         let written = keep.and_then(|keep| self.try_put(out, *space, &keep));
@@ -290,8 +293,8 @@ impl<'a> Missing<'a> {
         fit
     }
 
-    /// Append it without cleaning up. Returns how much of it fits, and how many entries. `None`:
-    /// not even the head fits.
+    /// Appends the participant delta, and returns its [`Fit`] and its number of entries. Returns
+    /// `None` if nothing useful fits. The caller must then remove the partial output.
     fn try_put(
         &self,
         out: &mut Vec<u8>,
@@ -322,8 +325,8 @@ impl<'a> Missing<'a> {
             is_shared: copy.is_shared,
         };
 
-        // Which updates fit depends on the length of what follows them. If some are left out, the
-        // horizon is written too.
+        // Measure the trailer first, to know the space for updates. Allow for the horizon, which is
+        // written if any updates are omitted.
         let header_end = out.len();
         trailer(all).put(out);
         let used = out.len() - start + varint::len(horizon);
@@ -342,8 +345,9 @@ impl<'a> Missing<'a> {
         Some((if is_all { Fit::All } else { Fit::Part }, prefix.count))
     }
 
-    /// The keep list for a participant delta of at most `room` bytes. It takes at most half of the
-    /// room if the next update fits beside it. `None`: there must be a list, and it does not fit.
+    /// Encodes the keep list for a participant delta of at most `space` bytes. The list uses at
+    /// most half of the space if the next update fits next to it. Returns `None` if a required
+    /// list, or the header itself, does not fit.
     fn keep_list(&self, space: usize) -> Option<EncodedKeepList> {
         let Payload::WithKeepList { catch_up, is_required, .. } = self.payload else {
             return Some(EncodedKeepList { list: Vec::new(), is_complete: true });
@@ -362,8 +366,8 @@ impl<'a> Missing<'a> {
         if is_required { list } else { Some(list.unwrap_or_default()) }
     }
 
-    /// Append a piece of the next update: as much as there is room for, from where the peer's part
-    /// ends.
+    /// Appends a fragment of the next update, in at most `space` bytes. The fragment starts after
+    /// the bytes that the peer already has.
     fn put_next_fragment(&self, out: &mut Vec<u8>, space: usize) {
         let Some(entry) = self.updates.first() else {
             return;
@@ -374,7 +378,8 @@ impl<'a> Missing<'a> {
         self.put_fragment(out, &entry, offset, 1);
         let head = out.len() - start - 1;
         out.truncate(start);
-        // The length of the piece takes up to three more bytes.
+        // `head` was measured with a one-byte fragment. The real length prefix can be up to three
+        // bytes longer.
         let len = space.saturating_sub(head + 3).min(entry.bytes.len() - offset);
         if len > 0 {
             self.put_fragment(out, &entry, offset, len);
@@ -384,7 +389,7 @@ impl<'a> Missing<'a> {
     fn put_fragment(&self, out: &mut Vec<u8>, entry: &Entry<'a>, offset: usize, len: usize) {
         let copy = self.copy;
         let (from, keep) = match self.payload {
-            // The list must be there, but nothing has to be in it.
+            // The peer requires a keep list, but an empty one is enough.
             Payload::WithKeepList { from, catch_up, is_required: true } => {
                 (from, keep::empty(catch_up))
             }

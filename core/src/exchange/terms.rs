@@ -1,4 +1,5 @@
-//! The terms of a message and its answer. Step 1 of the protocol checks them.
+//! The parameters for handling one message, and step 1 of the protocol: decoding the message and
+//! checking it against them.
 
 use alloc::sync::Arc;
 
@@ -12,48 +13,49 @@ use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
 
-/// The terms of a message and its answer: their sizes, whether they are sealed, and whether they
-/// travel on a stream.
+/// The parameters for handling one message and its answer: the size limits, the sealing, and the
+/// state of the stream, if any.
 #[derive(Clone, Debug)]
 pub struct Terms {
-    /// The secrets and the compression of the host.
+    /// The host's configuration, for its secrets, compression and padding.
     pub(crate) config: Arc<Config>,
     cluster: u64,
-    /// The bytes of the largest message that the host accepts.
+    /// The maximum size of a received message, in bytes.
     pub(crate) message_bytes: u64,
-    /// The most bytes of the answer before it is sealed. 0: there is no answer.
+    /// The maximum size of the answer before sealing, in bytes. If it is 0, no answer is sent.
     pub(crate) budget: usize,
-    /// The most bytes of the answer to a long message. That to a short datagram has fewer.
+    /// The value of `budget` before the amplification limit reduced it for a short datagram.
     pub(crate) full_budget: usize,
-    /// The answer is sealed, with the first secret.
+    /// Whether to seal the answer. Sealing uses the first secret.
     pub(crate) is_sealed: bool,
-    /// On a stream: what this end waits for, and what it has asked for.
+    /// The state of the stream, or `None` for a datagram.
     pub(crate) stream: Option<StreamTerms>,
 }
 
-/// The terms of a message on a stream. The end of the stream gives them, and [`View::stream_terms`]
-/// completes them.
+/// The state of a stream that is needed to handle its next message. A [`Stream`](crate::Stream) or
+/// [`Exchange`](crate::Exchange) provides it, and [`View::stream_terms`] turns it into [`Terms`].
 #[derive(Clone, Copy, Debug)]
 pub struct StreamTerms {
     /// The kind of message that must come next.
     pub(crate) expected: Kind,
-    /// This end has asked for everything from this position on.
+    /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
-    /// This end receives updates, and sends none.
+    /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
-    /// The host at the other end, after its first message.
+    /// The host at the other end, or `None` before its first message.
     pub(crate) peer: Option<ShortId>,
-    /// The other end accepts compressed messages.
+    /// Whether the other end accepts compressed messages.
     pub(crate) accepts_compressed: bool,
 }
 
 impl View {
-    /// The terms of a datagram and its answer, which has at most `budget` bytes.
+    /// Returns the terms for receiving a datagram and answering it in at most `budget` bytes. A
+    /// budget of 0 means no answer.
     ///
     /// # Errors
     ///
-    /// [`Error::BudgetTooSmall`] if `budget` is not 0, and below 512 bytes, or below 545 bytes if
-    /// the host has secrets.
+    /// [`Error::BudgetTooSmall`] if `budget` is nonzero and below 512 bytes (545 if the host has
+    /// secrets).
     pub fn datagram_terms(&self, budget: usize) -> Result<Terms, Error> {
         if budget > 0 {
             return self.syn_terms(budget);
@@ -61,11 +63,11 @@ impl View {
         Ok(self.terms(0, self.config.limits.message_bytes, None))
     }
 
-    /// The terms of a Syn in a datagram, which has at most `budget` bytes.
+    /// Returns the terms for sending a Syn in a datagram of at most `budget` bytes.
     ///
     /// # Errors
     ///
-    /// As [`datagram_terms`](View::datagram_terms), and also if `budget` is 0.
+    /// [`Error::BudgetTooSmall`] if `budget` is below 512 bytes (545 if the host has secrets).
     pub fn syn_terms(&self, budget: usize) -> Result<Terms, Error> {
         let needed = MIN_BUDGET + self.config.seal_len();
         if budget < needed {
@@ -76,7 +78,7 @@ impl View {
         Ok(self.terms(budget, message_bytes, None))
     }
 
-    /// The terms of a message on a stream and its answer.
+    /// Returns the terms for a message on a stream and its answer.
     pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
         self.terms(MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE as u64, Some(terms))
     }
@@ -96,12 +98,13 @@ impl View {
 }
 
 impl Terms {
-    /// Step 1: decode the message, which was [unpacked](Terms::unpack), and check all of it. An
-    /// error means that nothing has changed.
+    /// Decodes and validates an [unpacked](Terms::unpack) message (step 1 of 4). This does not
+    /// change the host, so an invalid message has no effect.
     ///
     /// # Errors
     ///
-    /// [`Error::Malformed`] and [`Error::Foreign`].
+    /// [`Error::Malformed`] if the message is invalid or of an unexpected kind, and
+    /// [`Error::Foreign`] if it comes from another cluster.
     pub fn decode<'m>(&self, bytes: &'m [u8]) -> Result<Message<'m>, Error> {
         let message = Message::decode(bytes)?;
         if message.cluster != self.cluster {
@@ -113,8 +116,8 @@ impl Terms {
         Ok(message)
     }
 
-    /// Whether a description shows enough to continue with. In a datagram, a few differences may
-    /// stay hidden until the next round. On a stream, none may.
+    /// Whether the comparison found enough of the differences to continue the round. In a datagram,
+    /// up to a tenth may be left for the next round. On a stream, a sketch must decode completely.
     pub(crate) const fn is_sufficient(&self, summary: &Summary) -> bool {
         match summary.coverage {
             Coverage::Nothing => false,

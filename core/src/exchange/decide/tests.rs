@@ -1,4 +1,4 @@
-//! The decision table: what a host sends to a peer, depending on what the peer holds.
+//! Tests for each row of the decision table.
 
 use super::*;
 
@@ -15,7 +15,7 @@ const fn check(compacted_to: u64, checked_to: u64, check_until: u64) -> CatchUp 
     CatchUp { compacted_to, checked_to, check_until }
 }
 
-/// The table in PROTOCOL.md, "Answering".
+/// Checks the table under "Answering" in PROTOCOL.md.
 #[test]
 fn the_peer_is_sent_what_it_lacks() {
     let none = PeerCopy::default();
@@ -50,8 +50,8 @@ fn the_peer_is_sent_what_it_lacks() {
         ("nothing, if it knows of an eviction", copy(), at(5, EVICTED), None),
         ("the eviction", evicted(), at(5, 30), Some(Payload::HeaderOnly(EVICTED))),
         ("the Leave", left(), at(5, 10), Some(Payload::Updates(10))),
-        // This copy was compacted.
-        ("no keep list, if it has seen that", compacted(), at(5, 20), Some(Payload::Updates(20))),
+        // The local copy was compacted.
+        ("no keep list, if not needed", compacted(), at(5, 20), Some(Payload::Updates(20))),
         ("a keep list", compacted(), at(5, 19), Some(keep(19, check(20, 0, 19), true))),
         // The peer is catching up.
         (
@@ -78,7 +78,7 @@ fn the_peer_is_sent_what_it_lacks() {
             checking(at(5, 10), check(15, 0, 9)),
             None,
         ),
-        // This copy is catching up.
+        // The local copy is catching up.
         ("nothing", behind.clone(), at(5, 10), None),
         ("nothing", behind.clone(), at(4, 10), None),
         ("the generation, to its owner", behind, owner(at(4, 10)), Some(Payload::HeaderOnly(0))),
@@ -89,7 +89,7 @@ fn the_peer_is_sent_what_it_lacks() {
 }
 
 #[test]
-fn a_peer_that_is_further_can_help() {
+fn a_peer_that_is_ahead_can_help() {
     let mut behind = copy();
     behind.set_catch_up(Some(check(40, 0, 30)));
     let checking = PeerCopy { catch_up: Some(check(40, 0, 9)), ..at(5, 40) };
