@@ -1,7 +1,7 @@
-//! Frames: the messages on a stream, each with its length in front.
+//! Length-prefixed framing and compression of the messages on a stream.
 //!
-//! The first frame of each end is its [`hello`](HELLO_COMPRESSED), which says whether the end
-//! accepts compressed messages.
+//! The first frame in each direction is a one-byte [hello](HELLO_COMPRESSED), which announces
+//! whether its sender accepts compressed messages.
 
 use alloc::borrow::Cow;
 use alloc::collections::VecDeque;
@@ -12,39 +12,40 @@ use crate::error::{Error, Limit};
 use crate::wire::reader::Reader;
 use crate::wire::varint;
 
-/// The most bytes of a message on a stream. A larger answer takes several messages.
+/// The maximum size of a message on a stream, in bytes. More data is split over several messages.
 pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
 
-/// The hello of an end that accepts compressed messages. Otherwise the byte is 0. Later versions
-/// may use the other bits.
+/// The bit in the hello byte that is set if the sender accepts compressed messages. The other bits
+/// are 0, and reserved for later versions.
 pub(crate) const HELLO_COMPRESSED: u8 = 1;
 
-/// The first byte of a compressed message. Other messages have their wire version there.
+/// The first byte of a compressed message. A plain message starts with its wire version instead.
 const COMPRESSED: u8 = 0;
 
-/// Shorter messages are not compressed.
+/// The minimum size at which a message is compressed, in bytes.
 const MIN_COMPRESSED: usize = 1024;
 
-/// A message is at most this many times as long as its frame. So the work and the memory that a
-/// peer causes stay in proportion to the bytes that it sends.
+/// The maximum compression ratio. It guards against decompression bombs, by keeping the receiver's
+/// work and memory proportional to the bytes that the peer sends.
 const MAX_RATIO: usize = 64;
 
-/// Puts frames together from bytes that arrive split anywhere.
+/// Reassembles frames from chunks of any size.
 #[derive(Debug, Default)]
 pub(crate) struct Inbound {
-    /// The length of the next frame, or its first bytes.
+    /// The bytes of the current frame's length prefix that have arrived so far.
     length: Vec<u8>,
-    /// The first bytes of this frame.
+    /// The bytes of the current frame's body that have arrived so far.
     frame: Vec<u8>,
 }
 
 impl Inbound {
-    /// Whether a part of a frame has arrived. A frame of one byte has no parts.
+    /// Whether a frame's body has partly arrived. This is never true for a one-byte frame.
     pub(crate) const fn is_within_frame(&self) -> bool {
         !self.frame.is_empty()
     }
 
-    /// Take bytes from the front of `bytes` until a frame is whole. `None`: more bytes are needed.
+    /// Consumes bytes from the front of `bytes` until a frame is complete, and returns the frame.
+    /// Returns `None` if more bytes are needed.
     pub(crate) fn take(&mut self, bytes: &mut &[u8]) -> Result<Option<Vec<u8>>, Error> {
         loop {
             if let Some(len) = length(&self.length)? {
@@ -66,19 +67,19 @@ impl Inbound {
     }
 }
 
-/// The number in these bytes. `None`: more bytes are needed.
+/// Decodes a length prefix. Returns `None` if more bytes are needed.
 fn length(bytes: &[u8]) -> Result<Option<u64>, Error> {
-    // A number has at most nine bytes, and all but the last one are 0x80 or more.
+    // A varint has at most nine bytes, and all but the last have the high bit set.
     let is_truncated = bytes.len() < 9 && bytes.iter().all(|byte| *byte >= 0x80);
     if is_truncated { Ok(None) } else { Reader::new(bytes).varint().map(Some) }
 }
 
-/// Bytes that wait to be transmitted.
+/// The queue of frames to transmit.
 #[derive(Debug, Default)]
 pub(crate) struct Outbound {
-    /// The frames, and before each one its length.
+    /// Length prefixes and frame bodies, alternating.
     parts: VecDeque<Vec<u8>>,
-    /// The transmitted bytes of the first part.
+    /// The number of bytes of the first part that have been transmitted.
     sent: usize,
 }
 
@@ -87,14 +88,14 @@ impl Outbound {
         self.parts.is_empty()
     }
 
-    /// Add a frame.
+    /// Queues a frame with its length prefix.
     pub(crate) fn push(&mut self, frame: Vec<u8>) {
         let mut length = Vec::new();
         varint::put(&mut length, frame.len() as u64);
         self.parts.extend([length, frame]);
     }
 
-    /// The next bytes, `max` at most.
+    /// Removes and returns up to `max` bytes from the front of the queue.
     pub(crate) fn take(&mut self, max: usize) -> Vec<u8> {
         let mut taken = Vec::new();
         while let Some(part) = self.parts.front() {
@@ -111,9 +112,9 @@ impl Outbound {
     }
 }
 
-/// The frame of a compressed message. `None`: the message is small, or does not get smaller.
+/// Compresses a message into a frame. Returns `None` if the message is small or does not shrink.
 ///
-/// If the message compresses too well, padding makes the frame long enough for [`MAX_RATIO`].
+/// The frame is padded if it would otherwise exceed the compression ratio [`MAX_RATIO`].
 pub(crate) fn compress(message: &[u8], compression: &Compression) -> Option<Vec<u8>> {
     if message.len() < MIN_COMPRESSED {
         return None;
@@ -129,8 +130,8 @@ pub(crate) fn compress(message: &[u8], compression: &Compression) -> Option<Vec<
     (frame.len() < message.len()).then_some(frame)
 }
 
-/// The message in a frame. The peer says how long it is, but cannot claim more than a whole
-/// message, or than [`MAX_RATIO`] allows.
+/// Decompresses a frame, or returns it unchanged if it is not compressed. The declared length is
+/// untrusted, so it is first checked against [`MAX_STREAM_MESSAGE`] and [`MAX_RATIO`].
 pub(crate) fn decompress<'f>(
     frame: Cow<'f, [u8]>,
     compression: &Compression,
@@ -154,17 +155,16 @@ pub(crate) fn decompress<'f>(
 mod tests {
     use super::*;
 
-    /// Frames arrive whole, however their bytes are split.
     #[test]
-    fn frames_come_back_from_pieces_of_any_size() {
+    fn frames_are_reassembled_from_chunks_of_any_size() {
         let frames = [&[1; 5][..], &[], &[2; 300]];
         let mut outbound = Outbound::default();
         frames.iter().for_each(|frame| outbound.push(frame.to_vec()));
         let bytes = outbound.take(usize::MAX);
         for size in 1..=bytes.len() {
             let (mut inbound, mut received) = (Inbound::default(), Vec::new());
-            for mut piece in bytes.chunks(size) {
-                while let Some(frame) = inbound.take(&mut piece).expect("sound frames") {
+            for mut chunk in bytes.chunks(size) {
+                while let Some(frame) = inbound.take(&mut chunk).expect("valid frames") {
                     received.push(frame);
                 }
             }
@@ -181,7 +181,7 @@ mod tests {
         assert!(Inbound::default().take(&mut &[0xff; 9][..]).is_err());
     }
 
-    /// Not a real compression: it removes zeros at the end.
+    /// A fake compression that strips trailing zeros.
     const TRIM: Compression = Compression {
         compress: |message| {
             let end = message.iter().rposition(|byte| *byte > 0)? + 1;
@@ -198,16 +198,16 @@ mod tests {
     fn a_message_is_compressed_if_that_makes_it_smaller() {
         let mut message = alloc::vec![0; MIN_COMPRESSED];
         message[0] = 1;
-        let frame = compress(&message, &TRIM).expect("it gets smaller");
+        let frame = compress(&message, &TRIM).expect("a compressible message");
         assert!(frame.len() < 25);
-        assert_eq!(decompress((&frame).into(), &TRIM).expect("it is sound"), message);
-        assert_eq!(decompress((&message).into(), &TRIM).expect("it is sound"), message);
+        assert_eq!(decompress((&frame).into(), &TRIM).expect("a valid frame"), message);
+        assert_eq!(decompress((&message).into(), &TRIM).expect("a valid frame"), message);
         assert_eq!(compress(&message[1..], &TRIM), None);
         assert_eq!(compress(&alloc::vec![1; 5000], &TRIM), None);
     }
 
     #[test]
-    fn a_peer_cannot_claim_more_than_a_whole_message() {
+    fn the_declared_length_must_be_within_the_message_limit() {
         for (len, is_valid) in
             [(0, false), (MAX_STREAM_MESSAGE, true), (MAX_STREAM_MESSAGE + 1, false)]
         {
@@ -223,7 +223,7 @@ mod tests {
     fn a_frame_never_unpacks_to_more_than_64_times_its_length() {
         let message = alloc::vec![1; MAX_STREAM_MESSAGE];
         let same = Compression { compress: |message| Some(Vec::from(&message[..1])), ..TRIM };
-        let frame = compress(&message, &same).expect("it gets smaller");
+        let frame = compress(&message, &same).expect("a compressible message");
         assert!((4096..4110).contains(&frame.len()), "{} bytes", frame.len());
         assert!(decompress((&frame).into(), &TRIM).is_ok());
 
@@ -233,7 +233,7 @@ mod tests {
         assert!(decompress(claim(MAX_STREAM_MESSAGE, 4096 - 8).into(), &TRIM).is_err());
     }
 
-    /// A frame that claims to contain a message of `len` bytes.
+    /// Builds a compressed frame that declares a message of `len` bytes.
     fn claim(len: usize, padding: usize) -> Vec<u8> {
         let mut frame = Vec::from([COMPRESSED]);
         varint::put(&mut frame, len as u64);

@@ -1,5 +1,5 @@
-//! Counts the entries and the copies that a host reads, so that tests can compare the work that
-//! messages cause. Only the tests of this crate count; otherwise this does nothing.
+//! Counts the entries and copies that a host reads, so that tests can measure the work that a
+//! message causes. Outside of this crate's unit tests, it compiles to nothing.
 
 #[cfg(test)]
 mod tests;
@@ -9,7 +9,7 @@ thread_local! {
     static READS: core::cell::Cell<usize> = const { core::cell::Cell::new(0) };
 }
 
-/// Add to the number of entries and copies.
+/// Records that `_count` entries or copies were read.
 #[inline(always)]
 pub(crate) fn add(_count: usize) {
     #[cfg(test)]

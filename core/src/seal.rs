@@ -12,13 +12,14 @@ use zeroize::Zeroizing;
 
 use crate::error::Error;
 
-/// The first byte of a sealed message. Others have a zero or their wire version there.
+/// The first byte of a sealed message. A compressed message starts with 0, and a plain message with
+/// its wire version.
 pub(crate) const SEALED: u8 = 2;
 
-/// A sealed message is longer than the message in it by this number of bytes.
+/// The number of bytes that sealing adds to a message.
 pub(crate) const SEAL_LEN: usize = HEAD_LEN + NONCE_LEN + TAG_LEN;
 
-/// The first byte and the id of the secret.
+/// The length of the header: the [`SEALED`] byte and the id of the secret.
 const HEAD_LEN: usize = 1 + ID_LEN;
 const ID_LEN: usize = 4;
 const NONCE_LEN: usize = 12;
@@ -27,31 +28,32 @@ const TAG_LEN: usize = 16;
 /// The length of a secret in bytes.
 const SECRET_LEN: usize = 32;
 
-/// A secret that the hosts of a cluster share. Hosts with secrets seal their messages, and refuse
-/// messages from strangers.
+/// A secret that the hosts of a cluster share. Hosts with secrets seal (encrypt and authenticate)
+/// their messages, and refuse messages from senders without the secret.
 ///
 /// The secret is wiped from memory when it is dropped.
 #[derive(Clone)]
 pub struct Secret {
-    /// Tells the receiver which of its secrets opens a message. It reveals nothing of the secret.
+    /// A fingerprint by which the receiver selects the secret for a message. It reveals nothing
+    /// about the secret.
     id: [u8; ID_LEN],
     cipher: Aes256GcmSiv,
 }
 
-// The cipher is made of this type, which wipes itself from memory. Otherwise this does not compile.
+// Compile-time check that the AES key schedule inside the cipher is zeroized on drop.
 const _: () = {
     const fn is_wiped_when_dropped<T: zeroize::ZeroizeOnDrop>() {}
     is_wiped_when_dropped::<aes::Aes256>();
 };
 
 impl Secret {
-    /// A secret of 32 random bytes, or the 64 hexadecimal digits of these bytes. White space around
-    /// the digits does not matter.
+    /// Creates a secret from 32 random bytes or from 64 hexadecimal digits. Whitespace around the
+    /// digits is ignored.
     ///
     /// # Errors
     ///
-    /// [`Error::InvalidSecret`] if it is anything else. 32 characters of text are not random bytes,
-    /// but a password, or half of the digits.
+    /// [`Error::InvalidSecret`] for any other input. This includes 32 printable ASCII characters,
+    /// which are probably a password or half of the digits rather than random bytes.
     pub fn new(secret: impl AsRef<[u8]>) -> Result<Secret, Error> {
         let secret = secret.as_ref();
         let mut bytes = Zeroizing::new([0; SECRET_LEN]);
@@ -71,12 +73,12 @@ impl Secret {
         Ok(Secret { id: [tag[0], tag[1], tag[2], tag[3]], cipher })
     }
 
-    /// Whether this secret has sealed the message.
+    /// Whether the sealed message carries this secret's id. This does not authenticate the message.
     pub(crate) fn has_sealed(&self, sealed: &[u8]) -> bool {
         sealed.get(1..HEAD_LEN) == Some(&self.id)
     }
 
-    /// Seal a message.
+    /// Encrypts and authenticates a message.
     pub(crate) fn seal(&self, message: &[u8], nonce: [u8; NONCE_LEN]) -> Vec<u8> {
         let mut sealed = Vec::with_capacity(message.len() + SEAL_LEN);
         sealed.push(SEALED);
@@ -87,14 +89,14 @@ impl Secret {
         let body = &mut body[NONCE_LEN..];
         match self.cipher.encrypt_inout_detached(&Nonce::from(nonce), head, body.into()) {
             Ok(tag) => sealed.extend_from_slice(&tag),
-            // The cipher refuses messages from 64 GiB on, which no host makes. They must not leave
-            // the host as they are.
+            // The cipher fails only for messages over 64 GiB, which no host builds. Even then,
+            // never return the plaintext.
             Err(_) => sealed.clear(),
         }
         sealed
     }
 
-    /// Open a sealed message.
+    /// Verifies and decrypts a sealed message.
     pub(crate) fn open(&self, sealed: &[u8]) -> Result<Vec<u8>, Error> {
         const DAMAGED: Error = Error::Malformed("a sealed message is damaged or forged");
         let (head, rest) = sealed.split_at_checked(HEAD_LEN).ok_or(DAMAGED)?;
@@ -112,14 +114,14 @@ fn is_text(byte: &u8) -> bool {
     (b' '..=b'~').contains(byte)
 }
 
-/// The byte with these two hexadecimal digits.
+/// Parses two hexadecimal digits as a byte.
 fn from_hex(digits: &[u8]) -> Option<u8> {
     let digit = |at: usize| char::from(*digits.get(at)?).to_digit(16);
     Some((digit(0)? << 4 | digit(1)?) as u8)
 }
 
 impl fmt::Debug for Secret {
-    /// The id. The secret itself never appears in a log.
+    /// Prints only the id, so that the secret never appears in a log.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Secret({:08x})", u32::from_be_bytes(self.id))
     }

@@ -1,14 +1,15 @@
-//! Sketches: a few sums from which a peer finds out where two hosts differ.
+//! Sketches: small summaries of a host's state, from which a peer computes the differences between
+//! the two hosts. A sketch is a variant of an invertible Bloom lookup table.
 //!
-//! For each participant, a host holds two numbers: a generation and a version. A sketch has four
-//! rows of cells, and each number is added to one cell in every row. So the difference of two
-//! sketches is the sketch of the numbers that differ, and the cells that are not empty belong to
-//! them. As long as there are fewer such numbers than cells, some of them are alone in a cell. The
-//! cell then tells which number it is ([`peel`]). Removing it from its other cells leaves further
-//! numbers alone, until all are found.
+//! Each copy contributes two *numbers*: its generation and its version. A sketch has four rows of
+//! cells, and each number is added to one cell in every row. When two sketches are subtracted,
+//! equal numbers cancel out, and only the differences remain. If there are clearly fewer
+//! differences than cells, some cell probably contains just one, which can be decoded. Removing it
+//! from its other cells isolates more differences, until all are found ([`peel`]).
 //!
-//! A change therefore costs a few cells, however many participants there are, and a small sketch is
-//! a large one folded.
+//! The size of a sketch therefore depends on the number of differences, not of participants. A
+//! large sketch can be *folded* into a smaller one, by adding up the cells of a row whose indices
+//! are equal modulo the new row length.
 
 pub(crate) mod field;
 pub(crate) mod peel;
@@ -26,7 +27,7 @@ use crate::wire::sketch::{Cell, MAX_CELLS, MAX_ROW, ROW_LENGTHS, ROWS};
 pub(crate) type Numbers = (u64, u64);
 
 impl Cell {
-    /// The cell of a single number.
+    /// Returns a cell that contains only `value`.
     fn of(value: i64, placement: &Placement) -> Cell {
         Cell {
             sum: value as u64,
@@ -52,25 +53,25 @@ impl Cell {
     }
 }
 
-/// The length of the short rows in [`Sums`]. Most messages are folded from them, which takes a
-/// sixteenth of the work.
+/// The row length of the second, smaller table in [`FullSketch`]. Most sketches are folded from
+/// that table, which is a sixteenth of the work of folding the large one.
 const SHORT_ROW: usize = 48;
 
-/// The sums over all copies of a host, kept up to date with every change. All smaller sketches are
-/// folded from them.
+/// A sketch of the maximum size over a host's copies, updated incrementally. The sketches in
+/// messages are folded from it.
 #[derive(Clone, Debug)]
 pub(crate) struct FullSketch {
     pub(crate) salt: Salt,
-    /// Four rows of the greatest length.
+    /// Four rows of `MAX_ROW` cells.
     long: Vec<Cell>,
-    /// Four rows of the length `SHORT_ROW`.
+    /// The same sketch, folded into four rows of `SHORT_ROW` cells.
     short: Vec<Cell>,
-    /// Everything in one cell.
+    /// The same sketch, folded into one cell.
     total: Cell,
 }
 
 impl FullSketch {
-    /// The sums of a host that holds nothing.
+    /// Creates an empty sketch.
     pub(crate) fn new(cluster: u64) -> Self {
         FullSketch {
             salt: Salt::new(cluster),
@@ -80,7 +81,7 @@ impl FullSketch {
         }
     }
 
-    /// The numbers of a participant's copy have changed.
+    /// Updates the sketch after a copy's generation and version changed from `before` to `after`.
     pub(crate) fn change(&mut self, short: ShortId, before: Numbers, after: Numbers) {
         for (placement, value) in changes(&self.salt, short, before, after) {
             let cell = Cell::of(value, &placement);
@@ -93,7 +94,8 @@ impl FullSketch {
         }
     }
 
-    /// The sketch with `size` cells, with the numbers of one more participant added.
+    /// Returns the sketch folded to `size` cells, with the participant `short` added. This adds the
+    /// host's own map, which `self` does not track.
     pub(crate) fn sketch(&self, size: usize, short: ShortId, numbers: Numbers) -> Vec<Cell> {
         let mut cells = self.fold(size);
         for (placement, value) in changes(&self.salt, short, (0, 0), numbers) {
@@ -132,8 +134,8 @@ impl FullSketch {
     }
 }
 
-/// The places of the two numbers of a participant, and by how much each has changed. A number that
-/// has not changed is left out.
+/// Returns the placement and the amount of change for a copy's generation and for its version. An
+/// unchanged number is omitted.
 fn changes(
     salt: &Salt,
     short: ShortId,
@@ -146,12 +148,12 @@ fn changes(
     changed.map(move |(number, value)| (salt.placement(short, number), value))
 }
 
-/// The difference of two sketches of the same size, cell by cell.
+/// Subtracts `mine` from `theirs`, cell by cell. The sketches must have the same size.
 pub(crate) fn difference(theirs: impl Iterator<Item = Cell>, mine: &[Cell]) -> Vec<Cell> {
     theirs.zip(mine).map(|(theirs, mine)| theirs.minus(mine)).collect()
 }
 
-/// The smallest size with at least `least` cells, or the largest size if no sketch has so many.
+/// Rounds `min_cells` up to a valid sketch size, capped at the maximum size.
 pub(crate) fn round_up_size(min_cells: usize) -> usize {
     if min_cells <= 1 {
         return 1;
@@ -165,7 +167,7 @@ mod tests {
     use super::*;
     use crate::wire::short::short_id;
 
-    /// The sketch of that size, built cell by cell.
+    /// Builds a sketch with `size` cells without folding, as an oracle.
     fn direct(salt: &Salt, size: usize, copies: &[(ShortId, Numbers)]) -> Vec<Cell> {
         let mut cells = vec![Cell::default(); size];
         for (short, numbers) in copies {
@@ -197,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_size_is_rounded_up_to_a_possible_one() {
+    fn a_size_is_rounded_up_to_a_valid_one() {
         assert_eq!([0, 1, 2, 5, 13, 3072, 9999].map(round_up_size), [1, 1, 4, 8, 16, 3072, 3072]);
     }
 }

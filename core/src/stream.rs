@@ -1,12 +1,11 @@
 //! The two ends of a byte stream, such as a TCP connection.
 //!
-//! On a stream, a round is complete: it ends when the initiator has received everything that the
-//! responder held when the round began. With [`Mode::PushPull`], this applies in both directions.
-//! The hosts take turns: each message is answered by one message, until a message asks for nothing
-//! more.
+//! On a stream, a round continues until the initiator has received everything that the responder
+//! had when the round started. With [`Mode::PushPull`], this applies in both directions. The hosts
+//! take turns: each message gets one answer, until a message requests nothing more.
 //!
-//! Neither end holds the host. A program passes the host to each call, so one host can serve many
-//! connections.
+//! Neither end owns or borrows the host. The program passes the host to each call, so one host can
+//! serve many connections.
 
 use alloc::vec::Vec;
 use core::convert::Infallible;
@@ -22,13 +21,13 @@ use crate::wire::short::ShortId;
 
 const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
 
-/// Which host receives updates in a round on a stream.
+/// The direction in which updates flow on a stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Mode {
-    /// The initiator receives what the responder holds.
+    /// Only the initiator receives updates.
     #[default]
     Pull,
-    /// Both hosts receive what the other one holds.
+    /// Both hosts receive updates.
     PushPull,
 }
 
@@ -38,12 +37,12 @@ pub enum Rounds {
     /// One round. Then the stream is finished.
     #[default]
     One,
-    /// Any number of rounds, until the connection ends. Each call of [`Stream::gossip`] begins one.
+    /// Any number of rounds, until the connection closes. [`Stream::gossip`] starts each one.
     Many,
 }
 
 impl Host {
-    /// The initiator's end of a connection.
+    /// Creates the initiator's end of a connection.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Mode, Process, Rounds};
@@ -69,33 +68,32 @@ impl Host {
         Stream { end, is_round_requested: rounds == Rounds::One }
     }
 
-    /// The responder's end of a connection.
+    /// Creates the responder's end of a connection.
     pub fn exchange(&self, rounds: Rounds) -> Exchange {
         Exchange { end: Endpoint::new(self, rounds, false, Some(Kind::Syn)) }
     }
 }
 
-/// One end of a connection: the part that both ends have in common.
+/// The state machine for one end of a connection, used by both [`Stream`] and [`Exchange`].
 #[derive(Debug)]
 struct Endpoint {
     inbound: Inbound,
     outbound: Outbound,
-    /// The hello that this end still has to send.
+    /// The hello byte to send before the first message, or `None` once it is queued.
     hello: Option<u8>,
-    /// Whether the other end accepts compressed messages. `None`: it has not said hello yet.
+    /// Whether the other end accepts compressed messages, or `None` before its hello arrives.
     accepts_compressed: Option<bool>,
     rounds: Rounds,
-    /// This end receives updates, and sends none.
+    /// Whether this end only receives updates.
     is_pull: bool,
-    /// The host at the other end. `None`: no message has come from it yet.
+    /// The host at the other end, or `None` before its first message.
     peer: Option<ShortId>,
-    /// The kind of message that must come next. `None`: this end waits for nothing.
+    /// The kind of message that must arrive next, or `None` if no message is expected.
     expected: Option<Kind>,
-    /// The kind of message that begins a round at this end. The initiator waits for none.
+    /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
     first_kind: Option<Kind>,
-    /// This end has asked for everything from this position on.
+    /// The position from which this end last requested the remaining updates.
     asked: Option<Position>,
-    /// The number of complete rounds.
     completed_rounds: u64,
     error: Option<Error>,
 }
@@ -133,7 +131,7 @@ impl Endpoint {
         self.rounds == Rounds::One && is_over
     }
 
-    /// Queue a message.
+    /// Queues a message.
     fn push(&mut self, message: Vec<u8>) {
         if let Some(hello) = self.hello.take() {
             self.outbound.push(Vec::from([hello]));
@@ -141,7 +139,8 @@ impl Endpoint {
         self.outbound.push(message);
     }
 
-    /// Pass every whole message to `respond`, and queue its answer. The first error is final.
+    /// Passes each complete message to `respond` and queues the answer. After an error, every later
+    /// call returns the same error.
     fn receive(
         &mut self,
         mut bytes: &[u8],
@@ -154,7 +153,8 @@ impl Endpoint {
             while let Some(frame) = self.inbound.take(&mut bytes)? {
                 self.receive_frame(&frame, &mut respond)?;
             }
-            // A stranger, such as a browser, can wait for an answer before it sends more.
+            // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
+            // such as a browser may wait for a response instead of completing the frame.
             if self.accepts_compressed.is_none() && self.inbound.is_within_frame() {
                 return Err(NO_HELLO);
             }
@@ -180,8 +180,8 @@ impl Endpoint {
             self.accepts_compressed = Some(hello & HELLO_COMPRESSED > 0);
             return Ok(());
         }
-        // The hosts take turns. Otherwise a peer that never reads could make this host pile up
-        // answers.
+        // Accept a message only after the previous answer was transmitted. Otherwise a peer that
+        // never reads could make the outbound queue grow without bound.
         let Some(expected) = self.expected.filter(|_| self.outbound.is_empty()) else {
             return Err(Error::Malformed("a message arrived out of turn"));
         };
@@ -206,39 +206,39 @@ impl Endpoint {
     }
 }
 
-/// The initiator's end of a connection, made by [`Host::create_stream`].
+/// The initiator's end of a connection, created by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
     end: Endpoint,
-    /// The program has asked for a round that has not begun.
+    /// Whether the program has requested a round that has not started yet.
     is_round_requested: bool,
 }
 
 impl Stream {
-    /// Ask for another round. It begins at the next [`transmit`](Stream::transmit), or when the
-    /// present round is complete. A stream made with [`Rounds::One`] begins its only round by
-    /// itself.
+    /// Requests another round. It starts at the next [`transmit`](Stream::transmit) after the
+    /// current round, if any, is complete. With [`Rounds::One`], this has no effect: the only round
+    /// starts automatically.
     pub fn gossip(&mut self) {
         self.is_round_requested |= self.end.rounds == Rounds::Many;
     }
 
-    /// Receive bytes from the connection. They can be split anywhere.
+    /// Processes bytes read from the connection. They need not end at a message boundary.
     ///
     /// # Errors
     ///
-    /// As [`Host::receive`], and [`Error::Malformed`] if the other end does not keep to the order
-    /// of the messages. The faulty message has changed nothing. The stream is over: it transmits
-    /// nothing more, and every further call returns the same error.
+    /// The errors of [`Host::receive`], and [`Error::Malformed`] if a message arrives out of turn.
+    /// The invalid message changes nothing. After an error, the stream transmits nothing more, and
+    /// every later call returns the same error.
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
         self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
     }
 
-    /// As [`receive`](Stream::receive), for a host that threads share. `respond` handles one
-    /// message.
+    /// Like [`receive`](Stream::receive), but calls `respond` to handle each message. Use this if
+    /// threads share the host.
     ///
     /// # Errors
     ///
-    /// As [`receive`](Stream::receive).
+    /// The same as for [`receive`](Stream::receive).
     pub fn receive_with(
         &mut self,
         bytes: &[u8],
@@ -247,8 +247,8 @@ impl Stream {
         self.end.receive(bytes, respond)
     }
 
-    /// The next bytes to write to the connection, `max` at most. They are empty if there are none
-    /// now.
+    /// Returns up to `max` bytes to write to the connection. The result is empty if there is
+    /// nothing to send now.
     pub fn transmit(&mut self, host: &mut Host, max: usize) -> Vec<u8> {
         let transmitted = self.transmit_with(max, |terms| {
             let terms = host.view().stream_terms(terms);
@@ -260,7 +260,8 @@ impl Stream {
         }
     }
 
-    /// As [`transmit`](Stream::transmit), for a host that threads share. `begin` returns a Syn.
+    /// Like [`transmit`](Stream::transmit), but calls `begin` to build the Syn when a round starts.
+    /// Use this if threads share the host.
     ///
     /// # Errors
     ///
@@ -282,40 +283,40 @@ impl Stream {
         Ok(end.outbound.take(max))
     }
 
-    /// Whether the only round of a stream made with [`Rounds::One`] is complete and transmitted.
+    /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
     pub fn is_finished(&self) -> bool {
         self.end.is_finished()
     }
 
-    /// The number of complete rounds.
+    /// The number of completed rounds.
     pub const fn rounds(&self) -> u64 {
         self.end.completed_rounds
     }
 }
 
-/// The responder's end of a connection, made by [`Host::exchange`].
+/// The responder's end of a connection, created by [`Host::exchange`].
 #[derive(Debug)]
 pub struct Exchange {
     end: Endpoint,
 }
 
 impl Exchange {
-    /// Receive bytes from the connection. They can be split anywhere.
+    /// Processes bytes read from the connection. They need not end at a message boundary.
     ///
     /// # Errors
     ///
-    /// As [`Stream::receive`]. If the other end is another process with the id of this host, it is
-    /// refused too, but the host notes the conflict ([`Host::conflicts`]).
+    /// The same as for [`Stream::receive`]. A peer that uses this host's id is also refused, and
+    /// the host records the conflict ([`Host::conflicts`]).
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
         self.receive_with(bytes, |message, terms| host.respond_on_stream(message, terms))
     }
 
-    /// As [`receive`](Exchange::receive), for a host that threads share. `respond` handles one
-    /// message.
+    /// Like [`receive`](Exchange::receive), but calls `respond` to handle each message. Use this if
+    /// threads share the host.
     ///
     /// # Errors
     ///
-    /// As [`Stream::receive`].
+    /// The same as for [`Stream::receive`].
     pub fn receive_with(
         &mut self,
         bytes: &[u8],
@@ -324,18 +325,18 @@ impl Exchange {
         self.end.receive(bytes, respond)
     }
 
-    /// The next bytes to write to the connection, `max` at most. They are empty if there are none
-    /// now.
+    /// Returns up to `max` bytes to write to the connection. The result is empty if there is
+    /// nothing to send now.
     pub fn transmit(&mut self, max: usize) -> Vec<u8> {
         self.end.outbound.take(max)
     }
 
-    /// Whether the only round of an exchange made with [`Rounds::One`] is complete and transmitted.
+    /// Whether the round is complete and fully transmitted. Always `false` with [`Rounds::Many`].
     pub fn is_finished(&self) -> bool {
         self.end.is_finished()
     }
 
-    /// The number of complete rounds.
+    /// The number of completed rounds.
     pub const fn rounds(&self) -> u64 {
         self.end.completed_rounds
     }

@@ -1,5 +1,5 @@
-//! Small messages that once made a host read everything that it holds. The work for a message must
-//! not grow with the state of the host.
+//! Regression tests for small messages that made a host scan its whole state. The work for a
+//! message must not grow with the size of the state.
 
 use alloc::vec::Vec;
 
@@ -19,9 +19,9 @@ const NEVER: u64 = 1 << 59;
 
 fn host(limits: Limits) -> Host {
     let process = Process { generation: 1, nonce: 1, seed: 1 };
-    // The messages here are short, and are answered all the same.
+    // Disable the amplification limit, so that these short messages are answered.
     let config = Config { limits, pad_datagrams: false, ..Config::default() };
-    Host::new(b"me", process, config).expect("a good id")
+    Host::new(b"me", process, config).expect("a valid id")
 }
 
 fn id(number: usize) -> [u8; 4] {
@@ -36,7 +36,7 @@ fn message(kind: Kind, tag: u64, body: &[u8]) -> Vec<u8> {
     out.finish()
 }
 
-/// The updates of a participant after version `from`.
+/// Encodes a participant delta that starts after version `from`.
 fn updates(id: &[u8], from: u64, entries: &[u8], end: Trailer<'_>) -> Vec<u8> {
     let mut out = Vec::new();
     put_header(&mut out, id, 1, from);
@@ -51,33 +51,33 @@ fn written(put: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     out
 }
 
-/// Apply a delta. Returns the number of steps that this takes.
+/// Applies a delta, and returns the number of entries and copies that the host read.
 fn apply(host: &mut Host, delta: &[u8]) -> usize {
     receive(host, &message(Kind::Ack, tag::DELTA, delta), 0)
 }
 
-/// Receive a message. Returns the number of steps that this takes.
+/// Delivers a message, and returns the number of entries and copies that the host read.
 fn receive(host: &mut Host, message: &[u8], budget: usize) -> usize {
     READS.set(0);
-    host.receive(message, budget).expect("a sound message");
+    host.receive(message, budget).expect("a valid message");
     READS.get()
 }
 
-/// Give a host a participant `p` with so many keys.
+/// Gives the host a copy of participant `p` with `keys` keys.
 fn fill(host: &mut Host, keys: usize) {
     let entries = written(|out| (1..=keys).for_each(|at| put_set(out, at as u64, &id(at), b"v")));
     apply(host, &updates(b"p", 0, &entries, Trailer::bare(keys as u64)));
 }
 
-/// Check that a small message takes no more steps if the host holds 16 times as much. `attack`
-/// returns the steps of that message for a host of the given size. A search takes a few more steps
-/// in a large log.
+/// Checks that a message causes about the same number of reads if the state is 16 times as large.
+/// `attack` returns the number of reads for a given state size. The tolerance allows for longer
+/// searches in a larger log.
 fn check(attack: impl Fn(usize) -> usize) {
     let (few, many) = (attack(1_000), attack(16_000));
-    assert!(many <= 2 * few + 20, "{few} steps grow to {many}");
+    assert!(many <= 2 * few + 20, "{few} reads grew to {many}");
 }
 
-/// A piece of the first update of a participant.
+/// Encodes a delta with the first `len` bytes of a fragmented update of participant `number`.
 fn fragment(number: usize, len: usize) -> Vec<u8> {
     let bytes = &[7; 100][..len];
     let piece = Some(Piece { version: 1, total: 200, offset: 0, bytes });
@@ -85,7 +85,7 @@ fn fragment(number: usize, len: usize) -> Vec<u8> {
 }
 
 #[test]
-fn a_piece_without_room_is_compared_with_few_others() {
+fn a_fragment_over_the_limit_is_compared_with_few_others() {
     check(|size| {
         let mut host = host(Limits { fragment_bytes: 100 * size as u64, ..Limits::default() });
         apply(&mut host, &(0..size).flat_map(|number| fragment(number, 100)).collect::<Vec<_>>());
@@ -97,7 +97,7 @@ fn a_piece_without_room_is_compared_with_few_others() {
 }
 
 #[test]
-fn a_compaction_that_has_to_wait_reads_no_log() {
+fn a_deferred_compaction_does_not_scan_the_log() {
     check(|size| {
         let mut host = host(Limits::default());
         fill(&mut host, size);
@@ -116,7 +116,7 @@ fn a_compaction_that_has_to_wait_reads_no_log() {
 }
 
 #[test]
-fn an_update_without_room_reads_no_log_of_tombstones() {
+fn an_update_over_the_limit_does_not_scan_the_tombstones() {
     check(|size| {
         let participant_bytes = 16 * size as u64;
         let mut host = host(Limits { participant_bytes, ..Limits::default() });
@@ -140,7 +140,7 @@ fn an_update_without_room_reads_no_log_of_tombstones() {
 }
 
 #[test]
-fn a_check_that_begins_again_skips_what_was_checked() {
+fn a_restarted_catch_up_skips_known_suspects() {
     for kept in [0, 1, 3] {
         check(|size| {
             let mut host = host(Limits::default());
@@ -149,7 +149,7 @@ fn a_check_that_begins_again_skips_what_was_checked() {
             let mut begin = |compacted_to: u64| {
                 let catch_up = CatchUp { compacted_to, checked_to: 0, check_until: last };
                 let versions = (1..=kept).map(|part| part * last / 4);
-                let (list, _) = keep::list(catch_up, versions, 1_000).expect("it has room");
+                let (list, _) = keep::list(catch_up, versions, 1_000).expect("enough space");
                 let end = Trailer {
                     gc_version: compacted_to,
                     horizon: NEVER,
@@ -158,7 +158,7 @@ fn a_check_that_begins_again_skips_what_was_checked() {
                 };
                 apply(&mut host, &updates(b"p", last, &[], end))
             };
-            // The first list makes nearly all entries suspects.
+            // The first keep list omits nearly all entries, so the host reads and marks them once.
             assert!(begin(last + 1) >= size);
             begin(last + 2)
         });

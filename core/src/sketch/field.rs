@@ -1,39 +1,40 @@
-//! The arithmetic of sketches: modulo 2⁶¹ − 1 for places, and modulo 2³² − 5 for checks.
+//! Modular arithmetic for sketch cells: modulo `P` = 2⁶¹ − 1 for the `places` field, and modulo
+//! `P_CHECK` = 2³² − 5 for the `checks` field.
 
 use crate::wire::sketch::{P, P_CHECK};
 
-/// A number modulo 2⁶¹ − 1. Since 2⁶¹ is 1 modulo that, the upper bits are added to the lower ones.
+/// Returns `value` mod `P`. Since 2⁶¹ ≡ 1, the top three bits can be added to the lower 61.
 pub(crate) const fn reduce(value: u64) -> u64 {
     let sum = (value & P) + (value >> 61);
     if sum >= P { sum - P } else { sum }
 }
 
-/// The sum of two numbers below 2⁶¹ − 1.
+/// Returns `a + b` mod `P`. Both operands must be below `P`.
 pub(crate) const fn add(a: u64, b: u64) -> u64 {
     let sum = a + b;
     if sum >= P { sum - P } else { sum }
 }
 
-/// The difference of two numbers below 2⁶¹ − 1.
+/// Returns `a - b` mod `P`. Both operands must be below `P`.
 pub(crate) const fn sub(a: u64, b: u64) -> u64 {
     if a >= b { a - b } else { a + P - b }
 }
 
-/// The product of two numbers below 2⁶¹ − 1.
+/// Returns `a * b` mod `P`. Both operands must be below `P`.
 pub(crate) const fn mul(a: u64, b: u64) -> u64 {
     let product = a as u128 * b as u128;
     add(product as u64 & P, reduce((product >> 61) as u64))
 }
 
-/// A signed number, modulo 2⁶¹ − 1.
+/// Returns the non-negative remainder of `value` mod `P`.
 pub(crate) const fn signed(value: i64) -> u64 {
     let magnitude = reduce(value.unsigned_abs());
     if value < 0 && magnitude > 0 { P - magnitude } else { magnitude }
 }
 
-/// The inverse of a number below 2⁶¹ − 1: the product of the two is 1. The number 0 has no inverse.
+/// Returns the multiplicative inverse mod `P`, or `None` for 0. `value` must be below `P`.
 ///
-/// This is Euclid's algorithm. It ends after a few steps for small numbers, and most differences
+/// Uses the extended Euclidean algorithm, which is fast for small values. Most version differences
 /// are small.
 pub(crate) fn inverse(value: u64) -> Option<u64> {
     let (mut older, mut newer) = (P, value);
@@ -47,26 +48,26 @@ pub(crate) fn inverse(value: u64) -> Option<u64> {
     (newer == 1).then_some(newer_factor)
 }
 
-/// The inverse of a signed number. It is computed from the magnitude, which is small for most
-/// differences.
+/// Returns the multiplicative inverse of a signed number mod `P`. It inverts the magnitude, which
+/// is usually small and therefore fast to invert.
 pub(crate) fn signed_inverse(value: i64) -> Option<u64> {
     let inverse = inverse(reduce(value.unsigned_abs()))?;
     Some(if value < 0 { sub(0, inverse) } else { inverse })
 }
 
-/// A signed number times a check, modulo 2³² − 5.
+/// Returns `value * check` mod `P_CHECK`.
 pub(crate) const fn check(value: i64, check: u32) -> u32 {
     let product = value.unsigned_abs() % P_CHECK * check as u64 % P_CHECK;
     if value < 0 && product > 0 { (P_CHECK - product) as u32 } else { product as u32 }
 }
 
-/// The sum of two numbers below 2³² − 5.
+/// Returns `a + b` mod `P_CHECK`. Both operands must be below `P_CHECK`.
 pub(crate) const fn add_checks(a: u32, b: u32) -> u32 {
     let sum = a as u64 + b as u64;
     (if sum >= P_CHECK { sum - P_CHECK } else { sum }) as u32
 }
 
-/// The difference of two numbers below 2³² − 5.
+/// Returns `a - b` mod `P_CHECK`. Both operands must be below `P_CHECK`.
 pub(crate) const fn sub_checks(a: u32, b: u32) -> u32 {
     if a >= b { a - b } else { (a as u64 + P_CHECK - b as u64) as u32 }
 }
@@ -75,7 +76,7 @@ pub(crate) const fn sub_checks(a: u32, b: u32) -> u32 {
 mod tests {
     use super::*;
 
-    /// The number modulo 2⁶¹ − 1, computed with wide numbers.
+    /// Returns `value` mod `P` using 128-bit arithmetic, as an oracle.
     fn plain(value: i128) -> u64 {
         value.rem_euclid(i128::from(P)) as u64
     }
@@ -124,7 +125,7 @@ mod tests {
             }
         }
         for value in [1, -1, 2, -2, i64::MIN, i64::MAX] {
-            let inverse = signed_inverse(value).expect("it is no multiple");
+            let inverse = signed_inverse(value).expect("not a multiple of P");
             assert_eq!(mul(inverse, signed(value)), 1);
         }
     }

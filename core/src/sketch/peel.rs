@@ -1,4 +1,5 @@
-//! Reads the difference of two sketches: which numbers differ, and by how much.
+//! Decodes the difference of two sketches, to find which generations and versions differ and by how
+//! much.
 
 use alloc::vec::Vec;
 
@@ -7,8 +8,8 @@ use crate::sketch::salt::{NumberKind, Placement, Salt};
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{Cell, ROWS};
 
-/// The distance by which the peer is ahead of this host with one participant. If a number is
-/// negative, the peer is behind.
+/// The peer's generation and version of one participant, minus those of this host. A negative value
+/// means that the peer's number is lower.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Difference {
     pub(crate) short: ShortId,
@@ -16,20 +17,21 @@ pub(crate) struct Difference {
     pub(crate) version: i64,
 }
 
-/// The numbers that were found in a difference.
+/// The result of decoding the difference of two sketches.
 #[derive(Debug, Default)]
 pub(crate) struct Peeled {
-    /// The participants that differ, each once, in ascending order.
+    /// One element for each participant that differs, sorted by short id.
     pub(crate) differences: Vec<Difference>,
-    /// The count of the numbers that were found.
+    /// The number of differences that were decoded. Generations and versions count separately.
     pub(crate) found: usize,
-    /// Nothing is left in the cells, so all differences were found.
+    /// Whether all cells ended up empty, which means that all differences were found.
     pub(crate) is_complete: bool,
-    /// An estimate of how many more numbers differ.
+    /// The estimated number of differences that could not be decoded.
     pub(crate) undecoded: usize,
 }
 
-/// The number in the cell at `at`, if exactly one number fell into it.
+/// Decodes `cell` if it is *pure*, that is, if it contains exactly one difference. `at` is the
+/// cell's index in a sketch with `size` cells.
 fn decode_pure(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64, Placement)> {
     let value = cell.sum as i64;
     let inverse = if value == 0 { None } else { field::signed_inverse(value) }?;
@@ -39,11 +41,11 @@ fn decode_pure(salt: &Salt, cell: &Cell, at: usize, size: usize) -> Option<(i64,
     (is_valid && is_here).then_some((value, placement))
 }
 
-/// Take one number after another out of `cells`, the difference of two sketches. Every number that
-/// is found is right, even if some numbers are not found.
+/// Decodes `cells`, the difference of two sketches, by repeatedly removing a difference that is
+/// alone in a cell. Even if decoding is incomplete, the differences that it finds are correct.
 ///
-/// The cells of a hostile peer may not be a sketch at all. So at most as many numbers are taken out
-/// as there are cells.
+/// Forged cells could make this loop forever, so it stops after as many differences as there are
+/// cells.
 pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
     let size = cells.len();
     let mut found: Vec<(ShortId, NumberKind, i64)> = Vec::new();
@@ -74,7 +76,7 @@ pub(crate) fn peel(salt: &Salt, mut cells: Vec<Cell>) -> Peeled {
     Peeled { found: found.len(), differences: merged(found), is_complete, undecoded }
 }
 
-/// Put the two numbers of each participant together.
+/// Merges the generation and version differences of each participant.
 fn merged(mut found: Vec<(ShortId, NumberKind, i64)>) -> Vec<Difference> {
     found.sort_unstable_by_key(|(short, ..)| *short);
     let mut differences: Vec<Difference> = Vec::with_capacity(found.len());
@@ -93,17 +95,16 @@ fn merged(mut found: Vec<(ShortId, NumberKind, i64)>) -> Vec<Difference> {
     differences
 }
 
-/// About how many numbers fill `filled` of `size` cells.
+/// Estimates the number of differences in a sketch in which `filled` of `size` cells are non-empty.
 ///
-/// With n numbers in rows of q cells, a cell stays empty with probability e^(-n/q). If nearly all
-/// cells are filled, nobody can tell how many numbers there are, and the result is a little below
-/// the number of cells.
+/// With n differences and rows of q cells, a cell is empty with probability e^(-n/q). If nearly all
+/// cells are filled, n cannot be estimated, and the result saturates at about 0.78 × `size`.
 fn estimate(filled: usize, size: usize) -> usize {
     if filled == 0 {
         return 0;
     }
-    // -ln(1 - x) = x + x²/2 + x³/3 + ... Twelve terms are enough, because the series is slow only
-    // where the answer is "too many" anyway.
+    // Solve for n with the series -ln(1 - x) = x + x²/2 + x³/3 + ..., where x = filled / size.
+    // Twelve terms are enough: it converges slowly only if the sketch is overloaded anyway.
     let (filled, size) = (filled as u64, size as u64);
     let (mut term, mut sum) = (filled << 16, 0);
     for nth in 1..=12 {
@@ -125,12 +126,12 @@ mod tests {
     use crate::wire::bounds::{EVICTED, MAX_GENERATION};
     use crate::wire::sketch::ROW_LENGTHS;
 
-    /// A short id has four zero bits.
+    /// Returns a random short id, with the four low bits cleared.
     fn any_short(rng: &mut Rng) -> ShortId {
         rng.u64(..) & !15
     }
 
-    /// The numbers of a copy, sometimes the smallest or the greatest that there are.
+    /// Returns a random generation and version, biased towards extreme values.
     fn any_numbers(rng: &mut Rng) -> Numbers {
         let generation = match rng.u8(..8) {
             0 => 0,
@@ -147,7 +148,7 @@ mod tests {
         (generation, version)
     }
 
-    /// By how much `theirs` is ahead of `mine`, computed directly.
+    /// Computes the differences without a sketch, as an oracle.
     fn exact(
         mine: &BTreeMap<ShortId, Numbers>,
         theirs: &BTreeMap<ShortId, Numbers>,
@@ -165,7 +166,7 @@ mod tests {
         differences.filter(|diff| (diff.generation, diff.version) != (0, 0)).collect()
     }
 
-    /// Two hosts with a common past and `differing` participants in which they differ.
+    /// Generates the states of two hosts that differ in up to `differing` participants.
     fn hosts(rng: &mut Rng, differing: usize) -> [BTreeMap<ShortId, Numbers>; 2] {
         let common = rng.usize(..20);
         let mut mine: BTreeMap<ShortId, Numbers> =
@@ -196,9 +197,11 @@ mod tests {
         }
     }
 
-    /// Compare random differences with the exact ones. There are up to three times as many as the
-    /// sketch has room for, with unknown ids, both signs, and the greatest numbers. Nothing wrong
-    /// is ever found, and a result that says it is complete is complete.
+    /// Decodes `cases` random sketch differences and compares them with the oracle. The cases
+    /// include unknown ids, both signs, extreme values, and up to three differences per cell.
+    ///
+    /// Every decoded difference must be correct, and a result marked complete must contain them
+    /// all.
     fn compare(rng: &mut Rng, cases: usize) {
         let mut full = [FullSketch::new(9), FullSketch::new(9)];
         let (mut complete, mut small, mut failed) = (0, 0, 0);
@@ -212,13 +215,13 @@ mod tests {
             let peeled = peel(&full[0].salt, difference(theirs.into_iter(), &mine));
             let exact = exact(&hosts[0], &hosts[1]);
             if peeled.is_complete {
-                assert_eq!(peeled.differences, exact, "it says that it is complete");
+                assert_eq!(peeled.differences, exact, "a complete result must be exact");
                 complete += 1;
             }
             for one in &peeled.differences {
                 let true_one = exact.iter().find(|exact| exact.short == one.short);
-                let true_one = true_one.expect("it differs");
-                // Of two numbers, one can be found alone.
+                let true_one = true_one.expect("only real differences are decoded");
+                // A partial decode may find only the generation or only the version.
                 let is_part = |found: i64, truth: i64| found == truth || found == 0;
                 assert!(is_part(one.generation, true_one.generation), "{one:?} {true_one:?}");
                 assert!(is_part(one.version, true_one.version), "{one:?} {true_one:?}");
@@ -231,30 +234,32 @@ mod tests {
                 small += 1;
                 failed += usize::from(!peeled.is_complete);
             }
-            // Emptying the sums costs less than making new ones.
+            // Emptying the sketches is cheaper than allocating new ones.
             full.iter_mut().zip(&hosts).for_each(|(full, host)| change(full, host, false));
         }
         assert!(complete > cases / 10 && small > cases / 20, "{complete} {small} of {cases}");
-        // If half of 32 cells are used, one sketch in twenty-five cannot be read completely.
+        // With at least 32 cells and two cells per difference, fewer than 1 in 25 decodes may fail.
         assert!(failed * 25 < small, "{failed} of {small}");
         assert!(full.iter().all(|full| full.sketch(4, 0, (0, 0)) == [Cell::default(); 4]));
     }
 
-    /// `DIFFERENCES=n` tries n differences. `make test-deep` tries a million.
+    /// The environment variable `DIFFERENCES` sets the number of cases at compile time. `make
+    /// test-deep` runs 500,000.
     #[test]
-    fn a_difference_is_read_correctly() {
+    fn differences_are_decoded_correctly() {
         let count = option_env!("DIFFERENCES");
         let count = count.map_or(5_000, |count| count.parse().expect("a number"));
         compare(&mut Rng::with_seed(1), count);
     }
 
     #[test]
-    fn reading_ends_even_if_the_cells_are_no_sketch() {
+    fn decoding_terminates_on_forged_cells() {
         let mut rng = Rng::with_seed(3);
         let salt = Salt::new(9);
         for _ in 0..2_000 {
             let size = [1, 4, 8, 32, 96][rng.usize(..5)];
-            // Each number is in only one of its cells, so taking it out puts it into the others.
+            // Each number is in only one of its four cells. Subtracting it leaves its negative in
+            // the other three, which could be peeled forever.
             let mut cell = |_| {
                 let placement = salt.placement(any_short(&mut rng), NumberKind::Version);
                 Cell::of(rng.i64(-3..3), &placement)

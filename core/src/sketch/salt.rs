@@ -1,41 +1,43 @@
-//! The place, the check and the cells of a number in a sketch.
+//! The hash functions that map a participant's generation or version to its cells in a sketch.
 //!
-//! They follow from the cluster's hash. Every host of a cluster therefore computes the same, and so
-//! does anyone who has read one of its messages.
+//! They are derived from the cluster hash, so all hosts of a cluster use the same ones. They are
+//! not secret: anyone who can read one message can compute them.
 
 use crate::sketch::field;
 use crate::wire::short::{ShortId, keyed_hash};
 use crate::wire::sketch::{MAX_ROW, P, P_CHECK, ROWS};
 
-/// The two numbers of a participant. Each has a place of its own, so the sketch tells by how much
-/// each of them differs, and in which direction.
+/// The two numbers that a participant contributes to a sketch. They are placed independently, so
+/// decoding yields a separate signed difference for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NumberKind {
     Version,
     Generation,
 }
 
-/// The parameters with which one cluster places its numbers.
+/// The per-cluster parameters of the sketch's hash functions.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Salt {
     factor: u64,
-    /// The inverse of the factor.
+    /// The multiplicative inverse of `factor` mod `P`.
     inverse: u64,
     offset: u64,
     mix: u64,
 }
 
-/// The place of one number.
+/// The hash values of one number (a generation or a version) in a sketch.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Placement {
+    /// A reversible encoding of the short id and the [`NumberKind`].
     pub(crate) place: u64,
+    /// A hash of `place`, used to verify that a cell contains only this number.
     pub(crate) check: u32,
-    /// The cell in each of four rows of the greatest length.
+    /// The number's column in each row of a sketch of the maximum size.
     cells: [u16; ROWS],
 }
 
 impl Placement {
-    /// The cell in each of four rows of `row` cells.
+    /// Returns the indices of the number's four cells in a sketch with `row` cells per row.
     pub(crate) fn cells(&self, row: usize) -> [usize; ROWS] {
         let mut cells = self.cells.map(|cell| cell as usize % row);
         for (nth, cell) in cells.iter_mut().enumerate() {
@@ -47,25 +49,26 @@ impl Placement {
 
 impl Salt {
     pub(crate) fn new(cluster: u64) -> Self {
-        // Short ids use the same hash with 0 in place of this 1.
+        // The key half 1 separates these hashes from short ids, which use 0.
         let derive = |name: &[u8]| keyed_hash(cluster, 1, name);
         let factor = derive(b"factor") % (P - 1) + 1;
-        let inverse = field::inverse(factor).expect("it is not 0, and the modulus is prime");
+        let inverse =
+            field::inverse(factor).expect("the factor is nonzero and the modulus is prime");
         Salt { factor, inverse, offset: derive(b"offset") % P, mix: derive(b"mix") }
     }
 
-    /// The place of one of the two numbers of a participant.
+    /// Returns the placement of a participant's generation or version.
     ///
-    /// The place is an affine map of the short id, so it can be turned back into the short id
-    /// ([`owner`](Salt::owner)). The check and the cells are not, so the sum of several numbers
-    /// does not look like a single one.
+    /// The place is an affine function of the short id, so [`owner`](Salt::owner) can invert it.
+    /// The check and the cells are nonlinear, so a sum of several numbers is not mistaken for a
+    /// single one.
     pub(crate) fn placement(&self, short: ShortId, number: NumberKind) -> Placement {
-        // The four lowest bits of a short id are zero. One of them tells the two numbers apart.
+        // The four low bits of a short id are zero. Drop three, and store the kind in the fourth.
         let element = short >> 3 | number as u64;
         self.at(field::add(field::mul(self.factor, field::reduce(element)), self.offset))
     }
 
-    /// The check and the cells of the number at `place`, which is below 2⁶¹ − 1.
+    /// Derives the check and the cells from `place`, which must be below 2⁶¹ − 1.
     pub(crate) fn at(&self, place: u64) -> Placement {
         let cells = mixed(place ^ self.mix);
         let check = mixed(cells ^ self.mix);
@@ -76,7 +79,7 @@ impl Salt {
         }
     }
 
-    /// The participant whose number is at `place`, and which of its two numbers that is.
+    /// Recovers the short id and the kind of number from `place`.
     pub(crate) fn owner(&self, place: u64) -> (ShortId, NumberKind) {
         let element = field::mul(field::sub(place, self.offset), self.inverse);
         let number = if element & 1 == 0 { NumberKind::Version } else { NumberKind::Generation };
@@ -99,7 +102,7 @@ mod tests {
     use crate::wire::sketch::ROW_LENGTHS;
 
     #[test]
-    fn a_place_tells_its_participant() {
+    fn a_place_maps_back_to_its_participant() {
         for cluster in 0..20 {
             let salt = Salt::new(cluster);
             for nth in 0..1000u64 {
