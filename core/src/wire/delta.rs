@@ -81,8 +81,7 @@ impl<'a> Piece<'a> {
         varint::put(out, self.version);
         varint::put(out, self.total);
         varint::put(out, self.offset);
-        varint::put(out, self.bytes.len() as u64);
-        out.extend_from_slice(self.bytes);
+        varint::put_bytes(out, self.bytes);
     }
 }
 
@@ -201,8 +200,7 @@ fn require(holds: bool, rule: &'static str) -> Result<(), Error> {
 
 /// Appends the fields of a participant delta that precede its entries.
 pub(crate) fn put_header(out: &mut Vec<u8>, id: &[u8], generation: u64, from: u64) {
-    varint::put(out, id.len() as u64);
-    out.extend_from_slice(id);
+    varint::put_bytes(out, id);
     varint::put(out, generation);
     varint::put(out, from);
 }
@@ -240,8 +238,7 @@ impl Trailer<'_> {
         }
         if !self.keep.is_empty() {
             parts |= part::KEEP;
-            varint::put(out, self.keep.len() as u64);
-            out.extend_from_slice(self.keep);
+            varint::put_bytes(out, self.keep);
         }
         if let Some(piece) = &self.piece {
             parts |= part::FRAGMENT;
@@ -277,8 +274,7 @@ impl<'a> Delta<'a> {
                 updates;
             let keep = updates.keep.map_or_else(Vec::new, |keep| keep.encode());
             put_header(out, id, generation, from);
-            varint::put(out, updates.entries.bytes().len() as u64);
-            out.extend_from_slice(updates.entries.bytes());
+            varint::put_bytes(out, updates.entries.bytes());
             let is_shared = updates.is_shared;
             Trailer { to, gc_version, horizon, keep: &keep, piece, is_shared }.put(out);
         }

@@ -297,9 +297,9 @@ impl<'a> Op<'a> {
 
     fn put_in_batch(&self, out: &mut Vec<u8>) {
         out.push(if self.value.is_some() { SET } else { DELETE });
-        put_bytes(out, self.key);
+        varint::put_bytes(out, self.key);
         if let Some(value) = self.value {
-            put_bytes(out, value);
+            varint::put_bytes(out, value);
         }
     }
 }
@@ -308,12 +308,6 @@ fn put_head(out: &mut Vec<u8>, version: u64, kind: u8, body_len: usize) {
     varint::put(out, version);
     out.push(kind);
     varint::put(out, body_len as u64);
-}
-
-/// Appends `bytes` with a length prefix.
-fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
-    varint::put(out, bytes.len() as u64);
-    out.extend_from_slice(bytes);
 }
 
 /// Appends a `Set` entry.
@@ -366,7 +360,7 @@ pub(crate) fn put_leave(out: &mut Vec<u8>, version: u64) {
 pub(crate) fn put_evict(out: &mut Vec<u8>, version: u64, participant: &[u8], generation: u64) {
     let len = varint::prefixed_len(participant.len()) + varint::len(generation);
     put_head(out, version, EVICT, len);
-    put_bytes(out, participant);
+    varint::put_bytes(out, participant);
     varint::put(out, generation);
 }
 

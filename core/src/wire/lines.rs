@@ -206,8 +206,7 @@ impl<'a> Refused<'a> {
     }
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
-        varint::put(out, self.writer.len() as u64);
-        out.extend_from_slice(self.writer);
+        varint::put_bytes(out, self.writer);
         varint::put(out, self.ahead_ms);
     }
 }

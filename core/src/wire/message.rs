@@ -281,8 +281,7 @@ impl<'a> Message<'a> {
         let mut writer = Writer::new(self.kind, self.cluster, self.sender, usize::MAX);
         for (tag, body) in sections {
             varint::put(&mut writer.out, tag);
-            varint::put(&mut writer.out, body.len() as u64);
-            writer.out.extend_from_slice(&body);
+            varint::put_bytes(&mut writer.out, &body);
         }
         writer.finish()
     }
@@ -318,8 +317,7 @@ impl Writer {
         out.push(WIRE_VERSION);
         out.push(kind as u8);
         out.extend_from_slice(&cluster.to_be_bytes());
-        varint::put(&mut out, sender.id.len() as u64);
-        out.extend_from_slice(sender.id);
+        varint::put_bytes(&mut out, sender.id);
         varint::put(&mut out, sender.generation);
         out.extend_from_slice(&sender.nonce.to_be_bytes());
         Writer { out, end: budget - CRC_LEN }

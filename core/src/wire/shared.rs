@@ -72,8 +72,7 @@ impl<'a> SharedValue<'a> {
         let mut stored = Vec::with_capacity(MAX_HEAD_LEN + writer.len() + value.len());
         stored.push(u8::from(self.value.is_some()));
         varint::put(&mut stored, self.end_ms);
-        varint::put(&mut stored, writer.len() as u64);
-        stored.extend_from_slice(writer);
+        varint::put_bytes(&mut stored, writer);
         stored.extend_from_slice(value);
         let version = time_ms << HASH_BITS | hash(key, &stored) & ((1 << bits) - 1);
         out.reserve(MAX_HEAD_LEN + stored.len());

@@ -36,6 +36,13 @@ pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
     out.push(value as u8);
 }
 
+/// Appends `bytes` with a length prefix.
+#[inline]
+pub(crate) fn put_bytes(out: &mut Vec<u8>, bytes: &[u8]) {
+    put(out, bytes.len() as u64);
+    out.extend_from_slice(bytes);
+}
+
 /// Calls `body` to append bytes, and inserts a length prefix before them.
 ///
 /// `expected` is the estimated length of the body, and determines how many bytes are reserved for
