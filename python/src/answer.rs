@@ -4,8 +4,8 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{PyBytes, PyType};
 
-/// Make an `Answer`. The class is defined in Python (`plasmid/_answer.py`), because a native class
-/// cannot be a subclass of `bytes`.
+/// Creates a `plasmid.Answer`. The class is defined in Python (`plasmid/_answer.py`), because a
+/// PyO3 class cannot be a subclass of `bytes`.
 pub(crate) fn answer<'py>(
     py: Python<'py>,
     answer: &plasmid::Answer,

@@ -1,4 +1,4 @@
-//! The arguments that Python programs can pass, and the errors for all others.
+//! Conversion of Python arguments to Rust types, and the errors for invalid arguments.
 
 use std::ffi::OsString;
 use std::ops::Deref;
@@ -41,43 +41,44 @@ impl FromPyObject<'_, '_> for Bytes {
         match PyBuffer::<u8>::get(&object) {
             Ok(buffer) => Ok(Bytes::Copied(buffer.to_vec(object.py())?)),
             Err(_) => {
-                Err(unexpected(&object, "bytes, or another object with a buffer of single bytes"))
+                Err(type_error(&object, "bytes, or another object with a buffer of single bytes"))
             }
         }
     }
 }
 
 /// An id or a key: a `str` (as UTF-8), [`Bytes`], or an `int` (as decimal text).
-pub(crate) enum Word {
+pub(crate) enum Key {
     Bytes(Bytes),
     Text(PyBackedStr),
 }
 
-impl Deref for Word {
+impl Deref for Key {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
         match self {
-            Word::Bytes(bytes) => bytes,
-            Word::Text(text) => text.as_bytes(),
+            Key::Bytes(bytes) => bytes,
+            Key::Text(text) => text.as_bytes(),
         }
     }
 }
 
-impl FromPyObject<'_, '_> for Word {
+impl FromPyObject<'_, '_> for Key {
     type Error = PyErr;
 
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         if object.is_instance_of::<PyString>() {
             return text(&object);
         }
-        let cure = if object.is_none() { "" } else { ": convert it to text, as with str()" };
-        other(&object)?.ok_or_else(|| inconvertible(&object, "str, bytes or int", cure))
+        let hint = if object.is_none() { "" } else { ": convert it to text, as with str()" };
+        int_or_bytes(&object)?
+            .ok_or_else(|| type_error_with_hint(&object, "str, bytes or int", hint))
     }
 }
 
-/// A value: a [`Word`], or a `float` or a `bool` as text.
-pub(crate) struct Value(Word);
+/// A value: a [`Key`], or a `float` or a `bool` as text.
+pub(crate) struct Value(Key);
 
 impl Deref for Value {
     type Target = [u8];
@@ -94,59 +95,59 @@ impl FromPyObject<'_, '_> for Value {
         if object.is_instance_of::<PyString>() {
             return text(&object).map(Value);
         }
-        if let Some(word) = other(&object)? {
-            return Ok(Value(word));
+        if let Some(key) = int_or_bytes(&object)? {
+            return Ok(Value(key));
         }
         if object.is_instance_of::<PyFloat>() {
             return number::<PyFloat>(&object).map(Value);
         }
         if let Ok(value) = object.cast::<PyBool>() {
             let text: &[u8] = if value.is_true() { b"true" } else { b"false" };
-            return Ok(Value(Word::Bytes(Bytes::Copied(text.to_vec()))));
+            return Ok(Value(Key::Bytes(Bytes::Copied(text.to_vec()))));
         }
-        let cure = if object.is_none() {
+        let hint = if object.is_none() {
             ": to delete a key, call delete(key)"
         } else {
             ": convert it to text, as with json.dumps() or str()"
         };
-        Err(inconvertible(&object, "str, bytes, int, float or bool", cure))
+        Err(type_error_with_hint(&object, "str, bytes, int, float or bool", hint))
     }
 }
 
-/// The bytes of a `str`. Surrogates stand for bytes that are not UTF-8.
-fn text(object: &Bound<'_, PyAny>) -> PyResult<Word> {
+/// Encodes a `str` as UTF-8. Surrogate escapes become the invalid bytes that they stand for.
+fn text(object: &Bound<'_, PyAny>) -> PyResult<Key> {
     match object.extract() {
-        Ok(text) => Ok(Word::Text(text)),
+        Ok(text) => Ok(Key::Text(text)),
         Err(_) => escaped(object),
     }
 }
 
 #[cold]
-fn escaped(object: &Bound<'_, PyAny>) -> PyResult<Word> {
+fn escaped(object: &Bound<'_, PyAny>) -> PyResult<Key> {
     let bytes = object.call_method1("encode", ("utf-8", "surrogateescape"))?;
-    Ok(Word::Bytes(bytes.extract()?))
+    Ok(Key::Bytes(bytes.extract()?))
 }
 
-/// The bytes of an `int` or of an object with bytes. `None`: the object is neither.
-fn other(object: &Bound<'_, PyAny>) -> PyResult<Option<Word>> {
+/// Converts an `int` or a bytes-like object. Returns `None` for all other types.
+fn int_or_bytes(object: &Bound<'_, PyAny>) -> PyResult<Option<Key>> {
     if is_int(object) {
         return number::<PyInt>(object).map(Some);
     }
-    Ok(object.extract().ok().map(Word::Bytes))
+    Ok(object.extract().ok().map(Key::Bytes))
 }
 
-/// The text of a number. The class `T` itself returns it, because a subclass such as `IntEnum`
-/// returns a name.
-fn number<T: PyTypeInfo>(object: &Bound<'_, PyAny>) -> PyResult<Word> {
+/// Formats a number with the `__repr__` of its base class `T`. The object's own `__repr__` is not
+/// used, because a subclass such as `IntEnum` returns a name.
+fn number<T: PyTypeInfo>(object: &Bound<'_, PyAny>) -> PyResult<Key> {
     let text = object.py().get_type::<T>().call_method1("__repr__", (object,))?;
-    text.extract().map(Word::Text)
+    text.extract().map(Key::Text)
 }
 
 /// An `int` from 0 to 2⁶⁴−1.
 pub(crate) struct Unsigned(pub(crate) u64);
 
 impl Unsigned {
-    /// The number as a size. A size beyond the address space means "no limit".
+    /// Returns the number as a size. It saturates at `usize::MAX`, which means "no limit".
     pub(crate) fn size(&self) -> usize {
         usize::try_from(self.0).unwrap_or(usize::MAX)
     }
@@ -157,65 +158,65 @@ impl FromPyObject<'_, '_> for Unsigned {
 
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         if !is_int(&object) {
-            return Err(unexpected(&object, "int"));
+            return Err(type_error(&object, "int"));
         }
         let number = object.extract::<u64>().map(Unsigned);
         number.map_err(|_| PyValueError::new_err("expected an int from 0 to 2**64 - 1"))
     }
 }
 
-/// A time in seconds, from an `int` or a `float`.
+/// A duration, from an `int` or a `float` in seconds.
 pub(crate) struct Seconds(pub(crate) Duration);
 
 impl FromPyObject<'_, '_> for Seconds {
     type Error = PyErr;
 
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
-        let seconds: f64 = object.extract().map_err(|_| unexpected(&object, "seconds"))?;
+        let seconds: f64 = object.extract().map_err(|_| type_error(&object, "seconds"))?;
         Duration::try_from_secs_f64(seconds)
             .map(Seconds)
-            .map_err(|_| PyValueError::new_err("expected a number of seconds, from 0 on"))
+            .map_err(|_| PyValueError::new_err("expected a non-negative number of seconds"))
     }
 }
 
-/// A list of texts, such as addresses.
-pub(crate) struct Texts(pub(crate) Vec<String>);
+/// A list of strings, such as addresses.
+pub(crate) struct StringList(pub(crate) Vec<String>);
 
-impl FromPyObject<'_, '_> for Texts {
+impl FromPyObject<'_, '_> for StringList {
     type Error = PyErr;
 
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         let text = |item: PyResult<Bound<'_, PyAny>>| {
             let item = item?;
-            item.extract().map_err(|_| unexpected(&item, "str"))
+            item.extract().map_err(|_| type_error(&item, "str"))
         };
-        items(&object, "a list of str")?.map(text).collect::<PyResult<_>>().map(Texts)
+        items(&object, "a list of str")?.map(text).collect::<PyResult<_>>().map(StringList)
     }
 }
 
-/// The items of an iterable object. A `str` and `bytes` are iterable too, but then the program has
-/// forgotten to make a list.
+/// Returns an iterator over a list argument. Refuses a single `str` or `bytes`: both are iterable,
+/// but the caller almost certainly forgot the list around them.
 pub(crate) fn items<'py>(
     object: &Bound<'py, PyAny>,
     expected: &str,
 ) -> PyResult<Bound<'py, PyIterator>> {
     let is_one = object.is_instance_of::<PyString>() || object.is_instance_of::<PyBytes>();
     let items = object.try_iter().ok().filter(|_| !is_one);
-    items.ok_or_else(|| unexpected(object, expected))
+    items.ok_or_else(|| type_error(object, expected))
 }
 
-/// An argument that can be missing. `None` is a value of its own.
-pub(crate) struct Given<'py>(pub(crate) Option<Bound<'py, PyAny>>);
+/// An optional argument for which passing Python's `None` differs from omitting it.
+pub(crate) struct Omittable<'py>(pub(crate) Option<Bound<'py, PyAny>>);
 
-impl<'py> FromPyObject<'_, 'py> for Given<'py> {
+impl<'py> FromPyObject<'_, 'py> for Omittable<'py> {
     type Error = PyErr;
 
     fn extract(object: Borrowed<'_, 'py, PyAny>) -> PyResult<Self> {
-        Ok(Given(Some(object.to_owned())))
+        Ok(Omittable(Some(object.to_owned())))
     }
 }
 
-/// The path of a file, from a `str` or an `os.PathLike` with one.
+/// A non-empty file path, from a `str` or an `os.PathLike[str]`.
 pub(crate) struct FilePath(pub(crate) OsString);
 
 impl FromPyObject<'_, '_> for FilePath {
@@ -224,35 +225,35 @@ impl FromPyObject<'_, '_> for FilePath {
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         let path = object.py().import("os")?.call_method1("fspath", (object,))?;
         if !path.is_instance_of::<PyString>() {
-            let cure = ": convert it with os.fsdecode()";
-            return Err(inconvertible(&path, "a path as str or os.PathLike[str]", cure));
+            let hint = ": convert it with os.fsdecode()";
+            return Err(type_error_with_hint(&path, "a path as str or os.PathLike[str]", hint));
         }
         let path: OsString = path.extract()?;
         if path.is_empty() {
-            return Err(PyValueError::new_err("expected a path, not an empty one"));
+            return Err(PyValueError::new_err("expected a non-empty path"));
         }
         Ok(FilePath(path))
     }
 }
 
-/// Whether the object is an `int`. In Python, a `bool` is an `int` too. But a program that passes
-/// `True` as a key or as a size has made a mistake.
+/// Returns whether the object is an `int` but not a `bool`. In Python, `bool` is a subclass of
+/// `int`, but `True` as a key or as a size is a mistake.
 fn is_int(object: &Bound<'_, PyAny>) -> bool {
     object.is_instance_of::<PyInt>() && !object.is_instance_of::<PyBool>()
 }
 
-/// The error for an argument of a wrong type.
-pub(crate) fn unexpected(object: &Bound<'_, PyAny>, expected: &str) -> PyErr {
-    inconvertible(object, expected, "")
+/// Returns the `TypeError` for an argument of the wrong type.
+pub(crate) fn type_error(object: &Bound<'_, PyAny>, expected: &str) -> PyErr {
+    type_error_with_hint(object, expected, "")
 }
 
-/// As [`unexpected`], with a text that says what to do.
-fn inconvertible(object: &Bound<'_, PyAny>, expected: &str, cure: &str) -> PyErr {
+/// Like [`type_error`], but appends a hint on how to fix the call.
+fn type_error_with_hint(object: &Bound<'_, PyAny>, expected: &str, hint: &str) -> PyErr {
     let name = object.get_type().name().map_or_else(|_| "?".into(), |name| name.to_string());
-    PyTypeError::new_err(format!("expected {expected}, not {name}{cure}"))
+    PyTypeError::new_err(format!("expected {expected}, not {name}{hint}"))
 }
 
-/// `True` or `False`.
+/// Returns the Python spelling of a `bool`.
 pub(crate) const fn repr(value: bool) -> &'static str {
     if value { "True" } else { "False" }
 }

@@ -6,11 +6,11 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{PyString, PyTuple, PyType};
 
-use crate::text::Form;
+use crate::text::OutputType;
 
 pub(crate) fn object<'py>(
     py: Python<'py>,
-    form: Form,
+    output: OutputType,
     change: &Change<'_>,
 ) -> PyResult<Bound<'py, PyAny>> {
     static SET: PyOnceLock<Py<PyType>> = PyOnceLock::new();
@@ -26,14 +26,15 @@ pub(crate) fn object<'py>(
     let origin = change.origin();
     let fields = (
         PyString::intern(py, change.name()),
-        form.object(py, origin.participant)?,
-        change.key().map(|key| form.own(key)),
-        change.value().map(|value| form.own(value)),
+        output.object(py, origin.participant)?,
+        change.key().map(|key| output.copy(key)),
+        change.value().map(|value| output.copy(value)),
         origin.version,
         origin.generation,
         origin.is_shared,
     );
-    // The classes are named tuples. Their own `__new__` is written in Python, and takes longer.
+    // The classes are named tuples. `tuple.__new__` is faster than their own `__new__`, which is
+    // written in Python.
     let new =
         NEW.get_or_try_init(py, || py.get_type::<PyTuple>().getattr("__new__").map(Bound::unbind))?;
     new.bind(py).call1((class, fields))

@@ -6,102 +6,104 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedStr;
 use pyo3::types::PyDict;
 
-use crate::argument::{Unsigned, Word};
-use crate::error::Fault;
+use crate::argument::{Key, Unsigned};
+use crate::error::CallError;
 use crate::secrets::Secrets;
 use crate::state::State;
-use crate::text::Form;
+use crate::text::OutputType;
 
 /// The keyword arguments of `Host(...)` and `Host.restore(...)`.
 pub(crate) struct Options {
     pub(crate) config: Config,
     pub(crate) process: Process,
     pub(crate) state: State,
-    pub(crate) form: Form,
+    pub(crate) output: OutputType,
 }
 
 impl Options {
-    /// Read the keyword arguments of the function named `call`. Options that are missing have the
-    /// defaults of the library.
+    /// Parses the keyword arguments of the Python function named `call`. Missing options keep their
+    /// defaults.
     pub(crate) fn new(call: &str, arguments: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
         let mut options = plasmid::Options::default();
-        let (mut state, mut form) = (State::default(), Form::Text);
+        let (mut state, mut output) = (State::default(), OutputType::Text);
         for (name, value) in arguments.into_iter().flatten() {
             let name: String = name.extract()?;
-            let note = |error| noted(value.py(), error, format!("while processing '{name}'"));
+            let note = |error| with_note(value.py(), error, format!("while processing '{name}'"));
             match &*name {
                 "state" => {
                     state = value.extract::<Option<State>>().map_err(note)?.unwrap_or_default();
                 }
                 "cluster" => {
-                    let cluster = value.extract::<Option<Word>>().map_err(note)?;
+                    let cluster = value.extract::<Option<Key>>().map_err(note)?;
                     options.config.cluster = cluster.as_deref().unwrap_or_default().to_vec();
                 }
                 "secrets" => {
                     let secrets = value.extract::<Option<Secrets>>().map_err(note)?;
                     options.config.secrets = secrets.map_or_else(Vec::new, |secrets| secrets.0);
                 }
-                // By default, the host draws these.
+                // `None` selects the default, which the library generates.
                 "seed" | "nonce" | "generation" if value.is_none() => {}
                 "history" | "relaxed" => {
-                    let cure = ": pass state=LocalState(history=...) or DurableState(path, ...)";
-                    return Err(unknown(call, &name, cure));
+                    let hint = ": pass state=LocalState(history=...) or DurableState(path, ...)";
+                    return Err(unknown_option(call, &name, hint));
                 }
-                _ => set(call, &mut options, &mut form, &name, &value)?,
+                _ => set(call, &mut options, &mut output, &name, &value)?,
             }
         }
         options.config.state = state.local();
-        let process = options.process().map_err(Fault::from)?;
-        Ok(Options { config: options.config, process, state, form })
+        let process = options.process().map_err(CallError::from)?;
+        Ok(Options { config: options.config, process, state, output })
     }
 }
 
-/// Read the keyword arguments of `Node(...)` that its signature does not name.
+/// Parses the `**options` of `Node(...)`.
 pub(crate) fn node_options(
     arguments: Option<&Bound<'_, PyDict>>,
-) -> PyResult<(plasmid::Options, Form)> {
+) -> PyResult<(plasmid::Options, OutputType)> {
     let config = NodeOptions::default().config;
-    let (mut options, mut form) = (plasmid::Options { config, ..Default::default() }, Form::Text);
+    let (mut options, mut output) =
+        (plasmid::Options { config, ..Default::default() }, OutputType::Text);
     for (name, value) in arguments.into_iter().flatten() {
         let name: String = name.extract()?;
         match &*name {
-            "state" => return Err(unknown("Node", &name, ": pass path=...")),
-            // A node chooses these.
-            "seed" | "nonce" | "generation" => return Err(unknown("Node", &name, "")),
-            _ => set("Node", &mut options, &mut form, &name, &value)?,
+            "state" => return Err(unknown_option("Node", &name, ": pass path=...")),
+            // A node always generates these values itself.
+            "seed" | "nonce" | "generation" => return Err(unknown_option("Node", &name, "")),
+            _ => set("Node", &mut options, &mut output, &name, &value)?,
         }
     }
-    Ok((options, form))
+    Ok((options, output))
 }
 
-/// Set an option that hosts and nodes have.
+/// Sets an option that is common to hosts and nodes.
 fn set(
     call: &str,
     options: &mut plasmid::Options,
-    form: &mut Form,
+    output: &mut OutputType,
     name: &str,
     value: &Bound<'_, PyAny>,
 ) -> PyResult<()> {
-    let note = |error| noted(value.py(), error, format!("while processing '{name}'"));
+    let note = |error| with_note(value.py(), error, format!("while processing '{name}'"));
     if name == "text" {
         let is_text = value.extract::<bool>().map_err(note)?;
-        *form = if is_text { Form::Text } else { Form::Bytes };
+        *output = if is_text { OutputType::Text } else { OutputType::Bytes };
         return Ok(());
     }
     let Some(words) = plasmid::Options::words(name) else {
-        return Err(unknown(call, name, "; see help(plasmid.Host)"));
+        return Err(unknown_option(call, name, "; see help(plasmid.Host)"));
     };
     let number = number(name, words, value).map_err(note)?;
     options.set(name, number).map_err(|error| PyValueError::new_err(error.to_string()))
 }
 
-/// The error for an option that the function named `call` does not have.
-fn unknown(call: &str, name: &str, cure: &str) -> PyErr {
-    let text = format!("{call}() got an unexpected keyword argument '{name}'{cure}");
+/// Returns the `TypeError` for an unknown keyword argument of the Python function named `call`.
+fn unknown_option(call: &str, name: &str, hint: &str) -> PyErr {
+    let text = format!("{call}() got an unexpected keyword argument '{name}'{hint}");
     PyTypeError::new_err(text)
 }
 
-/// The number that stands for a value of an option: an `int`, a `bool`, or one of the words.
+/// Converts an option's value to the number that `plasmid::Options::set` expects. `words` lists the
+/// allowed choices, and is empty for a numeric option.
 fn number(name: &str, words: &[&str], value: &Bound<'_, PyAny>) -> PyResult<u64> {
     match words {
         [] => Ok(value.extract::<Unsigned>()?.0),
@@ -119,14 +121,14 @@ pub(crate) const fn rounds(one_round: bool) -> Rounds {
     if one_round { Rounds::One } else { Rounds::Many }
 }
 
-/// The status of that name. `None` stands for all of them.
+/// Parses the argument `status`. `None` selects every status.
 pub(crate) fn status(name: Option<&str>) -> PyResult<Option<Status>> {
     let all = [Status::Present, Status::Left, Status::Evicted];
     let names = all.map(Status::name);
     name.map(|name| Ok(all[position("status", &names, name)?])).transpose()
 }
 
-/// The position of a word that a program has chosen.
+/// Returns the index of `chosen` in `words`, or a `ValueError` that lists the choices.
 fn position(option: &str, words: &[&str], chosen: &str) -> PyResult<usize> {
     words.iter().position(|word| *word == chosen).ok_or_else(|| {
         let words: Vec<String> = words.iter().map(|word| format!("'{word}'")).collect();
@@ -134,7 +136,8 @@ fn position(option: &str, words: &[&str], chosen: &str) -> PyResult<usize> {
     })
 }
 
-/// Add a note to an error. PyO3 adds such notes for the arguments that it reads itself.
-pub(crate) fn noted(py: Python<'_>, error: PyErr, note: String) -> PyErr {
+/// Adds a note (`__notes__`) to an exception, as PyO3 does for the arguments that it converts
+/// itself.
+pub(crate) fn with_note(py: Python<'_>, error: PyErr, note: String) -> PyErr {
     error.value(py).call_method1("add_note", (note,)).err().unwrap_or(error)
 }

@@ -1,5 +1,5 @@
-//! Errors as Python exceptions. The classes are defined in Python (`plasmid/errors.py`), because
-//! some of them are a `ValueError` too.
+//! Conversion of errors to Python exceptions. The classes are defined in Python
+//! (`plasmid/errors.py`), because some have a second base class such as `ValueError`.
 
 use std::path::PathBuf;
 
@@ -27,31 +27,31 @@ import_exception!(plasmid.errors, UnknownParticipantError);
 import_exception!(plasmid.errors, UnknownSecretError);
 import_exception!(plasmid.errors, UnsealedError);
 
-/// Why a call has failed. Threads that do not hold the interpreter can use this.
-pub(crate) enum Fault {
+/// The error of a call, before its conversion to an exception. It can be used without the GIL.
+pub(crate) enum CallError {
     Host(Error),
     /// Another thread is using the same stream.
     Busy,
 }
 
-impl From<Error> for Fault {
+impl From<Error> for CallError {
     fn from(error: Error) -> Self {
-        Fault::Host(error)
+        CallError::Host(error)
     }
 }
 
-impl From<core::Error> for Fault {
+impl From<core::Error> for CallError {
     fn from(error: core::Error) -> Self {
-        Fault::Host(error.into())
+        CallError::Host(error.into())
     }
 }
 
-impl From<Fault> for PyErr {
-    fn from(fault: Fault) -> Self {
-        let error = match fault {
-            Fault::Host(Error::Host(error)) => return refused(error),
-            Fault::Host(error) => error,
-            Fault::Busy => {
+impl From<CallError> for PyErr {
+    fn from(error: CallError) -> Self {
+        let error = match error {
+            CallError::Host(Error::Host(error)) => return core_exception(error),
+            CallError::Host(error) => error,
+            CallError::Busy => {
                 return BusyError::new_err(
                     "another thread is using this stream: use it in one thread",
                 );
@@ -78,7 +78,7 @@ impl From<Fault> for PyErr {
     }
 }
 
-fn refused(error: core::Error) -> PyErr {
+fn core_exception(error: core::Error) -> PyErr {
     let text = error.to_string();
     match error {
         core::Error::Malformed(_) => DecodeError::new_err(text),

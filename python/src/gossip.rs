@@ -1,4 +1,4 @@
-//! The methods of a host that talk to peers, and the counters of what the host has noticed.
+//! The methods of `Host` that exchange messages with peers, and the related counters.
 
 use pyo3::prelude::*;
 use pyo3::types::{IntoPyDict, PyDict};
@@ -6,7 +6,7 @@ use pyo3::types::{IntoPyDict, PyDict};
 use crate::answer::answer;
 use crate::argument::{Bytes, Unsigned};
 use crate::config;
-use crate::error::Fault;
+use crate::error::CallError;
 use crate::host::Host;
 use crate::secrets::Secrets;
 use crate::stream::{Exchange, Stream};
@@ -14,26 +14,29 @@ use crate::threads::Locked;
 
 #[pymethods]
 impl Host {
-    /// Begin a round: returns a message of at most `budget` bytes for a random peer. It may get
-    /// lost. Without a budget, `message_bytes` is the limit.
+    /// Start a round, and return its first message. Send the message to a random peer.
+    ///
+    /// The message has at most `budget` bytes (by default, the limit `message_bytes`). Losing it
+    /// does no harm.
     ///
     /// Raises `BudgetError` if the budget is below 512, or below 545 if the host has secrets.
     #[pyo3(signature = (budget=None))]
-    fn initiate(&self, py: Python<'_>, budget: Option<Unsigned>) -> Result<Vec<u8>, Fault> {
-        self.host.long(py, |host| Ok(host.initiate(size(budget))?))
+    fn initiate(&self, py: Python<'_>, budget: Option<Unsigned>) -> Result<Vec<u8>, CallError> {
+        self.host.detached(py, |host| Ok(host.initiate(budget_bytes(budget))?))
     }
 
-    /// Receive a message. Returns the answer to send back, which has at most `budget` bytes and is
-    /// empty if the round is over. With a budget of 0, the host applies the message and returns no
-    /// answer. Without a budget, `message_bytes` is the limit.
+    /// Handle a message, and return the answer to send back. An empty answer ends the round.
     ///
-    /// If the answer says `again`, the peer has more updates: call `initiate` at once. Messages may
-    /// arrive late, twice or in any order. Empty `data` does nothing, and the answer is empty.
+    /// The answer has at most `budget` bytes (by default, the limit `message_bytes`). With a budget
+    /// of 0, the host applies the message and returns an empty answer.
+    ///
+    /// If `answer.again` is true, the peer has more updates: call `initiate` immediately. Messages
+    /// may arrive late, twice or in any order. Empty `data` is ignored and gets an empty answer.
     ///
     /// Raises `DecodeError` if `data` is not a message, `ForeignError` if it comes from another
-    /// cluster, `LimitError` if it has more than `message_bytes`, and `BudgetError` as `initiate`
-    /// does. If the host has secrets, it also raises `UnsealedError` and `UnknownSecretError`. Then
-    /// nothing has changed.
+    /// cluster, `LimitError` if it exceeds `message_bytes`, and `BudgetError` as `initiate` does.
+    /// Raises `UnsealedError` or `UnknownSecretError` if the secrets of the two hosts do not match.
+    /// After an error, the host's state is unchanged.
     #[pyo3(signature = (data, budget=None))]
     fn receive<'py>(
         &self,
@@ -45,46 +48,48 @@ impl Host {
             self.host.check_open()?;
             return answer(py, &plasmid::Answer::default());
         }
-        let received = self.host.long(py, |host| Ok(host.receive(&data, size(budget))?))?;
-        self.host.report_news(py);
+        let received =
+            self.host.detached(py, |host| Ok(host.receive(&data, budget_bytes(budget))?))?;
+        self.host.log_new_warnings(py);
         answer(py, &received)
     }
 
-    /// The budget that the last answer of this host would have needed for its largest update. 0 if
-    /// no update was too large. A larger update is sent in pieces, over several rounds.
+    /// The budget in bytes that the host's last answer would have needed to hold its largest
+    /// update, or 0 if no update was too large.
+    ///
+    /// An update that exceeds the budget is still sent, in fragments over several rounds.
     #[getter]
-    fn room_needed(&self, py: Python<'_>) -> Result<usize, Fault> {
+    fn room_needed(&self, py: Python<'_>) -> Result<usize, CallError> {
         self.host.read(py, |host| host.room_needed())
     }
 
-    /// The number of messages that brought news of another process under this host's id.
+    /// The number of received messages that revealed another process using this host's id.
     #[getter]
-    fn conflicts(&self, py: Python<'_>) -> Result<u64, Fault> {
+    fn conflicts(&self, py: Python<'_>) -> Result<u64, CallError> {
         self.host.read(py, |host| host.conflicts())
     }
 
-    /// The number of times that the host could not apply new updates of some participant: earlier
-    /// updates were missing, or a limit was reached. The host asks for them again.
+    /// The number of times that the host could not apply a participant's updates, because earlier
+    /// updates were missing or a limit was reached. The host requests skipped updates again.
     #[getter]
-    fn skipped(&self, py: Python<'_>) -> Result<u64, Fault> {
+    fn skipped(&self, py: Python<'_>) -> Result<u64, CallError> {
         self.host.read(py, |host| host.skipped())
     }
 
-    /// The number of departed participants that the host has forgotten, because there were
-    /// more than `departed`.
+    /// The number of departed (left or evicted) participants that the host has forgotten to stay
+    /// within the limit `departed`.
     #[getter]
-    fn forgotten(&self, py: Python<'_>) -> Result<u64, Fault> {
+    fn forgotten(&self, py: Python<'_>) -> Result<u64, CallError> {
         self.host.read(py, |host| host.view().forgotten())
     }
 
     /// Replace the secrets of the host while it runs. From now on, the host refuses messages that
     /// are not sealed.
     ///
-    /// To replace an old secret by a new one, call this three times on every host, with
-    /// `[old, new]`, `[new, old]` and `[new]`. Finish each step on all hosts before you begin the
-    /// next one.
-    fn set_secrets(&self, py: Python<'_>, secrets: Secrets) -> Result<(), Fault> {
-        self.host.long(py, |host| Ok(host.set_secrets(secrets.0)?))
+    /// To rotate a secret, call this three times on every host, with `[old, new]`, `[new, old]` and
+    /// `[new]`. Finish each step on all hosts before you start the next one.
+    fn set_secrets(&self, py: Python<'_>, secrets: Secrets) -> Result<(), CallError> {
+        self.host.detached(py, |host| Ok(host.set_secrets(secrets.0)?))
     }
 
     /// The number of messages that the host has refused, by reason: `"malformed"`, `"foreign"`
@@ -102,30 +107,36 @@ impl Host {
         counts.into_py_dict(py)
     }
 
-    /// The initiator's end of a connection, such as a TCP connection. With `one_round`,
-    /// the stream ends after a single round. Without, it has any number of rounds, and each
-    /// `gossip()` asks for one.
+    /// Create the initiator's end of a byte stream, such as a TCP connection.
+    ///
+    /// With `one_round`, the stream ends after a single round. Otherwise each call of
+    /// `Stream.gossip` requests a round.
     ///
     /// With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
     /// do.
     #[pyo3(signature = (one_round=true, mode="pull"))]
     fn create_stream(&self, py: Python<'_>, one_round: bool, mode: &str) -> PyResult<Stream> {
         let mode = config::mode(mode)?;
-        let stream =
-            self.host.long(py, |host| Ok(host.create_stream(config::rounds(one_round), mode)?))?;
+        let stream = self
+            .host
+            .detached(py, |host| Ok(host.create_stream(config::rounds(one_round), mode)?))?;
         Ok(Stream { host: self.host.clone(), stream: Locked::new(stream) })
     }
 
-    /// The responder's end of a connection. With `one_round`, it answers a single round.
-    /// Without, it answers rounds until the connection ends.
+    /// Create the responder's end of a byte stream, such as a TCP connection.
+    ///
+    /// With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
+    /// connection ends.
     #[pyo3(signature = (one_round=true))]
-    fn exchange(&self, py: Python<'_>, one_round: bool) -> Result<Exchange, Fault> {
-        let exchange = self.host.long(py, |host| Ok(host.exchange(config::rounds(one_round))?))?;
+    fn exchange(&self, py: Python<'_>, one_round: bool) -> Result<Exchange, CallError> {
+        let exchange =
+            self.host.detached(py, |host| Ok(host.exchange(config::rounds(one_round))?))?;
         Ok(Exchange { host: self.host.clone(), exchange: Locked::new(exchange) })
     }
 }
 
-/// The host itself limits every budget to `message_bytes`.
-fn size(budget: Option<Unsigned>) -> usize {
+/// Returns the budget in bytes. The default can be `usize::MAX`, because the host caps every budget
+/// at `message_bytes`.
+fn budget_bytes(budget: Option<Unsigned>) -> usize {
     budget.map_or(usize::MAX, |budget| budget.size())
 }

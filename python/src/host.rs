@@ -1,4 +1,4 @@
-//! The host as a Python class: how a program makes and closes it. The other methods are in
+//! The class `Host`: its constructors, `close` and basic attributes. The other methods are in
 //! [`write`](crate::write), [`read`](crate::read) and [`gossip`](crate::gossip).
 
 use plasmid::Status;
@@ -6,22 +6,22 @@ use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 
-use crate::argument::{Bytes, Word};
-use crate::config::{Options, noted};
-use crate::error::Fault;
+use crate::argument::{Bytes, Key};
+use crate::config::{Options, with_note};
+use crate::error::CallError;
 use crate::state::State;
-use crate::text::Form;
-use crate::threads::{HostHandle, catch};
+use crate::text::OutputType;
+use crate::threads::{HostHandle, catch_panic};
 
-/// One participant's map, and copies of the maps of all others.
+/// One participant's map, and copies of the maps of all other participants.
 ///
 /// A host owns one map, which only it can write (`host[key] = value`). It receives the maps of the
 /// other participants from its peers (`host.get(key, participant=id)`). Ids, keys and values are
-/// text. Numbers and bools become text too (`17`, `0.5`, `true`). So after `host["ready"] = False`,
-/// compare with `"true"`: the text `"false"` is true in an `if`.
+/// strings. Numbers and bools are converted to strings (`"17"`, `"0.5"`, `"true"`). To test a bool,
+/// compare it with `"true"`, because the string `"false"` is truthy.
 ///
-/// The host of a `plasmid.Node` gossips by itself. Any other host needs a program that carries its
-/// messages. Two hosts bring each other up to date in a round of two to four messages. Continue
+/// The host of a `plasmid.Node` gossips automatically. For any other host, your program transports
+/// the messages. Two hosts bring each other up to date in a round of two to four messages. Continue
 /// until the answer is empty:
 ///
 ///     message = a.initiate()
@@ -31,90 +31,92 @@ use crate::threads::{HostHandle, catch};
 /// Every host can write the map `shared`, which belongs to no participant:
 /// `host.shared["flag"] = "on"`. The newest write wins at every host.
 ///
-/// Any thread can use a host at any time. If a call raises an exception, nothing has changed,
-/// except after a `StoreError` (see there).
+/// A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
+/// is a `StoreError`.
 ///
-/// Call `tick` about once a second, as a node does. Without it, keys do not expire, ages are
-/// unknown, and silent participants are not evicted. Everything else works.
+/// Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
+/// and `staleness` are unknown, and silent participants are not evicted. Everything else works.
 ///
-/// An update that is larger than the budget of a round is sent in pieces, over several rounds.
-/// Later updates of the same participant wait for it.
+/// An update that exceeds the budget (the maximum size of a message) is sent in fragments, over
+/// several rounds. Later updates of the same participant wait for it.
 ///
-/// With `state=DurableState(path)`, the host keeps its map in a file, and continues after a
+/// With `state=DurableState(path)`, the host stores its map in a file, so the map survives a
 /// restart.
 ///
-/// A host belongs to the process that made it. In a forked child, only reading works, and
-/// everything else raises `ConflictError`. Make a host with another id there.
+/// A host belongs to the process that created it. In a forked child, the host is read-only, and all
+/// other calls raise `ConflictError`. Create a host with another id in the child.
 ///
 /// Arguments:
 ///
 /// - `id`: the id of this participant: 1 to 128 bytes, unique in the cluster.
-/// - `text`: whether the host returns ids, keys and values as `str`, or as `bytes`. A `str`
-///   contains bytes that are not UTF-8 as surrogates, as the names of files do in Python. Passed
-///   back, it means the same bytes. But `print(value)` and `value.encode()` can then raise
-///   `UnicodeEncodeError`. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do.
-///   Messages, cursors and snapshots are always bytes.
+/// - `text`: whether the host returns ids, keys and values as `str` (the default) or as `bytes`.
+///   Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str` back
+///   preserves its bytes. But `print(value)` and `value.encode()` can raise `UnicodeEncodeError`
+///   for it. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do. Messages,
+///   cursors and snapshots are always `bytes`.
 /// - `cluster`: the name of the cluster. A host refuses messages from other clusters.
-/// - `secrets`: a list of secrets that the hosts of the cluster share, each as the text that
-///   `plasmid.new_secret()` returns, or as 32 bytes. The host seals its messages with the first
-///   one, and opens messages that were sealed with any of them. It refuses all others. The smallest
-///   budget is 545 bytes then.
-/// - `accept_unsealed`: whether a host with secrets also accepts messages that are not sealed. Its
-///   answers to them are not sealed either, so strangers can still read and write everything. Use
-///   this while a running cluster begins to use secrets.
+/// - `secrets`: a list of secrets that the hosts of the cluster share. Each is a string from
+///   `plasmid.new_secret()`, or 32 bytes. The host seals (encrypts and authenticates) its messages
+///   with the first secret, and accepts only messages sealed with one of the secrets. With secrets,
+///   the minimum budget is 545 bytes.
+/// - `accept_unsealed`: whether a host with secrets also accepts unsealed messages. Its answers to
+///   them are unsealed too, so senders without the secret can still read and write everything. Use
+///   this while you introduce secrets in a running cluster.
 /// - `state`: `LocalState(history=False)` keeps only the newest value of each key.
 ///   `DurableState(path)` keeps the host in a file.
 /// - `ordering`: which updates go first when a message cannot hold all of them: those of the
 ///   participant with the most pending updates (`"depth"`), or the oldest one of every participant
 ///   (`"breadth"`).
-/// - `compression`: whether large messages on streams are compressed. Both ends must have this
-///   option. Do not use it if strangers can choose some of the values: the size of a sealed message
-///   then shows them whether another value in it is like theirs.
-/// - `pad_datagrams`: whether the host answers a datagram with at most three times its bytes, so
-///   that nobody can use it to flood others. A message is a datagram if its budget is at most
-///   65,535 bytes. All hosts of the cluster must have the same value. If it is true, they pad the
-///   datagrams that ask for something, at most to a third of their budget, and do not answer
-///   shorter ones.
-/// - `auto_compact`: whether the host removes its own tombstones and replaced values by itself:
-///   when they take more than half of its map and the peers no longer need them, when they take
-///   four times the rest, or when they are old. Otherwise only `compact` does so.
-/// - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones (3,600,000, which is an
-///   hour). 0: never.
-/// - `evict_after_ms`: the host evicts participants that nobody has heard of for this long. 0, the
-///   default: never. This needs at least four ticks in that time, and can take up to four times as
-///   long. With N hosts that each begin a round every R ms, news is about N/4 × R ms old. Choose at
-///   least ten times that.
+/// - `compression`: whether large messages on streams are compressed. Both ends must enable it. Do
+///   not use it if an attacker can choose some of the values: the size of a sealed message then
+///   reveals whether another value in it resembles the attacker's.
+/// - `pad_datagrams`: whether the answer to a datagram is limited to three times the datagram's
+///   size, which prevents amplification attacks. A message is a datagram if its budget is at most
+///   65,535 bytes. If true (the default), hosts pad their requests to at most a third of the
+///   budget, and do not answer requests that are too short. All hosts of the cluster must use the
+///   same value.
+/// - `auto_compact`: whether the host removes its own tombstones (records of deleted keys) and
+///   replaced values automatically. It does so when they use more than half of its map and no peer
+///   needs them, when they use four times as much space as the live values, or when tombstones
+///   reach `tombstone_age_ms`. If false, only `compact` removes them.
+/// - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones. The default is
+///   3,600,000 (an hour). 0 means never.
+/// - `evict_after_ms`: the host evicts participants that no host has heard from for this long. The
+///   default is 0, which means never. Eviction needs at least four ticks in that period, and can
+///   take up to four periods. With N hosts that each start a round every R ms, the last sign of
+///   life of a running host is about N/4 × R ms old. Choose at least ten times that.
 /// - `generation_ahead_ms`: the host refuses generations that are further ahead of its clock than
-///   this (31,536,000,000, which is a year). 0: it refuses only those after the year 4199.
-/// - limits: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16 MiB), `participants`
-///   (65,536), `keys_per_participant` (131,072), `participant_bytes` (256 MiB), `state_bytes` (1
-///   GiB), `fragment_bytes` (64 MiB of updates that arrive in pieces), `departed` (16,384
-///   participants that left or were evicted), `shared_keys` (65,536 shared keys without an end),
-///   and `change_records` (65,536 changes remembered for readers of `changes`). Give all hosts of a
-///   cluster the same limits.
+///   this. The default is 31,536,000,000 (a year). With 0, it refuses only generations after the
+///   year 4199.
+/// - limits, with their defaults: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16
+///   MiB), `participants` (65,536), `keys_per_participant` (131,072), `participant_bytes` (256
+///   MiB), `state_bytes` (1 GiB), `fragment_bytes` (64 MiB of partly received updates), `departed`
+///   (16,384 participants that left or were evicted), `shared_keys` (65,536 shared keys without a
+///   TTL), and `change_records` (65,536 changes remembered for readers of `changes`). Give all
+///   hosts of a cluster the same limits.
 ///
 /// These arguments are for tests:
 ///
-/// - `digests`: how the host describes what it holds: as a digest or as a sketch, whichever is
+/// - `digests`: how the host describes its state to peers: as a digest or as a sketch, whichever is
 ///   smaller (`"smallest"`), always as a digest (`"plain"`), or as a sketch whenever one fits
-///   (`"sketch"`). Every host understands both.
+///   (`"sketch"`). Every host can read both.
 /// - `seed`: the seed of every random choice in the host. By default, a random number.
-/// - `nonce`: a number that tells this process from others with the same id. By default, a random
-///   number.
+/// - `nonce`: a number that distinguishes this process from others with the same id. By default, a
+///   random number.
 /// - `generation`: a number below 2**63 that grows each time the participant starts without its
 ///   earlier state. By default, the milliseconds since 1970 × 2**16, plus 16 random bits. A host
 ///   that continues from its file keeps its earlier generation.
 ///
 /// Raises `LimitError` if the id, the generation or a limit is out of range, and `OSError` if the
-/// system has no random numbers. If there is a file, it also raises `InUseError` (another host has
-/// the file open), `ForeignError` (the file belongs to another participant or cluster),
-/// `DamagedError` (the file is damaged, or not a file of plasmid) and `StoreError` (the system
-/// refuses to read or write it). The file is not changed then.
+/// operating system provides no random numbers. With a file, it also raises `InUseError` (another
+/// host has the file open), `ForeignError` (the file belongs to another participant or cluster),
+/// `DamagedError` (the file is damaged, or not a plasmid file) and `StoreError` (an I/O error).
+/// These errors leave the file unchanged.
 #[pyclass(frozen, generic, mapping, module = "plasmid._native")]
 pub(crate) struct Host {
     pub(crate) host: HostHandle,
     pub(crate) state: State,
-    pub(crate) form: Form,
+    pub(crate) output: OutputType,
 }
 
 #[pymethods]
@@ -123,58 +125,63 @@ impl Host {
     #[pyo3(signature = (id, **options))]
     // help() shows these defaults.
     #[pyo3(text_signature = "(id, *, text=True, cluster='', state=None, **options)")]
-    fn new(py: Python<'_>, id: Word, options: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
-        let Options { config, process, state, form } = Options::new("Host", options)?;
+    fn new(py: Python<'_>, id: Key, options: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
+        let Options { config, process, state, output } = Options::new("Host", options)?;
         let host = match &state {
             State::Local(_) => {
-                catch(|| Ok(plasmid::core::Host::new(&id, process, config)?.into()))?
+                catch_panic(|| Ok(plasmid::core::Host::new(&id, process, config)?.into()))?
             }
             State::Durable(file) => {
                 let open =
                     || Ok(plasmid::Host::open(&*id, config, file.file().with_process(process))?);
-                py.detach(|| catch(open))?
+                py.detach(|| catch_panic(open))?
             }
         };
-        Ok(Host { host: host.into(), state, form })
+        Ok(Host { host: host.into(), state, output })
     }
 
-    /// Make a host from a `snapshot`. It has the id, the map and the copies of the earlier host,
+    /// Create a host from a `snapshot`. It has the id, the map and the copies of the earlier host,
     /// and starts a new generation. Takes the options of `Host(...)`.
     ///
-    /// Changes after the snapshot are lost, also at other hosts: they replace their copies by this
-    /// one. A host that had left is present again, with an empty map. Limits apply only to later
-    /// changes. Cursors of the earlier host are not valid.
+    /// Changes made after the snapshot are lost everywhere, because peers replace their copies with
+    /// the restored map. A host that had left is present again, with an empty map. Limits apply
+    /// only to later changes. Cursors of the earlier host are not valid.
     ///
     /// Raises `DecodeError` if `data` is not a whole snapshot, `ForeignError` if it comes from
     /// another cluster, and `LimitError` as `Host(...)` does.
     #[staticmethod]
     #[pyo3(signature = (data, **options))]
     fn restore(py: Python<'_>, data: Bytes, options: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
-        let Options { config, process, state, form } = Options::new("Host.restore", options)?;
+        let Options { config, process, state, output } = Options::new("Host.restore", options)?;
         if matches!(state, State::Durable(_)) {
             let text = "a restored host is in memory: to have a file, write the snapshot to it and \
                         open it with Host(id, state=DurableState(path))";
-            return Err(noted(py, PyTypeError::new_err(text), "while processing 'state'".into()));
+            return Err(with_note(
+                py,
+                PyTypeError::new_err(text),
+                "while processing 'state'".into(),
+            ));
         }
         let restore = || Ok(plasmid::core::Host::restore(&data, process, config)?.into());
-        let host: plasmid::Host = py.detach(|| catch(restore))?;
-        Ok(Host { host: host.into(), state, form })
+        let host: plasmid::Host = py.detach(|| catch_panic(restore))?;
+        Ok(Host { host: host.into(), state, output })
     }
 
-    /// Close the host. Its file then contains everything, and another host can open it. From now
-    /// on, only reading works, and everything else raises `ClosedError`. A second call does
-    /// nothing. This closes the node of the host too.
+    /// Close the host, and its node if it has one. A second call does nothing.
     ///
-    /// The end of a `with plasmid.Host(...) as host:` block closes the host too. So does Python
-    /// when nothing refers to the host any more, but then you do not see errors.
+    /// A host with a file writes all pending data and releases the file. A closed host is
+    /// read-only: all other calls raise `ClosedError`.
     ///
-    /// Raises `StoreError` if the file cannot be written. The host is closed all the same. Raises
+    /// The host is also closed at the end of its `with` block, and when it is garbage-collected. In
+    /// the latter case, errors are logged instead of raised.
+    ///
+    /// Raises `StoreError` if the file cannot be written, but still closes the host. Raises
     /// `ConflictError` in a forked child.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.close(py)
     }
 
-    fn __enter__(slf: Bound<'_, Self>) -> Result<Bound<'_, Self>, Fault> {
+    fn __enter__(slf: Bound<'_, Self>) -> Result<Bound<'_, Self>, CallError> {
         slf.get().host.check_open()?;
         Ok(slf)
     }
@@ -189,35 +196,35 @@ impl Host {
         _error: &Bound<'_, PyAny>,
         _traceback: &Bound<'_, PyAny>,
     ) -> PyResult<()> {
-        self.host.leave_block(py)
+        self.host.close_unless_forked(py)
     }
 
     /// The id of the host's own participant.
     #[getter]
     pub(crate) fn id<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.form.object(py, &self.host.read(py, |host| host.id().to_vec())?)
+        self.output.object(py, &self.host.read(py, |host| host.id().to_vec())?)
     }
 
     /// The generation of the host's own participant. It grows with `renew`, when the host comes
     /// back after an eviction, and when another process has written under this id.
     #[getter]
-    fn generation(&self, py: Python<'_>) -> Result<u64, Fault> {
+    fn generation(&self, py: Python<'_>) -> Result<u64, CallError> {
         self.host.read(py, |host| host.generation())
     }
 
-    /// The `state` that the host was made with.
+    /// The `state` that the host was created with.
     #[getter]
     fn state(&self) -> State {
         self.state.clone()
     }
 
-    /// The whole host as bytes, for programs with a store of their own. `Host.restore` takes them
-    /// again.
-    fn snapshot(&self, py: Python<'_>) -> Result<Vec<u8>, Fault> {
-        self.host.long(py, |host| Ok(host.snapshot()?))
+    /// Serialise the whole host, for programs that manage their own storage. `Host.restore` creates
+    /// a host from the result.
+    fn snapshot(&self, py: Python<'_>) -> Result<Vec<u8>, CallError> {
+        self.host.detached(py, |host| Ok(host.snapshot()?))
     }
 
-    /// A host is true even if its map is empty, so that `if host:` asks whether there is a host.
+    /// A host is truthy even if its map is empty, so that `if host:` only tests for None.
     #[expect(clippy::unused_self, reason = "Python calls this as a method")]
     const fn __bool__(&self) -> bool {
         true
@@ -230,7 +237,7 @@ impl Host {
             let present = all.iter().filter(|one| one.status() == Status::Present);
             (host.id().to_vec(), version, present.count())
         })?;
-        let id = self.form.object(py, &id)?.repr()?.to_string();
+        let id = self.output.object(py, &id)?.repr()?.to_string();
         Ok(format!("plasmid.Host({id}, max_version={version}, participants={participants})"))
     }
 
@@ -241,9 +248,9 @@ impl Host {
         ))
     }
 
-    /// Panic, so that tests can see how a defect of the library looks.
+    /// Panic, so that tests can check how a bug in the library is reported.
     #[cfg(debug_assertions)]
-    fn _panic(&self, py: Python<'_>) -> Result<(), Fault> {
+    fn _panic(&self, py: Python<'_>) -> Result<(), CallError> {
         self.host.change(py, |_| panic!("a test has asked for this panic"))
     }
 }

@@ -1,4 +1,4 @@
-//! The native half of the Python package `plasmid`: nodes, hosts and streams as Python classes.
+//! The extension module of the Python package `plasmid`: nodes, hosts and streams as classes.
 //!
 //! This crate converts arguments, results and errors. The protocol and the network are in the crate
 //! `plasmid`.
@@ -25,7 +25,7 @@ mod threads;
 mod warning;
 mod write;
 
-/// The native half of the package `plasmid`. Import that package instead.
+/// The extension module of the package `plasmid`. Import the package instead.
 #[pyo3::pymodule]
 mod _native {
     use pyo3::prelude::*;
@@ -56,11 +56,11 @@ mod _native {
     #[pymodule_init]
     fn init(module: &Bound<'_, PyModule>) -> PyResult<()> {
         let py = module.py();
-        // With this, the shared map is an instance of MutableMapping.
+        // Make `isinstance(host.shared, MutableMapping)` true.
         let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
         mapping.call_method1("register", (py.get_type::<SharedMap>(),))?;
-        // After a fork, the hosts of the parent process must not write in the child.
-        // Systems without forks do not have this function.
+        // A forked child must not write to the hosts that it inherits. `os.register_at_fork` is
+        // missing on platforms without `fork`.
         if let Some(register) = py.import("os")?.getattr_opt("register_at_fork")? {
             let was_forked = pyo3::wrap_pyfunction!(crate::was_forked, py)?;
             register.call((), Some(&[("after_in_child", was_forked)].into_py_dict(py)?))?;

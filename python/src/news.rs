@@ -1,23 +1,23 @@
-//! Waiting for changes of a host, and for other hosts.
+//! Blocking waits: for a host to change, and for peers to receive its updates.
 
 use std::time::{Duration, Instant};
 
 use pyo3::prelude::*;
 
 use crate::argument::{Seconds, Unsigned};
-use crate::error::Fault;
+use crate::error::CallError;
 use crate::host::Host;
-use crate::threads::{HostHandle, catch};
+use crate::threads::{HostHandle, catch_panic};
 
-/// On Linux, a signal such as Ctrl-C wakes the main thread at once. Elsewhere, Python handles the
-/// signal after this time at the latest.
-const SIGNALS_EVERY: Duration = Duration::from_millis(500);
+/// The maximum time between two checks for signals such as Ctrl-C. It is only a fallback: on Linux,
+/// a signal wakes the main thread immediately.
+const FALLBACK_SIGNAL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// Tells `plasmid.Changes` when to read the changes of its host.
+/// Wakes a `plasmid.Changes` when its host has new changes.
 #[pyclass(frozen, name = "_News", module = "plasmid._native")]
 pub(crate) struct News {
-    /// Keeps the host open. The first field is dropped first, so that the host is closed while the
-    /// interpreter is released.
+    /// Keeps the host open. This field must be dropped first, because `HostHandle` releases the GIL
+    /// while it closes the host.
     _host: HostHandle,
     news: plasmid::News,
 }
@@ -25,13 +25,13 @@ pub(crate) struct News {
 #[pymethods]
 impl News {
     #[new]
-    fn new(host: &Bound<'_, Host>) -> Result<Self, Fault> {
+    fn new(host: &Bound<'_, Host>) -> Result<Self, CallError> {
         let host = host.get().host.clone();
-        let news = catch(|| Ok(host.inner().news()?))?;
+        let news = catch_panic(|| Ok(host.inner().news()?))?;
         Ok(News { _host: host, news })
     }
 
-    /// Wait until there is news. Returns whether there is.
+    /// Wait until the host has new changes. Returns False if the timeout expires first.
     #[pyo3(signature = (timeout=None))]
     fn wait(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
         wait(py, timeout, |timeout| self.news.wait_or_signal(Some(timeout)))
@@ -45,20 +45,22 @@ impl News {
 
 #[pymethods]
 impl Host {
-    /// Wait until other hosts have what this host holds, so that it survives the end of this
-    /// process. Another thread must gossip meanwhile.
+    /// Wait until peers have received this host's state, so that it survives this process. A node
+    /// or another thread must gossip meanwhile.
     ///
-    /// With a `version`, they have the host's own map up to that version, which `set` has returned.
-    /// Without one, they have everything that this host held when the call began, including shared
-    /// keys. Only rounds on streams show that. A stream that this host has made must have the mode
-    /// `"push-pull"`, and the next message on it confirms a round.
+    /// With a `version` that `set` has returned, this waits for the host's own map up to that
+    /// version.
     ///
-    /// `peers` is the number of other hosts that must have it. By default, these are three, or all
-    /// present ones if there are fewer, but at least one.
+    /// Without one, it waits for everything that the host held at the start of the call, including
+    /// shared keys. Only rounds on streams can confirm that. If this host created the stream, the
+    /// mode must be `"push-pull"`, and a round is confirmed by the peer's next message.
     ///
-    /// Raises `TimedOutError`, which is a `TimeoutError`, after `timeout` seconds (None: never). It
-    /// names a host that may not have it. Raises `ClosedError` if the host was closed, also
-    /// meanwhile.
+    /// `peers` is the number of peers to wait for. The default is three, or all present peers if
+    /// there are fewer, but at least one.
+    ///
+    /// Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
+    /// names a peer that has not confirmed. Raises `ClosedError` if the host is closed before or
+    /// during the call.
     #[pyo3(signature = (version=None, peers=None, timeout=None))]
     pub(crate) fn wait_seen(
         &self,
@@ -68,25 +70,26 @@ impl Host {
         timeout: Option<Seconds>,
     ) -> PyResult<()> {
         let (version, peers) = (version.map(|version| version.0), peers.map(|peers| peers.0));
-        let waiting = self.host.long(py, |host| Ok(host.begin_wait_seen(version, peers)?))?;
+        let waiting = self.host.detached(py, |host| Ok(host.begin_wait_seen(version, peers)?))?;
         if wait(py, timeout, |timeout| waiting.wait_or_signal(Some(timeout)))? {
             return Ok(());
         }
-        Err(Fault::from(waiting.timed_out().unwrap_or_else(|error| error)).into())
+        Err(CallError::from(waiting.timed_out().unwrap_or_else(|error| error)).into())
     }
 }
 
-/// Call `wait` until it returns `true` or the time is over. Other Python threads run meanwhile, and
-/// Python can handle signals.
+/// Calls `wait` without the GIL until it returns `true` or the timeout expires. Python's signal
+/// handlers run between the calls. Returns `false` on timeout.
 pub(crate) fn wait(
     py: Python<'_>,
     timeout: Option<Seconds>,
     wait: impl Fn(Duration) -> Result<bool, plasmid::Error> + Sync,
 ) -> PyResult<bool> {
-    let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout.0));
+    let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout.0));
     loop {
-        let left = end.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
-        if py.detach(|| catch(|| Ok(wait(left.min(SIGNALS_EVERY))?)))? {
+        let left =
+            deadline.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
+        if py.detach(|| catch_panic(|| Ok(wait(left.min(FALLBACK_SIGNAL_INTERVAL))?)))? {
             return Ok(true);
         }
         py.check_signals()?;

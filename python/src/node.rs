@@ -1,4 +1,4 @@
-//! The node as a Python class. Its host is a Python object too, with all methods of a host.
+//! The class `Node`. It delegates reads and writes to its `Host` object.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,63 +9,62 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyCFunction, PyDict, PyTuple, PyType};
 
-use crate::argument::{FilePath, Seconds, Texts, Unsigned, Value, Word};
+use crate::argument::{FilePath, Key, Seconds, StringList, Unsigned, Value};
 use crate::config;
-use crate::error::Fault;
+use crate::error::CallError;
 use crate::host::Host;
 use crate::news::wait;
 use crate::secrets::Secrets;
 use crate::shared_map::SharedMap;
 use crate::state::{DurableState, LocalState, State};
-use crate::text::Form;
-use crate::threads::{SIGNALS_EVERY, catch, interruptible};
+use crate::text::OutputType;
+use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
 ///
 ///     with plasmid.Node("shop") as node:
 ///         node["load"] = 17                  # only this node writes this key
 ///         node.shared["flags/sale"] = "on"   # every node may write this one
-///         for change in node.changes():      # what this node and all others write
+///         for change in node.changes():      # the changes of all nodes
 ///             print(change)
 ///
 /// Processes with the same `cluster` name find each other on one machine. For several machines,
-/// name one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
+/// list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
 ///
-/// A new node has no keys of others yet: `wait_joined` waits for them. The end of the block hands
-/// over everything that the node holds to other nodes, and closes it. A node without a `path`
-/// leaves the cluster for good.
+/// A new node does not have the keys of other nodes yet: `wait_joined` waits for them. At the end
+/// of the `with` block, the node sends its state to its peers and closes. A node without a `path`
+/// also leaves the cluster permanently.
 ///
-/// Values are text: `17` is read as `"17"`, and `False` as `"false"`, which is true in an `if`.
+/// Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
 ///
-/// The node gossips in a thread of its own, even while Python is busy. Problems go to the logger
-/// `plasmid`. In a forked child, the node can only be read. Start another one there.
+/// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
+/// `plasmid`. In a forked child, the node is read-only, so start a new node there.
 ///
 /// Arguments:
 ///
 /// - `cluster`: the name of the cluster.
-/// - `id`: the id of this node, unique in the cluster. By default, the one in the file at `path`,
-///   or the name of the machine and the port, as in `"web-1:7527"`.
+/// - `id`: the id of this node, unique in the cluster. By default, the id stored in the file at
+///   `path`, or else the hostname and the port, as in `"web-1:7527"`.
 /// - `seeds`: where to look for the cluster, besides this machine: addresses (`"10.0.0.7:7527"`),
-///   names of which all addresses count (`"plasmid.default.svc"`), or files that list them
+///   DNS names with any number of addresses (`"plasmid.default.svc"`), or files that list seeds
 ///   (`"file:/etc/plasmid/seeds"`). The default port is 7527.
-/// - `listen`: the address on which the node listens, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. By
-///   default, all addresses of the machine if there are secrets, and otherwise only this machine
-///   can connect. The default port is the first free one from 7527 on. `""`: the node only calls
-///   others.
-/// - `advertise`: the address at which others can call the node, if it cannot know that itself.
+/// - `listen`: the address to listen on, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. The default is
+///   all interfaces if there are secrets, and otherwise only loopback. The default port is the
+///   first free one from 7527 up. With `""`, the node only opens outbound connections.
+/// - `advertise`: the address that peers connect to, if the node cannot detect it (behind NAT).
 /// - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
 ///   anything.
-/// - `path`: a file that keeps the state of the node, so that it continues after a restart.
+/// - `path`: a file that stores the state of the node, so that the state survives a restart.
 /// - `history`: whether to keep replaced values too.
 /// - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
 ///   `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
 ///
-/// Raises `AddressError` if the node cannot listen, or cannot use a seed. Otherwise as
-/// `plasmid.Host`. It never waits for other nodes.
+/// Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
+/// `plasmid.Host`. The constructor never waits for other nodes.
 #[pyclass(frozen, generic, mapping, module = "plasmid")]
 pub(crate) struct Node {
     node: Arc<plasmid::Node>,
-    /// The node is closed when nothing refers to this host any more.
+    /// The node's host. Dropping the last reference to it closes the node.
     host: Py<Host>,
 }
 
@@ -79,9 +78,9 @@ impl Node {
     #[expect(clippy::too_many_arguments, reason = "Python passes them by name")]
     fn new(
         py: Python<'_>,
-        cluster: Word,
-        id: Option<Word>,
-        seeds: Option<Texts>,
+        cluster: Key,
+        id: Option<Key>,
+        seeds: Option<StringList>,
         listen: Option<String>,
         advertise: Option<String>,
         secrets: Option<Secrets>,
@@ -89,7 +88,7 @@ impl Node {
         history: bool,
         options: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<Self> {
-        let (mut options, form) = config::node_options(options)?;
+        let (mut options, output) = config::node_options(options)?;
         options.config.secrets = secrets.map_or_else(Vec::new, |secrets| secrets.0);
         options.config.state.history = history;
         let file = path.map(|path| DurableState::new(path, history, options.is_relaxed));
@@ -102,14 +101,14 @@ impl Node {
             config: options.config,
         };
         let start = || Ok(plasmid::Node::start(&*cluster, options)?);
-        let node = Arc::new(py.detach(|| catch(start))?);
+        let node = Arc::new(py.detach(|| catch_panic(start))?);
         let state = file.map_or(State::Local(LocalState::new(history)), State::Durable);
-        let host = Py::new(py, Host { host: node.clone().into(), state, form })?;
+        let host = Py::new(py, Host { host: node.clone().into(), state, output })?;
         log_events(py, node.clone())?;
         Ok(Node { node, host })
     }
 
-    /// The host of this node. All functions of `plasmid.Host` work with it, from any thread.
+    /// The `plasmid.Host` of this node. All its methods can be used, from any thread.
     #[getter]
     fn host(&self, py: Python<'_>) -> Py<Host> {
         self.host.clone_ref(py)
@@ -121,8 +120,7 @@ impl Node {
         self.host.get().id(py)
     }
 
-    /// The address at which others can call this node, as in `"10.0.0.7:7527"`. None if there is
-    /// none.
+    /// The address that peers connect to, as in `"10.0.0.7:7527"`. None if there is none.
     #[getter]
     fn address(&self, py: Python<'_>) -> Option<String> {
         py.detach(|| self.node.addresses()).first().map(ToString::to_string)
@@ -134,23 +132,23 @@ impl Node {
         self.host.get().shared()
     }
 
-    /// The value of a key of this node, or of the node `participant`. `default` if there is no such
-    /// key.
+    /// Return the value of a key of `participant` (by default, this node), or `default` if there is
+    /// no such key.
     #[pyo3(signature = (key, default=None, *, participant=None))]
     fn get<'py>(
         &self,
         py: Python<'py>,
-        key: Word,
+        key: Key,
         default: Option<Bound<'py, PyAny>>,
-        participant: Option<Word>,
+        participant: Option<Key>,
     ) -> PyResult<Option<Bound<'py, PyAny>>> {
         self.host.get().get(py, key, default, participant)
     }
 
-    /// Follow what this node and all others write, with `for` or `async for`. This begins with
-    /// everything that the node holds, and ends when the node is closed. Members that join, leave,
-    /// fail or recover are reported too, so check `change.kind`. `prefix` selects keys, and
-    /// `participant` one node. `help(plasmid.Changes)` says how to continue from a `cursor`.
+    /// Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts with
+    /// the current state, and ends when the node is closed. It also reports members that join,
+    /// leave, fail or recover, so check `change.kind`. `prefix` filters by key, and `participant`
+    /// by node. `help(plasmid.Changes)` explains how to resume from a `cursor`.
     #[pyo3(signature = (cursor=None, prefix=None, participant=None))]
     fn changes<'py>(
         &self,
@@ -164,48 +162,47 @@ impl Node {
         class.call1((&self.host, cursor, prefix, participant))
     }
 
-    /// All members that have not left, this node included, as a list of `plasmid.Member`. The state
-    /// of a member is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+    /// Return all members that have not left, including this node, as a list of `plasmid.Member`.
+    /// The state of a member is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
-        let form = self.host.get().form;
-        let members = py.detach(|| catch(|| Ok(self.node.members()?)))?;
+        let output = self.host.get().output;
+        let members = py.detach(|| catch_panic(|| Ok(self.node.members()?)))?;
         let member = |member: plasmid::Member| {
             let address = member.addresses.first().map(ToString::to_string);
-            class.call1((form.own(&member.id), member.state.name(), address))
+            class.call1((output.copy(&member.id), member.state.name(), address))
         };
         members.into_iter().map(member).collect()
     }
 
-    /// Look for the cluster at these addresses too. They are as in the argument `seeds`. Returns at
-    /// once.
+    /// Add seeds, in the format of the argument `seeds`. Returns without waiting for a connection.
     ///
-    /// Raises `AddressError` if one of them cannot be used. Then none of them counts.
+    /// Raises `AddressError` if any address is invalid. In that case, none is added.
     #[pyo3(signature = (*addresses))]
     fn join(&self, py: Python<'_>, addresses: &Bound<'_, PyTuple>) -> PyResult<()> {
-        let Texts(addresses) = addresses.extract()?;
-        Ok(py.detach(|| catch(|| Ok(self.node.join(&addresses)?)))?)
+        let StringList(addresses) = addresses.extract()?;
+        Ok(py.detach(|| catch_panic(|| Ok(self.node.join(&addresses)?)))?)
     }
 
-    /// Wait until this node has everything that another one had. `timeout` is in seconds. None:
-    /// wait for ever.
+    /// Wait until this node has received the full state of one other node. `timeout` is in seconds,
+    /// and None waits forever.
     ///
-    /// Raises `TimedOutError`, which is a `TimeoutError` and says why no other node was found.
+    /// Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
     #[pyo3(signature = (timeout=None))]
     fn wait_joined(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<()> {
-        let join = |timeout: Duration| match self.node.wait_joined(timeout.min(SIGNALS_EVERY)) {
+        let join = |timeout: Duration| match self.node.wait_joined(timeout.min(SIGNAL_INTERVAL)) {
             Err(Error::TimedOut(_)) => Ok(false),
             result => result.map(|()| true),
         };
         if wait(py, timeout, join)? {
             return Ok(());
         }
-        // This returns the reason.
-        Ok(py.detach(|| catch(|| Ok(self.node.wait_joined(Duration::ZERO)?)))?)
+        // The timeout has expired. Call once more to get the error, which explains the cause.
+        Ok(py.detach(|| catch_panic(|| Ok(self.node.wait_joined(Duration::ZERO)?)))?)
     }
 
-    /// Wait until other nodes have what this one holds, so that it survives this process.
+    /// Wait until other nodes have received this node's state, so that it survives this process.
     /// The arguments are those of `plasmid.Host.wait_seen`.
     #[pyo3(signature = (version=None, peers=None, timeout=None))]
     fn wait_seen(
@@ -218,25 +215,25 @@ impl Node {
         self.host.get().wait_seen(py, version, peers, timeout)
     }
 
-    /// Leave the cluster for good, and close the node. `timeout` is in seconds.
+    /// Leave the cluster permanently, and close the node. `timeout` is in seconds.
     ///
-    /// Raises `TimedOutError` if it is not certain by then that three other nodes know, or all if
-    /// there are fewer. The node is closed all the same.
+    /// Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
+    /// departure in time. The node is closed in either case.
     fn leave(&self, py: Python<'_>, timeout: Seconds) -> PyResult<()> {
         let node = self.node.clone();
         Ok(interruptible(py, move || Ok(node.leave(timeout.0)?))??)
     }
 
-    /// Close the node, as the end of its block does. Before, it hands over everything that it holds
-    /// to three other nodes, or to all if there are fewer. This takes at most two seconds.
+    /// Close the node, as the end of its `with` block does. The node first sends its state to three
+    /// other nodes, or to all if there are fewer. This takes at most two seconds.
     ///
-    /// Afterwards, only reading works. A second call does nothing.
+    /// A closed node is read-only. A second call does nothing.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.get().host.close(py)
     }
 
-    /// Numbers for monitoring: the open connections (`peers`), and since the start the complete
-    /// `rounds`, `bytes_in`, `bytes_out`, and the messages that the node has refused, by reason
+    /// Return metrics. `peers` is the number of open connections. The others are totals since the
+    /// start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
     /// (`refused_malformed`, `refused_foreign` and so on).
     fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
         let stats = py.detach(|| self.node.stats());
@@ -253,10 +250,10 @@ impl Node {
         Ok(numbers)
     }
 
-    /// Everything that helps to find a problem, as a `dict` that `json.dumps` accepts: addresses,
-    /// numbers, members, problems, and the last events.
+    /// Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
+    /// problems and recent events.
     fn report<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        let report = py.detach(|| catch(|| Ok(self.node.report()?)))?;
+        let report = py.detach(|| catch_panic(|| Ok(self.node.report()?)))?;
         py.import("json")?.call_method1("loads", (report,))
     }
 
@@ -268,7 +265,7 @@ impl Node {
         self.host.get().__getitem__(py, key)
     }
 
-    fn __setitem__(&self, py: Python<'_>, key: Word, value: Value) -> Result<(), Fault> {
+    fn __setitem__(&self, py: Python<'_>, key: Key, value: Value) -> Result<(), CallError> {
         self.host.get().__setitem__(py, key, value)
     }
 
@@ -276,11 +273,11 @@ impl Node {
         self.host.get().__delitem__(py, key)
     }
 
-    fn __contains__(&self, py: Python<'_>, key: Word) -> Result<bool, Fault> {
+    fn __contains__(&self, py: Python<'_>, key: Key) -> Result<bool, CallError> {
         self.host.get().__contains__(py, key)
     }
 
-    fn __enter__(slf: Bound<'_, Self>) -> Result<Bound<'_, Self>, Fault> {
+    fn __enter__(slf: Bound<'_, Self>) -> Result<Bound<'_, Self>, CallError> {
         slf.get().host.get().host.check_open()?;
         Ok(slf)
     }
@@ -295,7 +292,7 @@ impl Node {
         _error: &Bound<'_, PyAny>,
         _traceback: &Bound<'_, PyAny>,
     ) -> PyResult<()> {
-        self.host.get().host.leave_block(py)
+        self.host.get().host.close_unless_forked(py)
     }
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {
@@ -305,22 +302,22 @@ impl Node {
     }
 }
 
-/// Write the events of a node to the program's log until the node is closed. The node itself never
-/// runs Python code, so a busy interpreter cannot stop it.
+/// Starts a Python thread that logs the node's events until the node is closed. The node's own
+/// thread never runs Python code, so it never waits for the GIL.
 ///
-/// `plasmid/_log.py` has the thread. When Python ends, it ends its threads in the middle of their
-/// Python code. That would abort the process if Rust had called this code.
+/// The thread's loop is written in Python (`plasmid/_log.py`). At exit, Python kills daemon threads
+/// in the middle of their Python code. If Rust had called that code, the process would abort.
 fn log_events(py: Python<'_>, node: Arc<plasmid::Node>) -> PyResult<()> {
     let last = AtomicU64::new(0);
     let wait = move |arguments: &Bound<'_, PyTuple>, _: Option<&Bound<'_, PyDict>>| {
-        // This is empty only if the node is closed.
+        // This blocks until there are events. The result is empty only if the node is closed.
         let wait = || node.events(last.load(Ordering::Relaxed), Duration::MAX);
         let events = arguments.py().detach(wait);
         if let Some(event) = events.last() {
             last.store(event.number, Ordering::Relaxed);
         }
         let id = node.host().read(|host| host.id().to_vec()).unwrap_or_default();
-        let event = |event: Event| (Form::Text.own(&id), event.text);
+        let event = |event: Event| (OutputType::Text.copy(&id), event.text);
         events.into_iter().map(event).collect::<Vec<_>>()
     };
     let wait = PyCFunction::new_closure(py, None, None, wait)?;

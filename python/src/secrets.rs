@@ -3,8 +3,8 @@
 use plasmid::Secret;
 use pyo3::prelude::*;
 
-use crate::argument::{Bytes, Word, items, unexpected};
-use crate::error::Fault;
+use crate::argument::{Bytes, Key, items, type_error};
+use crate::error::CallError;
 
 /// A list of secrets.
 pub(crate) struct Secrets(pub(crate) Vec<Secret>);
@@ -15,18 +15,18 @@ impl FromPyObject<'_, '_> for Secrets {
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         let secrets = items(&object, "a list of secrets")?.map(|secret| {
             let secret = secret?;
-            let text = secret.extract().map(Word::Text);
-            let bytes = text.or_else(|_| secret.extract::<Bytes>().map(Word::Bytes));
-            let bytes = bytes.map_err(|_| unexpected(&secret, "str or bytes as a secret"))?;
-            Ok(Secret::new(&*bytes).map_err(Fault::from)?)
+            let text = secret.extract().map(Key::Text);
+            let bytes = text.or_else(|_| secret.extract::<Bytes>().map(Key::Bytes));
+            let bytes = bytes.map_err(|_| type_error(&secret, "str or bytes as a secret"))?;
+            Ok(Secret::new(&*bytes).map_err(CallError::from)?)
         });
         secrets.collect::<PyResult<_>>().map(Secrets)
     }
 }
 
-/// Make a new secret for a cluster: 64 hexadecimal digits. Make one secret, and give it to all
+/// Generate a secret for a cluster: 64 hexadecimal digits. Generate it once, and give it to all
 /// hosts, for example in an environment variable.
 #[pyfunction]
-pub(crate) fn new_secret() -> Result<String, Fault> {
+pub(crate) fn new_secret() -> Result<String, CallError> {
     Ok(plasmid::new_secret()?)
 }

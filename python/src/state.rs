@@ -1,10 +1,10 @@
-//! Where a host keeps its state: in memory, or in a file too.
+//! The classes `LocalState` and `DurableState`, which select where a host stores its state.
 
 use std::ffi::OsString;
 
 use pyo3::prelude::*;
 
-use crate::argument::{FilePath, repr, unexpected};
+use crate::argument::{FilePath, repr, type_error};
 
 /// A host with this `state` keeps everything in memory.
 ///
@@ -40,32 +40,32 @@ impl LocalState {
 ///     with plasmid.Host("a", state=plasmid.DurableState("a.state")) as host:
 ///         host["color"] = "red"  # returns when the change is on the disk
 ///
-/// If the file contains a host, the new one continues where that one stopped: with the same
-/// versions, the same generation, and copies of other participants that are some seconds old. If
-/// there is no file, the host makes one. The file can also be a `Host.snapshot`.
+/// If the file exists, the host resumes from it: with the same versions, the same generation, and
+/// copies of other participants that are a few seconds old. Otherwise the host creates the file.
+/// The file can also contain a `Host.snapshot`.
 ///
-/// When a write returns, the change is on the disk. Only then do readers and peers see it. So no
-/// change that anybody has seen is ever lost, even if the process is killed or the power fails.
-/// Writes of several threads share one write to the disk, and readers never wait for it. In
-/// asyncio, write with `await asyncio.to_thread(host.set, key, value)`.
+/// When a write returns, the change is on the disk. Only then do readers and peers see it. So a
+/// visible change is never lost, even if the process is killed or the power fails. Concurrent
+/// writes share one fsync (group commit), and readers never wait for it. In asyncio, write with
+/// `await asyncio.to_thread(host.set, key, value)`.
 ///
 /// A relaxed host does not wait for the disk: changes are visible at once, and on the disk after
 /// the next `tick`. A crash can lose the last changes. The host then starts a new generation, so
 /// that its peers replace their copies.
 ///
 /// Only one host at a time can have the file open, until `Host.close` or the end of the process.
-/// Beside the file, the host makes `path.plasmid-lock`, and sometimes `path.plasmid-new`, which
-/// replaces the file. So the disk needs room for both. A relative path begins at the current folder
-/// of the process when the host is made.
+/// The host also creates `<path>.plasmid-lock`. It occasionally rewrites the file through
+/// `<path>.plasmid-new`, so the disk needs space for two copies. A relative path is resolved
+/// against the working directory when the host is created.
 ///
 /// Arguments:
 ///
-/// - `path`: the path of the file, `str` or `os.PathLike`. Its folder must exist.
+/// - `path`: the path of the file, `str` or `os.PathLike`. Its directory must exist.
 /// - `history`: as for `LocalState`.
 /// - `relaxed`: whether readers and peers see a change before it is on the disk.
 ///
-/// `history` and `relaxed` can change from one process to the next. Raises `TypeError` if `path` is
-/// not a path, and `ValueError` if it is empty. This opens no file: `Host(...)` does.
+/// `history` and `relaxed` can change between restarts. Raises `TypeError` if `path` is not a path,
+/// and `ValueError` if it is empty. The file is only opened by `Host(...)`.
 #[pyclass(frozen, eq, hash, module = "plasmid._native")]
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct DurableState {
@@ -149,7 +149,7 @@ impl FromPyObject<'_, '_> for State {
         }
         match object.cast::<DurableState>() {
             Ok(state) => Ok(State::Durable(state.get().clone())),
-            Err(_) => Err(unexpected(&object, "LocalState or DurableState")),
+            Err(_) => Err(type_error(&object, "LocalState or DurableState")),
         }
     }
 }

@@ -1,29 +1,29 @@
-//! The two ends of a connection.
+//! The classes `Stream` and `Exchange`: the two ends of a connection.
 
 use pyo3::prelude::*;
 
 use crate::argument::{Bytes, Unsigned, repr};
-use crate::error::Fault;
+use crate::error::CallError;
 use crate::threads::{HostHandle, Locked};
 
-/// The initiator's end of a connection, made by `Host.create_stream`.
+/// The initiator's end of a connection, created by `Host.create_stream`.
 ///
 /// Pass the bytes from the connection to `receive`, and write the bytes of `transmit` to the
 /// connection. Only one thread at a time can use a stream. The others get a `BusyError`.
 #[pyclass(frozen, module = "plasmid._native")]
 pub(crate) struct Stream {
-    /// Keeps the host open. The first field is dropped first, so that the host is closed while the
-    /// interpreter is released.
+    /// Keeps the host open. This field must be dropped first, because `HostHandle` releases the GIL
+    /// while it closes the host.
     pub(crate) host: HostHandle,
     pub(crate) stream: Locked<plasmid::Stream>,
 }
 
 #[pymethods]
 impl Stream {
-    /// Ask for another round. It begins at the next `transmit`, or when the present round is
-    /// complete. A stream made with `one_round=True` begins its only round by itself.
-    fn gossip(&self, py: Python<'_>) -> Result<(), Fault> {
-        self.stream.alone(py, |stream| {
+    /// Request another round. It starts at the next `transmit`, or when the current round is
+    /// complete. A stream with `one_round=True` starts its only round automatically.
+    fn gossip(&self, py: Python<'_>) -> Result<(), CallError> {
+        self.stream.try_detached(py, |stream| {
             stream.gossip();
             Ok(())
         })
@@ -31,42 +31,42 @@ impl Stream {
 
     /// Receive bytes from the connection. They can be split anywhere.
     ///
-    /// Raises `DecodeError`, `ForeignError` or `LimitError` if the other end breaks the rules of
-    /// the protocol. The faulty message has changed nothing. The stream is over: `transmit` returns
-    /// `b""`, and `receive` raises the same error again.
-    fn receive(&self, py: Python<'_>, data: Bytes) -> Result<(), Fault> {
-        let received = self.stream.alone(py, |stream| Ok(stream.receive(&data)?));
-        self.host.report_news(py);
-        self.host.reported(py, received)
+    /// Raises `DecodeError`, `ForeignError` or `LimitError` if the peer violates the protocol. The
+    /// invalid message changes nothing, but ends the stream: `transmit` returns `b""`, and
+    /// `receive` raises the same error again.
+    fn receive(&self, py: Python<'_>, data: Bytes) -> Result<(), CallError> {
+        let received = self.stream.try_detached(py, |stream| Ok(stream.receive(&data)?));
+        self.host.log_new_warnings(py);
+        self.host.log_if_error(py, received)
     }
 
-    /// The next bytes to write to the connection, at most `max` (by default, all). `b""` if there
-    /// are none now.
+    /// Return the next bytes to write to the connection, at most `max` (by default, all). Returns
+    /// `b""` if there is nothing to send now.
     #[pyo3(signature = (max=None))]
-    fn transmit(&self, py: Python<'_>, max: Option<Unsigned>) -> Result<Vec<u8>, Fault> {
+    fn transmit(&self, py: Python<'_>, max: Option<Unsigned>) -> Result<Vec<u8>, CallError> {
         let max = max.map_or(usize::MAX, |max| max.size());
-        self.stream.alone(py, |stream| Ok(stream.transmit(max)?))
+        self.stream.try_detached(py, |stream| Ok(stream.transmit(max)?))
     }
 
-    /// Whether the only round of a stream made with `one_round=True` is complete and transmitted.
+    /// Whether the only round is complete and transmitted. Always false without `one_round`.
     #[getter]
-    fn finished(&self, py: Python<'_>) -> Result<bool, Fault> {
-        self.stream.alone(py, |stream| Ok(stream.is_finished()))
+    fn finished(&self, py: Python<'_>) -> Result<bool, CallError> {
+        self.stream.try_detached(py, |stream| Ok(stream.is_finished()))
     }
 
     /// The number of complete rounds.
     #[getter]
-    fn rounds(&self, py: Python<'_>) -> Result<u64, Fault> {
-        self.stream.alone(py, |stream| Ok(stream.rounds()))
+    fn rounds(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.stream.try_detached(py, |stream| Ok(stream.rounds()))
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, Fault> {
+    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
         let progress = |stream: &mut plasmid::Stream| Ok((stream.rounds(), stream.is_finished()));
-        describe("Stream", self.stream.alone(py, progress))
+        describe("Stream", self.stream.try_detached(py, progress))
     }
 }
 
-/// The responder's end of a connection, made by `Host.exchange`.
+/// The responder's end of a connection, created by `Host.exchange`.
 ///
 /// Pass the bytes from the connection to `receive`, and write the bytes of `transmit` to the
 /// connection. Only one thread at a time can use an exchange. The others get a `BusyError`.
@@ -79,59 +79,57 @@ pub(crate) struct Exchange {
 
 #[pymethods]
 impl Exchange {
-    /// Do nothing, because a responder never begins a round. With this method, the same code can
-    /// drive both ends.
-    #[expect(clippy::unused_self, reason = "a method, as that of Stream")]
+    /// Do nothing, because a responder never starts a round. This method exists so that the same
+    /// code can drive a `Stream` and an `Exchange`.
+    #[expect(clippy::unused_self, reason = "mirrors Stream::gossip")]
     const fn gossip(&self) {}
 
     /// Receive bytes from the connection. They can be split anywhere.
     ///
-    /// Raises `DecodeError`, `ForeignError` or `LimitError` if the other end breaks the rules of
-    /// the protocol. The faulty message has changed nothing. The exchange is over: `transmit`
-    /// returns `b""`, and `receive` raises the same error again.
+    /// Raises `DecodeError`, `ForeignError` or `LimitError` if the peer violates the protocol. The
+    /// invalid message changes nothing, but ends the exchange: `transmit` returns `b""`, and
+    /// `receive` raises the same error again.
     ///
-    /// If the other end is another process with the id of this host, it is refused too, but the
-    /// host notes the conflict (`Host.conflicts`).
-    fn receive(&self, py: Python<'_>, data: Bytes) -> Result<(), Fault> {
-        let received = self.exchange.alone(py, |exchange| Ok(exchange.receive(&data)?));
-        self.host.report_news(py);
-        self.host.reported(py, received)
+    /// A peer that uses this host's id is refused too, and counted in `Host.conflicts`.
+    fn receive(&self, py: Python<'_>, data: Bytes) -> Result<(), CallError> {
+        let received = self.exchange.try_detached(py, |exchange| Ok(exchange.receive(&data)?));
+        self.host.log_new_warnings(py);
+        self.host.log_if_error(py, received)
     }
 
-    /// The next bytes to write to the connection, at most `max` (by default, all). `b""` if there
-    /// are none now.
+    /// Return the next bytes to write to the connection, at most `max` (by default, all). Returns
+    /// `b""` if there is nothing to send now.
     #[pyo3(signature = (max=None))]
-    fn transmit(&self, py: Python<'_>, max: Option<Unsigned>) -> Result<Vec<u8>, Fault> {
+    fn transmit(&self, py: Python<'_>, max: Option<Unsigned>) -> Result<Vec<u8>, CallError> {
         let max = max.map_or(usize::MAX, |max| max.size());
-        self.exchange.alone(py, |exchange| Ok(exchange.transmit(max)?))
+        self.exchange.try_detached(py, |exchange| Ok(exchange.transmit(max)?))
     }
 
-    /// Whether the only round of an exchange made with `one_round=True` is complete and
-    /// transmitted.
+    /// Whether the only round is complete and transmitted. Always false without `one_round`.
     #[getter]
-    fn finished(&self, py: Python<'_>) -> Result<bool, Fault> {
-        self.exchange.alone(py, |exchange| Ok(exchange.is_finished()))
+    fn finished(&self, py: Python<'_>) -> Result<bool, CallError> {
+        self.exchange.try_detached(py, |exchange| Ok(exchange.is_finished()))
     }
 
     /// The number of complete rounds.
     #[getter]
-    fn rounds(&self, py: Python<'_>) -> Result<u64, Fault> {
-        self.exchange.alone(py, |exchange| Ok(exchange.rounds()))
+    fn rounds(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.exchange.try_detached(py, |exchange| Ok(exchange.rounds()))
     }
 
-    fn __repr__(&self, py: Python<'_>) -> Result<String, Fault> {
+    fn __repr__(&self, py: Python<'_>) -> Result<String, CallError> {
         let progress = |end: &mut plasmid::Exchange| Ok((end.rounds(), end.is_finished()));
-        describe("Exchange", self.exchange.alone(py, progress))
+        describe("Exchange", self.exchange.try_detached(py, progress))
     }
 }
 
-/// The text for `repr`. It works even if another thread is using the object.
-fn describe(class: &str, progress: Result<(u64, bool), Fault>) -> Result<String, Fault> {
+/// Formats the `repr` of a stream or an exchange, even if another thread is using it.
+fn describe(class: &str, progress: Result<(u64, bool), CallError>) -> Result<String, CallError> {
     match progress {
         Ok((rounds, finished)) => {
             Ok(format!("plasmid.{class}(rounds={rounds}, finished={})", repr(finished)))
         }
-        Err(Fault::Busy) => Ok(format!("plasmid.{class}(busy)")),
-        Err(fault) => Err(fault),
+        Err(CallError::Busy) => Ok(format!("plasmid.{class}(busy)")),
+        Err(error) => Err(error),
     }
 }

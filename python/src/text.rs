@@ -5,30 +5,30 @@ use pyo3::types::{PyBytes, PyString};
 
 /// The type in which a host returns ids, keys and values.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Form {
-    /// `str`. Bytes that are not UTF-8 become surrogates, as in the names of files. So nothing that
-    /// a peer writes raises an exception, and no byte is lost.
+pub(crate) enum OutputType {
+    /// `str`. Invalid UTF-8 is decoded with `surrogateescape`, like file names. So a peer's data
+    /// can never cause an exception, and no byte is lost.
     Text,
     /// `bytes`.
     Bytes,
 }
 
-/// An id, a key or a value that a host returns. Threads that do not hold the interpreter can make
-/// it.
+/// An id, a key or a value that is not yet converted to a Python object. It can be created without
+/// the GIL.
 pub(crate) struct Text {
-    form: Form,
+    output: OutputType,
     bytes: Vec<u8>,
 }
 
-impl Form {
-    pub(crate) fn own(self, bytes: &[u8]) -> Text {
-        Text { form: self, bytes: bytes.to_vec() }
+impl OutputType {
+    pub(crate) fn copy(self, bytes: &[u8]) -> Text {
+        Text { output: self, bytes: bytes.to_vec() }
     }
 
     pub(crate) fn object<'py>(self, py: Python<'py>, bytes: &[u8]) -> PyResult<Bound<'py, PyAny>> {
         match self {
-            Form::Text => decode(py, bytes),
-            Form::Bytes => Ok(PyBytes::new(py, bytes).into_any()),
+            OutputType::Text => decode(py, bytes),
+            OutputType::Bytes => Ok(PyBytes::new(py, bytes).into_any()),
         }
     }
 }
@@ -50,6 +50,6 @@ impl<'py> IntoPyObject<'py> for Text {
     type Error = PyErr;
 
     fn into_pyobject(self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.form.object(py, &self.bytes)
+        self.output.object(py, &self.bytes)
     }
 }

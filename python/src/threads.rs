@@ -1,8 +1,8 @@
-//! Objects that several Python threads use at once.
+//! Thread-safe access to hosts, streams and batches, and the handling of the GIL.
 //!
-//! Two rules prevent deadlocks. A thread that waits for a lock or a disk does not hold the
-//! interpreter. And a thread that holds a lock touches no Python object, because that can run the
-//! garbage collector, and with it any code.
+//! Two rules prevent deadlocks. A thread releases the GIL (PyO3 calls this "detaching") before it
+//! waits for a lock or a disk. And a thread that holds a lock touches no Python object, because
+//! that can run the garbage collector, which can run arbitrary code.
 //!
 //! The compiler helps with the second rule: the closures here are `Send`, so they cannot capture
 //! the token `Python<'_>`, which every use of a Python object needs. Do not call `Python::attach`
@@ -18,44 +18,44 @@ use plasmid::core;
 use pyo3::prelude::*;
 use pyo3::sync::MutexExt;
 
-use crate::error::Fault;
+use crate::error::CallError;
 use crate::warning::warn;
 
-/// A thread that waits lets Python handle signals such as Ctrl-C this often.
-pub(crate) const SIGNALS_EVERY: Duration = Duration::from_millis(100);
+/// The interval at which a waiting thread lets Python handle signals such as Ctrl-C.
+pub(crate) const SIGNAL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A host that Python objects share. It is closed when the last of them is gone.
+/// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
-pub(crate) struct HostHandle(Arc<Closing>);
+pub(crate) struct HostHandle(Arc<HostOwner>);
 
-struct Closing {
+struct HostOwner {
     host: plasmid::Host,
     /// The node that gossips for the host. It is closed together with the host.
     node: Option<Arc<plasmid::Node>>,
     warned: Mutex<Warned>,
 }
 
-/// The facts that warnings have reported.
+/// The problems that have already been logged, so that none is logged twice.
 #[derive(Default)]
 struct Warned {
-    /// The number of messages that brought news of another process with the host's id.
+    /// The number of received messages that revealed another process using the host's id.
     conflicts: u64,
     /// The number of refused writes of shared keys.
     refusals: u64,
-    /// The text about the last of them.
+    /// The last warning about a refused write.
     refusal: String,
 }
 
-impl Drop for Closing {
+impl Drop for HostOwner {
     fn drop(&mut self) {
-        // Python drops objects while it holds the interpreter. When the interpreter has ended
-        // already, the host closes by itself.
+        // Python holds the GIL while it drops objects, so release it for the close. If the
+        // interpreter has already shut down, the host's own `Drop` closes it.
         Python::try_attach(|py| {
-            if let Err(fault) = py.detach(|| catch(|| Ok(self.close()?))) {
-                // Python can drop objects while it handles an exception. No other Python code may
-                // run then, unless the exception is put aside.
+            if let Err(error) = py.detach(|| catch_panic(|| Ok(self.close()?))) {
+                // Python can drop objects while an exception propagates. Logging runs Python code,
+                // which is not allowed with a pending exception. So save and restore the exception.
                 let pending = PyErr::take(py);
-                self.report(py, &fault);
+                self.log_error(py, &error);
                 if let Some(error) = pending {
                     error.restore(py);
                 }
@@ -64,27 +64,30 @@ impl Drop for Closing {
     }
 }
 
-impl Closing {
+impl HostOwner {
     fn close(&self) -> Result<(), plasmid::Error> {
         self.node.as_ref().map_or_else(|| self.host.close(), |node| node.close())
     }
 
-    /// Warn about an error that a program may not expect, or may not show.
+    /// Logs file errors, and messages with the wrong cluster or secret. Programs often catch these
+    /// exceptions without showing them.
     #[cold]
-    fn report(&self, py: Python<'_>, fault: &Fault) {
-        match fault {
-            Fault::Host(error @ plasmid::Error::File { .. }) => self.warn(py, &error.to_string()),
-            Fault::Host(plasmid::Error::Host(core::Error::Foreign)) => {
+    fn log_error(&self, py: Python<'_>, error: &CallError) {
+        match error {
+            CallError::Host(error @ plasmid::Error::File { .. }) => {
+                self.warn(py, &error.to_string())
+            }
+            CallError::Host(plasmid::Error::Host(core::Error::Foreign)) => {
                 self.warn(py, "refused a message of another cluster: check the option `cluster`");
             }
-            Fault::Host(plasmid::Error::Host(core::Error::Unsealed)) => {
+            CallError::Host(plasmid::Error::Host(core::Error::Unsealed)) => {
                 self.warn(
                     py,
                     "refused a message that is not sealed: if its sender belongs to this cluster, \
                      it needs the option `secrets`",
                 );
             }
-            Fault::Host(plasmid::Error::Host(core::Error::UnknownSecret)) => self.warn(
+            CallError::Host(plasmid::Error::Host(core::Error::UnknownSecret)) => self.warn(
                 py,
                 "refused a message that is sealed with a secret that is not in the keyring: if \
                  its sender belongs to this cluster, compare the option `secrets` of both hosts",
@@ -93,8 +96,9 @@ impl Closing {
         }
     }
 
-    /// The warnings that no message has caused before.
-    fn news(&self, host: &core::Host) -> [Option<String>; 2] {
+    /// Returns the warnings for an id conflict and for a refused shared write, each only if it is
+    /// new since the last call.
+    fn new_warnings(&self, host: &core::Host) -> [Option<String>; 2] {
         let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
         let (conflicts, refusals) = (host.conflicts(), host.shared_refusals());
         let conflict = (conflicts > warned.conflicts).then(|| {
@@ -105,7 +109,7 @@ impl Closing {
             return [conflict, None];
         }
         warned.refusals = refusals;
-        // The same write can be refused in every round.
+        // The same write can be refused in every round, so only log a text that has changed.
         let refusal = host.last_shared_refusal().map(ToString::to_string);
         let refusal = refusal.filter(|text| *text != warned.refusal);
         if let Some(text) = &refusal {
@@ -115,7 +119,7 @@ impl Closing {
     }
 
     fn warn(&self, py: Python<'_>, text: &str) {
-        // A host that has panicked has no id.
+        // The id cannot be read if a panic has poisoned the host.
         if let Ok(id) = self.host.read(|host| host.id().to_vec()) {
             warn(py, &id, text);
         }
@@ -124,91 +128,94 @@ impl Closing {
 
 impl From<plasmid::Host> for HostHandle {
     fn from(host: plasmid::Host) -> Self {
-        HostHandle(Arc::new(Closing { host, node: None, warned: Mutex::default() }))
+        HostHandle(Arc::new(HostOwner { host, node: None, warned: Mutex::default() }))
     }
 }
 
-/// The host of a node.
 impl From<Arc<plasmid::Node>> for HostHandle {
     fn from(node: Arc<plasmid::Node>) -> Self {
         let (host, warned) = (node.host().clone(), Mutex::default());
-        HostHandle(Arc::new(Closing { host, node: Some(node), warned }))
+        HostHandle(Arc::new(HostOwner { host, node: Some(node), warned }))
     }
 }
 
 impl HostHandle {
-    /// Read something short. This holds the interpreter unless it has to wait, because releasing it
-    /// would take longer than the call.
+    /// Runs a quick read. Keeps the GIL unless the host is locked, because releasing the GIL would
+    /// take longer than the read.
     pub(crate) fn read<R: Send>(
         &self,
         py: Python<'_>,
         work: impl FnOnce(&core::Host) -> R + Send,
-    ) -> Result<R, Fault> {
-        match catch(|| Ok(self.inner().try_read(work)?))? {
+    ) -> Result<R, CallError> {
+        match catch_panic(|| Ok(self.inner().try_read(work)?))? {
             Ok(result) => Ok(result),
-            Err(work) => self.long(py, |host| Ok(host.read(work)?)),
+            Err(work) => self.detached(py, |host| Ok(host.read(work)?)),
         }
     }
 
-    /// Make a short change. This holds the interpreter unless it has to wait, as
-    /// [`read`](HostHandle::read).
+    /// Runs a quick change. Keeps the GIL unless it has to wait for the lock or the disk.
     pub(crate) fn change<R: Send>(
         &self,
         py: Python<'_>,
         work: impl FnOnce(&mut core::Host) -> Result<R, core::Error> + Send,
-    ) -> Result<R, Fault> {
-        match catch(|| Ok(self.inner().try_change(work)?)) {
+    ) -> Result<R, CallError> {
+        match catch_panic(|| Ok(self.inner().try_change(work)?)) {
             Ok(Ok(result)) => Ok(result?),
-            Ok(Err(work)) => self.long_change(py, work),
-            Err(fault) => self.reported(py, Err(fault)),
+            Ok(Err(work)) => self.change_detached(py, work),
+            Err(error) => self.log_if_error(py, Err(error)),
         }
     }
 
-    /// Make a change that can take long. Other Python threads run meanwhile.
-    pub(crate) fn long_change<R: Send>(
+    /// Runs a change without the GIL, so that other Python threads can run.
+    pub(crate) fn change_detached<R: Send>(
         &self,
         py: Python<'_>,
         work: impl FnOnce(&mut core::Host) -> Result<R, core::Error> + Send,
-    ) -> Result<R, Fault> {
-        self.long(py, |host| Ok(host.change(work)??))
+    ) -> Result<R, CallError> {
+        self.detached(py, |host| Ok(host.change(work)??))
     }
 
-    /// Do something that can take long. Other Python threads run meanwhile.
-    pub(crate) fn long<R: Send>(
+    /// Runs `work` without the GIL, so that other Python threads can run.
+    pub(crate) fn detached<R: Send>(
         &self,
         py: Python<'_>,
-        work: impl FnOnce(&plasmid::Host) -> Result<R, Fault> + Send,
-    ) -> Result<R, Fault> {
-        self.reported(py, py.detach(|| catch(|| work(self.inner()))))
+        work: impl FnOnce(&plasmid::Host) -> Result<R, CallError> + Send,
+    ) -> Result<R, CallError> {
+        self.log_if_error(py, py.detach(|| catch_panic(|| work(self.inner()))))
     }
 
-    /// Return the result of a call, and write a warning if the program's log should contain it.
-    pub(crate) fn reported<R>(&self, py: Python<'_>, result: Result<R, Fault>) -> Result<R, Fault> {
-        result.inspect_err(|fault| self.0.report(py, fault))
+    /// Returns `result` unchanged, after passing its error to [`HostOwner::log_error`].
+    pub(crate) fn log_if_error<R>(
+        &self,
+        py: Python<'_>,
+        result: Result<R, CallError>,
+    ) -> Result<R, CallError> {
+        result.inspect_err(|error| self.0.log_error(py, error))
     }
 
-    /// Write a warning if a message has shown that another process uses the host's id, or that a
-    /// write of a shared key was refused.
-    pub(crate) fn report_news(&self, py: Python<'_>) {
-        // If another thread has locked the host, the next message reports the news.
-        let Ok(Ok(texts)) = self.inner().try_read(|host| self.0.news(host)) else { return };
+    /// Logs a warning if a received message has revealed another process using the host's id, or a
+    /// refused write of a shared key.
+    pub(crate) fn log_new_warnings(&self, py: Python<'_>) {
+        // If another thread has locked the host, the warning is logged after the next message.
+        let Ok(Ok(texts)) = self.inner().try_read(|host| self.0.new_warnings(host)) else { return };
         for text in texts.into_iter().flatten() {
             self.0.warn(py, &text);
         }
     }
 
-    /// Close the host, and its node if it has one.
+    /// Closes the host, and its node if it has one.
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
         let result = match self.0.node.clone() {
-            // This can wait for other hosts.
+            // HostOwner a node can wait for peers, so allow Ctrl-C.
             Some(node) if !self.is_forked() => interruptible(py, move || Ok(node.close()?))?,
-            _ => py.detach(|| catch(|| Ok(self.inner().close()?))),
+            _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
         };
-        Ok(self.reported(py, result)?)
+        Ok(self.log_if_error(py, result)?)
     }
 
-    /// Close the host at the end of a `with` block. A forked child leaves it to the parent.
-    pub(crate) fn leave_block(&self, py: Python<'_>) -> PyResult<()> {
+    /// Closes the host at the end of a `with` block. Does nothing in a forked child, because the
+    /// parent owns the host.
+    pub(crate) fn close_unless_forked(&self, py: Python<'_>) -> PyResult<()> {
         if self.is_forked() { Ok(()) } else { self.close(py) }
     }
 
@@ -216,18 +223,19 @@ impl HostHandle {
         matches!(self.inner().check_open(), Err(plasmid::Error::Forked))
     }
 
-    /// The host itself, for threads that do not hold the interpreter.
+    /// The underlying host. Release the GIL before any call that can block.
     pub(crate) fn inner(&self) -> &plasmid::Host {
         &self.0.host
     }
 
-    /// Refuse a host that is closed, or that belongs to the parent process.
-    pub(crate) fn check_open(&self) -> Result<(), Fault> {
+    /// Returns an error if the host is closed, or belongs to the parent process.
+    pub(crate) fn check_open(&self) -> Result<(), CallError> {
         Ok(self.inner().check_open()?)
     }
 }
 
-/// A value that one thread at a time uses. After a panic, every call returns an error.
+/// A mutex that never blocks while holding the GIL. A panic poisons it: every later call returns an
+/// error.
 pub(crate) struct Locked<T>(Mutex<T>);
 
 impl<T: Send> Locked<T> {
@@ -235,60 +243,61 @@ impl<T: Send> Locked<T> {
         Locked(Mutex::new(value))
     }
 
-    /// Do something short. This holds the interpreter unless it has to wait.
-    pub(crate) fn brief<R: Send>(
+    /// Runs quick `work` on the value. Keeps the GIL, except while waiting for the mutex.
+    pub(crate) fn attached<R: Send>(
         &self,
         py: Python<'_>,
         work: impl FnOnce(&mut T) -> R + Send,
-    ) -> Result<R, Fault> {
+    ) -> Result<R, CallError> {
         locked(self.0.lock_py_attached(py), |value| Ok(work(value)))
     }
 
-    /// Do something that can take long. Other Python threads run meanwhile.
-    pub(crate) fn long<R: Send>(
+    /// Runs `work` on the value without the GIL, so that other Python threads can run.
+    pub(crate) fn detached<R: Send>(
         &self,
         py: Python<'_>,
-        work: impl FnOnce(&mut T) -> Result<R, Fault> + Send,
-    ) -> Result<R, Fault> {
+        work: impl FnOnce(&mut T) -> Result<R, CallError> + Send,
+    ) -> Result<R, CallError> {
         py.detach(|| locked(self.0.lock(), work))
     }
 
-    /// As [`long`](Locked::long). But if another thread uses the value, this returns
-    /// [`Fault::Busy`].
-    pub(crate) fn alone<R: Send>(
+    /// Like [`detached`](Locked::detached), but returns [`CallError::Busy`] instead of waiting for
+    /// the mutex.
+    pub(crate) fn try_detached<R: Send>(
         &self,
         py: Python<'_>,
-        work: impl FnOnce(&mut T) -> Result<R, Fault> + Send,
-    ) -> Result<R, Fault> {
+        work: impl FnOnce(&mut T) -> Result<R, CallError> + Send,
+    ) -> Result<R, CallError> {
         py.detach(|| match self.0.try_lock() {
             Ok(guard) => locked(Ok(guard), work),
             Err(TryLockError::Poisoned(error)) => locked(Err(error), work),
-            Err(TryLockError::WouldBlock) => Err(Fault::Busy),
+            Err(TryLockError::WouldBlock) => Err(CallError::Busy),
         })
     }
 }
 
 fn locked<T, R>(
     lock: LockResult<MutexGuard<'_, T>>,
-    work: impl FnOnce(&mut T) -> Result<R, Fault>,
-) -> Result<R, Fault> {
+    work: impl FnOnce(&mut T) -> Result<R, CallError>,
+) -> Result<R, CallError> {
     let mut guard = lock.map_err(|_| plasmid::Error::Panicked)?;
-    // The closure owns the guard. So a panic drops the guard, and the lock remembers the panic.
-    catch(move || work(&mut guard))
+    // The closure owns the guard, so that a panic drops the guard and poisons the mutex.
+    catch_panic(move || work(&mut guard))
 }
 
-/// Do something that can take seconds. Ctrl-C ends this call, but not the work itself.
+/// Runs `work` in a new thread, and waits for its result. Ctrl-C interrupts the wait, but not the
+/// work.
 pub(crate) fn interruptible<R: Send + 'static>(
     py: Python<'_>,
-    work: impl FnOnce() -> Result<R, Fault> + Send + 'static,
-) -> PyResult<Result<R, Fault>> {
+    work: impl FnOnce() -> Result<R, CallError> + Send + 'static,
+) -> PyResult<Result<R, CallError>> {
     let (sender, mut receiver) = mpsc::channel();
-    // Nobody receives the result after Ctrl-C.
-    let run = move || drop(sender.send(catch(work)));
-    thread::Builder::new().spawn(run).map_err(|_| Fault::Host(plasmid::Error::Threads))?;
+    // Sending fails after Ctrl-C, because the receiver is gone.
+    let run = move || drop(sender.send(catch_panic(work)));
+    thread::Builder::new().spawn(run).map_err(|_| CallError::Host(plasmid::Error::Threads))?;
     loop {
         let receiver = &mut receiver;
-        match py.detach(move || receiver.recv_timeout(SIGNALS_EVERY)) {
+        match py.detach(move || receiver.recv_timeout(SIGNAL_INTERVAL)) {
             Ok(result) => return Ok(result),
             Err(RecvTimeoutError::Timeout) => py.check_signals()?,
             Err(RecvTimeoutError::Disconnected) => return Ok(Err(plasmid::Error::Panicked.into())),
@@ -296,8 +305,8 @@ pub(crate) fn interruptible<R: Send + 'static>(
     }
 }
 
-/// Turn a panic into an error. Otherwise Python programs would see an exception that is not an
-/// `Exception`.
-pub(crate) fn catch<R>(work: impl FnOnce() -> Result<R, Fault>) -> Result<R, Fault> {
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Fault::Host(plasmid::Error::Panicked)))
+/// Converts a panic to an error. Otherwise PyO3 would raise a `PanicException`, which
+/// `except Exception` does not catch.
+pub(crate) fn catch_panic<R>(work: impl FnOnce() -> Result<R, CallError>) -> Result<R, CallError> {
+    catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(CallError::Host(plasmid::Error::Panicked)))
 }

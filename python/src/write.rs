@@ -1,4 +1,4 @@
-//! The methods of a host that write under its id. None of them works in a forked child.
+//! The methods of `Host` that write under its id. None of them works in a forked child.
 
 use std::ops::Range;
 use std::time::Duration;
@@ -8,42 +8,42 @@ use plasmid::core::{self, persist};
 use pyo3::exceptions::{PyKeyError, PyValueError};
 use pyo3::prelude::*;
 
-use crate::argument::{Unsigned, Value, Word};
+use crate::argument::{Key, Unsigned, Value};
 use crate::batch::Batch;
-use crate::error::{Fault, UnknownParticipantError};
+use crate::error::{CallError, UnknownParticipantError};
 use crate::host::Host;
 
-/// The seconds since 1970, from the year 2001 to 2286. As milliseconds, they are a few months of
-/// 1970.
-const SECONDS_OF_TODAY: Range<u64> = 1_000_000_000..10_000_000_000;
+/// The Unix times of the years 2001 to 2286, in seconds. Read as milliseconds, they would fall in
+/// early 1970, so `tick` treats them as a mix-up of units.
+const PLAUSIBLE_UNIX_SECONDS: Range<u64> = 1_000_000_000..10_000_000_000;
 
 #[pymethods]
 impl Host {
-    /// Set a key of the host's own map. Returns the version of this change. Versions begin at 1 and
-    /// grow by 1, also if the key already has this value.
+    /// Set a key of the host's own map, and return the version of this change. Versions start at 1
+    /// and increase by 1, even if the key already has this value.
     ///
-    /// With `ttl_ms`, the host deletes the key by itself, at the first `tick` after that many
-    /// milliseconds. Any later change of the key cancels this. The time begins at the first `tick`
-    /// if there was none yet. Other hosts never delete the key by themselves: if this host crashes,
-    /// they have it until this host is evicted.
+    /// With `ttl_ms`, the host deletes the key at the first `tick` after that many milliseconds.
+    /// Any later change of the key cancels the TTL. If `tick` was never called, the TTL starts at
+    /// its first call. Only this host expires the key: if it crashes, its peers keep the key until
+    /// they evict the host.
     ///
     /// A host with a file returns when the change is on the disk. Only then do readers and peers
-    /// see it. A relaxed host does not wait: everybody sees the change at once.
+    /// see it. A relaxed host does not wait, and the change is visible immediately.
     ///
-    /// Raises `LimitError` if a limit would be crossed, `LeftError` after `leave`, `ConflictError`
-    /// if another process runs under this id (see `renew`), and `ClosedError` after `close`. Then
-    /// nothing has changed.
+    /// Raises `LimitError` if a limit would be exceeded, `LeftError` after `leave`, `ConflictError`
+    /// if another process uses this id (see `renew`), and `ClosedError` after `close`. In these
+    /// cases, nothing has changed.
     ///
-    /// Raises `StoreError` if the file has failed. The host never writes again then. The change is
-    /// not visible. If the file contains it, it is there when the file is opened again.
+    /// Raises `StoreError` if the file cannot be written, and for every later write. The change is
+    /// not visible. But it may have reached the disk, and then appears when the file is reopened.
     #[pyo3(signature = (key, value, ttl_ms=None))]
     fn set(
         &self,
         py: Python<'_>,
-        key: Word,
+        key: Key,
         value: Value,
         ttl_ms: Option<Unsigned>,
-    ) -> Result<u64, Fault> {
+    ) -> Result<u64, CallError> {
         self.host.change(py, |host| match ttl_ms {
             Some(ttl) => host.set_expiring(&key, &value, Duration::from_millis(ttl.0)),
             None => host.set(&key, &value),
@@ -56,12 +56,12 @@ impl Host {
     /// `history` and `updates` show the deletion until the map is compacted.
     ///
     /// Raises the errors of `set`.
-    fn delete(&self, py: Python<'_>, key: Word) -> Result<u64, Fault> {
+    fn delete(&self, py: Python<'_>, key: Key) -> Result<u64, CallError> {
         self.host.change(py, |host| host.delete(&key))
     }
 
-    /// Make several changes at once, with a single version. No reader, at any host, ever sees only
-    /// some of them:
+    /// Create a batch: several changes with a single version. Readers on every host see either all
+    /// of them or none:
     ///
     ///     with host.batch() as batch:
     ///         batch.set("shard 1", "node a")
@@ -70,109 +70,114 @@ impl Host {
     ///
     /// The host writes them when the block ends. If the block ends with an exception, it writes
     /// nothing.
-    fn batch(&self) -> Result<Batch, Fault> {
+    fn batch(&self) -> Result<Batch, CallError> {
         self.host.check_open()?;
         Ok(Batch::new(self.host.clone()))
     }
 
-    /// Do the regular work, and set the host's clock to that of the system. Call this about once a
-    /// second. If your clock is set back, the host's clock continues from where it was.
+    /// Set the host's clock to the system time, and do periodic maintenance. Call this about once a
+    /// second. If the system time jumps back, the host's clock continues from where it was.
     ///
-    /// The host deletes keys whose time is over, removes old tombstones (with `auto_compact`),
-    /// and evicts participants that have been silent for `evict_after_ms`.
+    /// The host deletes expired keys, removes old tombstones (with `auto_compact`), and evicts
+    /// participants that have been silent for `evict_after_ms`.
     ///
-    /// A host with a file also stores its copies of other participants now and then, and the
-    /// changes of a relaxed host. So this can wait for the disk. It raises `StoreError` if the file
-    /// has failed, and `ClosedError` after `close`.
+    /// A host with a file also saves its copies of other participants periodically, and a relaxed
+    /// host saves its own changes. So this can wait for the disk. Raises `StoreError` if the file
+    /// cannot be written, and `ClosedError` after `close`.
     ///
     /// `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
     /// 1970. Raises `ValueError` for a number that looks like seconds.
     #[pyo3(signature = (now_ms=None))]
     fn tick(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<()> {
         if let Some(Unsigned(now)) = now_ms
-            && SECONDS_OF_TODAY.contains(&now)
+            && PLAUSIBLE_UNIX_SECONDS.contains(&now)
         {
             return Err(PyValueError::new_err(format!(
                 "now_ms is {now}, which looks like seconds: call tick() for the time of the \
                  system, or pass milliseconds"
             )));
         }
-        Ok(self.host.long(py, |host| match now_ms {
+        Ok(self.host.detached(py, |host| match now_ms {
             Some(now) => Ok(host.tick_at(Duration::from_millis(now.0))?),
             None => Ok(host.tick()?),
         })?)
     }
 
     /// Remove the host's own tombstones and replaced values up to the version `up_to` (by default,
-    /// all of them), at all hosts. Returns the version up to which the map is compacted now
-    /// (`gc_version`). If there is something to remove, compacting is a change with a version.
+    /// all of them). Peers then do the same in their copies. Returns the new `gc_version`. A
+    /// compaction that removes something gets a version, like any other change.
     ///
-    /// A batch stays whole while one of its values is the newest of its key. So compaction can stop
-    /// before `up_to`. Without `up_to`, the host first sets the values of such batches again.
+    /// A batch is kept whole while any of its values is still current, so compaction can stop
+    /// before `up_to`. Without `up_to`, the host avoids this by first rewriting those values.
     ///
     /// Raises `LimitError` if `up_to` is above `max_version()`, and the errors of `set`.
     #[pyo3(signature = (up_to=None))]
-    fn compact(&self, py: Python<'_>, up_to: Option<Unsigned>) -> Result<u64, Fault> {
-        self.host.long_change(py, |host| host.compact(up_to.map(|up_to| up_to.0)))
+    fn compact(&self, py: Python<'_>, up_to: Option<Unsigned>) -> Result<u64, CallError> {
+        self.host.change_detached(py, |host| host.compact(up_to.map(|up_to| up_to.0)))
     }
 
     /// Leave the cluster. Returns the version of this change. The host's map becomes empty, and all
     /// other hosts learn that it has left. Writes raise `LeftError` until `renew`. A second call
     /// changes nothing.
     ///
-    /// Keep gossiping until some peer knows.
+    /// Keep gossiping until at least one peer has received this change.
     ///
     /// Raises `LimitError`, `ConflictError`, `ClosedError` and `StoreError` as `set` does.
-    fn leave(&self, py: Python<'_>) -> Result<u64, Fault> {
-        self.host.long_change(py, core::Host::leave)
+    fn leave(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.host.change_detached(py, core::Host::leave)
     }
 
-    /// Take a new generation, above all that the host has ever seen of its participant. Returns the
-    /// generation. The map and its versions stay.
+    /// Start a new generation, higher than any that the host has seen for its id, and return it.
+    /// The map and its versions are kept.
     ///
-    /// With this, a host comes back after `leave`, with an empty map. And it can write again after
-    /// a `ConflictError`. This happens by itself when the other process has been silent for a
-    /// minute. Call `renew` if you know before that it has stopped.
+    /// After `leave`, this rejoins the cluster with an empty map. After a `ConflictError`, it
+    /// allows writes again. Writes also resume automatically once the conflicting process has been
+    /// silent for a minute, so call `renew` only if you know that it has stopped.
     ///
     /// Raises `LimitError` if no greater generation is left, and `ClosedError` and `StoreError` as
     /// `set` does.
-    fn renew(&self, py: Python<'_>) -> Result<u64, Fault> {
-        self.host.long_change(py, core::Host::renew)
+    fn renew(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.host.change_detached(py, core::Host::renew)
     }
 
-    /// Evict a participant that does not come back: all hosts drop its map, at the latest after a
-    /// minute. Returns the version of this change. If the participant is evicted already, nothing
-    /// changes.
+    /// Evict a participant that is permanently gone. All hosts drop its map within a minute.
+    /// Returns the version of this change. If the participant is already evicted, nothing changes.
     ///
-    /// A participant that is still running comes back by itself, in a new generation. One that had
-    /// left does not, until `renew`.
+    /// A participant that is still running rejoins automatically, in a new generation. A
+    /// participant that had left does not, until it calls `renew`.
     ///
     /// Raises `UnknownParticipantError` if this host has never heard of the participant,
     /// `OwnParticipantError` for the host itself, and the errors of `set`.
-    fn evict(&self, py: Python<'_>, participant: Word) -> PyResult<u64> {
-        let evicted = self.host.long_change(py, |host| host.evict(&participant));
-        if let Err(Fault::Host(Error::Host(core::Error::UnknownParticipant))) = evicted {
-            let id = self.form.object(py, &participant)?.repr()?;
+    fn evict(&self, py: Python<'_>, participant: Key) -> PyResult<u64> {
+        let evicted = self.host.change_detached(py, |host| host.evict(&participant));
+        if let Err(CallError::Host(Error::Host(core::Error::UnknownParticipant))) = evicted {
+            let id = self.output.object(py, &participant)?.repr()?;
             let text = format!("this host has never heard of the participant {id}");
             return Err(UnknownParticipantError::new_err(text));
         }
         Ok(evicted?)
     }
 
-    pub(crate) fn __setitem__(&self, py: Python<'_>, key: Word, value: Value) -> Result<(), Fault> {
+    pub(crate) fn __setitem__(
+        &self,
+        py: Python<'_>,
+        key: Key,
+        value: Value,
+    ) -> Result<(), CallError> {
         self.set(py, key, value, None).map(drop)
     }
 
     pub(crate) fn __delitem__(&self, py: Python<'_>, key: Bound<'_, PyAny>) -> PyResult<()> {
-        let word: Word = key.extract()?;
+        let bytes: Key = key.extract()?;
         let was_deleted = self.host.change(py, |host| {
-            // Changes that wait for the disk are counted, but not visible yet.
+            // Detect whether `delete` changed anything. The version is not enough, because it
+            // excludes changes that are still waiting for the disk.
             let changes = |host: &core::Host| {
                 let own = host.participant(host.id());
                 (persist::made(host), own.map(|own| own.max_version()))
             };
             let before = changes(host);
-            host.delete(&word)?;
+            host.delete(&bytes)?;
             Ok(changes(host) != before)
         })?;
         if was_deleted { Ok(()) } else { Err(PyKeyError::new_err(key.unbind())) }

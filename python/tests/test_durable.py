@@ -49,7 +49,7 @@ def test_a_durable_state_is_a_value(path: Path) -> None:
 
 @pytest.mark.parametrize(
     ("wrong", "text"),
-    [(None, "not NoneType"), (b"a.state", "with os.fsdecode"), (7, "not int"), ("", "a path, not")],
+    [(None, "not NoneType"), (b"a.state", "with os.fsdecode"), (7, "not int"), ("", "non-empty path")],
 )
 def test_a_wrong_path_is_refused(wrong: Any, text: str) -> None:
     with pytest.raises(ValueError if wrong == "" else TypeError, match=text) as caught:

@@ -10,7 +10,7 @@ import pytest
 from common import exchange, pump
 
 import plasmid
-from plasmid._log import PAUSE, Log
+from plasmid._log import MIN_INTERVAL, Log
 
 OTHER_CLUSTER = "refused a message of another cluster: check the option `cluster`"
 TWIN = "another process uses the id of this host: give each its own id"
@@ -35,7 +35,7 @@ def test_a_warning_is_repeated_after_a_minute(caplog: pytest.LogCaptureFixture) 
     log.warn("b", "text")
     log.warn("a", "other")
     assert caplog.messages == ["host 'a': text", "host 'b': text", "host 'a': other"]
-    now += PAUSE - 1
+    now += MIN_INTERVAL - 1
     log.warn("a", "text")
     assert len(caplog.messages) == 3
     now += 1

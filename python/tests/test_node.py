@@ -285,7 +285,7 @@ def test_wrong_arguments_are_refused(cluster: str) -> None:
     with pytest.raises(plasmid.LimitError):
         plasmid.Node(cluster, "x" * 200)
     with plasmid.Node(cluster) as node:
-        with pytest.raises(ValueError, match="seconds, from 0 on"):
+        with pytest.raises(ValueError, match="non-negative number of seconds"):
             node.wait_joined(-1)
         with pytest.raises(TypeError, match="expected seconds, not str"):
             node.wait_joined("1")  # type: ignore[arg-type]

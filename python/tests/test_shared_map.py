@@ -257,7 +257,7 @@ def test_a_clock_that_is_far_ahead_is_reported_once(
     caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     # Otherwise the log itself leaves out a warning that it has written a short time ago.
-    monkeypatch.setattr(plasmid._log, "PAUSE", 0)
+    monkeypatch.setattr(plasmid._log, "MIN_INTERVAL", 0)
     right, wrong = plasmid.Host("right"), plasmid.Host("wrong")
     right.tick(NOW)
     wrong.tick(NOW + 2 * YEAR)

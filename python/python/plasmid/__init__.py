@@ -8,19 +8,18 @@
         for member in node.members():
             print(member.id, node.get("load", participant=member.id))
 
-Processes with the same cluster name find each other. `help(plasmid.Node)` says how this works on
+Processes with the same cluster name find each other. `help(plasmid.Node)` explains how to connect
 several machines.
 
-- `Node` is a member of a cluster. Its other methods are those of `node.host`, a `Host`.
+- `Node` is a member of a cluster. `node.host` is a `Host`, which has more methods.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
-- `Changes` is what `node.changes()` returns. It brings one `Change` after the other, with `for` or
+- `Changes` is the iterator that `node.changes()` returns. It yields `Change` objects, with `for` or
   `async for`.
-- `Member` is what `node.members()` returns.
-- `new_secret` makes the secret of a cluster: `Node("shop", secrets=[secret])`.
-- `plasmid.errors` has the exceptions. All of them are a `plasmid.Error`.
+- `Member` is an item of `node.members()`.
+- `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
+- `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
 
-Programs with connections of their own need no node. They carry the messages of a `Host`
-themselves:
+A program with its own transport needs no node. It passes the messages between `Host` objects:
 
     a = plasmid.Host("a")
     b = plasmid.Host("b")
@@ -31,9 +30,9 @@ themselves:
         message = b.receive(a.receive(message))
     assert b.get("color", participant="a") == "red"
 
-- `DurableState` and `LocalState` say where a host keeps its map: `Host(id, state=...)`.
-- `Batch`, `Answer`, `Stream` and `Exchange` are what methods of a host return.
-- `plasmid.aio` does rounds over connections of asyncio.
+- `DurableState` and `LocalState` select where a host keeps its map: `Host(id, state=...)`.
+- `Batch`, `Answer`, `Stream` and `Exchange` are returned by methods of `Host`.
+- `plasmid.aio` runs rounds over asyncio streams.
 
 Warnings go to the logger `plasmid` of the module `logging`.
 """
@@ -84,7 +83,7 @@ if _typing.TYPE_CHECKING:
 else:
 
     def __getattr__(name: str) -> object:
-        # Importing asyncio takes longer than everything else, and many programs do not need it.
+        # Load `aio` lazily: importing asyncio is slow, and many programs do not need it.
         if name == "aio":
             import importlib
 
@@ -93,5 +92,5 @@ else:
 
 
 def __dir__() -> list[str]:
-    # help() and completion show all public names, also those that are not loaded yet.
+    # Make help() and completion list all public names, including the lazily loaded `aio`.
     return [*{"aio", "__version__", *(name for name in globals() if not name.startswith("_"))}]

@@ -8,19 +8,19 @@ class Answer(bytes):
 
     @property
     def again(self) -> bool:
-        """Whether the peer has more updates, so that it is worth calling `Host.initiate` at once.
+        """Whether the peer has more updates. If so, call `Host.initiate` again immediately.
 
-        Only one of the two hosts says so, even if both lack updates.
+        If both hosts lack updates, this is true for only one of them.
         """
         return False
 
 
 class AnswerAgain(Answer):
-    """An answer after which it is worth starting another round at once."""
+    """An `Answer` whose `again` is true."""
 
     __slots__ = ()
 
     @property
     def again(self) -> bool:
-        """True."""
+        """Always true: the peer has more updates."""
         return True

@@ -5,7 +5,7 @@ from typing import TYPE_CHECKING, Generic, Literal, NamedTuple, TypeAlias
 if TYPE_CHECKING:
     from typing_extensions import TypeVar
 
-    # Hosts return `bytes` only if they are made with `text=False`.
+    # Hosts return `bytes` only if they are created with `text=False`.
     T = TypeVar("T", str, bytes, default=str)
 else:
     from typing import TypeVar
@@ -16,7 +16,7 @@ else:
 class SetChange(NamedTuple, Generic[T]):
     """A key of `participant` has a new value.
 
-    With `shared`, it is a key of the shared map, which `participant` has written.
+    If `shared` is true, the key belongs to the shared map, and `participant` is its writer.
     """
 
     kind: Literal["set"]
@@ -31,8 +31,8 @@ class SetChange(NamedTuple, Generic[T]):
 class DeleteChange(NamedTuple, Generic[T]):
     """A key of `participant` was deleted.
 
-    With `shared`, it is a key of the shared map, and has no value any more. `participant` is the
-    last that has written it.
+    If `shared` is true, a key of the shared map was deleted or has expired, and `participant` is
+    its last writer.
     """
 
     kind: Literal["delete"]
@@ -45,19 +45,20 @@ class DeleteChange(NamedTuple, Generic[T]):
 
 
 class ParticipantChange(NamedTuple, Generic[T]):
-    """Something has happened to a participant and to all its keys, or to all participants.
+    """A change that affects a whole participant, or all participants.
+
+    `kind` is one of:
 
     - `"join"`: the host has learnt about the participant, or the participant has come back.
     - `"leave"`, `"evict"`: the participant is gone, and so are all its keys.
-    - `"replace"`: forget all keys of the participant. Those that it has now follow as `"set"`.
+    - `"replace"`: forget all keys of the participant. Its current keys follow as `"set"`.
     - `"suspect"`: another host cannot reach the participant.
     - `"fail"`: several hosts cannot reach the participant. Its process has probably ended.
     - `"stop"`: the participant was stopped on purpose. It can come back.
-    - `"recover"`: the participant is alive again, or it has never failed.
+    - `"recover"`: the participant is alive again, or was wrongly suspected.
     - `"conflict"`: another process writes, or wrote, under this host's own id (see `Host.renew`).
-    - `"reset"`: forget all participants. Everything that the host holds follows. This happens if
-      the host cannot continue from the cursor, because the cursor belongs to another host or to an
-      earlier process, or is very old. Then `participant` is empty.
+    - `"reset"`: forget all participants. The host's full state follows. This happens if the cursor
+      belongs to another host or to an earlier process, or is too old. `participant` is empty.
 
     After `"join"` and `"replace"`, a participant is alive unless the next change says otherwise.
 

@@ -1,4 +1,4 @@
-"""Follow the changes of a host."""
+"""The iterator over the change feed of a host."""
 
 from collections import deque
 from typing import Generic, Self
@@ -10,12 +10,12 @@ from .errors import ClosedError
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 Id = bytes | bytearray | memoryview | str | int
 
-# The most changes in memory for a reader. Each of them can have a value of a megabyte.
-_PAGE = 64
+# The maximum number of changes that a reader buffers. Each can hold a value of a megabyte.
+_PAGE_SIZE = 64
 
 
 class Changes(Generic[T]):
-    """The changes of a host, one `plasmid.Change` after the other.
+    """An iterator that yields the changes of a host as `plasmid.Change` objects.
 
         for change in plasmid.Changes(host):
             ...
@@ -23,18 +23,19 @@ class Changes(Generic[T]):
     The loop waits for new changes. `async for` does the same in asyncio. Both end when the host is
     closed and the reader has seen all changes. Ctrl-C ends `for` too, with a `KeyboardInterrupt`.
 
-    This begins with everything that the host holds. A slow reader costs no memory: if a key changes
-    several times, the reader only gets the newest value. `prefix` and `participant` select changes,
-    as in `Host.changes`. Each loop needs its own `Changes`.
+    Iteration starts with the host's current state. A slow reader costs no memory: if a key changes
+    several times, the reader only gets the newest value. `prefix` and `participant` filter the
+    changes, as in `Host.changes`. Each loop needs its own `Changes`.
 
-    With `cursor`, a reader can stop and continue later, while the host lives. The cursor covers the
-    changes before the last one that the reader got. It may get some of them again, but misses none.
+    A reader can stop, and later resume from `cursor` on the same host object. The cursor lags
+    behind the last change that was yielded. So a resumed reader may get some changes again, but
+    misses none.
 
     Raises the errors of `Host.changes`, and `OSError` if the process has too many open files.
     """
 
     cursor: bytes | None
-    """Where to continue: `plasmid.Changes(host, cursor)`."""
+    """The position to resume from: `plasmid.Changes(host, cursor)`."""
 
     def __init__(
         self,
@@ -49,8 +50,8 @@ class Changes(Generic[T]):
         self._participant = participant
         self._news = _News(host)
         self._page: deque[Change[T]] = deque()
-        # The cursor after the whole page.
-        self._after = cursor
+        # The value of `cursor` once all buffered changes are consumed.
+        self._next_cursor = cursor
 
     def __iter__(self) -> Self:
         return self
@@ -67,7 +68,7 @@ class Changes(Generic[T]):
         return self
 
     async def __anext__(self) -> Change[T]:
-        # Programs without asyncio need not import it, which takes long.
+        # Imported lazily, because importing asyncio is slow.
         import asyncio
 
         if not self._page:
@@ -82,19 +83,19 @@ class Changes(Generic[T]):
         return self._page.popleft()
 
     def _read(self) -> bool:
-        """Read a page if there is none. False: nothing has changed."""
+        """Fetch the next page if the buffer is empty. Return whether a change is available."""
         if not self._page:
-            self.cursor = self._after
-            page, self._after = self._host.changes(
-                self.cursor, _PAGE, self._prefix, self._participant
+            self.cursor = self._next_cursor
+            page, self._next_cursor = self._host.changes(
+                self.cursor, _PAGE_SIZE, self._prefix, self._participant
             )
             self._page.extend(page)
             if not page:
-                self.cursor = self._after
+                self.cursor = self._next_cursor
         return bool(self._page)
 
     async def _readable(self) -> None:
-        """Wait until the descriptor is readable."""
+        """Wait until the host signals new changes on its file descriptor."""
         import asyncio
 
         loop, event = asyncio.get_running_loop(), asyncio.Event()

@@ -1,4 +1,4 @@
-"""Warnings about problems that a program may not notice, for the logger `plasmid`."""
+"""Rate-limited warnings for the logger `plasmid`."""
 
 import logging
 import threading
@@ -7,14 +7,14 @@ from collections.abc import Callable
 
 _logger = logging.getLogger("plasmid")
 
-# The same warning is written once in so many seconds.
-PAUSE = 60.0
+# The minimum number of seconds between two identical warnings.
+MIN_INTERVAL = 60.0
 
 
 class Log:
-    """Writes warnings about hosts, the same one at most once a minute.
+    """Logs warnings about hosts. Identical warnings are logged at most once a minute.
 
-    `clock` returns seconds, and never goes back.
+    `clock` is a monotonic clock in seconds.
     """
 
     def __init__(self, clock: Callable[[], float]) -> None:
@@ -24,7 +24,7 @@ class Log:
     def warn(self, host: str, text: str) -> None:
         """Write a warning about the host with this id."""
         now = self._clock()
-        recent = {what: at for what, at in self._written.items() if now - at < PAUSE}
+        recent = {key: at for key, at in self._written.items() if now - at < MIN_INTERVAL}
         if (host, text) not in recent:
             self._written = {**recent, (host, text): now}
             _logger.warning("host %r: %s", host, text)
@@ -34,10 +34,10 @@ warn = Log(time.monotonic).warn
 
 
 def follow(wait: Callable[[], list[tuple[str, str]]]) -> None:
-    """Write the events of a node as warnings, in a thread.
+    """Start a daemon thread that logs the events of a node as warnings.
 
-    `wait` returns the next events, each with the id of the node. It returns none when the node is
-    closed.
+    `wait` blocks until there are events, and returns them as `(node id, text)`. It returns an empty
+    list once the node is closed, which ends the thread.
     """
 
     def write() -> None:

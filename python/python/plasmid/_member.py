@@ -8,12 +8,15 @@ from ._change import T
 class Member(NamedTuple, Generic[T]):
     """A member of a cluster.
 
-    - `"alive"`: nothing is wrong with it.
+    `state` is one of:
+
+    - `"alive"`: no node reports a problem with it.
     - `"suspect"`: another node cannot reach it.
     - `"failed"`: several nodes cannot reach it. Its process has probably ended.
     - `"stopped"`: it was closed. It keeps its state in a file, so it can come back.
 
-    `address` is where others can call it, as in `"10.0.0.7:7527"`. None: it only calls others.
+    `address` is the address that peers connect to, as in `"10.0.0.7:7527"`. It is None if the
+    member only opens outbound connections.
     """
 
     id: T

@@ -1,4 +1,4 @@
-# The types of the native half. Its documentation is written in Rust, and a test copies it to here.
+# Type stubs of the extension module. test_stubs.py copies the docstrings here from the Rust source.
 
 from collections.abc import ItemsView, Iterable, Iterator, KeysView, MutableMapping, ValuesView
 from os import PathLike
@@ -14,7 +14,7 @@ from ._changes import Changes
 from ._member import Member
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
-_Word: TypeAlias = Buffer | str | int
+_Key: TypeAlias = Buffer | str | int
 # A value can also be a float or a bool.
 _Value: TypeAlias = Buffer | str | int | float
 
@@ -39,7 +39,7 @@ __all__ = [
 __version__: str
 
 def new_secret() -> str:
-    """Make a new secret for a cluster: 64 hexadecimal digits. Make one secret, and give it to all
+    """Generate a secret for a cluster: 64 hexadecimal digits. Generate it once, and give it to all
     hosts, for example in an environment variable.
     """
 
@@ -81,50 +81,49 @@ class Node(Generic[T]):
         with plasmid.Node("shop") as node:
             node["load"] = 17                  # only this node writes this key
             node.shared["flags/sale"] = "on"   # every node may write this one
-            for change in node.changes():      # what this node and all others write
+            for change in node.changes():      # the changes of all nodes
                 print(change)
 
     Processes with the same `cluster` name find each other on one machine. For several machines,
-    name one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
+    list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
 
-    A new node has no keys of others yet: `wait_joined` waits for them. The end of the block hands
-    over everything that the node holds to other nodes, and closes it. A node without a `path`
-    leaves the cluster for good.
+    A new node does not have the keys of other nodes yet: `wait_joined` waits for them. At the end
+    of the `with` block, the node sends its state to its peers and closes. A node without a `path`
+    also leaves the cluster permanently.
 
-    Values are text: `17` is read as `"17"`, and `False` as `"false"`, which is true in an `if`.
+    Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
 
-    The node gossips in a thread of its own, even while Python is busy. Problems go to the logger
-    `plasmid`. In a forked child, the node can only be read. Start another one there.
+    The node gossips in its own thread, which does not need the GIL. Problems go to the logger
+    `plasmid`. In a forked child, the node is read-only, so start a new node there.
 
     Arguments:
 
     - `cluster`: the name of the cluster.
-    - `id`: the id of this node, unique in the cluster. By default, the one in the file at `path`,
-      or the name of the machine and the port, as in `"web-1:7527"`.
+    - `id`: the id of this node, unique in the cluster. By default, the id stored in the file at
+      `path`, or else the hostname and the port, as in `"web-1:7527"`.
     - `seeds`: where to look for the cluster, besides this machine: addresses (`"10.0.0.7:7527"`),
-      names of which all addresses count (`"plasmid.default.svc"`), or files that list them
+      DNS names with any number of addresses (`"plasmid.default.svc"`), or files that list seeds
       (`"file:/etc/plasmid/seeds"`). The default port is 7527.
-    - `listen`: the address on which the node listens, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. By
-      default, all addresses of the machine if there are secrets, and otherwise only this machine
-      can connect. The default port is the first free one from 7527 on. `""`: the node only calls
-      others.
-    - `advertise`: the address at which others can call the node, if it cannot know that itself.
+    - `listen`: the address to listen on, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. The default is
+      all interfaces if there are secrets, and otherwise only loopback. The default port is the
+      first free one from 7527 up. With `""`, the node only opens outbound connections.
+    - `advertise`: the address that peers connect to, if the node cannot detect it (behind NAT).
     - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
       anything.
-    - `path`: a file that keeps the state of the node, so that it continues after a restart.
+    - `path`: a file that stores the state of the node, so that the state survives a restart.
     - `history`: whether to keep replaced values too.
     - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
       `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
 
-    Raises `AddressError` if the node cannot listen, or cannot use a seed. Otherwise as
-    `plasmid.Host`. It never waits for other nodes.
+    Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
+    `plasmid.Host`. The constructor never waits for other nodes.
     """
 
     @overload
     def __new__(
         cls,
-        cluster: _Word,
-        id: _Word | None = None,
+        cluster: _Key,
+        id: _Key | None = None,
         *,
         seeds: Iterable[str] | None = (),
         listen: str | None = None,
@@ -138,8 +137,8 @@ class Node(Generic[T]):
     @overload
     def __new__(
         cls,
-        cluster: _Word,
-        id: _Word | None = None,
+        cluster: _Key,
+        id: _Key | None = None,
         *,
         seeds: Iterable[str] | None = (),
         listen: str | None = None,
@@ -152,90 +151,87 @@ class Node(Generic[T]):
     ) -> Node[bytes]: ...
     @property
     def host(self) -> Host[T]:
-        """The host of this node. All functions of `plasmid.Host` work with it, from any thread."""
+        """The `plasmid.Host` of this node. All its methods can be used, from any thread."""
     @property
     def id(self) -> T:
         """The id of this node."""
     @property
     def address(self) -> str | None:
-        """The address at which others can call this node, as in `"10.0.0.7:7527"`. None if there is
-        none.
-        """
+        """The address that peers connect to, as in `"10.0.0.7:7527"`. None if there is none."""
     @property
     def shared(self) -> SharedMap[T]:
         """The map that every node may write. The newest write wins, and values outlive their
         writers.
         """
     @overload
-    def get(
-        self, key: _Word, default: None = None, *, participant: _Word | None = None
-    ) -> T | None:
-        """The value of a key of this node, or of the node `participant`. `default` if there is no
-        such key.
+    def get(self, key: _Key, default: None = None, *, participant: _Key | None = None) -> T | None:
+        """Return the value of a key of `participant` (by default, this node), or `default` if there
+        is no such key.
         """
     @overload
-    def get(self, key: _Word, default: T, *, participant: _Word | None = None) -> T: ...
+    def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
-    def get(self, key: _Word, default: _D, *, participant: _Word | None = None) -> T | _D: ...
+    def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
     def changes(
         self,
         cursor: bytes | None = None,
-        prefix: _Word | None = None,
-        participant: _Word | None = None,
+        prefix: _Key | None = None,
+        participant: _Key | None = None,
     ) -> Changes[T]:
-        """Follow what this node and all others write, with `for` or `async for`. This begins with
-        everything that the node holds, and ends when the node is closed. Members that join,
-        leave, fail or recover are reported too, so check `change.kind`. `prefix` selects keys,
-        and `participant` one node. `help(plasmid.Changes)` says how to continue from a `cursor`.
+        """Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts
+        with the current state, and ends when the node is closed. It also reports members that
+        join, leave, fail or recover, so check `change.kind`. `prefix` filters by key, and
+        `participant` by node. `help(plasmid.Changes)` explains how to resume from a `cursor`.
         """
     def members(self) -> list[Member[T]]:
-        """All members that have not left, this node included, as a list of `plasmid.Member`. The
-        state of a member is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+        """Return all members that have not left, including this node, as a list of
+        `plasmid.Member`. The state of a member is `"alive"`, `"suspect"`, `"failed"` or
+        `"stopped"`.
         """
     def join(self, *addresses: str) -> None:
-        """Look for the cluster at these addresses too. They are as in the argument `seeds`. Returns
-        at once.
+        """Add seeds, in the format of the argument `seeds`. Returns without waiting for a
+        connection.
 
-        Raises `AddressError` if one of them cannot be used. Then none of them counts.
+        Raises `AddressError` if any address is invalid. In that case, none is added.
         """
     def wait_joined(self, timeout: float | None = None) -> None:
-        """Wait until this node has everything that another one had. `timeout` is in seconds. None:
-        wait for ever.
+        """Wait until this node has received the full state of one other node. `timeout` is in
+        seconds, and None waits forever.
 
-        Raises `TimedOutError`, which is a `TimeoutError` and says why no other node was found.
+        Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
         """
     def wait_seen(
         self, version: int | None = None, peers: int | None = None, timeout: float | None = None
     ) -> None:
-        """Wait until other nodes have what this one holds, so that it survives this process. The
-        arguments are those of `plasmid.Host.wait_seen`.
+        """Wait until other nodes have received this node's state, so that it survives this process.
+        The arguments are those of `plasmid.Host.wait_seen`.
         """
     def leave(self, timeout: float) -> None:
-        """Leave the cluster for good, and close the node. `timeout` is in seconds.
+        """Leave the cluster permanently, and close the node. `timeout` is in seconds.
 
-        Raises `TimedOutError` if it is not certain by then that three other nodes know, or all if
-        there are fewer. The node is closed all the same.
+        Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
+        departure in time. The node is closed in either case.
         """
     def close(self) -> None:
-        """Close the node, as the end of its block does. Before, it hands over everything that it
-        holds to three other nodes, or to all if there are fewer. This takes at most two seconds.
+        """Close the node, as the end of its `with` block does. The node first sends its state to
+        three other nodes, or to all if there are fewer. This takes at most two seconds.
 
-        Afterwards, only reading works. A second call does nothing.
+        A closed node is read-only. A second call does nothing.
         """
     def stats(self) -> dict[str, int]:
-        """Numbers for monitoring: the open connections (`peers`), and since the start the complete
-        `rounds`, `bytes_in`, `bytes_out`, and the messages that the node has refused, by reason
+        """Return metrics. `peers` is the number of open connections. The others are totals since
+        the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
         (`refused_malformed`, `refused_foreign` and so on).
         """
     def report(self) -> dict[str, Any]:
-        """Everything that helps to find a problem, as a `dict` that `json.dumps` accepts:
-        addresses, numbers, members, problems, and the last events.
+        """Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
+        problems and recent events.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
-    def __getitem__(self, key: _Word, /) -> T: ...
-    def __setitem__(self, key: _Word, value: _Value, /) -> None: ...
-    def __delitem__(self, key: _Word, /) -> None: ...
-    def __contains__(self, key: _Word, /) -> bool: ...
+    def __getitem__(self, key: _Key, /) -> T: ...
+    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __delitem__(self, key: _Key, /) -> None: ...
+    def __contains__(self, key: _Key, /) -> bool: ...
     def __enter__(self) -> Node[T]: ...
     def __exit__(
         self,
@@ -268,32 +264,32 @@ class DurableState:
         with plasmid.Host("a", state=plasmid.DurableState("a.state")) as host:
             host["color"] = "red"  # returns when the change is on the disk
 
-    If the file contains a host, the new one continues where that one stopped: with the same
-    versions, the same generation, and copies of other participants that are some seconds old. If
-    there is no file, the host makes one. The file can also be a `Host.snapshot`.
+    If the file exists, the host resumes from it: with the same versions, the same generation, and
+    copies of other participants that are a few seconds old. Otherwise the host creates the file.
+    The file can also contain a `Host.snapshot`.
 
-    When a write returns, the change is on the disk. Only then do readers and peers see it. So no
-    change that anybody has seen is ever lost, even if the process is killed or the power fails.
-    Writes of several threads share one write to the disk, and readers never wait for it. In
-    asyncio, write with `await asyncio.to_thread(host.set, key, value)`.
+    When a write returns, the change is on the disk. Only then do readers and peers see it. So a
+    visible change is never lost, even if the process is killed or the power fails. Concurrent
+    writes share one fsync (group commit), and readers never wait for it. In asyncio, write with
+    `await asyncio.to_thread(host.set, key, value)`.
 
     A relaxed host does not wait for the disk: changes are visible at once, and on the disk after
     the next `tick`. A crash can lose the last changes. The host then starts a new generation, so
     that its peers replace their copies.
 
     Only one host at a time can have the file open, until `Host.close` or the end of the process.
-    Beside the file, the host makes `path.plasmid-lock`, and sometimes `path.plasmid-new`, which
-    replaces the file. So the disk needs room for both. A relative path begins at the current folder
-    of the process when the host is made.
+    The host also creates `<path>.plasmid-lock`. It occasionally rewrites the file through
+    `<path>.plasmid-new`, so the disk needs space for two copies. A relative path is resolved
+    against the working directory when the host is created.
 
     Arguments:
 
-    - `path`: the path of the file, `str` or `os.PathLike`. Its folder must exist.
+    - `path`: the path of the file, `str` or `os.PathLike`. Its directory must exist.
     - `history`: as for `LocalState`.
     - `relaxed`: whether readers and peers see a change before it is on the disk.
 
-    `history` and `relaxed` can change from one process to the next. Raises `TypeError` if `path` is
-    not a path, and `ValueError` if it is empty. This opens no file: `Host(...)` does.
+    `history` and `relaxed` can change between restarts. Raises `TypeError` if `path` is not a path,
+    and `ValueError` if it is empty. The file is only opened by `Host(...)`.
     """
 
     def __new__(
@@ -314,15 +310,15 @@ class DurableState:
 
 @final
 class Host(Generic[T]):
-    """One participant's map, and copies of the maps of all others.
+    """One participant's map, and copies of the maps of all other participants.
 
     A host owns one map, which only it can write (`host[key] = value`). It receives the maps of the
     other participants from its peers (`host.get(key, participant=id)`). Ids, keys and values are
-    text. Numbers and bools become text too (`17`, `0.5`, `true`). So after `host["ready"] = False`,
-    compare with `"true"`: the text `"false"` is true in an `if`.
+    strings. Numbers and bools are converted to strings (`"17"`, `"0.5"`, `"true"`). To test a bool,
+    compare it with `"true"`, because the string `"false"` is truthy.
 
-    The host of a `plasmid.Node` gossips by itself. Any other host needs a program that carries its
-    messages. Two hosts bring each other up to date in a round of two to four messages. Continue
+    The host of a `plasmid.Node` gossips automatically. For any other host, your program transports
+    the messages. Two hosts bring each other up to date in a round of two to four messages. Continue
     until the answer is empty:
 
         message = a.initiate()
@@ -332,114 +328,116 @@ class Host(Generic[T]):
     Every host can write the map `shared`, which belongs to no participant:
     `host.shared["flag"] = "on"`. The newest write wins at every host.
 
-    Any thread can use a host at any time. If a call raises an exception, nothing has changed,
-    except after a `StoreError` (see there).
+    A host is thread-safe. A call that raises an exception has changed nothing, unless the exception
+    is a `StoreError`.
 
-    Call `tick` about once a second, as a node does. Without it, keys do not expire, ages are
-    unknown, and silent participants are not evicted. Everything else works.
+    Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
+    and `staleness` are unknown, and silent participants are not evicted. Everything else works.
 
-    An update that is larger than the budget of a round is sent in pieces, over several rounds.
-    Later updates of the same participant wait for it.
+    An update that exceeds the budget (the maximum size of a message) is sent in fragments, over
+    several rounds. Later updates of the same participant wait for it.
 
-    With `state=DurableState(path)`, the host keeps its map in a file, and continues after a
+    With `state=DurableState(path)`, the host stores its map in a file, so the map survives a
     restart.
 
-    A host belongs to the process that made it. In a forked child, only reading works, and
-    everything else raises `ConflictError`. Make a host with another id there.
+    A host belongs to the process that created it. In a forked child, the host is read-only, and all
+    other calls raise `ConflictError`. Create a host with another id in the child.
 
     Arguments:
 
     - `id`: the id of this participant: 1 to 128 bytes, unique in the cluster.
-    - `text`: whether the host returns ids, keys and values as `str`, or as `bytes`. A `str`
-      contains bytes that are not UTF-8 as surrogates, as the names of files do in Python. Passed
-      back, it means the same bytes. But `print(value)` and `value.encode()` can then raise
-      `UnicodeEncodeError`. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do.
-      Messages, cursors and snapshots are always bytes.
+    - `text`: whether the host returns ids, keys and values as `str` (the default) or as `bytes`.
+      Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str` back
+      preserves its bytes. But `print(value)` and `value.encode()` can raise `UnicodeEncodeError`
+      for it. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do. Messages,
+      cursors and snapshots are always `bytes`.
     - `cluster`: the name of the cluster. A host refuses messages from other clusters.
-    - `secrets`: a list of secrets that the hosts of the cluster share, each as the text that
-      `plasmid.new_secret()` returns, or as 32 bytes. The host seals its messages with the first
-      one, and opens messages that were sealed with any of them. It refuses all others. The smallest
-      budget is 545 bytes then.
-    - `accept_unsealed`: whether a host with secrets also accepts messages that are not sealed. Its
-      answers to them are not sealed either, so strangers can still read and write everything. Use
-      this while a running cluster begins to use secrets.
+    - `secrets`: a list of secrets that the hosts of the cluster share. Each is a string from
+      `plasmid.new_secret()`, or 32 bytes. The host seals (encrypts and authenticates) its messages
+      with the first secret, and accepts only messages sealed with one of the secrets. With secrets,
+      the minimum budget is 545 bytes.
+    - `accept_unsealed`: whether a host with secrets also accepts unsealed messages. Its answers to
+      them are unsealed too, so senders without the secret can still read and write everything. Use
+      this while you introduce secrets in a running cluster.
     - `state`: `LocalState(history=False)` keeps only the newest value of each key.
       `DurableState(path)` keeps the host in a file.
     - `ordering`: which updates go first when a message cannot hold all of them: those of the
       participant with the most pending updates (`"depth"`), or the oldest one of every participant
       (`"breadth"`).
-    - `compression`: whether large messages on streams are compressed. Both ends must have this
-      option. Do not use it if strangers can choose some of the values: the size of a sealed message
-      then shows them whether another value in it is like theirs.
-    - `pad_datagrams`: whether the host answers a datagram with at most three times its bytes, so
-      that nobody can use it to flood others. A message is a datagram if its budget is at most
-      65,535 bytes. All hosts of the cluster must have the same value. If it is true, they pad the
-      datagrams that ask for something, at most to a third of their budget, and do not answer
-      shorter ones.
-    - `auto_compact`: whether the host removes its own tombstones and replaced values by itself:
-      when they take more than half of its map and the peers no longer need them, when they take
-      four times the rest, or when they are old. Otherwise only `compact` does so.
-    - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones (3,600,000, which is an
-      hour). 0: never.
-    - `evict_after_ms`: the host evicts participants that nobody has heard of for this long. 0, the
-      default: never. This needs at least four ticks in that time, and can take up to four times as
-      long. With N hosts that each begin a round every R ms, news is about N/4 × R ms old. Choose at
-      least ten times that.
+    - `compression`: whether large messages on streams are compressed. Both ends must enable it. Do
+      not use it if an attacker can choose some of the values: the size of a sealed message then
+      reveals whether another value in it resembles the attacker's.
+    - `pad_datagrams`: whether the answer to a datagram is limited to three times the datagram's
+      size, which prevents amplification attacks. A message is a datagram if its budget is at most
+      65,535 bytes. If true (the default), hosts pad their requests to at most a third of the
+      budget, and do not answer requests that are too short. All hosts of the cluster must use the
+      same value.
+    - `auto_compact`: whether the host removes its own tombstones (records of deleted keys) and
+      replaced values automatically. It does so when they use more than half of its map and no peer
+      needs them, when they use four times as much space as the live values, or when tombstones
+      reach `tombstone_age_ms`. If false, only `compact` removes them.
+    - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones. The default is
+      3,600,000 (an hour). 0 means never.
+    - `evict_after_ms`: the host evicts participants that no host has heard from for this long. The
+      default is 0, which means never. Eviction needs at least four ticks in that period, and can
+      take up to four periods. With N hosts that each start a round every R ms, the last sign of
+      life of a running host is about N/4 × R ms old. Choose at least ten times that.
     - `generation_ahead_ms`: the host refuses generations that are further ahead of its clock than
-      this (31,536,000,000, which is a year). 0: it refuses only those after the year 4199.
-    - limits: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16 MiB), `participants`
-      (65,536), `keys_per_participant` (131,072), `participant_bytes` (256 MiB), `state_bytes` (1
-      GiB), `fragment_bytes` (64 MiB of updates that arrive in pieces), `departed` (16,384
-      participants that left or were evicted), `shared_keys` (65,536 shared keys without an end),
-      and `change_records` (65,536 changes remembered for readers of `changes`). Give all hosts of a
-      cluster the same limits.
+      this. The default is 31,536,000,000 (a year). With 0, it refuses only generations after the
+      year 4199.
+    - limits, with their defaults: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16
+      MiB), `participants` (65,536), `keys_per_participant` (131,072), `participant_bytes` (256
+      MiB), `state_bytes` (1 GiB), `fragment_bytes` (64 MiB of partly received updates), `departed`
+      (16,384 participants that left or were evicted), `shared_keys` (65,536 shared keys without a
+      TTL), and `change_records` (65,536 changes remembered for readers of `changes`). Give all
+      hosts of a cluster the same limits.
 
     These arguments are for tests:
 
-    - `digests`: how the host describes what it holds: as a digest or as a sketch, whichever is
+    - `digests`: how the host describes its state to peers: as a digest or as a sketch, whichever is
       smaller (`"smallest"`), always as a digest (`"plain"`), or as a sketch whenever one fits
-      (`"sketch"`). Every host understands both.
+      (`"sketch"`). Every host can read both.
     - `seed`: the seed of every random choice in the host. By default, a random number.
-    - `nonce`: a number that tells this process from others with the same id. By default, a random
-      number.
+    - `nonce`: a number that distinguishes this process from others with the same id. By default, a
+      random number.
     - `generation`: a number below 2**63 that grows each time the participant starts without its
       earlier state. By default, the milliseconds since 1970 × 2**16, plus 16 random bits. A host
       that continues from its file keeps its earlier generation.
 
     Raises `LimitError` if the id, the generation or a limit is out of range, and `OSError` if the
-    system has no random numbers. If there is a file, it also raises `InUseError` (another host has
-    the file open), `ForeignError` (the file belongs to another participant or cluster),
-    `DamagedError` (the file is damaged, or not a file of plasmid) and `StoreError` (the system
-    refuses to read or write it). The file is not changed then.
+    operating system provides no random numbers. With a file, it also raises `InUseError` (another
+    host has the file open), `ForeignError` (the file belongs to another participant or cluster),
+    `DamagedError` (the file is damaged, or not a plasmid file) and `StoreError` (an I/O error).
+    These errors leave the file unchanged.
     """
 
     @overload
     def __new__(
         cls,
-        id: _Word,
+        id: _Key,
         *,
         text: Literal[True] = True,
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | DurableState | None = None,
         **options: Unpack[_Options],
     ) -> Host[str]: ...
     @overload
     def __new__(
         cls,
-        id: _Word,
+        id: _Key,
         *,
         text: Literal[False],
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | DurableState | None = None,
         **options: Unpack[_Options],
     ) -> Host[bytes]: ...
     @overload
     def __new__(
         cls,
-        id: _Word,
+        id: _Key,
         *,
         text: bool,
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | DurableState | None = None,
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
@@ -449,16 +447,16 @@ class Host(Generic[T]):
         data: Buffer,
         *,
         text: Literal[True] = True,
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | None = None,
         **options: Unpack[_Options],
     ) -> Host[str]:
-        """Make a host from a `snapshot`. It has the id, the map and the copies of the earlier host,
-        and starts a new generation. Takes the options of `Host(...)`.
+        """Create a host from a `snapshot`. It has the id, the map and the copies of the earlier
+        host, and starts a new generation. Takes the options of `Host(...)`.
 
-        Changes after the snapshot are lost, also at other hosts: they replace their copies by this
-        one. A host that had left is present again, with an empty map. Limits apply only to later
-        changes. Cursors of the earlier host are not valid.
+        Changes made after the snapshot are lost everywhere, because peers replace their copies with
+        the restored map. A host that had left is present again, with an empty map. Limits apply
+        only to later changes. Cursors of the earlier host are not valid.
 
         Raises `DecodeError` if `data` is not a whole snapshot, `ForeignError` if it comes from
         another cluster, and `LimitError` as `Host(...)` does.
@@ -469,7 +467,7 @@ class Host(Generic[T]):
         data: Buffer,
         *,
         text: Literal[False],
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | None = None,
         **options: Unpack[_Options],
     ) -> Host[bytes]: ...
@@ -479,7 +477,7 @@ class Host(Generic[T]):
         data: Buffer,
         *,
         text: bool,
-        cluster: _Word | None = "",
+        cluster: _Key | None = "",
         state: LocalState | None = None,
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
@@ -493,42 +491,45 @@ class Host(Generic[T]):
         """
     @property
     def room_needed(self) -> int:
-        """The budget that the last answer of this host would have needed for its largest update. 0
-        if no update was too large. A larger update is sent in pieces, over several rounds.
+        """The budget in bytes that the host's last answer would have needed to hold its largest
+        update, or 0 if no update was too large.
+
+        An update that exceeds the budget is still sent, in fragments over several rounds.
         """
     @property
     def conflicts(self) -> int:
-        """The number of messages that brought news of another process under this host's id."""
+        """The number of received messages that revealed another process using this host's id."""
     @property
     def skipped(self) -> int:
-        """The number of times that the host could not apply new updates of some participant:
-        earlier updates were missing, or a limit was reached. The host asks for them again.
+        """The number of times that the host could not apply a participant's updates, because
+        earlier updates were missing or a limit was reached. The host requests skipped updates
+        again.
         """
     @property
     def forgotten(self) -> int:
-        """The number of departed participants that the host has forgotten, because there were more
-        than `departed`.
+        """The number of departed (left or evicted) participants that the host has forgotten to stay
+        within the limit `departed`.
         """
-    def set(self, key: _Word, value: _Value, ttl_ms: int | None = None) -> int:
-        """Set a key of the host's own map. Returns the version of this change. Versions begin at 1
-        and grow by 1, also if the key already has this value.
+    def set(self, key: _Key, value: _Value, ttl_ms: int | None = None) -> int:
+        """Set a key of the host's own map, and return the version of this change. Versions start at
+        1 and increase by 1, even if the key already has this value.
 
-        With `ttl_ms`, the host deletes the key by itself, at the first `tick` after that many
-        milliseconds. Any later change of the key cancels this. The time begins at the first `tick`
-        if there was none yet. Other hosts never delete the key by themselves: if this host crashes,
-        they have it until this host is evicted.
+        With `ttl_ms`, the host deletes the key at the first `tick` after that many milliseconds.
+        Any later change of the key cancels the TTL. If `tick` was never called, the TTL starts at
+        its first call. Only this host expires the key: if it crashes, its peers keep the key until
+        they evict the host.
 
         A host with a file returns when the change is on the disk. Only then do readers and peers
-        see it. A relaxed host does not wait: everybody sees the change at once.
+        see it. A relaxed host does not wait, and the change is visible immediately.
 
-        Raises `LimitError` if a limit would be crossed, `LeftError` after `leave`, `ConflictError`
-        if another process runs under this id (see `renew`), and `ClosedError` after `close`. Then
-        nothing has changed.
+        Raises `LimitError` if a limit would be exceeded, `LeftError` after `leave`, `ConflictError`
+        if another process uses this id (see `renew`), and `ClosedError` after `close`. In these
+        cases, nothing has changed.
 
-        Raises `StoreError` if the file has failed. The host never writes again then. The change is
-        not visible. If the file contains it, it is there when the file is opened again.
+        Raises `StoreError` if the file cannot be written, and for every later write. The change is
+        not visible. But it may have reached the disk, and then appears when the file is reopened.
         """
-    def delete(self, key: _Word) -> int:
+    def delete(self, key: _Key) -> int:
         """Delete a key of the host's own map. Returns the version of this change. If there is no
         such key, nothing changes, and this returns the version of the last change.
 
@@ -537,8 +538,8 @@ class Host(Generic[T]):
         Raises the errors of `set`.
         """
     def batch(self) -> Batch:
-        """Make several changes at once, with a single version. No reader, at any host, ever sees
-        only some of them:
+        """Create a batch: several changes with a single version. Readers on every host see either
+        all of them or none:
 
             with host.batch() as batch:
                 batch.set("shard 1", "node a")
@@ -549,27 +550,27 @@ class Host(Generic[T]):
         nothing.
         """
     def tick(self, now_ms: int | None = None) -> None:
-        """Do the regular work, and set the host's clock to that of the system. Call this about once
-        a second. If your clock is set back, the host's clock continues from where it was.
+        """Set the host's clock to the system time, and do periodic maintenance. Call this about
+        once a second. If the system time jumps back, the host's clock continues from where it
+        was.
 
-        The host deletes keys whose time is over, removes old tombstones (with `auto_compact`),
-        and evicts participants that have been silent for `evict_after_ms`.
+        The host deletes expired keys, removes old tombstones (with `auto_compact`), and evicts
+        participants that have been silent for `evict_after_ms`.
 
-        A host with a file also stores its copies of other participants now and then, and the
-        changes of a relaxed host. So this can wait for the disk. It raises `StoreError` if the file
-        has failed, and `ClosedError` after `close`.
+        A host with a file also saves its copies of other participants periodically, and a relaxed
+        host saves its own changes. So this can wait for the disk. Raises `StoreError` if the file
+        cannot be written, and `ClosedError` after `close`.
 
         `now_ms` is for tests, and for programs with a clock of their own: the milliseconds since
         1970. Raises `ValueError` for a number that looks like seconds.
         """
     def compact(self, up_to: int | None = None) -> int:
         """Remove the host's own tombstones and replaced values up to the version `up_to` (by
-        default, all of them), at all hosts. Returns the version up to which the map is compacted
-        now (`gc_version`). If there is something to remove, compacting is a change with a
-        version.
+        default, all of them). Peers then do the same in their copies. Returns the new
+        `gc_version`. A compaction that removes something gets a version, like any other change.
 
-        A batch stays whole while one of its values is the newest of its key. So compaction can stop
-        before `up_to`. Without `up_to`, the host first sets the values of such batches again.
+        A batch is kept whole while any of its values is still current, so compaction can stop
+        before `up_to`. Without `up_to`, the host avoids this by first rewriting those values.
 
         Raises `LimitError` if `up_to` is above `max_version()`, and the errors of `set`.
         """
@@ -578,206 +579,210 @@ class Host(Generic[T]):
         all other hosts learn that it has left. Writes raise `LeftError` until `renew`. A second
         call changes nothing.
 
-        Keep gossiping until some peer knows.
+        Keep gossiping until at least one peer has received this change.
 
         Raises `LimitError`, `ConflictError`, `ClosedError` and `StoreError` as `set` does.
         """
     def renew(self) -> int:
-        """Take a new generation, above all that the host has ever seen of its participant. Returns
-        the generation. The map and its versions stay.
+        """Start a new generation, higher than any that the host has seen for its id, and return it.
+        The map and its versions are kept.
 
-        With this, a host comes back after `leave`, with an empty map. And it can write again after
-        a `ConflictError`. This happens by itself when the other process has been silent for a
-        minute. Call `renew` if you know before that it has stopped.
+        After `leave`, this rejoins the cluster with an empty map. After a `ConflictError`, it
+        allows writes again. Writes also resume automatically once the conflicting process has been
+        silent for a minute, so call `renew` only if you know that it has stopped.
 
         Raises `LimitError` if no greater generation is left, and `ClosedError` and `StoreError` as
         `set` does.
         """
-    def evict(self, participant: _Word) -> int:
-        """Evict a participant that does not come back: all hosts drop its map, at the latest after
-        a minute. Returns the version of this change. If the participant is evicted already,
-        nothing changes.
+    def evict(self, participant: _Key) -> int:
+        """Evict a participant that is permanently gone. All hosts drop its map within a minute.
+        Returns the version of this change. If the participant is already evicted, nothing
+        changes.
 
-        A participant that is still running comes back by itself, in a new generation. One that had
-        left does not, until `renew`.
+        A participant that is still running rejoins automatically, in a new generation. A
+        participant that had left does not, until it calls `renew`.
 
         Raises `UnknownParticipantError` if this host has never heard of the participant,
         `OwnParticipantError` for the host itself, and the errors of `set`.
         """
     @overload
-    def get(
-        self, key: _Word, default: None = None, *, participant: _Word | None = None
-    ) -> T | None:
-        """The newest value of a key of `participant` (by default, of the host itself). `default` if
-        there is no such key.
+    def get(self, key: _Key, default: None = None, *, participant: _Key | None = None) -> T | None:
+        """Return the newest value of a key of `participant` (by default, this host), or `default`
+        if there is no such key.
         """
     @overload
-    def get(self, key: _Word, default: T, *, participant: _Word | None = None) -> T: ...
+    def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
-    def get(self, key: _Word, default: _D, *, participant: _Word | None = None) -> T | _D: ...
-    def get_from_all(self, key: _Word) -> dict[T, T]:
-        """The newest value of one key from every participant that has this key, by participant."""
-    def history(
-        self, key: _Word, *, participant: _Word | None = None
-    ) -> list[tuple[int, T | None]]:
-        """All values of a key of `participant` (by default, of the host itself) that are stored,
-        each with its version, the newest first. For a deletion, the value is None.
+    def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
+    def get_from_all(self, key: _Key) -> dict[T, T]:
+        """Return a `dict` from participant id to the newest value of `key`, for all participants
+        that have this key.
+        """
+    def history(self, key: _Key, *, participant: _Key | None = None) -> list[tuple[int, T | None]]:
+        """Return the stored values of a key of `participant` (by default, this host) as `(version,
+        value)`, newest first. For a deletion, the value is None.
 
         A host without history forwards only the newest value. So the history of another participant
         can be incomplete.
         """
     def participants(self, status: _Status | None = "present") -> list[T]:
-        """The ids of the participants with this status, sorted. The host itself is one of them.
+        """Return the sorted ids of all participants with this status, including the host's own.
         `status` is `"present"`, `"left"`, `"evicted"`, or None for all.
 
-        Other hosts do not know a participant that has not written anything yet.
+        A participant is unknown to other hosts until its first write.
         """
-    def status(self, participant: _Word) -> _Status | None:
-        """Whether a participant is `"present"`, has `"left"` or was `"evicted"`. None if the host
-        does not know it.
-        """
-    def keys(self, participant: _Word | None = None) -> list[T]:
-        """The keys of `participant` (by default, of the host itself), sorted."""
-    def values(self, participant: _Word | None = None) -> list[T]:
-        """The newest values of the keys of `participant` (by default, of the host itself), sorted
-        by key.
-        """
-    def items(self, participant: _Word | None = None) -> list[tuple[T, T]]:
-        """The keys of `participant` (by default, of the host itself) with their newest values,
-        sorted by key.
+    def status(self, participant: _Key) -> _Status | None:
+        """Return `"present"`, `"left"` or `"evicted"`, or None if the participant is unknown."""
+    def keys(self, participant: _Key | None = None) -> list[T]:
+        """Return the sorted keys of `participant` (by default, this host)."""
+    def values(self, participant: _Key | None = None) -> list[T]:
+        """Return the newest values of `participant` (by default, this host), sorted by key."""
+    def items(self, participant: _Key | None = None) -> list[tuple[T, T]]:
+        """Return the `(key, value)` pairs of `participant` (by default, this host), sorted by key.
 
-        `dict(host.items())` copies the map at one moment. `dict(host)` reads one key after the
-        other, and raises `KeyError` if a key disappears meanwhile.
+        `dict(host.items())` copies the map atomically. `dict(host)` reads one key at a time, and
+        raises `KeyError` if a key disappears meanwhile.
         """
-    def updates(self, participant: _Word | None = None) -> list[tuple[int, T, T | None]]:
-        """All updates of `participant` (by default, of the host itself) that are stored, as
-        (version, key, value), sorted by version. For a deletion, the value is None. The updates
-        of a batch have the same version.
+    def updates(self, participant: _Key | None = None) -> list[tuple[int, T, T | None]]:
+        """Return the stored updates of `participant` (by default, this host) as `(version, key,
+        value)`, sorted by version. For a deletion, the value is None. The updates of a batch
+        have the same version.
         """
-    def max_version(self, participant: _Word | None = None) -> int:
-        """The version that the host's copy of `participant` (by default, of the host itself) has
-        reached. 0 if the host does not know it.
+    def max_version(self, participant: _Key | None = None) -> int:
+        """Return the highest known version of `participant` (by default, this host), or 0 if the
+        participant is unknown.
         """
     @overload
     def gc_version(self, participant: None = None) -> int:
-        """The version up to which the map of `participant` (by default, of the host itself) is
-        compacted: it has no replaced values and no tombstones up to there. None if the host does
-        not know it.
+        """Return the version up to which the map of `participant` (by default, this host) is
+        compacted, or None if the participant is unknown. The map has no replaced values and no
+        tombstones up to that version.
         """
     @overload
-    def gc_version(self, participant: _Word) -> int | None: ...
-    def generation_of(self, participant: _Word) -> int | None:
-        """The generation of a participant. None if the host does not know it."""
-    def last_heard(self, participant: _Word) -> int | None:
-        """The milliseconds since the participant was last known to be alive: it sent a message to
-        this host, or to a host that said so. 0 for the host itself. None if there is no
-        evidence, and before the first `tick`.
+    def gc_version(self, participant: _Key) -> int | None: ...
+    def generation_of(self, participant: _Key) -> int | None:
+        """Return the generation of a participant, or None if the participant is unknown."""
+    def last_heard(self, participant: _Key) -> int | None:
+        """Return the milliseconds since the participant was last known to be alive.
+
+        The evidence is a message from the participant, received by this host or reported by a peer.
+        Returns 0 for the host itself. Returns None without evidence, and before the first `tick`.
         """
-    def staleness(self, participant: _Word) -> int | None:
-        """The milliseconds since the host's copy of the participant was last known to be complete.
-        What you read is at most that old. 0 for the host itself. None as for `last_heard`, and
-        if the participant has no clock.
+    def staleness(self, participant: _Key) -> int | None:
+        """Return the milliseconds since the host's copy of the participant's map was last known to
+        be complete. The copy is out of date by at most that time.
+
+        Returns 0 for the host itself. Returns None if `last_heard` does, or if the participant has
+        never called `tick`.
         """
-    def acked_version(self, peer: _Word) -> int | None:
-        """The version of this host's own map that `peer` holds, as the peer said in a message to
-        this host. None if it has said nothing yet, or has started again since.
+    def acked_version(self, peer: _Key) -> int | None:
+        """Return the version of this host's own map that `peer` has acknowledged in a message to
+        this host. Returns None if the peer has acknowledged nothing yet, or has restarted since.
         """
     def wait_seen(
         self, version: int | None = None, peers: int | None = None, timeout: float | None = None
     ) -> None:
-        """Wait until other hosts have what this host holds, so that it survives the end of this
-        process. Another thread must gossip meanwhile.
+        """Wait until peers have received this host's state, so that it survives this process. A
+        node or another thread must gossip meanwhile.
 
-        With a `version`, they have the host's own map up to that version, which `set` has returned.
-        Without one, they have everything that this host held when the call began, including shared
-        keys. Only rounds on streams show that. A stream that this host has made must have the mode
-        `"push-pull"`, and the next message on it confirms a round.
+        With a `version` that `set` has returned, this waits for the host's own map up to that
+        version.
 
-        `peers` is the number of other hosts that must have it. By default, these are three, or all
-        present ones if there are fewer, but at least one.
+        Without one, it waits for everything that the host held at the start of the call, including
+        shared keys. Only rounds on streams can confirm that. If this host created the stream, the
+        mode must be `"push-pull"`, and a round is confirmed by the peer's next message.
 
-        Raises `TimedOutError`, which is a `TimeoutError`, after `timeout` seconds (None: never). It
-        names a host that may not have it. Raises `ClosedError` if the host was closed, also
-        meanwhile.
+        `peers` is the number of peers to wait for. The default is three, or all present peers if
+        there are fewer, but at least one.
+
+        Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
+        names a peer that has not confirmed. Raises `ClosedError` if the host is closed before or
+        during the call.
         """
     def acked_by(self, version: int) -> int:
-        """The number of peers that hold `version` of this host's own map, or a later one, as
-        `acked_version` returns it. Peers that have left or were evicted do not count.
+        """Return the number of peers whose `acked_version` is at least `version`. Peers that have
+        left or were evicted do not count.
         """
     def changes(
         self,
         cursor: Buffer | None = None,
         limit: int = 1024,
-        prefix: _Word | None = None,
-        participant: _Word | None = None,
+        prefix: _Key | None = None,
+        participant: _Key | None = None,
     ) -> tuple[list[Change[T]], bytes]:
-        """The changes since `cursor`, and the cursor for the next call. The list has about `limit`
-        changes at most, because batches are never split. It is empty if nothing has changed.
+        """Return a list of the changes since `cursor`, and the cursor for the next call.
 
-        Each key comes once, with its newest value, or as deleted. Without a cursor, this begins
-        with everything that the host holds: for each participant a `"join"` (or a `"leave"` or an
-        `"evict"`), and then its keys. A reader that comes back too late gets a `"replace"` and all
-        keys of the participant. If the host cannot continue from the cursor, the reader gets a
-        `"reset"` and everything. If something changes between two pages, a reader may be told about
-        it twice.
+        The list is empty if nothing has changed. `limit` is its approximate maximum length, because
+        batches are never split.
 
-        Shared keys (`Host.shared`) come too. Their changes have `shared` set, and name the
-        participant that has written the key. No `"join"`, `"leave"`, `"evict"` or `"replace"`
-        concerns them. After a `"reset"`, forget them too.
+        Each key appears once, with its newest value or as deleted. Without a cursor, the changes
+        start with the host's current state: for each participant a `"join"` (or `"leave"` or
+        `"evict"`), and then its keys. If the updates that a reader missed are no longer stored, it
+        gets a `"replace"` and all keys of that participant. If the host cannot resume from the
+        cursor, the reader gets a `"reset"` and the full state. A change made between two calls may
+        be reported twice.
 
-        There can be any number of readers, and the host keeps nothing for them. `plasmid.Changes`
-        calls this whenever there is something new.
+        Changes of shared keys (`Host.shared`) have `shared` set, and their `participant` is the
+        writer. `"join"`, `"leave"`, `"evict"` and `"replace"` do not affect shared keys, but
+        `"reset"` does.
 
-        `prefix` selects the keys that begin with it. Changes of participants are always included.
-        `participant` selects one participant, and the shared keys that it has written last.
+        There can be any number of readers, because the host stores nothing per reader.
+        `plasmid.Changes` wraps this method in an iterator that waits for new changes.
+
+        `prefix` selects the keys that start with it, and does not affect changes without a key,
+        such as `"join"`. `participant` selects one participant, and the shared keys whose last
+        writer it is.
         """
     @property
     def shared(self) -> SharedMap[T]:
         """The map that all hosts of the cluster share."""
     @property
     def state(self) -> LocalState | DurableState:
-        """The `state` that the host was made with."""
+        """The `state` that the host was created with."""
     def snapshot(self) -> bytes:
-        """The whole host as bytes, for programs with a store of their own. `Host.restore` takes
-        them again.
+        """Serialise the whole host, for programs that manage their own storage. `Host.restore`
+        creates a host from the result.
         """
     def close(self) -> None:
-        """Close the host. Its file then contains everything, and another host can open it. From now
-        on, only reading works, and everything else raises `ClosedError`. A second call does
-        nothing. This closes the node of the host too.
+        """Close the host, and its node if it has one. A second call does nothing.
 
-        The end of a `with plasmid.Host(...) as host:` block closes the host too. So does Python
-        when nothing refers to the host any more, but then you do not see errors.
+        A host with a file writes all pending data and releases the file. A closed host is
+        read-only: all other calls raise `ClosedError`.
 
-        Raises `StoreError` if the file cannot be written. The host is closed all the same. Raises
+        The host is also closed at the end of its `with` block, and when it is garbage-collected. In
+        the latter case, errors are logged instead of raised.
+
+        Raises `StoreError` if the file cannot be written, but still closes the host. Raises
         `ConflictError` in a forked child.
         """
     def initiate(self, budget: int | None = None) -> bytes:
-        """Begin a round: returns a message of at most `budget` bytes for a random peer. It may get
-        lost. Without a budget, `message_bytes` is the limit.
+        """Start a round, and return its first message. Send the message to a random peer.
+
+        The message has at most `budget` bytes (by default, the limit `message_bytes`). Losing it
+        does no harm.
 
         Raises `BudgetError` if the budget is below 512, or below 545 if the host has secrets.
         """
     def receive(self, data: Buffer, budget: int | None = None) -> Answer:
-        """Receive a message. Returns the answer to send back, which has at most `budget` bytes and
-        is empty if the round is over. With a budget of 0, the host applies the message and
-        returns no answer. Without a budget, `message_bytes` is the limit.
+        """Handle a message, and return the answer to send back. An empty answer ends the round.
 
-        If the answer says `again`, the peer has more updates: call `initiate` at once. Messages may
-        arrive late, twice or in any order. Empty `data` does nothing, and the answer is empty.
+        The answer has at most `budget` bytes (by default, the limit `message_bytes`). With a budget
+        of 0, the host applies the message and returns an empty answer.
+
+        If `answer.again` is true, the peer has more updates: call `initiate` immediately. Messages
+        may arrive late, twice or in any order. Empty `data` is ignored and gets an empty answer.
 
         Raises `DecodeError` if `data` is not a message, `ForeignError` if it comes from another
-        cluster, `LimitError` if it has more than `message_bytes`, and `BudgetError` as `initiate`
-        does. If the host has secrets, it also raises `UnsealedError` and `UnknownSecretError`. Then
-        nothing has changed.
+        cluster, `LimitError` if it exceeds `message_bytes`, and `BudgetError` as `initiate` does.
+        Raises `UnsealedError` or `UnknownSecretError` if the secrets of the two hosts do not match.
+        After an error, the host's state is unchanged.
         """
     def set_secrets(self, secrets: Iterable[Buffer | str]) -> None:
         """Replace the secrets of the host while it runs. From now on, the host refuses messages
         that are not sealed.
 
-        To replace an old secret by a new one, call this three times on every host, with
-        `[old, new]`, `[new, old]` and `[new]`. Finish each step on all hosts before you begin the
-        next one.
+        To rotate a secret, call this three times on every host, with `[old, new]`, `[new, old]` and
+        `[new]`. Finish each step on all hosts before you start the next one.
         """
     @property
     def refused_messages(self) -> dict[str, int]:
@@ -787,22 +792,25 @@ class Host(Generic[T]):
     def create_stream(
         self, one_round: bool = True, mode: Literal["pull", "push-pull"] = "pull"
     ) -> Stream:
-        """The initiator's end of a connection, such as a TCP connection. With `one_round`, the
-        stream ends after a single round. Without, it has any number of rounds, and each
-        `gossip()` asks for one.
+        """Create the initiator's end of a byte stream, such as a TCP connection.
+
+        With `one_round`, the stream ends after a single round. Otherwise each call of
+        `Stream.gossip` requests a round.
 
         With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
         do.
         """
     def exchange(self, one_round: bool = True) -> Exchange:
-        """The responder's end of a connection. With `one_round`, it answers a single round.
-        Without, it answers rounds until the connection ends.
+        """Create the responder's end of a byte stream, such as a TCP connection.
+
+        With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
+        connection ends.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
-    def __getitem__(self, key: _Word, /) -> T: ...
-    def __setitem__(self, key: _Word, value: _Value, /) -> None: ...
-    def __delitem__(self, key: _Word, /) -> None: ...
-    def __contains__(self, key: _Word, /) -> bool: ...
+    def __getitem__(self, key: _Key, /) -> T: ...
+    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __delitem__(self, key: _Key, /) -> None: ...
+    def __contains__(self, key: _Key, /) -> bool: ...
     def __len__(self, /) -> int: ...
     def __bool__(self, /) -> bool: ...
     def __enter__(self) -> Host[T]: ...
@@ -824,19 +832,18 @@ class SharedMap(MutableMapping[T, T]):
         host.shared["flags/checkout"] = "new"
         host.shared.get("flags/checkout")
 
-    This is a `MutableMapping` with the types of the host's own map. A key has 1 to 128 bytes.
+    This is a `MutableMapping`. Keys and values have the same types as in the host's own map. A key
+    has 1 to 128 bytes.
 
     If two hosts write the same key at the same time, one of the two values wins everywhere. There
-    are no locks, and there is no compare-and-set: `setdefault` and `pop` only know what this host
-    has seen.
+    are no locks, and there is no compare-and-set: `setdefault` and `pop` only check the local copy.
 
-    The newest write is found by the clocks of the hosts. So call `Host.tick` before the first
-    write, and then about once a second. A node does this by itself. A write always wins over the
-    writes that its host has seen.
+    Writes are ordered by the clocks of their hosts. So call `Host.tick` before the first write, and
+    then about once a second. A node does this automatically. Whatever the clocks say, a write wins
+    over the writes that its host has already received.
 
-    A host that starts without a file knows no shared key until it has gossiped. So do not write
-    defaults at the start: they would replace the values of the other hosts. Read a key with
-    `get(key, default)` instead.
+    A host that starts without a file has no shared keys until it has gossiped. So do not write
+    defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
 
     A deleted key can come back only if a host that missed the delete returns after 65,536 newer
     deletes.
@@ -844,67 +851,67 @@ class SharedMap(MutableMapping[T, T]):
 
     @property
     def refusals(self) -> int:
-        """The number of times that a write was refused because the writer's clock is too far ahead:
-        by this host, or by another host that this one has written to. One write can be refused
-        several times.
+        """The number of times that a write was refused because the writer's clock is too far ahead.
+        This counts writes that this host refused, and its own writes that peers refused. One
+        write can be refused several times.
         """
     @property
     def last_refusal(self) -> str | None:
-        """The last refusal that `refusals` counts, as a text that says what to do. None if there
-        was none.
+        """A description of the last refusal that `refusals` counts, with advice on how to fix it.
+        None if there was no refusal.
         """
-    def set(self, key: _Word, value: _Value, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value, ttl_ms: int | None = None) -> int:
         """Set a key. Returns the version of this write.
 
-        With `ttl_ms`, the value ends after that many milliseconds: each host stops showing it at
-        that time, by its own clock. This also works if the writer crashes. The end is counted from
-        the last `Host.tick`, so call that before.
+        With `ttl_ms`, the value expires after that many milliseconds. Each host hides it by its own
+        clock, even if the writer has crashed. The TTL is counted from the last `Host.tick`, so call
+        `tick` first.
 
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
-        Raises `LimitError` if a limit would be crossed, and `ClosedError` after `Host.close`. Then
-        nothing has changed. Raises `StoreError` as `Host.set` does.
+        Raises `LimitError` if a limit would be exceeded, and `ClosedError` after `Host.close`. In
+        both cases, nothing has changed. Raises `StoreError` as `Host.set` does.
         """
-    def delete(self, key: _Word) -> int | None:
-        """Delete a key. Returns the version of this write. None if the key has no value: then
-        nothing changes.
+    def delete(self, key: _Key) -> int | None:
+        """Delete a key, and return the version of the deletion. If the key has no value, change
+        nothing and return None.
 
         Raises the errors of `set`.
         """
     @overload
-    def get(self, key: _Word, default: None = None) -> T | None:
-        """The value of a key. `default` if the key has no value."""
+    def get(self, key: _Key, default: None = None) -> T | None:
+        """Return the value of a key, or `default` if the key has no value."""
     @overload
-    def get(self, key: _Word, default: T) -> T: ...
+    def get(self, key: _Key, default: T) -> T: ...
     @overload
-    def get(self, key: _Word, default: _D) -> T | _D: ...
+    def get(self, key: _Key, default: _D) -> T | _D: ...
     def keys(self) -> KeysView[T]:
-        """The keys that have a value, sorted, as they are at this moment."""
+        """Return the sorted keys. Later changes do not affect the result."""
     def values(self) -> ValuesView[T]:
-        """The values, sorted by key, as they are at this moment."""
+        """Return the values, sorted by key. Later changes do not affect the result."""
     def items(self) -> ItemsView[T, T]:
-        """The keys with their values, sorted by key, as they are at this moment.
+        """Return the `(key, value)` pairs, sorted by key. Later changes do not affect the result.
 
-        `dict(host.shared.items())` copies the map at one moment. `dict(host.shared)` reads one key
-        after the other, and raises `KeyError` if a key disappears meanwhile.
+        `dict(host.shared.items())` copies the map atomically. `dict(host.shared)` reads one key at
+        a time, and raises `KeyError` if a key disappears meanwhile.
         """
     @overload
-    def pop(self, key: _Word) -> T:
+    def pop(self, key: _Key) -> T:
         """Delete a key, and return the value that it had. If it had none, return `default`, or
         raise `KeyError` if there is no `default`.
 
         Raises the errors of `set`.
         """
     @overload
-    def pop(self, key: _Word, default: T) -> T: ...
+    def pop(self, key: _Key, default: T) -> T: ...
     @overload
-    def pop(self, key: _Word, default: _D) -> T | _D: ...
+    def pop(self, key: _Key, default: _D) -> T | _D: ...
     def popitem(self) -> tuple[T, T]:
-        """Delete the first key, and return it with the value that it had. Raises `KeyError` if no
-        key has a value, and the errors of `set`.
+        """Delete the first key in sorted order, and return `(key, value)`. Raises `KeyError` if the
+        map is empty, and the errors of `set`.
         """
-    def setdefault(self, key: _Word, default: _Value) -> T:
-        """The value of a key. If the key has none, set it to `default` first.
+    def setdefault(self, key: _Key, default: _Value) -> T:
+        """Return the value of a key. If the key has none, set it to `default` first.
 
         Another host can do the same at the same time. Then one of the two values wins everywhere.
         Do not call this when the host has just started: it would replace a value that the host has
@@ -914,25 +921,25 @@ class SharedMap(MutableMapping[T, T]):
         """
     def update(
         self,
-        other: SupportsKeysAndGetItem[Any, _Value] | Iterable[tuple[_Word, _Value]] = (),
+        other: SupportsKeysAndGetItem[Any, _Value] | Iterable[tuple[_Key, _Value]] = (),
         /,
         **more: _Value,
     ) -> None:
         """Set several keys, from the arguments of `dict.update`. A host with a file writes to the
         disk only once.
 
-        This is no batch: each key wins or loses by itself. Raises the errors of `set`. After a
-        `LimitError`, the keys before the wrong one are set.
+        This is not atomic: concurrent writes are resolved for each key separately. Raises the
+        errors of `set`. After a `LimitError`, the keys before the failing one remain set.
         """
     def clear(self) -> None:
-        """Delete all keys that this host knows.
+        """Delete all keys that are currently in this host's copy of the shared map.
 
         Raises the errors of `set`.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
-    def __getitem__(self, key: _Word, /) -> T: ...
-    def __setitem__(self, key: _Word, value: _Value, /) -> None: ...
-    def __delitem__(self, key: _Word, /) -> None: ...
+    def __getitem__(self, key: _Key, /) -> T: ...
+    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __delitem__(self, key: _Key, /) -> None: ...
     def __contains__(self, key: object, /) -> bool: ...
     def __len__(self, /) -> int: ...
     def __iter__(self, /) -> Iterator[T]: ...
@@ -940,25 +947,25 @@ class SharedMap(MutableMapping[T, T]):
 
 @final
 class Batch:
-    """Several changes of a host's own map that become visible at once, made by `Host.batch`.
+    """Changes to a host's own map that become visible atomically. `Host.batch` creates a batch.
 
     The batch collects changes in its `with` block, and writes them when the block ends. If it
-    changes a key several times, the last change counts. Any thread can use a batch.
+    changes a key several times, the last change wins. A batch is thread-safe.
     """
 
     @property
     def version(self) -> int:
-        """The version of the changes, after the block. If the batch has changed nothing, the
-        version of the last change before it.
+        """The version that all changes of the batch share. If the batch changed nothing, this is
+        the version of the host's previous change.
 
         Raises `RuntimeError` before the block has ended, and if the batch was not written.
         """
-    def set(self, key: _Word, value: _Value) -> None:
+    def set(self, key: _Key, value: _Value) -> None:
         """Set one of the host's own keys when the block ends.
 
         Raises `RuntimeError` outside of the block. Limits are checked at the end of the block.
         """
-    def delete(self, key: _Word) -> None:
+    def delete(self, key: _Key) -> None:
         """Delete one of the host's own keys when the block ends. If the key has no value then, this
         does nothing.
 
@@ -976,67 +983,62 @@ class Batch:
 
 @final
 class Stream:
-    """The initiator's end of a connection, made by `Host.create_stream`.
+    """The initiator's end of a connection, created by `Host.create_stream`.
 
     Pass the bytes from the connection to `receive`, and write the bytes of `transmit` to the
     connection. Only one thread at a time can use a stream. The others get a `BusyError`.
     """
 
     def gossip(self) -> None:
-        """Ask for another round. It begins at the next `transmit`, or when the present round is
-        complete. A stream made with `one_round=True` begins its only round by itself.
+        """Request another round. It starts at the next `transmit`, or when the current round is
+        complete. A stream with `one_round=True` starts its only round automatically.
         """
     def receive(self, data: Buffer) -> None:
         """Receive bytes from the connection. They can be split anywhere.
 
-        Raises `DecodeError`, `ForeignError` or `LimitError` if the other end breaks the rules of
-        the protocol. The faulty message has changed nothing. The stream is over: `transmit` returns
-        `b""`, and `receive` raises the same error again.
+        Raises `DecodeError`, `ForeignError` or `LimitError` if the peer violates the protocol. The
+        invalid message changes nothing, but ends the stream: `transmit` returns `b""`, and
+        `receive` raises the same error again.
         """
     def transmit(self, max: int | None = None) -> bytes:
-        """The next bytes to write to the connection, at most `max` (by default, all). `b""` if
-        there are none now.
+        """Return the next bytes to write to the connection, at most `max` (by default, all).
+        Returns `b""` if there is nothing to send now.
         """
     @property
     def finished(self) -> bool:
-        """Whether the only round of a stream made with `one_round=True` is complete and
-        transmitted.
-        """
+        """Whether the only round is complete and transmitted. Always false without `one_round`."""
     @property
     def rounds(self) -> int:
         """The number of complete rounds."""
 
 @final
 class Exchange:
-    """The responder's end of a connection, made by `Host.exchange`.
+    """The responder's end of a connection, created by `Host.exchange`.
 
     Pass the bytes from the connection to `receive`, and write the bytes of `transmit` to the
     connection. Only one thread at a time can use an exchange. The others get a `BusyError`.
     """
 
     def gossip(self) -> None:
-        """Do nothing, because a responder never begins a round. With this method, the same code can
-        drive both ends.
+        """Do nothing, because a responder never starts a round. This method exists so that the same
+        code can drive a `Stream` and an `Exchange`.
         """
     def receive(self, data: Buffer) -> None:
         """Receive bytes from the connection. They can be split anywhere.
 
-        Raises `DecodeError`, `ForeignError` or `LimitError` if the other end breaks the rules of
-        the protocol. The faulty message has changed nothing. The exchange is over: `transmit`
-        returns `b""`, and `receive` raises the same error again.
+        Raises `DecodeError`, `ForeignError` or `LimitError` if the peer violates the protocol. The
+        invalid message changes nothing, but ends the exchange: `transmit` returns `b""`, and
+        `receive` raises the same error again.
 
-        If the other end is another process with the id of this host, it is refused too, but the
-        host notes the conflict (`Host.conflicts`).
+        A peer that uses this host's id is refused too, and counted in `Host.conflicts`.
         """
     def transmit(self, max: int | None = None) -> bytes:
-        """The next bytes to write to the connection, at most `max` (by default, all). `b""` if
-        there are none now.
+        """Return the next bytes to write to the connection, at most `max` (by default, all).
+        Returns `b""` if there is nothing to send now.
         """
     @property
     def finished(self) -> bool:
-        """Whether the only round of an exchange made with `one_round=True` is complete and
-        transmitted.
-        """
+        """Whether the only round is complete and transmitted. Always false without `one_round`."""
     @property
     def rounds(self) -> int:
         """The number of complete rounds."""

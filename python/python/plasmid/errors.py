@@ -1,10 +1,10 @@
 """The exceptions of this package.
 
-If a call raises an exception, nothing has changed, except after a `StoreError` (see there).
+A call that raises an exception has changed nothing, unless the exception is a `StoreError`.
 
-Wrong arguments raise exceptions of Python: `TypeError` for a wrong type and for an unknown option,
-and `ValueError` for a value that is not possible. If the text does not name the argument, a note
-does (`__notes__`, which tracebacks show).
+Invalid arguments raise built-in exceptions: `TypeError` for a wrong type or an unknown option, and
+`ValueError` for an invalid value. If the message does not name the argument, a note does
+(`__notes__`, which tracebacks show).
 """
 
 from typing import ClassVar
@@ -18,7 +18,7 @@ class Error(Exception):
 
 
 class DecodeError(Error, ValueError):
-    """The bytes are not a message of this protocol, or not a whole snapshot.
+    """The bytes are not a valid message, or not a complete snapshot.
 
     The peer, the network or the program's own store has damaged them.
     """
@@ -27,9 +27,9 @@ class DecodeError(Error, ValueError):
 
 
 class ForeignError(Error):
-    """The message or the snapshot comes from another cluster: somebody connected the wrong hosts.
+    """The message or the snapshot comes from another cluster.
 
-    Or the file belongs to another participant or cluster.
+    Also raised for a file that belongs to another participant or cluster.
     """
 
     code = 7
@@ -47,26 +47,26 @@ class UnsealedError(Error):
 class UnknownSecretError(Error):
     """The message is sealed with a secret that this host does not have.
 
-    If the sender belongs to this cluster, compare the secrets of both.
+    If the sender belongs to this cluster, compare the secrets of both hosts.
     """
 
     code = 15
 
 
 class LimitError(Error, ValueError):
-    """A change, an option or a message crosses a limit of this host."""
+    """A change, an option or a message violates a limit of this host."""
 
     code = 5
 
     limit: str
     """The name of the limit, such as `"key_bytes"`."""
     value: int
-    """The value that crossed the limit."""
+    """The value that violated the limit."""
     max: int
-    """The nearest value that is allowed: the largest, or the smallest if `value` is below it."""
+    """The violated bound: the maximum, or the minimum if `value` is too small."""
 
     def __init__(self, message: str, limit: str, value: int, max: int) -> None:
-        # Pickle needs all arguments to make the exception again.
+        # Pickle recreates the exception from `args`, so pass all arguments.
         super().__init__(message, limit, value, max)
         self.limit = limit
         self.value = value
@@ -82,7 +82,7 @@ class BudgetError(Error, ValueError):
     code = 2
 
     needed: int
-    """The smallest budget, in bytes."""
+    """The minimum budget, in bytes."""
 
     def __init__(self, message: str, needed: int) -> None:
         super().__init__(message, needed)
@@ -99,11 +99,12 @@ class BusyError(Error):
 
 
 class ConflictError(Error):
-    """The host does not write, because another process writes under its id.
+    """The host refuses to write, because another process uses its id.
 
-    Either another process runs under this id. Stop one of the two. The host writes again when the
-    other process has been silent for a minute, or at once after `Host.renew`. Or the host belongs
-    to the process that this one was forked from. Make a host with another id then.
+    If two processes were started with the same id, stop one of them. Writes resume when the other
+    process has been silent for a minute, or immediately after `Host.renew`.
+
+    If this process inherited the host through a fork, create a new host with another id.
     """
 
     code = 8
@@ -121,30 +122,29 @@ class UnknownParticipantError(Error, KeyError):
     code = 1
 
     def __str__(self) -> str:
-        # A KeyError would show its text in quotes, as a key.
+        # KeyError.__str__ would put the message in quotes, as if it were a key.
         return str(self.args[0])
 
 
 class OwnParticipantError(Error, ValueError):
-    """A host cannot do this to itself, only to others."""
+    """The call needs the id of another participant. For example, a host cannot evict itself."""
 
     code = 3
 
 
 class StoreError(Error, OSError):
-    """The system refuses to open, read or write the file of a host (`DurableState`).
+    """The file of a host (`DurableState`) cannot be opened, read or written.
 
-    `filename` is the path of the file, and `errno` the number of the system's error, if there is
-    one.
+    `filename` is the path of the file. `errno` is the operating system's error code, if any.
 
-    If the file was open, the host never writes again, because nobody knows which of the last
-    changes reached the disk. Reading and gossip still work. Open the file again to continue.
+    If the file was already open, the host refuses all further writes, because it is unknown which
+    recent changes reached the disk. Reading and gossip still work. Reopen the file to continue.
     """
 
     code = 10
 
     def __str__(self) -> str:
-        # The text names the file already. An OSError would add it.
+        # The message already contains the path. OSError.__str__ would append it again.
         return str(self.strerror or super().__str__())
 
 
@@ -161,7 +161,7 @@ class DamagedError(StoreError, ValueError):
     """The host cannot read the file, and has not changed it.
 
     - If the file is damaged, replace it with an older copy, or delete it.
-    - If it is not a file of plasmid, choose another path.
+    - If it is not a plasmid file, choose another path.
     - If a newer version of plasmid has written it, use that version.
     """
 
@@ -169,7 +169,7 @@ class DamagedError(StoreError, ValueError):
 
 
 class AddressError(Error, OSError, ValueError):
-    """A node cannot use an address: it is wrong, or another program uses the port."""
+    """A node cannot use an address: it is invalid, or another program uses the port."""
 
     code = 17
 
@@ -181,12 +181,12 @@ class ClosedError(Error):
 
 
 class TimedOutError(Error, TimeoutError):
-    """The time is over, and what the call waits for has not happened."""
+    """The timeout of a waiting call has expired."""
 
     code = 16
 
 
 class InternalError(Error):
-    """A defect of plasmid. Every further call on the same object raises this too."""
+    """A bug in plasmid. Every further call on the same object raises this too."""
 
     code = 9

@@ -1,4 +1,4 @@
-"""Gossip over your own connections of asyncio. A `plasmid.Node` needs none of this.
+"""Gossip over your own asyncio streams. A `plasmid.Node` does not need this module.
 
     reader, writer = await asyncio.open_connection("10.0.0.7", 7946)
     await plasmid.aio.pull(host, reader, writer)  # the host now has everything that its peer had
@@ -10,8 +10,8 @@ The peer answers with `serve`:
 
     await asyncio.start_server(answer, port=7946)
 
-Messages are handled in the event loop. Applying a very large message takes some milliseconds per
-megabyte, and the loop waits for that.
+Messages are handled in the event loop. Applying a message blocks the loop for a few milliseconds
+per megabyte.
 
 Call `host.tick()` about once a second. If the host has a file (`plasmid.DurableState`), this and
 every write can wait for the disk. So call them in a thread: `await asyncio.to_thread(host.tick)`.

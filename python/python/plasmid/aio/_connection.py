@@ -8,19 +8,20 @@ from weakref import WeakKeyDictionary
 
 from plasmid import Exchange, Host, Stream
 
-# The most bytes of one read or write.
-_PIECE_BYTES = 65536
+# The maximum size of one read or write.
+_CHUNK_BYTES = 65536
 
 _R = TypeVar("_R")
 
-# A connection can carry many rounds, but only one stream: the two ends greet each other only once.
+# The host, mode and stream of each connection. All rounds on a connection must use the same stream,
+# because the stream's handshake is sent only once.
 _streams: WeakKeyDictionary[asyncio.StreamWriter, tuple[Host[Any], str, Stream]] = (
     WeakKeyDictionary()
 )
 
 
 class Traffic:
-    """Counts bytes, also those of connections that failed."""
+    """Byte counters for `pull` and `serve`. They include the traffic of failed rounds."""
 
     bytes_in: int
     """Bytes received."""
@@ -40,16 +41,16 @@ async def pull(
     mode: Literal["pull", "push-pull"] = "pull",
     traffic: Traffic | None = None,
 ) -> None:
-    """Do one round as the initiator. The host then has everything that the peer had.
+    """Run one round as the initiator. The host then has everything that the peer had.
 
     With the mode "push-pull", the peer receives updates too. The connection stays open, and can
     carry more rounds of the same host and mode, one after the other. `traffic` counts the bytes.
     For a time limit, use `asyncio.timeout`.
 
     Raises `ConnectionError` if the peer closes the connection too early, `plasmid.Error` if it
-    breaks the rules of the protocol, and the errors of the reader and the writer. After an error,
-    and after this was cancelled, the connection is useless. The host keeps what whole messages
-    contained.
+    violates the protocol, and the errors of the reader and the writer. After an error or a
+    cancellation, the connection cannot be reused. The host keeps the updates of all complete
+    messages.
     """
     traffic = traffic or Traffic()
     if writer not in _streams:
@@ -79,12 +80,12 @@ async def serve(
 ) -> None:
     """Answer rounds as the responder until the peer closes the connection.
 
-    `round_timeout` is the most seconds for one round, including the wait for it. None: no limit.
-    `traffic` counts the bytes.
+    `round_timeout` limits the seconds per round, including the idle time before the round starts.
+    None means no limit. `traffic` counts the bytes.
 
-    Raises `TimeoutError`, `plasmid.Error` if the peer breaks the rules of the protocol, and the
-    errors of the reader and the writer. After an error, and after this was cancelled, the
-    connection is useless. The host keeps what whole messages contained.
+    Raises `TimeoutError`, `plasmid.Error` if the peer violates the protocol, and the errors of the
+    reader and the writer. After an error or a cancellation, the connection cannot be reused. The
+    host keeps the updates of all complete messages.
     """
     traffic = traffic or Traffic()
     exchange = host.exchange(one_round=False)
@@ -103,8 +104,8 @@ async def _receive(
     writer: asyncio.StreamWriter,
     traffic: Traffic,
 ) -> bool:
-    """Pass the next bytes of the connection to the host. False: the connection has ended."""
-    data = await _or_abort(writer, reader.read(_PIECE_BYTES))
+    """Pass the next bytes of the connection to the host. Return False at the end of the stream."""
+    data = await _or_abort(writer, reader.read(_CHUNK_BYTES))
     traffic.bytes_in += len(data)
     end.receive(data)
     return bool(data)
@@ -112,16 +113,17 @@ async def _receive(
 
 async def _send(end: Stream | Exchange, writer: asyncio.StreamWriter, traffic: Traffic) -> None:
     """Write everything that the host has to send, as fast as the peer reads."""
-    while data := end.transmit(_PIECE_BYTES):
+    while data := end.transmit(_CHUNK_BYTES):
         writer.write(data)
         traffic.bytes_out += len(data)
         await _or_abort(writer, writer.drain())
 
 
 async def _or_abort(writer: asyncio.StreamWriter, work: Awaitable[_R]) -> _R:
-    """Read or write. If the connection has failed, abort it, and raise a copy of its error.
+    """Await a read or a write. If it fails, abort the connection and raise a copy of the error.
 
-    The callers' frames get into the traceback of the copy, and not into that of the connection.
+    The connection stores the original error. Raising that one would add the callers' frames to its
+    traceback, and create a reference cycle.
     """
     try:
         return await work
@@ -132,10 +134,11 @@ async def _or_abort(writer: asyncio.StreamWriter, work: Awaitable[_R]) -> _R:
 
 
 async def _abort(writer: asyncio.StreamWriter) -> None:
-    """Close a connection at once, so that nothing of it stays in memory.
+    """Close a connection immediately, and let its memory be freed.
 
-    A connection keeps its error. The traceback of that error can refer to the connection, and to
-    the functions that used it. Then all of them would stay until the garbage collector runs.
+    A connection stores its error, whose traceback can refer back to the connection and to the
+    frames that used it. Clearing the traceback breaks this reference cycle, which would otherwise
+    last until the garbage collector runs.
     """
     writer.transport.abort()
     try:
