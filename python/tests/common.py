@@ -16,43 +16,43 @@ import plasmid
 
 ROOT = Path(__file__).parents[2]
 
-# A test fails if it waits longer than this, in seconds.
-PATIENCE = 60.0
+# The timeout of every wait in a test, in seconds.
+TIMEOUT = 60.0
 
 State = dict[str, list[tuple[int, str, str | None]]]
 
 
 def exchange(a: plasmid.Host[Any], b: plasmid.Host[Any], budget: int | None = None) -> None:
-    """Do one round between two hosts. `a` begins it."""
+    """Run one round between two hosts, with `a` as the initiator."""
     message = a.initiate(budget)
     while message:
         message = a.receive(b.receive(message, budget), budget)
 
 
-def pump(stream: plasmid.Stream, answerer: plasmid.Exchange, piece: int | None = None) -> None:
+def pump(stream: plasmid.Stream, responder: plasmid.Exchange, chunk: int | None = None) -> None:
     """Move bytes between the two ends of a stream until both have nothing to transmit."""
     while True:
-        there = stream.transmit(piece)
-        answerer.receive(there)
-        back = answerer.transmit(piece)
+        there = stream.transmit(chunk)
+        responder.receive(there)
+        back = responder.transmit(chunk)
         stream.receive(back)
         if not there and not back:
             return
 
 
 def state(host: plasmid.Host[Any]) -> State:
-    """Return all updates that a host holds, by participant, without participants that have none."""
+    """Return a host's stored updates by participant. Omit participants without updates."""
     held = {participant: host.updates(participant) for participant in host.participants()}
     return {participant: updates for participant, updates in held.items() if updates}
 
 
-def same(hosts: list[plasmid.Host[Any]]) -> bool:
-    """Return whether all hosts hold the same."""
+def in_sync(hosts: list[plasmid.Host[Any]]) -> bool:
+    """Return whether all hosts have the same updates."""
     return all(state(host) == state(hosts[0]) for host in hosts)
 
 
-def everything(host: plasmid.Host[Any]) -> tuple[State, list[str], int, int, int]:
-    """Return everything that a program can see of a host."""
+def observable_state(host: plasmid.Host[Any]) -> tuple[State, list[str], int, int, int]:
+    """Return a host's updates, participants and counters, to check that nothing has changed."""
     return state(host), host.participants(), host.conflicts, host.skipped, host.room_needed
 
 
@@ -72,11 +72,11 @@ def fuzz(*inputs: SearchStrategy[Any]) -> Callable[[Callable[..., None]], Callab
 
 def open_files() -> list[str]:
     """Return the paths of the files that this process has open."""
-    folder = Path("/proc/self/fd")
-    return sorted(os.readlink(file) for file in folder.iterdir() if file.exists())
+    directory = Path("/proc/self/fd")
+    return sorted(os.readlink(file) for file in directory.iterdir() if file.exists())
 
 
-def together(*works: Callable[[], None]) -> None:
+def run_concurrently(*works: Callable[[], None]) -> None:
     """Run functions in threads at the same time. Raises the first of their exceptions."""
     errors: list[BaseException] = []
     barrier = threading.Barrier(len(works))
@@ -99,14 +99,14 @@ def together(*works: Callable[[], None]) -> None:
 
 def wait_until(condition: Callable[[], bool]) -> None:
     """Wait until a condition is true."""
-    end = time.monotonic() + PATIENCE
+    end = time.monotonic() + TIMEOUT
     while not condition():
-        assert time.monotonic() < end, "this takes too long"
+        assert time.monotonic() < end, "timed out waiting for the condition"
         time.sleep(0.005)
 
 
 async def until(condition: Callable[[], bool]) -> None:
-    """Wait until a condition is true."""
+    """Wait until a condition is true, without blocking the event loop."""
     while not condition():
         await asyncio.sleep(0.002)
 
@@ -121,7 +121,7 @@ def crc32c(data: bytes) -> int:
     return crc ^ 0xFFFFFFFF
 
 
-def mended(message: bytes) -> bytes:
-    """Return the message with a correct checksum, so that the host checks the rest of it."""
+def with_valid_checksum(message: bytes) -> bytes:
+    """Return the message with a correct checksum, so that the host goes on to parse its body."""
     body = message[:-4]
     return body + crc32c(body).to_bytes(4, "little")

@@ -7,8 +7,8 @@ import pytest
 
 @pytest.fixture
 def cluster() -> str:
-    """Return a name of its own for each test.
+    """Return a unique cluster name.
 
-    All nodes of this machine that have the same cluster name find each other.
+    With a common name, the nodes of different tests on this machine would find each other.
     """
     return f"test {uuid.uuid4()}"

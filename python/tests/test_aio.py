@@ -1,4 +1,4 @@
-"""Rounds over connections of asyncio. The tests wait for conditions, and never for a fixed time."""
+"""Rounds over asyncio streams. The tests wait for conditions, never for a fixed time."""
 
 import asyncio
 import gc
@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager
 
 import pytest
-from common import PATIENCE, same, state, until
+from common import TIMEOUT, in_sync, state, until
 
 import plasmid
 from plasmid.aio import Traffic, pull, serve
@@ -16,7 +16,7 @@ from plasmid.aio import Traffic, pull, serve
 Address = tuple[str, int]
 Handler = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
 
-# Close a connection with a reset.
+# The value of SO_LINGER that makes close() send a TCP reset.
 RESET = struct.pack("ii", 1, 0)
 
 
@@ -35,11 +35,11 @@ async def listening(handler: Handler) -> AsyncIterator[Address]:
     server = await asyncio.start_server(handle, "127.0.0.1", 0)
     async with server:
         yield server.sockets[0].getsockname()[:2]
-        # All callers have closed their connections, so every handler ends.
+        # All clients have closed their connections, so every handler ends.
         await asyncio.gather(*filter(None, calls))
 
 
-async def leave(writer: asyncio.StreamWriter) -> None:
+async def disconnect(writer: asyncio.StreamWriter) -> None:
     writer.close()
     await writer.wait_closed()
 
@@ -51,7 +51,7 @@ async def test_pull_and_serve_use_any_connection() -> None:
 
     async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await serve(b, reader, writer, traffic=served)
-        await leave(writer)
+        await disconnect(writer)
         done.set()
 
     async with listening(handler) as address:
@@ -63,25 +63,25 @@ async def test_pull_and_serve_use_any_connection() -> None:
             assert a.get("k", participant="b") == str(-count)
         with pytest.raises(ValueError, match="rounds of one host and one mode"):
             await pull(a, reader, writer, mode="pull")
-        await leave(writer)
+        await disconnect(writer)
         await done.wait()
-    assert same([a, b])
+    assert in_sync([a, b])
     assert (served.bytes_in, served.bytes_out) == (traffic.bytes_out, traffic.bytes_in)
     assert traffic.bytes_in > 0
 
 
-async def test_in_the_mode_pull_only_the_caller_receives_updates() -> None:
+async def test_in_pull_mode_only_the_initiator_receives_updates() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     a["k"], b["k"] = "1", "2"
     async with listening(lambda reader, writer: serve(b, reader, writer)) as address:
         reader, writer = await asyncio.open_connection(*address)
         await pull(a, reader, writer)
-        await leave(writer)
+        await disconnect(writer)
     assert a.get("k", participant="b") == "2"
     assert b.participants() == ["b"]
 
 
-async def test_serve_ends_a_silent_connection() -> None:
+async def test_serve_times_out_on_a_silent_connection() -> None:
     ended = asyncio.Event()
 
     async def handler(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
@@ -92,7 +92,7 @@ async def test_serve_ends_a_silent_connection() -> None:
     async with listening(handler) as address:
         _, writer = await asyncio.open_connection(*address)
         await ended.wait()
-        await leave(writer)
+        await disconnect(writer)
 
 
 async def test_a_cancelled_round_changes_nothing() -> None:
@@ -102,16 +102,16 @@ async def test_a_cancelled_round_changes_nothing() -> None:
 
     async def stop_halfway(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         """Answer as `b`, and stop in the middle of the large value."""
-        answerer = b.exchange()
+        responder = b.exchange()
         sent = 0
         while sent < 400_000:
-            data = answerer.transmit(1000)
+            data = responder.transmit(1000)
             writer.write(data)
             sent += len(data)
             if not data:
-                answerer.receive(await reader.read(65536))
+                responder.receive(await reader.read(65536))
         await reader.read()
-        await leave(writer)
+        await disconnect(writer)
 
     async with listening(stop_halfway) as address:
         reader, writer = await asyncio.open_connection(*address)
@@ -131,12 +131,12 @@ async def test_a_cancelled_round_changes_nothing() -> None:
 async def test_pull_raises_errors() -> None:
     async def close(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.read(65536)
-        await leave(writer)
+        await disconnect(writer)
 
     async def foreign(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         stranger = plasmid.Host("b", cluster="other")
         writer.write(stranger.create_stream().transmit())
-        await leave(writer)
+        await disconnect(writer)
 
     for handler, error, text in (
         (close, ConnectionError, r"before the round was complete \(it may have refused us\)"),
@@ -151,14 +151,14 @@ async def test_pull_raises_errors() -> None:
 
 @pytest.fixture
 def without_collector() -> Iterator[None]:
-    """Stop the garbage collector. It can be long until it runs, and then it finds cycles."""
+    """Disable the garbage collector, so that objects in reference cycles stay in memory."""
     gc.collect()
     gc.disable()
     yield
     gc.enable()
 
 
-def call_and_reset(address: Address, data: bytes) -> None:
+def connect_and_reset(address: Address, data: bytes) -> None:
     """Connect, send something, and close the connection with a reset."""
     with socket.create_connection(address) as peer:
         peer.sendall(data)
@@ -172,7 +172,7 @@ def connections() -> int:
 
 @pytest.mark.usefixtures("without_collector")
 @pytest.mark.parametrize("work", [serve, pull])
-async def test_nothing_stays_after_a_program_has_dropped_an_error(
+async def test_failed_connections_are_freed_without_the_garbage_collector(
     work: Callable[..., Awaitable[None]],
 ) -> None:
     host = plasmid.Host("a")
@@ -197,7 +197,7 @@ async def test_nothing_stays_after_a_program_has_dropped_an_error(
     async with await asyncio.start_server(answer, "127.0.0.1", 0) as server:
         for data in (b"", request, request + b"\xff" * 9):
             for _ in range(5):
-                call_and_reset(server.sockets[0].getsockname(), data)
+                connect_and_reset(server.sockets[0].getsockname(), data)
             expected += 5
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(TIMEOUT):
                 await until(is_over)

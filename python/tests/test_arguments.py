@@ -16,7 +16,7 @@ class Shape(enum.IntEnum):
 
 
 @pytest.mark.parametrize(
-    ("given", "meant"),
+    ("given", "expected"),
     [
         (b"k", "k"),
         (bytearray(b"k"), "k"),
@@ -34,17 +34,17 @@ class Shape(enum.IntEnum):
         (Shape.ROUND, "7"),
     ],
 )
-def test_ids_keys_and_values_can_be_text_bytes_or_ints(given: Any, meant: str) -> None:
-    assert plasmid.Host(given, cluster=None).id == meant
+def test_ids_keys_and_values_can_be_text_bytes_or_ints(given: Any, expected: str) -> None:
+    assert plasmid.Host(given, cluster=None).id == expected
     host = plasmid.Host("a", cluster=given)
     host[given] = given
-    assert host.items() == [(meant, meant)]
-    assert host.get(given, participant="a") == host[given] == meant
-    assert host.get_from_all(given) == {"a": meant}
+    assert host.items() == [(expected, expected)]
+    assert host.get(given, participant="a") == host[given] == expected
+    assert host.get_from_all(given) == {"a": expected}
     assert given in host
-    assert host.history(given) == [(1, meant)]
-    assert [change.key for change in host.changes(prefix=given)[0]] == [None, meant]
-    plasmid.Host("b", cluster=meant).receive(host.initiate())
+    assert host.history(given) == [(1, expected)]
+    assert [change.key for change in host.changes(prefix=given)[0]] == [None, expected]
+    plasmid.Host("b", cluster=expected).receive(host.initiate())
     del host[given]
     with host.batch() as batch:
         batch.set(given, given)
@@ -66,7 +66,7 @@ class Real(float):
 
 
 @pytest.mark.parametrize(
-    ("given", "meant"),
+    ("given", "expected"),
     [
         (0.93, "0.93"),
         (1e100, "1e+100"),
@@ -78,25 +78,25 @@ class Real(float):
         (False, "false"),
     ],
 )
-def test_values_can_also_be_floats_and_bools(given: float, meant: str) -> None:
+def test_values_can_also_be_floats_and_bools(given: float, expected: str) -> None:
     host = plasmid.Host("a")
     host["k"] = given
-    assert host["k"] == meant
+    assert host["k"] == expected
     with host.batch() as batch:
         batch.set("l", given)
-    assert host["l"] == meant
+    assert host["l"] == expected
 
 
 @pytest.mark.parametrize(
-    ("wrong", "cure"),
+    ("wrong", "hint"),
     [
         (None, r"to delete a key, call delete\(key\)"),
         ({"a": 1}, r"convert it to text, as with json.dumps\(\) or str\(\)"),
     ],
 )
-def test_the_error_for_another_value_says_what_to_do(wrong: Any, cure: str) -> None:
+def test_the_error_for_an_unsupported_value_type_has_a_hint(wrong: Any, hint: str) -> None:
     host = plasmid.Host("a")
-    with pytest.raises(TypeError, match=f"not {type(wrong).__name__}: {cure}"):
+    with pytest.raises(TypeError, match=f"not {type(wrong).__name__}: {hint}"):
         host["k"] = wrong
     with pytest.raises(TypeError, match=r"not float: convert it to text, as with str\(\)"):
         host.get(0.5)  # type: ignore[call-overload]
@@ -162,8 +162,8 @@ def test_messages_cursors_and_snapshots_must_be_bytes(wrong: Any) -> None:
             call(wrong)
 
 
-def test_text_without_a_utf_8_form_is_refused() -> None:
-    # Only the surrogates that stand for bytes have one.
+def test_text_that_cannot_be_encoded_is_refused() -> None:
+    # `surrogateescape` can only encode the surrogates U+DC80 to U+DCFF.
     with pytest.raises(UnicodeEncodeError):
         plasmid.Host("a").set("\ud800", "v")
 
@@ -262,7 +262,7 @@ def test_unknown_options_are_refused() -> None:
         stream(mode="push")
 
 
-def test_only_hosts_make_streams_and_batches() -> None:
+def test_streams_and_batches_have_no_public_constructor() -> None:
     for end in (plasmid.Stream, plasmid.Exchange, plasmid.Batch):
         make: Any = end
         with pytest.raises(TypeError):
@@ -270,7 +270,7 @@ def test_only_hosts_make_streams_and_batches() -> None:
 
 
 @pytest.mark.parametrize(
-    ("limit", "least", "greatest"),
+    ("limit", "least", "maximum"),
     [
         ("key_bytes", 1, 65535),
         ("value_bytes", 0, 256 << 20),
@@ -282,13 +282,13 @@ def test_only_hosts_make_streams_and_batches() -> None:
         ("change_records", 0, 2**32 - 1),
     ],
 )
-def test_options_have_ranges(limit: str, least: int, greatest: int) -> None:
+def test_options_have_ranges(limit: str, minimum: int, maximum: int) -> None:
     make: Any = plasmid.Host
-    make("a", **{limit: least})
-    make("a", **{limit: greatest})
-    for value in {max(least, 1) - 1, greatest + 1} - {least}:
+    make("a", **{limit: minimum})
+    make("a", **{limit: maximum})
+    for value in {max(minimum, 1) - 1, maximum + 1} - {minimum}:
         with pytest.raises(plasmid.LimitError) as caught:
             make("a", **{limit: value})
         assert caught.value.limit == limit
         assert caught.value.value == value
-        assert caught.value.max == (least if value < least else greatest)
+        assert caught.value.max == (minimum if value < minimum else maximum)

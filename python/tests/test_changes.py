@@ -14,7 +14,7 @@ RESET = plasmid.ParticipantChange("reset", "", None, None, 0, 0, False)
 
 
 def follow(host: plasmid.Host, mirror: Mirror, cursor: bytes | None, limit: int = 1024) -> bytes:
-    """Update a copy of everything that a host holds, as a reader would. Returns the next cursor."""
+    """Apply the host's changes since `cursor` to `mirror`. Return the next cursor."""
     while True:
         changes, cursor = host.changes(cursor, limit)
         if not changes:
@@ -37,7 +37,7 @@ def follow(host: plasmid.Host, mirror: Mirror, cursor: bytes | None, limit: int 
                     pass
 
 
-def whole(host: plasmid.Host) -> Mirror:
+def all_maps(host: plasmid.Host) -> Mirror:
     return {id: dict(host.items(id)) for id in host.participants()}
 
 
@@ -50,7 +50,7 @@ def fleet() -> list[plasmid.Host]:
     return hosts
 
 
-def test_without_a_cursor_changes_begins_with_everything() -> None:
+def test_without_a_cursor_changes_starts_with_the_full_state() -> None:
     a, b = plasmid.Host("a", generation=1), plasmid.Host("b", generation=2)
     b["l"] = "1"
     b["k"] = "2"
@@ -81,7 +81,7 @@ def test_with_a_cursor_each_changed_key_comes_once() -> None:
         ("set", "a", "k", "3", 5, 1, False),
         ("delete", "a", "gone", None, 6, 1, False),
     ]
-    # A program can use a cursor again, and pass it in any object with bytes.
+    # A cursor can be reused, and passed as any bytes-like object.
     assert host.changes(bytearray(cursor))[0] == changes
     assert host.changes(memoryview(later))[0] == []
 
@@ -90,7 +90,7 @@ def test_changes_of_participants_are_included() -> None:
     a, b, c = fleet()
     mirror: Mirror = {}
     cursor = follow(a, mirror, None)
-    assert mirror == whole(a)
+    assert mirror == all_maps(a)
     b.leave()
     exchange(a, b)
     a.evict("c")
@@ -102,7 +102,7 @@ def test_changes_of_participants_are_included() -> None:
     exchange(a, c)
     exchange(a, c)
     follow(a, mirror, cursor)
-    assert mirror == whole(a)
+    assert mirror == all_maps(a)
     assert set(mirror) == {"a", "c"}
 
 
@@ -125,12 +125,12 @@ def test_pages_of_any_size_are_complete(limit: int) -> None:
     a, *_ = fleet()
     mirror: Mirror = {}
     cursor = follow(a, mirror, None, limit)
-    assert mirror == whole(a)
+    assert mirror == all_maps(a)
     for key in range(3):
         a[key] = "w"
     a.delete(4)
     follow(a, mirror, cursor, limit)
-    assert mirror == whole(a)
+    assert mirror == all_maps(a)
 
 
 def test_a_page_has_at_most_limit_changes() -> None:
@@ -167,27 +167,27 @@ def test_filters_select_changes() -> None:
     assert a.changes(participant="nobody")[0] == []
 
 
-def test_only_the_host_that_returned_a_cursor_continues_from_it() -> None:
+def test_a_cursor_of_another_host_causes_a_reset() -> None:
     host, other = plasmid.Host("a"), plasmid.Host("b")
     host["k"] = other["k"] = "v"
     cursor = host.changes()[1]
-    for stranger in (other, plasmid.Host("a"), plasmid.Host.restore(host.snapshot())):
-        stranger["k"] = "w"
-        before = stranger.changes()
-        reset, *rest = stranger.changes(cursor)[0]
+    for other_host in (other, plasmid.Host("a"), plasmid.Host.restore(host.snapshot())):
+        other_host["k"] = "w"
+        before = other_host.changes()
+        reset, *rest = other_host.changes(cursor)[0]
         assert reset == RESET
         assert rest == before[0]
-        assert stranger.changes() == before
+        assert other_host.changes() == before
     # The host accepts its own cursors after it has left and come back.
     host.leave()
     host.renew()
     host["l"] = "v"
     mirror: Mirror = {"a": {"k": "v"}}
     follow(host, mirror, cursor)
-    assert mirror == whole(host) == {"a": {"l": "v"}}
+    assert mirror == all_maps(host) == {"a": {"l": "v"}}
 
 
-def test_a_reader_that_is_much_too_late_gets_everything_again() -> None:
+def test_a_cursor_that_is_too_old_causes_a_reset() -> None:
     host = plasmid.Host("a", departed=1, change_records=3)
 
     def meet_and_evict(number: int) -> None:
@@ -202,7 +202,7 @@ def test_a_reader_that_is_much_too_late_gets_everything_again() -> None:
     cursor = follow(host, mirror, None)
     for number in range(1, 4):
         meet_and_evict(number)
-    # The host still knows the participants that it has forgotten last.
+    # The change records still cover the most recently forgotten participants.
     kinds = {change.participant: change.kind for change in host.changes(cursor)[0]}
     assert kinds["gone 0"] == kinds["gone 1"] == kinds["gone 3"] == "evict"
     for number in range(4, 8):
@@ -212,14 +212,14 @@ def test_a_reader_that_is_much_too_late_gets_everything_again() -> None:
         reset, *rest = host.changes(late)[0]
         assert reset == RESET
         assert rest == everything
-    # A page with room for a single change contains it too, and the next one continues.
+    # The reset also works with pages of a single change.
     follow(host, mirror, cursor, limit=1)
-    assert mirror == whole(host)
+    assert mirror == all_maps(host)
 
 
 def test_an_empty_page_means_that_there_are_no_more_changes() -> None:
-    # The filter leaves nothing of the last page, and a participant of an earlier page has changed
-    # since. The order of participants depends on their ids, so this tries several.
+    # The case to hit: the filter empties the last page, while a participant of an earlier page has
+    # changed. The order of participants depends on their ids, so try several ids.
     keys = []
     for number in range(20):
         host, other = plasmid.Host(number), plasmid.Host("other")
@@ -236,7 +236,7 @@ def test_an_empty_page_means_that_there_are_no_more_changes() -> None:
     assert keys == [["k"]] * 20
 
 
-def test_a_reader_that_is_too_late_gets_all_keys_again() -> None:
+def test_a_reader_that_missed_compacted_deletes_gets_all_keys_again() -> None:
     host = plasmid.Host("a", auto_compact=False)
     for key in range(20):
         host[key] = "v"
@@ -252,7 +252,7 @@ def test_a_reader_that_is_too_late_gets_all_keys_again() -> None:
 
 
 @pytest.mark.parametrize("cursor", [b"", b"x", bytes(40), b"\xff" * 100])
-def test_a_reader_with_other_bytes_begins_again(cursor: bytes) -> None:
+def test_an_invalid_cursor_causes_a_reset(cursor: bytes) -> None:
     host = plasmid.Host("a")
     host["k"] = "v"
     assert host.changes(cursor)[0] == [RESET, *host.changes()[0]]
@@ -264,7 +264,7 @@ def test_a_reader_with_other_bytes_begins_again(cursor: bytes) -> None:
 )
 def test_damaged_cursors_change_nothing(junk: bytes, flips: list[tuple[int, int]]) -> None:
     a, *_ = fleet()
-    before = whole(a)
+    before = all_maps(a)
     changed = bytearray(a.changes()[1])
     for at, mask in flips:
         changed[at % len(changed)] ^= mask
@@ -272,10 +272,10 @@ def test_damaged_cursors_change_nothing(junk: bytes, flips: list[tuple[int, int]
         changes, later = a.changes(cursor)
         while changes:
             changes, later = a.changes(later)
-    assert whole(a) == before
+    assert all_maps(a) == before
 
 
-def test_a_change_is_a_value() -> None:
+def test_a_change_is_an_immutable_named_tuple() -> None:
     change = plasmid.SetChange("set", "a", "k", "7", version=3, generation=2, shared=False)
     assert isinstance(change, plasmid.SetChange)
     kind, participant, key, value, version, generation, shared = change
@@ -290,7 +290,7 @@ def test_a_change_is_a_value() -> None:
         change.kind = "delete"  # type: ignore[misc, assignment]
 
 
-def test_the_class_of_a_change_says_what_it_has() -> None:
+def test_the_class_of_a_change_matches_its_kind() -> None:
     host = plasmid.Host("a")
     host["k"], host["l"] = "v", "w"
     first, cursor = host.changes()

@@ -1,4 +1,4 @@
-"""Hosts with a file: how they continue, which files they refuse, and how they close."""
+"""Hosts with a file: restarts, invalid files, and closing."""
 
 import copy
 import errno
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import exchange, open_files, state, together
+from common import exchange, open_files, run_concurrently, state
 
 import plasmid
 from plasmid import DurableState, Host, LocalState
@@ -22,7 +22,7 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "a.state"
 
 
-def test_a_durable_state_is_a_value(path: Path) -> None:
+def test_durable_state_has_value_semantics(path: Path) -> None:
     durable = DurableState(path, relaxed=True)
     assert durable == DurableState(str(path), True, True)
     assert hash(durable) == hash(DurableState(str(path), relaxed=True))
@@ -37,19 +37,24 @@ def test_a_durable_state_is_a_value(path: Path) -> None:
     assert repr(durable) == f"plasmid.DurableState({str(path)!r}, history=True, relaxed=True)"
     assert eval(repr(durable)) == durable
     assert pickle.loads(pickle.dumps(durable)) == copy.copy(durable) == durable
-    # A path can contain bytes that are not text.
+    # A path can contain invalid UTF-8.
     strange = os.fsdecode(b"\xff'")
     assert DurableState(strange).path == strange
     assert eval(repr(DurableState(strange))) == DurableState(strange)
     with pytest.raises(AttributeError):
         durable.path = "b"  # type: ignore[misc]
-    # This has opened no file.
+    # Creating a DurableState does not create the file.
     assert not any(path.parent.iterdir())
 
 
 @pytest.mark.parametrize(
     ("wrong", "text"),
-    [(None, "not NoneType"), (b"a.state", "with os.fsdecode"), (7, "not int"), ("", "non-empty path")],
+    [
+        (None, "not NoneType"),
+        (b"a.state", "with os.fsdecode"),
+        (7, "not int"),
+        ("", "non-empty path"),
+    ],
 )
 def test_a_wrong_path_is_refused(wrong: Any, text: str) -> None:
     with pytest.raises(ValueError if wrong == "" else TypeError, match=text) as caught:
@@ -69,7 +74,7 @@ def test_a_host_returns_its_state_option(path: Path) -> None:
 @pytest.mark.parametrize("relaxed", [False, True])
 def test_a_host_continues_after_a_restart(path: Path, relaxed: bool) -> None:
     durable = DurableState(path, relaxed=relaxed)
-    # This generation is not ahead of the clock below.
+    # A default generation would be refused as too far ahead of NOW.
     peer = Host("peer", generation=1)
     peer["p"] = "v"
     with Host("a", state=durable) as host:
@@ -98,7 +103,7 @@ def test_a_host_continues_after_a_restart(path: Path, relaxed: bool) -> None:
         assert (host.conflicts, peer.conflicts, peer.generation_of("a")) == (0, 0, generation)
 
 
-def test_an_unreachable_host_is_closed(path: Path) -> None:
+def test_a_host_is_closed_when_its_last_reference_is_dropped(path: Path) -> None:
     durable = DurableState(path, relaxed=True)
     host = Host("a", state=durable)
     host["k"] = "v"
@@ -112,7 +117,7 @@ def test_an_unreachable_host_is_closed(path: Path) -> None:
     assert (host["k"], host.generation) == ("v", generation)
 
 
-def test_history_and_relaxed_can_change_from_start_to_start(path: Path) -> None:
+def test_history_and_relaxed_can_change_between_restarts(path: Path) -> None:
     with Host("a", state=DurableState(path)) as host:
         host["k"] = "v"
         host["k"] = "w"
@@ -143,8 +148,8 @@ def test_restore_refuses_a_file(path: Path) -> None:
     assert not any(path.parent.iterdir())
 
 
-def made(path: Path) -> bytes:
-    """Make a file with several changes. Returns its bytes."""
+def create_file(path: Path) -> bytes:
+    """Create a state file with several changes, and return its contents."""
     with Host("a", state=DurableState(path)) as host:
         for count in range(5):
             host[f"key {count}"] = f"value {count}"
@@ -156,7 +161,7 @@ def flipped(data: bytes) -> bytes:
     return data[:at] + bytes([data[at] ^ 1]) + data[at + 1 :]
 
 
-MISTAKES: list[tuple[Callable[[bytes], bytes], type[plasmid.Error], str]] = [
+INVALID_FILES: list[tuple[Callable[[bytes], bytes], type[plasmid.Error], str]] = [
     (lambda _: b"GET / HTTP/1.1\r\n\r\n" * 9, plasmid.DamagedError, "not a file of plasmid"),
     (
         lambda _: b"",
@@ -178,12 +183,12 @@ MISTAKES: list[tuple[Callable[[bytes], bytes], type[plasmid.Error], str]] = [
 ]
 
 
-@pytest.mark.parametrize(("change", "error", "text"), MISTAKES)
+@pytest.mark.parametrize(("change", "error", "text"), INVALID_FILES)
 def test_a_wrong_file_is_refused_and_not_changed(
     path: Path, change: Callable[[bytes], bytes], error: type[plasmid.Error], text: str
 ) -> None:
-    sound = made(path)
-    wrong = change(sound)
+    valid = create_file(path)
+    wrong = change(valid)
     path.write_bytes(wrong)
     for _ in range(2):
         with pytest.raises(error, match=text) as caught:
@@ -193,14 +198,14 @@ def test_a_wrong_file_is_refused_and_not_changed(
         if isinstance(caught.value, OSError):
             assert (caught.value.errno, caught.value.filename) == (None, str(path))
     assert path.read_bytes() == wrong
-    # An older copy can replace the file.
-    path.write_bytes(sound)
+    # Restoring the valid contents makes the file usable again.
+    path.write_bytes(valid)
     with Host("a", state=DurableState(path)) as host:
         assert host["key 1"] == "value 1"
 
 
 def test_a_file_belongs_to_one_participant(path: Path) -> None:
-    made(path)
+    create_file(path)
     for id, cluster in [("b", ""), ("a", "green")]:
         with pytest.raises(plasmid.ForeignError, match="belongs to another participant or cluster"):
             Host(id, state=DurableState(path), cluster=cluster)
@@ -222,7 +227,7 @@ def test_only_one_host_can_have_a_file_open(path: Path) -> None:
         assert host["k"] == "v"
 
 
-def test_errors_of_the_system_are_os_errors(path: Path) -> None:
+def test_io_errors_are_os_errors(path: Path) -> None:
     file = path.parent / "file"
     file.touch()
     places = {
@@ -239,7 +244,7 @@ def test_errors_of_the_system_are_os_errors(path: Path) -> None:
         assert (error.errno, error.filename) == (number, str(place))
         same = pickle.loads(pickle.dumps(error))
         assert (str(same), same.errno, same.filename) == (str(error), number, str(place))
-    # The system has not seen this path, so there is no number.
+    # This path is refused before any system call, so there is no errno.
     with pytest.raises(plasmid.StoreError, match="unexpected NUL byte") as caught:
         Host("a", state=DurableState("nul\0byte"))
     assert (caught.value.errno, caught.value.filename) == (None, "nul\0byte")
@@ -276,13 +281,13 @@ def test_a_closed_host_can_only_be_read(path: Path, storage: str, verb: str) -> 
         host["k"] = "v"
         exchange(host, peer)
         cursor = host.changes()[1]
-        stream, answerer = host.create_stream(), host.exchange()
+        stream, responder = host.create_stream(), host.exchange()
     calls: list[Callable[[], object]] = [
         lambda: CLOSED[verb](host),
         stream.transmit,
-        answerer.transmit,
+        responder.transmit,
         lambda: stream.receive(b""),
-        lambda: answerer.receive(b""),
+        lambda: responder.receive(b""),
     ]
     for call in calls:
         with pytest.raises(plasmid.ClosedError, match="the host is closed"):
@@ -328,7 +333,7 @@ def test_many_threads_write_at_once(path: Path) -> None:
                     batch.set(f"{number} b", count)
                 assert batch.version > version
 
-        together(*(lambda number=number: write(number) for number in range(threads)))
+        run_concurrently(*(lambda number=number: write(number) for number in range(threads)))
         held = host.updates()
     assert [version for version, *_ in held] == sorted(version for version, *_ in held)
     with Host("a", state=DurableState(path)) as host:
@@ -353,7 +358,7 @@ def test_completed_writes_survive_a_concurrent_close(path: Path, relaxed: bool, 
                     return
                 done[number] = count
 
-        together(host.close, *(lambda number=number: write(number) for number in range(8)))
+        run_concurrently(host.close, *(lambda number=number: write(number) for number in range(8)))
         with Host("a", state=DurableState(path)) as host:
             assert {number: int(host[number]) for number in done} == done
 
@@ -374,7 +379,7 @@ def test_a_closed_host_leaves_no_file_open(path: Path) -> None:
         assert open_files() == before
 
 
-def test_a_file_stays_in_the_folder_where_it_was_opened(
+def test_a_relative_path_is_not_affected_by_a_later_chdir(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     here, there = tmp_path / "here", tmp_path / "there"
@@ -383,7 +388,7 @@ def test_a_file_stays_in_the_folder_where_it_was_opened(
     monkeypatch.chdir(here)
     with Host("a", state=DurableState("a.state")) as host:
         monkeypatch.chdir(there)
-        # This is enough to replace the file.
+        # Write enough to make the host rewrite its file.
         for count in range(50):
             host["k"] = "\0" * 2000 + str(count)
     assert not any(there.iterdir())

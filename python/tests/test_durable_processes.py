@@ -16,7 +16,7 @@ from plasmid import DurableState, Host
 
 FORK = multiprocessing.get_context("fork")
 
-# Writes until it is killed, and prints the writes that have returned.
+# A program that writes until it is killed. It prints its generation, then each completed count.
 WRITER = """
 import sys
 from plasmid import DurableState, Host
@@ -44,40 +44,40 @@ def killed_after(lines: int, path: Path, how: str = "strict") -> list[int]:
     command = [sys.executable, "-c", WRITER, str(path), how]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as writer:
         assert writer.stdout is not None
-        said = [int(writer.stdout.readline()) for _ in range(lines)]
+        printed = [int(writer.stdout.readline()) for _ in range(lines)]
         with pytest.raises(plasmid.InUseError):
             Host("a", state=DurableState(path))
         writer.kill()
         # The last line can be incomplete.
-        said += [int(line) for line in writer.stdout.read().split("\n")[:-1]]
+        printed += [int(line) for line in writer.stdout.read().split("\n")[:-1]]
     assert writer.returncode == -signal.SIGKILL
-    return said
+    return printed
 
 
 def test_completed_writes_survive_a_killed_process(path: Path) -> None:
     count = 0
     generations = set()
     for lines in (2, 20, 50):
-        generation, *said = killed_after(lines, path)
+        generation, *printed = killed_after(lines, path)
         generations.add(generation)
         with Host("a", state=DurableState(path)) as host:
             generations.add(host.generation)
-            # A write that has not returned can be there too, but never a part of it.
-            assert int(host["last"]) in (said[-1], said[-1] + 1)
+            # The write in progress may have survived too, but never partially.
+            assert int(host["last"]) in (printed[-1], printed[-1] + 1)
             assert host["a"] == host["b"]
-            assert int(host["a"]) - said[-1] in (0, 1, 2)
-            assert host.max_version() >= count + 2 * len(said)
+            assert int(host["a"]) - printed[-1] in (0, 1, 2)
+            assert host.max_version() >= count + 2 * len(printed)
             count = host.max_version()
             assert host.conflicts == 0
     assert len(generations) == 1
 
 
 def test_a_killed_relaxed_host_starts_a_new_generation(path: Path) -> None:
-    generation, *said = killed_after(20, path, "relaxed")
+    generation, *printed = killed_after(20, path, "relaxed")
     with Host("a", state=DurableState(path, relaxed=True)) as host:
         assert host.generation > generation
-        # The host can have lost its last changes, but never a part of a batch.
-        assert int(host.get("last") or "0") <= said[-1] + 1
+        # The host may have lost its last changes, but never just a part of a batch.
+        assert int(host.get("last") or "0") <= printed[-1] + 1
         assert host.get("a") == host.get("b")
         host["k"] = "v"
     # After a close, the host continues in the same generation.
@@ -87,7 +87,7 @@ def test_a_killed_relaxed_host_starts_a_new_generation(path: Path) -> None:
 
 
 def in_child(work: Callable[[], None]) -> int | None:
-    """Do something in a forked child. Returns its exit code."""
+    """Run `work` in a forked child, and return its exit code."""
     process = FORK.Process(target=work)
     process.start()
     process.join()
@@ -122,7 +122,7 @@ def test_a_forked_child_cannot_write_to_the_file(path: Path, relaxed: bool) -> N
                 plasmid.ConflictError, match="the host belongs to the parent process"
             ):
                 use()
-        # The end of a `with` block and the last reference do nothing to the file either.
+        # Neither leaving a `with` block nor dropping the host may change the file.
         assert host.__exit__(None, None, None) is None  # type: ignore[func-returns-value]
         with pytest.raises(plasmid.InUseError):
             Host("a", state=DurableState(path))
@@ -140,7 +140,8 @@ def test_a_forked_child_cannot_write_to_the_file(path: Path, relaxed: bool) -> N
 
 
 def test_a_forked_child_does_not_close_the_file_of_its_parent(path: Path) -> None:
-    # The process in the middle has a child, which drops the host. Then the process kills itself.
+    # `middle` forks a child that drops the host, and then kills itself. If the child had marked the
+    # file as cleanly closed, the reopened host would keep its generation.
     ours, theirs = FORK.Pipe()
 
     def middle() -> None:

@@ -4,7 +4,7 @@ import pickle
 import re
 
 import pytest
-from common import ROOT, everything, exchange
+from common import ROOT, exchange, observable_state
 
 import plasmid
 
@@ -60,20 +60,20 @@ def test_errors_of_the_file_are_os_errors() -> None:
     error = plasmid.StoreError(2, "cannot open 'a': it is not there", "a")
     assert (error.errno, error.filename) == (2, "a")
     assert str(error) == "cannot open 'a': it is not there"
-    # A closed host is a mistake of the program, not of the system.
+    # Using a closed host is a programming error, not an I/O error.
     assert not issubclass(plasmid.ClosedError, OSError)
 
 
 def test_a_write_above_a_limit_is_refused() -> None:
     host = plasmid.Host("a", key_bytes=3, value_bytes=4)
     host["k"] = "v"
-    before = everything(host)
+    before = observable_state(host)
     with pytest.raises(plasmid.LimitError, match="value_bytes is 5, the limit is 4") as caught:
         host["k"] = "12345"
     assert (caught.value.limit, caught.value.value, caught.value.max) == ("value_bytes", 5, 4)
     with pytest.raises(plasmid.LimitError, match="key_bytes is 4, the limit is 3"):
         host.set("four", "v")
-    assert everything(host) == before
+    assert observable_state(host) == before
     assert host.set("k", "1234") == 2
 
 
@@ -88,11 +88,11 @@ def test_an_update_above_message_bytes_is_refused() -> None:
 def test_a_message_above_the_limit_is_refused() -> None:
     small, large = plasmid.Host("a", message_bytes=512), plasmid.Host("b")
     large["k"] = bytes(600)
-    before = everything(small)
+    before = observable_state(small)
     with pytest.raises(plasmid.LimitError) as caught:
         small.receive(large.receive(small.initiate()))
     assert caught.value.limit == "message_bytes"
-    assert everything(small) == before
+    assert observable_state(small) == before
 
 
 @pytest.mark.parametrize("budget", [1, 511])
@@ -100,25 +100,25 @@ def test_a_small_budget_is_refused(budget: int) -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     b["k"] = "v"
     answer = b.receive(a.initiate())
-    before = everything(a)
+    before = observable_state(a)
     with pytest.raises(plasmid.BudgetError, match="use at least 512 bytes") as caught:
         a.receive(answer, budget)
     assert caught.value.needed == 512
     with pytest.raises(plasmid.BudgetError):
         a.initiate(budget)
-    assert everything(a) == before
+    assert observable_state(a) == before
 
 
 def test_a_message_of_another_cluster_is_refused() -> None:
     a, b = plasmid.Host("a", cluster="red"), plasmid.Host("b", cluster="green")
     a["k"] = "v"
-    before = everything(b)
+    before = observable_state(b)
     with pytest.raises(plasmid.ForeignError):
         b.receive(a.initiate())
-    assert everything(b) == before
+    assert observable_state(b) == before
 
 
-def test_other_bytes_are_refused() -> None:
+def test_garbage_is_refused() -> None:
     host = plasmid.Host("a")
     for garbage in (b"\0", b"GET / HTTP/1.1\r\n\r\n", bytes(600)):
         with pytest.raises(plasmid.DecodeError, match="malformed message"):

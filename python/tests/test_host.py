@@ -67,14 +67,13 @@ def test_a_host_is_a_mapping_of_its_own_keys() -> None:
     host["k"] = "1"
     assert host["k"] == "1"
     assert "k" in host
-    assert "k" in host
     assert "absent" not in host
     assert len(host) == 2
     assert list(host) == host.keys() == ["k", "l"]
     assert host.values() == ["1", "2"]
     assert host.items() == [("k", "1"), ("l", "2")]
     assert dict(host) == {"k": "1", "l": "2"}
-    # A mapping that has an order of its own can be reversed, but a host cannot.
+    # Unlike a dict, a host does not support reversed().
     with pytest.raises(TypeError, match="not reversible"):
         reversed(host)
 
@@ -87,7 +86,7 @@ def test_a_host_can_change_during_an_iteration() -> None:
     assert len(host) == 2
 
 
-def test_copies_of_others_can_be_read_like_the_own_map() -> None:
+def test_copies_are_read_like_the_hosts_own_map() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     b["l"] = "1"
     b["k"] = "2"
@@ -130,7 +129,7 @@ def test_without_history_hosts_keep_and_send_only_newest_values() -> None:
     assert long.history("k") == [(3, "2"), (2, "1"), (1, "0")]
 
 
-def test_the_same_seed_makes_the_same_messages() -> None:
+def test_the_same_seed_produces_the_same_messages() -> None:
     def talk(seed: int) -> list[bytes]:
         hosts = [
             plasmid.Host(n, seed=seed, nonce=n, generation=1, ordering="breadth") for n in range(9)
@@ -146,14 +145,14 @@ def test_the_same_seed_makes_the_same_messages() -> None:
     assert talk(1) != talk(2)
 
 
-def test_hosts_without_a_seed_make_different_messages() -> None:
+def test_hosts_without_a_seed_produce_different_messages() -> None:
     first, second = plasmid.Host("a"), plasmid.Host("a")
     assert first.generation != second.generation
     assert first.initiate() != second.initiate()
 
 
 def test_the_generation_grows_with_time_and_is_an_option() -> None:
-    # This is January 2020 in milliseconds. The clock of this machine is later.
+    # The bound is January 2020, in milliseconds since 1970.
     assert plasmid.Host("a").generation >> 16 > 1_577_836_800_000
     assert plasmid.Host("a", generation=7).generation == 7
     old, new = plasmid.Host("a", generation=1), plasmid.Host("a", generation=2)
@@ -164,7 +163,7 @@ def test_the_generation_grows_with_time_and_is_an_option() -> None:
     assert reader.items("a") == [("l", "new")]
 
 
-def test_hosts_count_messages_of_others_with_their_id() -> None:
+def test_hosts_with_the_same_id_count_conflicts() -> None:
     one, two = plasmid.Host("a", generation=1), plasmid.Host("a", generation=1)
     one["k"], two["k"] = "1", "2"
     exchange(one, two)
@@ -174,7 +173,7 @@ def test_hosts_count_messages_of_others_with_their_id() -> None:
     assert (one["k"], two["k"]) == ("1", "2")
 
 
-def test_a_large_update_is_sent_in_pieces() -> None:
+def test_a_large_update_is_sent_in_fragments() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     a["large"] = bytes(5000)
     for _ in range(5):
@@ -202,7 +201,7 @@ def test_the_largest_update_arrives() -> None:
     with pytest.raises(plasmid.LimitError) as caught:
         a["k"] = bytes(512)
     assert (caught.value.limit, caught.value.max) == ("message_bytes", 512)
-    # The limit includes the key and the lengths of both.
+    # The limit also counts the key and the length prefixes, so subtract that overhead.
     value = "\0" * (512 - (caught.value.value - 512))
     with pytest.raises(plasmid.LimitError):
         a["k"] = value + "\0"
@@ -283,7 +282,7 @@ def test_hosts_and_streams_cannot_be_copied() -> None:
             pickle.dumps(end)
 
 
-def test_a_local_state_is_a_value() -> None:
+def test_local_state_has_value_semantics() -> None:
     state = plasmid.LocalState(history=False)
     assert state == plasmid.LocalState(False)
     assert state != plasmid.LocalState()
@@ -295,7 +294,7 @@ def test_a_local_state_is_a_value() -> None:
 
 def test_hosts_without_a_seed_choose_at_random() -> None:
     def ranges() -> list[bytes]:
-        """Return messages that have no room for everything. The host chooses the part at random."""
+        """Return Syns that are too small for the whole digest, so each covers a random range."""
         host = plasmid.Host("a", nonce=1, generation=1)
         for owner in owners:
             host.receive(owner.receive(host.initiate()))
@@ -307,14 +306,14 @@ def test_hosts_without_a_seed_choose_at_random() -> None:
     assert ranges() != ranges()
 
 
-def test_hosts_without_a_nonce_have_different_ones() -> None:
+def test_default_nonces_differ() -> None:
     # Only the nonce differs between these two.
     a, twin = plasmid.Host("a", generation=1), plasmid.Host("a", generation=1)
     twin.receive(a.initiate())
     assert twin.conflicts == 1
 
 
-def test_an_answer_says_whether_another_round_is_worth_it() -> None:
+def test_again_is_true_while_the_peer_has_more_updates() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     a["large"] = bytes(5000)
     rounds = 0
@@ -333,19 +332,19 @@ def test_an_answer_says_whether_another_round_is_worth_it() -> None:
 def test_only_one_host_starts_another_round() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     a["large"], b["large"] = bytes(20_000), bytes(20_000)
-    caller, peer, message = a, b, a.initiate(1200)
+    initiator, peer, message = a, b, a.initiate(1200)
     rounds = 0
     while message:
         rounds += 1
         answers = [peer.receive(message, 1200)]
-        answers.append(caller.receive(answers[0], 1200))
+        answers.append(initiator.receive(answers[0], 1200))
         answers.append(peer.receive(answers[1], 1200))
         wanting = [
-            host for host, one in zip((peer, caller, peer), answers, strict=True) if one.again
+            host for host, one in zip((peer, initiator, peer), answers, strict=True) if one.again
         ]
         assert len(wanting) <= 1
         message = b""
         for host in wanting:
-            caller, peer, message = host, a if host is b else b, host.initiate(1200)
+            initiator, peer, message = host, a if host is b else b, host.initiate(1200)
     assert 15 < rounds < 30
     assert a.get("large", participant="b") == b.get("large", participant="a") == "\0" * 20_000

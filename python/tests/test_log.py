@@ -13,10 +13,10 @@ import plasmid
 from plasmid._log import MIN_INTERVAL, Log
 
 OTHER_CLUSTER = "refused a message of another cluster: check the option `cluster`"
-TWIN = "another process uses the id of this host: give each its own id"
+DUPLICATE_ID = "another process uses the id of this host: give each its own id"
 
 
-class Calls(logging.Handler):
+class ReentrantHandler(logging.Handler):
     """Reads and writes a host during each warning. If the host were locked, this would hang."""
 
     def __init__(self, host: plasmid.Host) -> None:
@@ -45,7 +45,7 @@ def test_a_warning_is_repeated_after_a_minute(caplog: pytest.LogCaptureFixture) 
     assert {record.levelname for record in caplog.records} == {"WARNING"}
 
 
-# The package writes the same warning once a minute, so each test has its own ids.
+# The rate limit for identical warnings is global, so each test below uses its own host ids.
 
 
 def test_a_message_of_another_cluster_is_reported(caplog: pytest.LogCaptureFixture) -> None:
@@ -64,30 +64,30 @@ def test_a_message_of_another_cluster_is_reported(caplog: pytest.LogCaptureFixtu
     ]
 
 
-def test_a_twin_is_reported(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_duplicate_id_is_reported(caplog: pytest.LogCaptureFixture) -> None:
     one, two = (plasmid.Host("twin", generation=generation) for generation in (1, 2))
     one["k"], two["k"] = "1", "2"
     exchange(one, two)
     exchange(two, one)
     assert one.conflicts + two.conflicts > 0
-    assert caplog.messages == [f"host 'twin': {TWIN}"]
+    assert caplog.messages == [f"host 'twin': {DUPLICATE_ID}"]
 
 
 def test_a_file_that_fails_is_reported(caplog: pytest.LogCaptureFixture, tmp_path: Path) -> None:
-    folder = tmp_path / "folder"
-    folder.mkdir()
-    host = plasmid.Host("failing", state=plasmid.DurableState(folder / "state"))
-    shutil.rmtree(folder)
+    directory = tmp_path / "directory"
+    directory.mkdir()
+    host = plasmid.Host("failing", state=plasmid.DurableState(directory / "state"))
+    shutil.rmtree(directory)
     with pytest.raises(plasmid.StoreError) as caught:
-        # The host replaces the file when it has become too long.
+        # Write until the host rewrites its file, which fails without the directory.
         for _ in range(1000):
             host["k"] = "v" * 1000
     assert caplog.messages == [f"host 'failing': {caught.value}"]
 
 
 def test_a_file_that_cannot_be_closed_is_reported(tmp_path: Path) -> None:
-    # Python drops the host here while another exception is pending. The system refuses files of
-    # more than 20,000 bytes.
+    # Python drops the host while a KeyError is propagating. Closing then fails, because
+    # RLIMIT_FSIZE limits files to 20,000 bytes.
     code = """
 import logging, resource, sys, plasmid
 
@@ -109,10 +109,10 @@ except KeyError:
     assert run.stderr.startswith(f"WARNING:plasmid:host 'a': cannot write to '{path}': ")
 
 
-def test_a_warning_can_use_the_host(caplog: pytest.LogCaptureFixture) -> None:
+def test_a_log_handler_can_use_the_host(caplog: pytest.LogCaptureFixture) -> None:
     one, two = (plasmid.Host("reentrant", generation=1) for _ in range(2))
     one["k"], two["k"] = "1", "2"
-    logger, handler = logging.getLogger("plasmid"), Calls(two)
+    logger, handler = logging.getLogger("plasmid"), ReentrantHandler(two)
     logger.addHandler(handler)
     try:
         two.receive(one.initiate())

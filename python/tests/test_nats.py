@@ -23,15 +23,15 @@ asyncio.run(nats_member.run(host))
 
 
 class Fleet:
-    """The members that run. Each one writes what it prints to a file of its own."""
+    """The running member processes. The output of each goes to its own file."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
         self.members: dict[str, Popen[bytes]] = {}
 
     def start(self, name: str, *command: str) -> None:
         command = (sys.executable, "-u", *(command or ("nats_member.py", name)))
-        with (self.folder / name).open("wb") as output:
+        with (self.directory / name).open("wb") as output:
             self.members[name] = Popen(command, cwd=ROOT / "examples", stdout=output)
 
     def leave(self, name: str) -> None:
@@ -42,7 +42,7 @@ class Fleet:
     def known(self, name: str) -> dict[tuple[str, str], str]:
         """Return the values that a member has printed, by participant and key."""
         known: dict[tuple[str, str], str] = {}
-        complete, _, _ = (self.folder / name).read_text().rpartition("\n")
+        complete, _, _ = (self.directory / name).read_text().rpartition("\n")
         for line in complete.splitlines():
             kind, participant, *change = line.split(" ", 3)
             if kind == "set":
@@ -52,7 +52,7 @@ class Fleet:
         return known
 
     def agree(self) -> None:
-        """Wait until all members know the same, and each other."""
+        """Wait until every member has printed the same values, for exactly the running members."""
         while True:
             ended = [name for name, member in self.members.items() if member.poll() is not None]
             assert ended == []
@@ -110,7 +110,7 @@ def test_members_agree_over_nats(fleet: Fleet, port: int) -> None:
         fleet.agree()
         assert fleet.known("late")["large", "text"] == "x" * 2**20
 
-    # This member starts while the broker is away.
+    # This member starts while the broker is down.
     fleet.start("new")
     with broker(port):
         fleet.agree()

@@ -1,4 +1,4 @@
-"""Nodes find each other, and share what they hold."""
+"""Nodes: discovery, replication, closing and arguments."""
 
 import asyncio
 import json
@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import PATIENCE, open_files, together, wait_until
+from common import TIMEOUT, open_files, run_concurrently, wait_until
 
 import plasmid
 
@@ -21,7 +21,7 @@ def test_nodes_with_the_same_cluster_name_share_their_keys(cluster: str) -> None
         wait_until(lambda: b.get("color", participant="a") == "red" and "flag" in b.shared)
         assert b.shared == {"flag": "true"}
         with plasmid.Node(cluster, "c") as c:
-            c.wait_joined(PATIENCE)
+            c.wait_joined(TIMEOUT)
             assert c.get("color", participant="a") == "red"
 
 
@@ -71,7 +71,7 @@ def test_a_node_chooses_its_id_and_its_port(cluster: str) -> None:
 def test_members_have_an_id_a_state_and_an_address(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b", listen="") as b:
         assert b.members() == [plasmid.Member("b", "alive", None)]
-        b.wait_joined(PATIENCE)
+        b.wait_joined(TIMEOUT)
         wait_until(lambda: len(a.members()) == 2)
         assert a.members() == b.members()
         members = {member.id: (member.state, member.address) for member in a.members()}
@@ -92,9 +92,9 @@ def test_a_program_follows_changes(cluster: str) -> None:
                     break
         assert seen == {False: "1", True: "2"}
         threading.Timer(0.01, b.close).start()
-        # This ends when the node is closed.
+        # The iteration ends when the timer closes the node.
         assert "set" not in [change.kind for change in changes]
-    # A reader keeps its node running.
+    # The iterator keeps the node alive, although it holds the only reference.
     assert next(plasmid.Node(cluster, "a").changes()).kind == "join"
 
 
@@ -102,7 +102,7 @@ async def test_a_task_follows_changes(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
         for value in range(3):
             a["k"] = value
-            async with asyncio.timeout(PATIENCE):
+            async with asyncio.timeout(TIMEOUT):
                 async for change in b.changes(participant="a"):
                     if change.value == str(value):
                         break
@@ -111,10 +111,10 @@ async def test_a_task_follows_changes(cluster: str) -> None:
 def test_a_node_waits_until_others_have_its_writes(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
         a.shared["k"] = "v"
-        a.wait_seen(peers=1, timeout=PATIENCE)
+        a.wait_seen(peers=1, timeout=TIMEOUT)
         assert b.shared["k"] == "v"
         version = a.host.set("k", "w")
-        a.wait_seen(version, 1, PATIENCE)
+        a.wait_seen(version, 1, TIMEOUT)
         assert b.get("k", participant="a") == "w"
         with pytest.raises(TimeoutError, match="everything that this host held"):
             a.wait_seen(peers=2, timeout=0.1)
@@ -123,7 +123,7 @@ def test_a_node_waits_until_others_have_its_writes(cluster: str) -> None:
 def test_a_closed_node_has_handed_over_its_writes(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a:
         with plasmid.Node(cluster, "b") as b:
-            b.wait_joined(PATIENCE)
+            b.wait_joined(TIMEOUT)
             b.shared["result"] = "42"
         assert a.shared["result"] == "42"
         assert a.host.status("b") == "left"
@@ -131,16 +131,16 @@ def test_a_closed_node_has_handed_over_its_writes(cluster: str) -> None:
         with pytest.raises(plasmid.ClosedError):
             b["k"] = "v"
         with pytest.raises(plasmid.ClosedError):
-            b.wait_joined(PATIENCE)
+            b.wait_joined(TIMEOUT)
         with pytest.raises(plasmid.ClosedError):
             b.__enter__()
         b.close()
 
 
-def test_a_node_that_leaves_waits_until_others_know(cluster: str) -> None:
+def test_leave_waits_until_peers_confirm(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
-        b.wait_joined(PATIENCE)
-        b.leave(PATIENCE)
+        b.wait_joined(TIMEOUT)
+        b.leave(TIMEOUT)
         assert a.host.status("b") == "left"
 
 
@@ -153,7 +153,7 @@ def test_a_node_with_a_file_continues_after_a_restart(cluster: str, tmp_path: Pa
         assert node.host.state == plasmid.DurableState(path, history=False)
         with pytest.raises(plasmid.InUseError):
             plasmid.Node(cluster, path=path)
-        # The next node gets another port.
+        # A second node gets another port, and so another default id.
         with plasmid.Node(cluster, path=path.with_name("other")) as other:
             assert other.id != id
     with plasmid.Node(cluster, listen="", path=path, relaxed=True) as node:
@@ -163,7 +163,7 @@ def test_a_node_with_a_file_continues_after_a_restart(cluster: str, tmp_path: Pa
 def test_the_host_keeps_its_node_running(cluster: str) -> None:
     host = plasmid.Node(cluster, "a").host
     with plasmid.Node(cluster, "b") as b:
-        b.wait_joined(PATIENCE)
+        b.wait_joined(TIMEOUT)
         host["k"] = "v"
         wait_until(lambda: b.get("k", participant="a") == "v")
         host.close()
@@ -177,15 +177,15 @@ def test_closed_nodes_leave_no_thread_and_no_descriptor(cluster: str) -> None:
     def use() -> None:
         with plasmid.Node(cluster) as node:
             node["k"] = "v"
-        plasmid.Node(cluster)  # Python closes this one
+        plasmid.Node(cluster)  # closed when it is garbage-collected
 
     use()
     wait_until(lambda: threads() == threading.active_count())
     before = set(open_files())
     for _ in range(10):
-        together(*[use] * 3)
+        run_concurrently(*[use] * 3)
     wait_until(lambda: threads() == threading.active_count())
-    # A file that an earlier test has left open can be closed by now.
+    # Not `==`: a file that an earlier test left open may have been closed meanwhile.
     assert set(open_files()) <= before
     assert threading.active_count() == 1
 
@@ -197,10 +197,10 @@ def test_a_node_finds_seeds(cluster: str, tmp_path: Path) -> None:
         assert a.address
         seeds.write_text(a.address)
         with plasmid.Node(cluster, "b", secrets=[secret], seeds=[f"file:{seeds}"]) as b:
-            b.wait_joined(PATIENCE)
+            b.wait_joined(TIMEOUT)
         with plasmid.Node(cluster, "c", secrets=[secret]) as c:
             c.join(a.address, "localhost")
-            c.wait_joined(PATIENCE)
+            c.wait_joined(TIMEOUT)
 
 
 def test_problems_are_logged_and_reported(cluster: str, caplog: pytest.LogCaptureFixture) -> None:
@@ -224,9 +224,7 @@ def test_problems_are_logged_and_reported(cluster: str, caplog: pytest.LogCaptur
     }
 
 
-def test_nodes_with_the_same_id_name_each_other(
-    cluster: str, caplog: pytest.LogCaptureFixture
-) -> None:
+def test_a_duplicate_node_id_is_reported(cluster: str, caplog: pytest.LogCaptureFixture) -> None:
     problem = "another process on this machine has the id a, too: give each node an id of its own"
     with plasmid.Node(cluster, "a"), plasmid.Node(cluster, "a") as node:
         wait_until(lambda: f"host 'a': {problem}" in caplog.messages)
@@ -235,7 +233,7 @@ def test_nodes_with_the_same_id_name_each_other(
 
 def test_stats_are_numbers(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
-        b.wait_joined(PATIENCE)
+        b.wait_joined(TIMEOUT)
         stats = b.stats()
         assert stats["rounds"] > 0
         assert stats["bytes_in"] > 0

@@ -1,4 +1,4 @@
-"""Nodes among processes: forks, Ctrl-C, a busy interpreter, and the end of a process."""
+"""Nodes and their processes: forks, Ctrl-C, a blocked GIL, and process exit."""
 
 import multiprocessing
 import signal
@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import pytest
-from common import PATIENCE, wait_until
+from common import TIMEOUT, wait_until
 
 import plasmid
 
@@ -25,7 +25,7 @@ node = plasmid.Node(sys.argv[1])
 
 @contextmanager
 def program(code: str, cluster: str) -> "Iterator[subprocess.Popen[str]]":
-    """Run a program with a node in another process. The block ends it."""
+    """Run `code` after START in a new process, which is killed when the block ends."""
     command = [sys.executable, "-W", "error", "-c", START + code, cluster]
     pipe = subprocess.PIPE
     with subprocess.Popen(command, stdin=pipe, stdout=pipe, stderr=pipe, text=True) as process:
@@ -41,9 +41,9 @@ def child(parent: plasmid.Node, cluster: str) -> None:
     assert [member.id for member in parent.members()] == ["parent"]
     uses: list[Callable[[], None]] = [
         lambda: parent.__setitem__("k", "w"),
-        lambda: parent.wait_joined(PATIENCE),
+        lambda: parent.wait_joined(TIMEOUT),
         lambda: parent.join("127.0.0.1"),
-        lambda: parent.leave(PATIENCE),
+        lambda: parent.leave(TIMEOUT),
         parent.close,
     ]
     for use in uses:
@@ -51,12 +51,12 @@ def child(parent: plasmid.Node, cluster: str) -> None:
             use()
     parent.__exit__(None, None, None)
     with plasmid.Node(cluster, "child") as node:
-        node.wait_joined(PATIENCE)
+        node.wait_joined(TIMEOUT)
         assert node.get("k", participant="parent") == "v"
 
 
 @pytest.mark.filterwarnings("ignore:.*fork:DeprecationWarning")
-def test_a_forked_child_leaves_the_node_to_its_parent(cluster: str) -> None:
+def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: str) -> None:
     with plasmid.Node(cluster, "parent") as node:
         node["k"] = "v"
         process = FORK.Process(target=child, args=(node, cluster))
@@ -76,7 +76,7 @@ def test_a_forked_child_leaves_the_node_to_its_parent(cluster: str) -> None:
         "list(node.changes())",
     ],
 )
-def test_control_c_ends_every_wait(cluster: str, call: str) -> None:
+def test_control_c_interrupts_every_wait(cluster: str, call: str) -> None:
     code = f"""
 with node:
     try:
@@ -90,10 +90,10 @@ with node:
         assert process.stdout.readline() == "waiting\n"
         time.sleep(0.2)
         process.send_signal(signal.SIGINT)
-        assert process.communicate(timeout=PATIENCE) == ("interrupted\n", "")
+        assert process.communicate(timeout=TIMEOUT) == ("interrupted\n", "")
 
 
-def test_control_c_ends_a_node_that_leaves(cluster: str) -> None:
+def test_control_c_interrupts_leave(cluster: str) -> None:
     code = """
 node.wait_joined()
 print("joined", flush=True)
@@ -107,16 +107,16 @@ except KeyboardInterrupt:
         assert a.stdout
         assert a.stdin
         assert a.stdout.readline() == "joined\n"
-        # Now nobody answers.
+        # Freeze the only peer, so that `leave` blocks.
         b.send_signal(signal.SIGSTOP)
         print(file=a.stdin, flush=True)
         time.sleep(0.2)
         a.send_signal(signal.SIGINT)
-        assert a.communicate(timeout=PATIENCE) == ("interrupted\n", "")
+        assert a.communicate(timeout=TIMEOUT) == ("interrupted\n", "")
 
 
-def test_a_node_gossips_while_the_interpreter_is_busy(cluster: str) -> None:
-    # Functions of a PyDLL do not release the interpreter.
+def test_a_node_gossips_while_the_gil_is_held(cluster: str) -> None:
+    # A call through PyDLL does not release the GIL.
     code = "node['k'] = 'v'; print('busy', flush=True); ctypes.PyDLL(None).pause()"
     with program(code, cluster) as process, plasmid.Node(cluster, "b") as b:
         assert process.stdout
@@ -128,7 +128,7 @@ def test_a_program_can_end_while_its_node_writes_to_the_log(cluster: str) -> Non
     code = "node.join(*(f'file:/nowhere/{number}' for number in range(200))); node['k'] = 'v'"
     for pause in range(5):
         with program(f"{code}; import time; time.sleep({pause / 100})", cluster) as process:
-            output, _ = process.communicate(timeout=PATIENCE)
+            output, _ = process.communicate(timeout=TIMEOUT)
             assert (process.returncode, output) == (0, "")
 
 
@@ -136,5 +136,5 @@ def test_a_program_that_writes_and_ends_at_once_loses_nothing(cluster: str) -> N
     with plasmid.Node(cluster, "b") as b:
         for number in range(5):
             with program(f"with node: node.shared['{number}'] = 'done'", cluster) as process:
-                assert process.communicate(timeout=PATIENCE) == ("", "")
+                assert process.communicate(timeout=TIMEOUT) == ("", "")
             assert b.shared.get(number) == "done"

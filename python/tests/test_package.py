@@ -58,7 +58,7 @@ def test_a_source_distribution_contains_all_that_pip_needs(
     maturin = Path(sys.executable).parent / "maturin"
     subprocess.run([maturin, "sdist", "-o", tmp_path], cwd=ROOT, capture_output=True, check=True)
     (archive,) = tmp_path.iterdir()
-    # Cargo would take what it has compiled from the repository, even if files are missing here.
+    # With the repository's target directory, cached builds could hide files missing from the sdist.
     monkeypatch.setenv("CARGO_TARGET_DIR", str(tmp_path / "target"))
     site = tmp_path / "site"
     pip_install("--target", str(site), str(archive))
@@ -94,7 +94,7 @@ def test_the_readme_runs(cluster: str, tmp_path: Path, monkeypatch: pytest.Monke
     examples = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
     assert examples
     for example in examples:
-        # No other node runs here.
+        # Keep the examples in a private cluster on this machine.
         example = example.replace("shop", cluster).replace("10.0.0.7", "127.0.0.1")
         exec(compile(example, "README.md", "exec"), {})
 
@@ -160,7 +160,7 @@ def test_completion_shows_the_public_names() -> None:
     assert [name for name in names if name.startswith("_")] == ["__version__"]
 
 
-def test_help_begins_with_the_node() -> None:
+def test_help_starts_with_the_node() -> None:
     text = pydoc.plain(pydoc.render_doc(plasmid))
     assert re.findall(r"^    class (\w+)", text, re.MULTILINE) == ["Node"]
     assert len(text.splitlines()) < 250

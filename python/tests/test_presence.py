@@ -1,4 +1,4 @@
-"""The status of participants, their age, and which peers have the host's updates."""
+"""The status of participants, `last_heard`, `staleness` and acknowledged versions."""
 
 import pytest
 from common import exchange
@@ -34,7 +34,7 @@ def test_participants_can_be_selected_by_status() -> None:
     assert repr(a).endswith("participants=2)")
 
 
-def test_departed_limits_the_participants_that_are_gone() -> None:
+def test_the_number_of_departed_participants_is_limited() -> None:
     host = plasmid.Host("a", departed=2)
     for number in range(5):
         other = plasmid.Host(number, generation=number + 1)
@@ -52,7 +52,7 @@ def test_silent_participants_are_evicted_after_evict_after_ms() -> None:
     for host in (strict, patient):
         host.tick(NOW)
         exchange(host, other)
-        # The time in which the host was not ticked does not count.
+        # A long gap between two ticks does not count as silence of the peer.
         host.tick(NOW + 60_000)
         assert host.status("b") == "present"
         for passed in range(0, 2000, 200):
@@ -106,7 +106,7 @@ def test_a_peer_that_only_answers_acknowledges_too() -> None:
             assert a.acked_version(host.id) == version == a.max_version()
             a["k"] = version
         exchange(a, host)
-        # A host in sync answers every message, with a short one that needs no answer.
+        # A host that is in sync still answers every Syn, with a short message that ends the round.
         for _ in range(6):
             answer = host.receive(a.initiate())
             assert 0 < len(answer) < 100

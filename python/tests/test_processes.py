@@ -1,4 +1,4 @@
-"""Forks. The parent continues with its hosts, and the child makes hosts of its own."""
+"""Forks: the parent keeps its hosts, and the child creates its own."""
 
 import multiprocessing
 from collections.abc import Callable
@@ -71,7 +71,7 @@ USES: list[Callable[[], object]] = [
 
 
 def use(number: int) -> str:
-    """Try to use the host of the parent in a process of a pool. Returns the error text."""
+    """Try `USES[number]` on the inherited host in a pool worker. Return the error message."""
     assert HOST["k"] == "v"
     assert HOST.items() == [("k", "v")]
     assert repr(HOST)
@@ -94,12 +94,12 @@ def test_a_forked_child_can_only_read_the_host_of_its_parent() -> None:
     assert HOST.receive(plasmid.Host("other").initiate())
 
 
-def generations(pipe: "Connection[bytes, bytes]", left: int) -> None:
-    """Make a host in this process and in each of its children."""
+def fork_chain(pipe: "Connection[bytes, bytes]", left: int) -> None:
+    """Create and use a host in this process, and in a chain of `left` forked descendants."""
     host = plasmid.Host(left)
     host["k"] = "v"
     if left:
-        process = FORK.Process(target=generations, args=(pipe, left - 1))
+        process = FORK.Process(target=fork_chain, args=(pipe, left - 1))
         process.start()
         process.join()
         assert process.exitcode == 0
@@ -107,9 +107,9 @@ def generations(pipe: "Connection[bytes, bytes]", left: int) -> None:
     pipe.send_bytes(host["k"].encode())
 
 
-def test_every_child_can_make_a_host() -> None:
+def test_every_child_can_create_a_host() -> None:
     ours, theirs = FORK.Pipe()
-    process = FORK.Process(target=generations, args=(theirs, 2))
+    process = FORK.Process(target=fork_chain, args=(theirs, 2))
     process.start()
     assert [ours.recv_bytes() for _ in range(3)] == [b"v", b"w", b"w"]
     process.join()

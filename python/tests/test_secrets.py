@@ -9,9 +9,9 @@ OLD, NEW = "07" * 32, bytes(32)
 
 
 def host(id: str, *secrets: str | bytes, accept_unsealed: bool = False) -> plasmid.Host[str]:
-    made = plasmid.Host(id, secrets=secrets, accept_unsealed=accept_unsealed)
-    made["name"] = id
-    return made
+    created = plasmid.Host(id, secrets=secrets, accept_unsealed=accept_unsealed)
+    created["name"] = id
+    return created
 
 
 def test_strangers_get_no_answer(caplog: pytest.LogCaptureFixture) -> None:
@@ -41,7 +41,7 @@ def test_strangers_get_no_answer(caplog: pytest.LogCaptureFixture) -> None:
     ]
 
 
-def test_secrets_are_replaced_in_three_steps() -> None:
+def test_secrets_are_rotated_in_three_steps() -> None:
     a, b = host("a", OLD), host("b", OLD)
     steps: list[list[str | bytes]] = [[OLD, NEW], [NEW, OLD], [NEW]]
     for step in steps:
@@ -54,7 +54,7 @@ def test_secrets_are_replaced_in_three_steps() -> None:
         a.receive(host("late", OLD).initiate())
 
 
-def test_a_cluster_begins_to_use_secrets() -> None:
+def test_a_running_cluster_can_introduce_secrets() -> None:
     before, after = host("before"), host("after", OLD, accept_unsealed=True)
     exchange(before, after)
     after.set_secrets([OLD])
@@ -66,16 +66,16 @@ def test_a_new_secret_is_text() -> None:
     secret = plasmid.new_secret()
     assert len(secret) == 64
     assert secret != plasmid.new_secret()
-    # Files often end with a newline.
+    # A trailing newline is accepted, because secrets are often read from files.
     exchange(host("a", secret), host("b", secret + "\n"))
 
 
 def test_wrong_secrets_are_refused() -> None:
-    # 32 characters are half of the digits, or a password.
+    # A text of 32 characters must not pass as 32 raw bytes: it is half a secret, or a password.
     for wrong in ("short", "g" * 64, b"", b"x" * 64, OLD[:32], "correct horse battery staple 123"):
         with pytest.raises(ValueError, match="a secret has 32 random bytes, or 64 hexadecimal"):
             host("a", wrong)
-    # A single secret is a mistake, because Python could iterate over its letters.
+    # A single secret without a list must not be iterated as a list of characters.
     for one in (OLD, NEW, 7):
         with pytest.raises(TypeError, match="expected a list of secrets, not"):
             plasmid.Host("a", secrets=one)  # type: ignore[arg-type]
@@ -89,7 +89,7 @@ def test_wrong_secrets_are_refused() -> None:
     exchange(a, b)
 
 
-def test_the_smallest_budget_has_room_for_the_seal() -> None:
+def test_the_minimum_budget_includes_the_seal() -> None:
     a = host("a", OLD)
     assert len(a.initiate(545)) <= 545
     with pytest.raises(plasmid.BudgetError, match="use at least 545 bytes"):

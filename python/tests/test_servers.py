@@ -13,14 +13,14 @@ from pathlib import Path
 from subprocess import STDOUT, Popen, check_output
 
 import pytest
-from common import PATIENCE, ROOT, wait_until
+from common import ROOT, TIMEOUT, wait_until
 
 import plasmid
 
 PROGRAMS = ROOT / "examples" / "servers"
 
-# Uvicorn kills workers that do not answer in time. The default of 5 seconds is too short for a busy
-# machine. But it can take this time until uvicorn notices that a worker was killed.
+# Uvicorn kills workers that miss a health check. Its default timeout of 5 seconds is too short on a
+# busy machine. A longer timeout can also delay the restart of a killed worker.
 UVICORN = "uvicorn --port 0 --workers 3 --timeout-worker-healthcheck 25 asgi:app"
 GUNICORN = (
     "gunicorn --bind 127.0.0.1:0 --timeout 300 --no-control-socket"
@@ -38,21 +38,21 @@ def node(cluster: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[plasmid.Node
 
 
 @contextmanager
-def server(command: str, folder: Path, output: Path) -> Iterator[None]:
+def server(command: str, directory: Path, output: Path) -> Iterator[None]:
     """Run a server until the block ends."""
     with output.open("wb") as file:
         process = Popen(
-            [sys.executable, "-m", *command.split()], cwd=folder, stdout=file, stderr=STDOUT
+            [sys.executable, "-m", *command.split()], cwd=directory, stdout=file, stderr=STDOUT
         )
     try:
         yield
     finally:
         process.terminate()
-        process.wait(PATIENCE)
+        process.wait(TIMEOUT)
 
 
 def workers(node: plasmid.Node) -> dict[str, int]:
-    """Return the processes that have joined, by the ids of their nodes."""
+    """Return the process id of each worker, by node id."""
     return {id: int(pid) for id, pid in node.host.get_from_all("pid").items()}
 
 
@@ -65,14 +65,14 @@ def test_the_workers_of_a_server_share_a_flag(
     def request(method: str, path: str) -> bytes:
         address = re.search(r"http://([\d.]+):(\d+)", output.read_text())
         assert address
-        with closing(HTTPConnection(address[1], int(address[2]), timeout=PATIENCE)) as connection:
+        with closing(HTTPConnection(address[1], int(address[2]), timeout=TIMEOUT)) as connection:
             connection.request(method, path)
             response = connection.getresponse()
             assert response.status == 200
             return response.read()
 
     def wait_until_seen_by(pids: set[int]) -> None:
-        """Ask until each of these processes has answered that the flag is on."""
+        """Send requests until each of these processes has answered that the flag is on."""
         seen = set()
 
         def ask() -> bool:
@@ -100,10 +100,10 @@ def test_the_workers_of_a_server_share_a_flag(
 def test_processes_of_multiprocessing_share_a_flag(
     node: plasmid.Node, method: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # With this, Python writes each line in parts, and the lines of several processes get mixed.
+    # Unbuffered output would interleave partial lines of several processes.
     monkeypatch.delenv("PYTHONUNBUFFERED", raising=False)
     command = [sys.executable, "processes.py", method]
-    first, *others = check_output(command, cwd=PROGRAMS, text=True, timeout=PATIENCE).splitlines()
+    first, *others = check_output(command, cwd=PROGRAMS, text=True, timeout=TIMEOUT).splitlines()
     pids = first.removeprefix("The processes are ").split()
     assert len(pids) == 3
     assert sorted(others) == sorted(f"{pid} has seen the flag" for pid in pids)
@@ -114,14 +114,14 @@ def test_the_members_are_the_same_after_a_restart(
     node: plasmid.Node, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("PATH", str(Path(sys.executable).parent), prepend=os.pathsep)
-    folder = tmp_path / "servers"
-    shutil.copytree(PROGRAMS, folder)
+    directory = tmp_path / "servers"
+    shutil.copytree(PROGRAMS, directory)
 
     def all_have_seen(value: str) -> bool:
-        logs = [log.read_text() for log in folder.glob("worker-*.log")]
+        logs = [log.read_text() for log in directory.glob("worker-*.log")]
         return len(logs) == 3 and all(log.endswith(f"The sale is {value}\n") for log in logs)
 
-    with server(SUPERVISORD, folder, tmp_path / "output"):
+    with server(SUPERVISORD, directory, tmp_path / "output"):
         wait_until(lambda: len(workers(node)) == 3)
         node.shared["sale"] = "on"
         wait_until(lambda: all_have_seen("on"))

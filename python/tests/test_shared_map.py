@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import exchange, pump, together
+from common import exchange, pump, run_concurrently
 
 import plasmid
 import plasmid._log
@@ -131,16 +131,16 @@ def test_every_write_has_a_greater_version() -> None:
 
 
 @pytest.mark.parametrize(
-    ("given", "meant"), [("ü", "ü"), (b"\xff\0", "\udcff\0"), (bytearray(b"k"), "k"), (-7, "-7")]
+    ("given", "expected"), [("ü", "ü"), (b"\xff\0", "\udcff\0"), (bytearray(b"k"), "k"), (-7, "-7")]
 )
-def test_keys_and_values_have_the_types_of_the_own_map(given: Any, meant: str) -> None:
+def test_keys_and_values_have_the_types_of_the_own_map(given: Any, expected: str) -> None:
     host = plasmid.Host("a")
     host.shared[given] = given
     assert given in host.shared
-    assert host.shared[given] == host.shared.get(given) == meant
-    assert host.shared.setdefault(given, "other") == meant
-    assert host.shared == {meant: meant}
-    assert host.shared.pop(given) == meant
+    assert host.shared[given] == host.shared.get(given) == expected
+    assert host.shared.setdefault(given, "other") == expected
+    assert host.shared == {expected: expected}
+    assert host.shared.pop(given) == expected
 
 
 def test_a_host_can_return_bytes() -> None:
@@ -177,7 +177,7 @@ def test_other_types_are_refused(wrong: Any) -> None:
     assert shared == {}
 
 
-def test_no_host_shows_a_value_after_its_end() -> None:
+def test_a_value_expires_on_every_host() -> None:
     a, b = pair()
     a.shared.set("lease", "a", ttl_ms=1000)
     exchange(a, b)
@@ -203,7 +203,7 @@ def test_limits_refuse_a_write() -> None:
             host.shared[key] = value
         assert caught.value.limit == limit
     assert host.shared == {"a": "1", "b": "2"}
-    # There is always room for a key that exists, and for one with an end.
+    # `shared_keys` restricts neither overwriting a key nor adding a key with a TTL.
     host.shared["a"] = 3
     host.shared.set("c", "", ttl_ms=1000)
     del host.shared["a"]
@@ -211,7 +211,7 @@ def test_limits_refuse_a_write() -> None:
     assert host.shared == {"b": "2", "c": "", "d": "4"}
 
 
-def test_changes_name_the_writer() -> None:
+def test_changes_contain_the_writer() -> None:
     a, b = pair()
     version = a.shared.set("flag", "on")
     exchange(a, b)
@@ -235,7 +235,7 @@ def test_a_file_keeps_the_shared_map(tmp_path: Path, relaxed: bool) -> None:
         assert again.shared == {"flag": "on"}
 
 
-def test_a_closed_host_only_answers_reads() -> None:
+def test_the_shared_map_of_a_closed_host_is_read_only() -> None:
     host = plasmid.Host("a")
     shared = host.shared
     shared["flag"] = "on"
@@ -256,7 +256,7 @@ def test_a_closed_host_only_answers_reads() -> None:
 def test_a_clock_that_is_far_ahead_is_reported_once(
     caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    # Otherwise the log itself leaves out a warning that it has written a short time ago.
+    # Disable the log's rate limit, which would hide repeated warnings.
     monkeypatch.setattr(plasmid._log, "MIN_INTERVAL", 0)
     right, wrong = plasmid.Host("right"), plasmid.Host("wrong")
     right.tick(NOW)
@@ -291,12 +291,12 @@ def test_threads_see_one_order_of_writes() -> None:
             barrier.wait()
             taken.extend(filter(None, [shared.pop(f"{key}", None)]))
 
-    together(*(lambda number=number: use(number) for number in range(8)))
+    run_concurrently(*(lambda number=number: use(number) for number in range(8)))
     assert len(taken) == 100
     assert sorted(owners) == sorted(taken * 8)
 
 
-def test_a_shared_map_keeps_its_host_and_is_no_value() -> None:
+def test_a_shared_map_keeps_its_host_alive_and_cannot_be_copied() -> None:
     shared = plasmid.Host("a").shared
     shared["k"] = "v"
     assert repr(shared) == "plasmid.SharedMap(keys=1)"

@@ -3,14 +3,14 @@
 from typing import Any
 
 import pytest
-from common import everything, exchange, fuzz, mended, state
+from common import exchange, fuzz, observable_state, state, with_valid_checksum
 from hypothesis import strategies as st
 
 import plasmid
 
 
 def full() -> plasmid.Host:
-    """Make a host with everything that a snapshot can contain."""
+    """Create a host with everything that a snapshot can contain."""
     host = plasmid.Host("a", generation=5, seed=1, nonce=1, auto_compact=False)
     others = [plasmid.Host(name, generation=1, seed=2, nonce=2) for name in "bcd"]
     for one in (host, *others):
@@ -34,15 +34,15 @@ SNAPSHOT = full().snapshot()
 
 def test_a_snapshot_contains_everything() -> None:
     host = full()
-    twin = plasmid.Host.restore(host.snapshot())
-    assert state(twin) == state(host)
-    assert twin.id == "a"
-    assert twin.participants(None) == host.participants(None)
-    assert [twin.status(name) for name in "abcd"] == ["present", "present", "left", "evicted"]
-    assert twin.gc_version() == host.gc_version() == 2
-    assert twin.max_version() == host.max_version()
-    assert host.set("more", "v") == twin.set("more", "v")
-    for one in (host, twin):
+    restored = plasmid.Host.restore(host.snapshot())
+    assert state(restored) == state(host)
+    assert restored.id == "a"
+    assert restored.participants(None) == host.participants(None)
+    assert [restored.status(name) for name in "abcd"] == ["present", "present", "left", "evicted"]
+    assert restored.gc_version() == host.gc_version() == 2
+    assert restored.max_version() == host.max_version()
+    assert host.set("more", "v") == restored.set("more", "v")
+    for one in (host, restored):
         one.tick(1_900_000_000_000)
         assert "short" in one
         one.tick(1_900_000_000_005)
@@ -58,12 +58,12 @@ def test_a_restored_host_has_a_greater_generation() -> None:
     exchange(host, reader)
     host["lost"] = "v"
     exchange(host, reader)
-    twin = plasmid.Host.restore(SNAPSHOT, generation=1)
-    twin["found"] = "v"
-    exchange(twin, reader)
-    exchange(twin, reader)
-    assert reader.items("a") == twin.items()
-    assert ("found" in twin, "lost" in twin) == (True, False)
+    restored = plasmid.Host.restore(SNAPSHOT, generation=1)
+    restored["found"] = "v"
+    exchange(restored, reader)
+    exchange(restored, reader)
+    assert reader.items("a") == restored.items()
+    assert ("found" in restored, "lost" in restored) == (True, False)
 
 
 def test_restore_takes_the_options_of_a_host() -> None:
@@ -91,11 +91,11 @@ def test_limits_apply_to_changes_after_the_snapshot() -> None:
     host["k"], host["k"], host["l"] = "1", "2", "12345"
     data = host.snapshot()
     assert len(plasmid.Host.restore(data).history("k")) > 1
-    twin = plasmid.Host.restore(data, state=plasmid.LocalState(history=False))
-    assert [value for _, value in twin.history("k")] == ["2"]
-    assert twin.history("k", participant="b") == [(3, "2")]
-    assert twin.items() == host.items()
-    # The entries of the snapshot can be above the new limits.
+    restored = plasmid.Host.restore(data, state=plasmid.LocalState(history=False))
+    assert [value for _, value in restored.history("k")] == ["2"]
+    assert restored.history("k", participant="b") == [(3, "2")]
+    assert restored.items() == host.items()
+    # Restoring succeeds even if the snapshot exceeds the new limits.
     limits = {"value_bytes": 4, "keys_per_participant": 1, "state_bytes": 1, "participants": 1}
     small = plasmid.Host.restore(data, **limits)  # type: ignore[call-overload]
     assert state(small) == state(host)
@@ -107,11 +107,11 @@ def test_limits_apply_to_changes_after_the_snapshot() -> None:
 def test_a_host_that_left_is_present_after_restore() -> None:
     host = full()
     host.leave()
-    twin = plasmid.Host.restore(host.snapshot())
-    assert (host.status("a"), twin.status("a"), twin.items()) == ("left", "present", [])
-    twin["k"] = "v"
-    exchange(twin, host)
-    assert twin.items("b") == host.items("b") != []
+    restored = plasmid.Host.restore(host.snapshot())
+    assert (host.status("a"), restored.status("a"), restored.items()) == ("left", "present", [])
+    restored["k"] = "v"
+    exchange(restored, host)
+    assert restored.items("b") == host.items("b") != []
 
 
 def test_an_empty_host_can_be_restored() -> None:
@@ -140,7 +140,7 @@ def test_damaged_snapshots_are_refused() -> None:
             plasmid.Host.restore(other)
 
 
-def works(host: plasmid.Host) -> None:
+def check_usable(host: plasmid.Host) -> None:
     """Check that a host works: reading, writing, gossip, snapshots and leaving."""
     for participant in host.participants(None):
         versions = [version for version, _, _ in host.updates(participant)]
@@ -151,7 +151,7 @@ def works(host: plasmid.Host) -> None:
         if host.status(participant) != "present":
             assert host.updates(participant) == []
     again = plasmid.Host.restore(host.snapshot())
-    assert everything(again) == everything(host)
+    assert observable_state(again) == observable_state(host)
     changes, cursor = host.changes()
     assert [c.participant for c in changes if c.key is None] == [
         *dict.fromkeys(change.participant for change in changes)
@@ -161,15 +161,16 @@ def works(host: plasmid.Host) -> None:
     host["own"] = "v"
     peer = plasmid.Host("of nobody else")
     peer["own"] = "v"
-    # The snapshot can contain another time, for which these generations are too far ahead.
+    # Set the clock. With the time in a corrupted snapshot, the host could refuse the peer's
+    # generation as too far ahead.
     now = 1_900_000_000_000
     host.tick(now)
     for _ in range(3):
         exchange(peer, host, 600)
         exchange(host, peer)
     assert peer.participants(None) == host.participants(None)
-    # A changed snapshot can have more replaced values than its versions allow. So compare the
-    # newest.
+    # Compare only the newest values: the history in a corrupted snapshot can have more replaced
+    # values than its versions allow.
     for participant in host.participants():
         assert peer.items(participant) == host.items(participant)
     host.set("short", "v", ttl_ms=5)
@@ -187,20 +188,22 @@ def works(host: plasmid.Host) -> None:
     st.lists(st.tuples(st.integers(0, 2**16), st.integers(1, 255)), min_size=1, max_size=4),
     st.binary(max_size=40),
 )
-def test_a_host_from_a_changed_snapshot_works(flips: list[tuple[int, int]], junk: bytes) -> None:
+def test_a_corrupted_snapshot_is_refused_or_gives_a_usable_host(
+    flips: list[tuple[int, int]], junk: bytes
+) -> None:
     changed = bytearray(SNAPSHOT)
     for at, mask in flips:
         changed[at % len(changed)] ^= mask
     for data in (
         bytes(changed),
-        mended(bytes(changed)),
+        with_valid_checksum(bytes(changed)),
         junk,
-        mended(SNAPSHOT[:8] + junk + bytes(4)),
-        mended(SNAPSHOT[: len(junk) - 44] + junk),
+        with_valid_checksum(SNAPSHOT[:8] + junk + bytes(4)),
+        with_valid_checksum(SNAPSHOT[: len(junk) - 44] + junk),
     ):
         try:
             host = plasmid.Host.restore(data)
         except (plasmid.DecodeError, plasmid.ForeignError, plasmid.LimitError):
             continue
         # With a correct checksum, changed bytes can be a valid snapshot. Then the host must work.
-        works(host)
+        check_usable(host)

@@ -3,7 +3,7 @@
 import gc
 
 import pytest
-from common import everything, pump, state
+from common import observable_state, pump, state
 
 import plasmid
 
@@ -14,31 +14,31 @@ def pair() -> tuple[plasmid.Host, plasmid.Host]:
     return a, b
 
 
-def test_in_the_mode_pull_only_the_initiator_receives_updates() -> None:
+def test_in_pull_mode_only_the_initiator_receives_updates() -> None:
     a, b = pair()
-    stream, answerer = a.create_stream(), b.exchange()
+    stream, responder = a.create_stream(), b.exchange()
     assert not stream.finished
-    assert not answerer.finished
-    pump(stream, answerer)
+    assert not responder.finished
+    pump(stream, responder)
     assert stream.finished
-    assert answerer.finished
-    assert stream.rounds == answerer.rounds == 1
+    assert responder.finished
+    assert stream.rounds == responder.rounds == 1
     assert a.get("l", participant="b") == "2"
     assert b.participants() == ["b"]
     stream.gossip()
     assert stream.transmit() == b""
 
 
-@pytest.mark.parametrize("piece", [1, 2, 7, None])
-def test_in_the_mode_push_pull_both_ends_receive_updates(piece: int | None) -> None:
+@pytest.mark.parametrize("chunk", [1, 2, 7, None])
+def test_in_push_pull_mode_both_ends_receive_updates(chunk: int | None) -> None:
     a, b = pair()
-    pump(a.create_stream(mode="push-pull"), b.exchange(), piece)
+    pump(a.create_stream(mode="push-pull"), b.exchange(), chunk)
     assert state(a) == state(b) == {"a": [(1, "k", "1")], "b": [(1, "l", "2")]}
 
 
 def test_a_connection_can_carry_many_rounds() -> None:
     a, b = pair()
-    stream, answerer = (
+    stream, responder = (
         a.create_stream(one_round=False, mode="push-pull"),
         b.exchange(one_round=False),
     )
@@ -46,44 +46,44 @@ def test_a_connection_can_carry_many_rounds() -> None:
     for number in range(5):
         a["k"], b["l"] = number, number
         stream.gossip()
-        answerer.gossip()
-        pump(stream, answerer)
+        responder.gossip()
+        pump(stream, responder)
         assert state(a) == state(b)
-    assert stream.rounds == answerer.rounds == 5
+    assert stream.rounds == responder.rounds == 5
     assert not stream.finished
-    assert not answerer.finished
+    assert not responder.finished
 
 
-def test_the_next_round_begins_after_the_last_message() -> None:
+def test_the_next_round_starts_after_the_last_message() -> None:
     a, b = pair()
-    stream, answerer = (
+    stream, responder = (
         a.create_stream(one_round=False, mode="push-pull"),
         b.exchange(one_round=False),
     )
     stream.gossip()
-    answerer.receive(stream.transmit())
-    stream.receive(answerer.transmit())
+    responder.receive(stream.transmit())
+    stream.receive(responder.transmit())
     stream.gossip()
     # These are the Ack of the first round and the Syn of the second one.
     ack, syn = stream.transmit(), stream.transmit()
     assert ack
     assert syn
     assert stream.transmit() == b""
-    assert answerer.rounds == 0
-    answerer.receive(ack + syn)
+    assert responder.rounds == 0
+    responder.receive(ack + syn)
     assert b.get("k", participant="a") == "1"
-    stream.receive(answerer.transmit())
+    stream.receive(responder.transmit())
     assert stream.rounds == 2
-    pump(stream, answerer)
-    assert stream.rounds == answerer.rounds == 2
+    pump(stream, responder)
+    assert stream.rounds == responder.rounds == 2
 
 
 def test_repr_contains_the_number_of_rounds() -> None:
-    stream, answerer = plasmid.Host("a").create_stream(), plasmid.Host("b").exchange()
+    stream, responder = plasmid.Host("a").create_stream(), plasmid.Host("b").exchange()
     assert repr(stream) == "plasmid.Stream(rounds=0, finished=False)"
-    pump(stream, answerer)
+    pump(stream, responder)
     assert repr(stream) == "plasmid.Stream(rounds=1, finished=True)"
-    assert repr(answerer) == "plasmid.Exchange(rounds=1, finished=True)"
+    assert repr(responder) == "plasmid.Exchange(rounds=1, finished=True)"
 
 
 def test_transmit_returns_at_most_max_bytes() -> None:
@@ -99,17 +99,17 @@ def test_transmit_returns_at_most_max_bytes() -> None:
 
 def test_an_error_ends_a_stream_and_changes_nothing() -> None:
     a, b = pair()
-    stream, answerer = a.create_stream(), b.exchange()
-    answerer.receive(stream.transmit())
-    answer = bytearray(answerer.transmit())
+    stream, responder = a.create_stream(), b.exchange()
+    responder.receive(stream.transmit())
+    answer = bytearray(responder.transmit())
     answer[-1] ^= 1
-    before = everything(a)
+    before = observable_state(a)
     for _ in range(2):
         with pytest.raises(plasmid.DecodeError):
             stream.receive(answer)
     assert stream.transmit() == b""
     assert not stream.finished
-    assert everything(a) == before
+    assert observable_state(a) == before
 
 
 def test_a_frame_above_the_limit_is_refused_at_its_first_bytes() -> None:
@@ -120,7 +120,7 @@ def test_a_frame_above_the_limit_is_refused_at_its_first_bytes() -> None:
     assert (error.limit, error.value, error.max) == ("message_bytes", 262_145, 262_144)
 
 
-def test_an_end_keeps_its_host_alive() -> None:
+def test_a_stream_keeps_its_host_alive() -> None:
     ends = plasmid.Host("a").create_stream(), plasmid.Host("b").exchange()
     gc.collect()
     pump(*ends)
@@ -134,7 +134,7 @@ def test_a_host_can_have_many_streams_at_once() -> None:
         other["k"] = "v"
     ends = [(other.create_stream(mode="push-pull"), a.exchange()) for other in others]
     while not all(stream.finished for stream, _ in ends):
-        for stream, answerer in ends:
-            answerer.receive(stream.transmit(5))
-            stream.receive(answerer.transmit(5))
+        for stream, responder in ends:
+            responder.receive(stream.transmit(5))
+            stream.receive(responder.transmit(5))
     assert len(a.participants()) == 21

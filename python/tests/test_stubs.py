@@ -1,6 +1,6 @@
-"""Editors read the documentation of the native half in its stubs.
+"""The stubs contain the docstrings of the extension module, because editors read them there.
 
-It is written in Rust. UPDATE=1 copies it from the extension to the stubs.
+The docstrings are written in the Rust source. UPDATE=1 copies them to the stubs.
 """
 
 import ast
@@ -53,7 +53,7 @@ def documented(source: str) -> str:
 def definitions(stubs: ast.Module) -> Iterator[tuple[ast.ClassDef | ast.FunctionDef, object]]:
     """Find the public functions, classes and methods.
 
-    Of an overloaded method, this finds the first form.
+    For an overloaded method, this yields only the first overload.
     """
     for one in stubs.body:
         if isinstance(one, ast.FunctionDef):

@@ -1,4 +1,4 @@
-"""Hosts return text, and bytes only if they are made with `text=False`."""
+"""Hosts return `str`, or `bytes` if they are created with `text=False`."""
 
 from typing import Any
 
@@ -7,14 +7,14 @@ from common import exchange, pump
 
 import plasmid
 
-# No part of this is UTF-8, except for the zero.
-STRANGE = b"\xff\x00\xc3"
+# Two bytes that are invalid in UTF-8, with a NUL between them.
+NOT_UTF8 = b"\xff\x00\xc3"
 AS_TEXT = "\udcff\0\udcc3"
 
 
 def test_nothing_that_a_peer_writes_raises_an_exception() -> None:
-    peer = plasmid.Host(STRANGE, generation=1)
-    peer[STRANGE] = STRANGE
+    peer = plasmid.Host(NOT_UTF8, generation=1)
+    peer[NOT_UTF8] = NOT_UTF8
     host = plasmid.Host("a")
     exchange(host, peer)
     assert host.participants() == ["a", AS_TEXT]
@@ -25,9 +25,9 @@ def test_nothing_that_a_peer_writes_raises_an_exception() -> None:
         ("set", AS_TEXT, AS_TEXT, AS_TEXT, 1, 1, False),
     ]
     assert repr(peer) == "plasmid.Host('\\udcff\\x00\\udcc3', max_version=1, participants=1)"
-    # The text means the same bytes when it is written again.
+    # Writing the decoded text back stores the original bytes.
     host[AS_TEXT] = host.get(AS_TEXT, "", participant=AS_TEXT)
-    assert plasmid.Host.restore(host.snapshot(), text=False).items() == [(STRANGE, STRANGE)]
+    assert plasmid.Host.restore(host.snapshot(), text=False).items() == [(NOT_UTF8, NOT_UTF8)]
 
 
 def test_a_host_can_return_bytes() -> None:
@@ -54,7 +54,7 @@ def test_a_host_can_return_bytes() -> None:
     assert host["own"] == b"1"
 
 
-def test_a_file_and_a_snapshot_do_not_say_what_a_host_returns(tmp_path: object) -> None:
+def test_the_option_text_is_not_stored_in_files_or_snapshots(tmp_path: object) -> None:
     state = plasmid.DurableState(f"{tmp_path}/state")
     with plasmid.Host("a", text=False, state=state) as host:
         host["k"] = "v"
@@ -63,7 +63,7 @@ def test_a_file_and_a_snapshot_do_not_say_what_a_host_returns(tmp_path: object) 
         assert plasmid.Host.restore(again.snapshot(), text=False)["k"] == b"v"
 
 
-def test_a_class_can_be_named_with_its_type() -> None:
+def test_generic_classes_can_be_subscripted() -> None:
     assert repr(plasmid.Node[bytes]) == "plasmid.Node[bytes]"
     change: Any = plasmid.Change
     assert "SetChange[bytes]" in repr(change[bytes])

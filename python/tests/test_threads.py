@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 import pytest
-from common import exchange, state, together
+from common import exchange, run_concurrently, state
 
 import plasmid
 
@@ -16,7 +16,7 @@ THREADS = 8
 
 
 @pytest.fixture
-def hasty() -> Iterator[None]:
+def frequent_switches() -> Iterator[None]:
     """Let the interpreter switch between threads as often as it can."""
     before = sys.getswitchinterval()
     sys.setswitchinterval(1e-6)
@@ -25,15 +25,15 @@ def hasty() -> Iterator[None]:
 
 
 @pytest.fixture
-def unhurried() -> Iterator[None]:
-    """Let a thread run until it releases the interpreter by itself."""
+def no_preemption() -> Iterator[None]:
+    """Let a thread run until it releases the GIL voluntarily."""
     before = sys.getswitchinterval()
     sys.setswitchinterval(1000)
     yield
     sys.setswitchinterval(before)
 
 
-@pytest.mark.usefixtures("hasty")
+@pytest.mark.usefixtures("frequent_switches")
 def test_many_threads_can_use_a_host() -> None:
     host = plasmid.Host("shared")
     rounds = 100
@@ -55,14 +55,14 @@ def test_many_threads_can_use_a_host() -> None:
             repr(host)
         assert versions == sorted(set(versions))
 
-    together(*(lambda number=number: use(number) for number in range(THREADS)))
+    run_concurrently(*(lambda number=number: use(number) for number in range(THREADS)))
     assert host.max_version() == len(host) == THREADS * rounds
     assert [version for version, _, _ in host.updates()] == [*range(1, THREADS * rounds + 1)]
     assert len(host.participants()) == THREADS + 1
     assert host.conflicts == host.skipped == 0
 
 
-@pytest.mark.usefixtures("hasty")
+@pytest.mark.usefixtures("frequent_switches")
 def test_a_reader_follows_while_others_write() -> None:
     host = plasmid.Host("shared")
     rounds = 200
@@ -99,17 +99,17 @@ def test_a_reader_follows_while_others_write() -> None:
             if over and not changes:
                 return
 
-    reader = threading.Thread(target=lambda: together(read))
+    reader = threading.Thread(target=lambda: run_concurrently(read))
     reader.start()
     try:
-        together(*(lambda number=number: write(number) for number in range(THREADS)))
+        run_concurrently(*(lambda number=number: write(number) for number in range(THREADS)))
     finally:
         done.set()
         reader.join()
     assert mirror == dict(host)
 
 
-@pytest.mark.usefixtures("hasty")
+@pytest.mark.usefixtures("frequent_switches")
 def test_many_threads_can_fill_a_batch() -> None:
     host = plasmid.Host("a")
     with host.batch() as batch:
@@ -119,25 +119,25 @@ def test_many_threads_can_fill_a_batch() -> None:
                 batch.set(f"{number} {count}", count)
                 assert len(batch) > count
 
-        together(*(lambda number=number: fill(number) for number in range(THREADS)))
+        run_concurrently(*(lambda number=number: fill(number) for number in range(THREADS)))
     assert batch.version == host.max_version() == 1
     assert len(host) == THREADS * 100
 
 
-@pytest.mark.usefixtures("hasty")
-def test_threads_that_exchange_crosswise_do_not_deadlock() -> None:
+@pytest.mark.usefixtures("frequent_switches")
+def test_concurrent_rounds_in_opposite_directions_do_not_deadlock() -> None:
     hosts = [plasmid.Host(number) for number in range(4)]
 
     def exchange_streams(first: plasmid.Host, second: plasmid.Host) -> None:
         for count in range(100):
             first[count] = count
-            stream, answerer = first.create_stream(mode="push-pull"), second.exchange()
+            stream, responder = first.create_stream(mode="push-pull"), second.exchange()
             while not stream.finished:
-                answerer.receive(stream.transmit())
-                stream.receive(answerer.transmit())
+                responder.receive(stream.transmit())
+                stream.receive(responder.transmit())
 
     pairs = [(hosts[i], hosts[j]) for i in range(4) for j in range(4) if i != j]
-    together(*(lambda pair=pair: exchange_streams(*pair) for pair in pairs))
+    run_concurrently(*(lambda pair=pair: exchange_streams(*pair) for pair in pairs))
     for host in hosts:
         for other in hosts:
             exchange(host, other)
@@ -146,14 +146,14 @@ def test_threads_that_exchange_crosswise_do_not_deadlock() -> None:
     assert all(state(host) == state(hosts[0]) for host in hosts)
 
 
-@pytest.mark.usefixtures("hasty")
+@pytest.mark.usefixtures("frequent_switches")
 def test_the_garbage_collector_can_use_a_host_during_a_call() -> None:
     host = plasmid.Host("a")
     for key in range(100):
         host[key] = key
     seen = []
 
-    class Circle:
+    class Cycle:
         def __init__(self) -> None:
             self.me = self
 
@@ -162,21 +162,21 @@ def test_the_garbage_collector_can_use_a_host_during_a_call() -> None:
 
     def use() -> None:
         for _ in range(300):
-            Circle()
+            Cycle()
             assert len(host.items()) == 100
             host.receive(host.initiate())
 
     before = gc.get_threshold()
     gc.set_threshold(1)
     try:
-        together(*[use] * THREADS)
+        run_concurrently(*[use] * THREADS)
     finally:
         gc.set_threshold(*before)
     gc.collect()
     assert seen == ["7"] * (300 * THREADS)
 
 
-@pytest.mark.usefixtures("hasty")
+@pytest.mark.usefixtures("frequent_switches")
 def test_threads_read_and_write_during_long_rounds() -> None:
     """Readers never see a part of a batch, and no write is lost."""
     peers, keys = 100, 40
@@ -219,14 +219,14 @@ def test_threads_read_and_write_during_long_rounds() -> None:
         try:
             for host in newcomers:
                 for _ in range(3):
-                    stream, answerer = host.create_stream(mode="push-pull"), holder.exchange()
+                    stream, responder = host.create_stream(mode="push-pull"), holder.exchange()
                     while not stream.finished:
-                        answerer.receive(stream.transmit())
-                        stream.receive(answerer.transmit())
+                        responder.receive(stream.transmit())
+                        stream.receive(responder.transmit())
         finally:
             done.set()
 
-    together(gossip, write, read, read)
+    run_concurrently(gossip, write, read, read)
     for one in newcomers:
         exchange(one, holder)
         exchange(one, holder)
@@ -267,7 +267,7 @@ def compact() -> Callable[[], object]:
     return lambda: hosts.pop().compact() if hosts else None
 
 
-@pytest.mark.usefixtures("unhurried")
+@pytest.mark.usefixtures("no_preemption")
 @pytest.mark.parametrize(
     "prepare",
     [
@@ -297,8 +297,7 @@ def test_other_threads_run_during_long_calls(prepare: Callable[[], Callable[[], 
 
     thread = threading.Thread(target=run)
     thread.start()
-    # The interpreter forces no thread to stop here. So this thread can only see the flag if the
-    # other one has released the interpreter during its call.
+    # Preemption is disabled. So this thread only sees `inside` as true if `work` releases the GIL.
     while not seen and not done.is_set():
         seen = inside
         time.sleep(0.001)
@@ -321,9 +320,9 @@ def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
 
     for _ in range(1000):
         host = plasmid.Host("reader")
-        stream, answerer = host.create_stream(), full.exchange()
-        answerer.receive(stream.transmit())
-        thread = threading.Thread(target=receive, args=(stream, answerer.transmit()))
+        stream, responder = host.create_stream(), full.exchange()
+        responder.receive(stream.transmit())
+        thread = threading.Thread(target=receive, args=(stream, responder.transmit()))
         thread.start()
         while thread.is_alive():
             try:
@@ -331,7 +330,7 @@ def test_a_second_thread_on_a_stream_gets_a_busy_error() -> None:
             except plasmid.BusyError:
                 busy += 1
         thread.join()
-        # The other call has succeeded, and the stream still works.
+        # The thread's `receive` has succeeded, and the stream still works.
         assert stream.rounds == 1
         assert host.max_version("full") == 2000
         if busy:

@@ -1,4 +1,4 @@
-"""Every transcript prints the same in Python as in other languages, with and without files."""
+"""Every transcript has the same output in Python as in other languages, with and without files."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -12,19 +12,19 @@ SCRIPTS = sorted((ROOT / "tests" / "transcripts").glob("*.txt"))
 
 
 @pytest.fixture
-def folder() -> Iterator[Path]:
-    """Make an empty folder, in memory if the system has such folders, because disks are slow."""
+def directory() -> Iterator[Path]:
+    """Create an empty directory, in /dev/shm if it exists, because fsync is slow on a disk."""
     memory = Path("/dev/shm")
-    with TemporaryDirectory(dir=memory if memory.is_dir() else None) as folder:
-        yield Path(folder)
+    with TemporaryDirectory(dir=memory if memory.is_dir() else None) as directory:
+        yield Path(directory)
 
 
 @pytest.mark.parametrize("durable", [False, True], ids=["in memory", "in files"])
 @pytest.mark.parametrize("path", SCRIPTS, ids=lambda path: path.stem)
-def test_transcript(path: Path, durable: bool, folder: Path) -> None:
+def test_transcript(path: Path, durable: bool, directory: Path) -> None:
     script = path.read_text()
-    assert transcript.run(script, folder, durable=durable) == script
-    assert any(folder.iterdir()) == (durable or " path=" in script)
+    assert transcript.run(script, directory, durable=durable) == script
+    assert any(directory.iterdir()) == (durable or " path=" in script)
 
 
 def test_there_are_transcripts() -> None:

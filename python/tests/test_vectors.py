@@ -5,7 +5,7 @@ import runpy
 from typing import Any
 
 import pytest
-from common import ROOT, everything
+from common import ROOT, observable_state
 from cryptography.exceptions import InvalidTag
 
 import plasmid
@@ -54,7 +54,7 @@ def host(id: str, nonce: int, cluster: str = "", digests: Any = "smallest") -> p
 def pair(
     digests: tuple[str, str] = ("smallest", "smallest"),
 ) -> tuple[plasmid.Host[bytes], plasmid.Host[bytes]]:
-    """Make the two hosts of the stream vectors."""
+    """Create the two hosts of the stream vectors."""
     a, b = host("a", 1, digests=digests[0]), host("b", 2, digests=digests[1])
     a["color"], b["shape"] = "red", "round"
     return a, b
@@ -77,7 +77,7 @@ def test_hosts_apply_these_messages(vector: Vector) -> None:
         assert reader.updates(id) == [update(one) for one in copy["updates"]]
 
 
-def test_hosts_make_these_messages() -> None:
+def test_hosts_produce_these_messages() -> None:
     golden = {vector["name"]: bytes.fromhex(vector["hex"]) for vector in vectors("messages")}
     a, b = host("a", 1), host("b", 2)
     assert a.initiate() == golden["syn_of_a_new_host"]
@@ -91,26 +91,26 @@ def test_hosts_make_these_messages() -> None:
     assert b.receive(golden["ack"]) == b""
 
 
-# In Python, an empty message is allowed and does nothing.
+# Skip the empty vector: the Python binding ignores an empty message instead of refusing it.
 @pytest.mark.parametrize("vector", [one for one in vectors("refused") if one["hex"]], ids=name)
 def test_messages_that_break_a_rule_change_nothing(vector: Vector) -> None:
     reader, _ = pair()
-    before = everything(reader)
+    before = observable_state(reader)
     with pytest.raises(ERRORS[vector["error"]]):
         reader.receive(bytes.fromhex(vector["hex"]))
-    assert everything(reader) == before
+    assert observable_state(reader) == before
 
 
 @pytest.mark.parametrize("vector", vectors("streams"), ids=name)
-@pytest.mark.parametrize("piece", [1, 3, 10_000])
-def test_streams_transmit_these_bytes(vector: Vector, piece: int) -> None:
+@pytest.mark.parametrize("chunk", [1, 3, 10_000])
+def test_streams_transmit_these_bytes(vector: Vector, chunk: int) -> None:
     def feed(end: plasmid.Stream | plasmid.Exchange, data: bytes) -> None:
-        for at in range(0, len(data), piece):
-            end.receive(data[at : at + piece])
+        for at in range(0, len(data), chunk):
+            end.receive(data[at : at + chunk])
 
     a, b = pair((vector.get("initiator", "smallest"), vector.get("responder", "smallest")))
     if "turns" in vector:
-        stream, answerer = (
+        stream, responder = (
             a.create_stream(one_round=False, mode=vector["mode"]),
             b.exchange(one_round=False),
         )
@@ -124,19 +124,19 @@ def test_streams_transmit_these_bytes(vector: Vector, piece: int) -> None:
                     stream.gossip()
                     sent = stream.transmit()
                 assert sent == data
-                feed(answerer, data)
+                feed(responder, data)
             else:
-                assert answerer.transmit() == data
+                assert responder.transmit() == data
                 feed(stream, data)
-        assert stream.rounds == answerer.rounds == 3
+        assert stream.rounds == responder.rounds == 3
         return
-    stream, answerer = (
+    stream, responder = (
         a.create_stream(one_round=False, mode="push-pull"),
         b.exchange(one_round=False),
     )
     stream.gossip()
     stream.transmit()
-    end: plasmid.Stream | plasmid.Exchange = stream if vector["to"] == "initiator" else answerer
+    end: plasmid.Stream | plasmid.Exchange = stream if vector["to"] == "initiator" else responder
     with pytest.raises(ERRORS[vector["error"]]):
         feed(end, bytes.fromhex(vector["hex"]))
 

@@ -8,15 +8,15 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 import pytest
-from common import exchange, together
+from common import exchange, run_concurrently
 
 import plasmid
 
-PATIENCE = 60
+TIMEOUT = 60
 
 
 @contextmanager
-def later(*numbers: signal.Signals) -> Iterator[None]:
+def delayed_signals(*numbers: signal.Signals) -> Iterator[None]:
     """Send signals to this process soon, one after the other."""
 
     def send() -> None:
@@ -39,12 +39,12 @@ def rounds(a: plasmid.Host, b: plasmid.Host) -> Iterator[None]:
 
     def gossip() -> None:
         stream = a.create_stream(one_round=False, mode="push-pull")
-        answerer = b.exchange(one_round=False)
+        responder = b.exchange(one_round=False)
         while not is_over.is_set():
             stream.gossip()
             while there := stream.transmit():
-                answerer.receive(there)
-                stream.receive(answerer.transmit())
+                responder.receive(there)
+                stream.receive(responder.transmit())
 
     thread = threading.Thread(target=gossip)
     thread.start()
@@ -68,10 +68,10 @@ def test_a_loop_gets_every_change_until_the_host_is_closed() -> None:
             host[number] = "v"
         host.close()
 
-    together(follow, write)
+    run_concurrently(follow, write)
     assert seen[:2] == [None, "first"]
     assert sorted(filter(None, seen)) == sorted(["first", *map(str, range(200))])
-    # A closed host still has its changes.
+    # The changes of a closed host can still be read.
     assert len(list(plasmid.Changes(host))) == 202
 
 
@@ -89,17 +89,17 @@ def test_a_reader_continues_from_its_cursor() -> None:
     assert [change.key for change in only] == [None, "9", *map(str, range(90, 100))]
 
 
-def test_control_c_ends_a_wait() -> None:
+def test_control_c_interrupts_a_wait() -> None:
     host = plasmid.Host("a")
     host["k"] = "v"
     signal.signal(signal.SIGUSR1, lambda *_: host.set("signal", "v"))
-    # A handler without an exception ends nothing.
+    # A signal handler that raises no exception does not interrupt the wait.
     seen = []
-    with pytest.raises(KeyboardInterrupt), later(signal.SIGUSR1, signal.SIGINT):
+    with pytest.raises(KeyboardInterrupt), delayed_signals(signal.SIGUSR1, signal.SIGINT):
         for change in plasmid.Changes(host):
             seen.append(change.key)
     assert seen == [None, "k", "signal"]
-    with pytest.raises(KeyboardInterrupt), later(signal.SIGUSR1, signal.SIGINT):
+    with pytest.raises(KeyboardInterrupt), delayed_signals(signal.SIGUSR1, signal.SIGINT):
         host.wait_seen()
 
 
@@ -115,14 +115,14 @@ async def test_async_for_waits_in_the_event_loop() -> None:
     cancelled = asyncio.create_task(follow())
     for number in range(3):
         host[number] = "v"
-        async with asyncio.timeout(PATIENCE):
+        async with asyncio.timeout(TIMEOUT):
             while seen.count(str(number)) < 4:
                 await asyncio.sleep(0.001)
     cancelled.cancel()
     with pytest.raises(asyncio.CancelledError):
         await cancelled
     await asyncio.to_thread(host.close)
-    async with asyncio.timeout(PATIENCE):
+    async with asyncio.timeout(TIMEOUT):
         await asyncio.gather(*readers)
     assert seen.count(None) == 4
 
@@ -133,15 +133,15 @@ def test_wait_seen_waits_until_others_have_everything() -> None:
     for number in range(10):
         a.shared["k"] = number
         with rounds(*((a, b) if number % 2 else (b, a))):
-            a.wait_seen(timeout=PATIENCE)
+            a.wait_seen(timeout=TIMEOUT)
             assert b.shared["k"] == str(number)
     version = a.set("k", "v")
     with rounds(a, b):
-        a.wait_seen(version, peers=1, timeout=PATIENCE)
+        a.wait_seen(version, peers=1, timeout=TIMEOUT)
     assert b.get("k", participant="a") == "v"
 
 
-def test_wait_seen_names_a_host_that_is_missing() -> None:
+def test_the_timeout_of_wait_seen_names_an_unconfirmed_peer() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     with pytest.raises(plasmid.TimedOutError, match="this host knows 0 other hosts"):
         a.wait_seen(timeout=0)
@@ -151,7 +151,7 @@ def test_wait_seen_names_a_host_that_is_missing() -> None:
     with pytest.raises(TimeoutError, match=f"'b' is not known to have version {version}"):
         a.wait_seen(version, timeout=0.001)
     exchange(b, a)
-    exchange(b, a)  # b says what it has
+    exchange(b, a)  # b acknowledges the new version
     a.wait_seen(version, timeout=0)
     a.close()
     with pytest.raises(plasmid.ClosedError):

@@ -4,7 +4,7 @@ import time
 from collections.abc import Callable
 
 import pytest
-from common import everything, exchange, state
+from common import exchange, observable_state, state
 
 import plasmid
 
@@ -69,7 +69,7 @@ def test_a_host_deletes_its_expired_keys() -> None:
     assert a.max_version() == 3
 
 
-def test_a_ttl_begins_at_the_first_tick() -> None:
+def test_a_ttl_starts_at_the_first_tick() -> None:
     host = plasmid.Host("a")
     host.set("k", "v", 1000)
     host.tick(NOW)
@@ -100,7 +100,7 @@ def test_a_clock_that_is_set_back_does_not_stop_the_host() -> None:
     host = plasmid.Host("a")
     host.tick(NOW)
     host.set("k", "v", 1000)
-    # The program sets the clock back, and it continues from there.
+    # After the time jumps back, the host's clock continues from where it was.
     host.tick(5_000)
     assert "k" in host
     host.tick(5_999)
@@ -161,7 +161,7 @@ def test_compaction_never_splits_a_batch() -> None:
     assert (host.compact(), host.max_version()) == (host.gc_version(), version)
 
 
-def test_compaction_is_automatic_unless_it_is_manual() -> None:
+def test_compaction_is_automatic_unless_disabled() -> None:
     def count_updates(host: plasmid.Host) -> int:
         for value in range(5000):
             host["k"] = value
@@ -218,7 +218,7 @@ def test_an_empty_batch_changes_nothing() -> None:
 def test_a_failed_block_writes_nothing() -> None:
     host = plasmid.Host("a", value_bytes=4)
     host["k"] = "v"
-    before = everything(host)
+    before = observable_state(host)
     with pytest.raises(ZeroDivisionError), host.batch() as failed:
         failed.set("k", "w")
         _ = 1 / 0
@@ -226,13 +226,13 @@ def test_a_failed_block_writes_nothing() -> None:
         refused.set("k", "w")
         refused.set("l", "12345")
     assert caught.value.limit == "value_bytes"
-    assert everything(host) == before
+    assert observable_state(host) == before
     for batch in (failed, refused):
         with pytest.raises(RuntimeError, match="this batch is not written"):
             _ = batch.version
-    # A second end of the block writes nothing either.
+    # A second `__exit__`, without an exception, writes nothing either.
     assert failed.__exit__(None, None, None) is None  # type: ignore[func-returns-value]
-    assert everything(host) == before
+    assert observable_state(host) == before
 
 
 def test_a_batch_works_only_in_its_block() -> None:
@@ -299,7 +299,7 @@ def test_a_host_that_left_does_not_write_until_renew() -> None:
     assert (b.status("a"), b.get("k", participant="a")) == ("present", "back")
 
 
-def test_an_evicted_host_that_runs_comes_back() -> None:
+def test_an_evicted_host_that_still_runs_rejoins() -> None:
     a, b, c = (plasmid.Host(name, generation=1) for name in "abc")
     for host in (a, b, c):
         host["k"] = "v"
@@ -357,7 +357,7 @@ def test_evict_refuses_unknown_participants_and_the_host_itself() -> None:
     assert host.max_version() == 0
 
 
-def test_of_two_processes_with_one_id_one_stops_writing() -> None:
+def test_one_of_two_processes_with_the_same_id_stops_writing() -> None:
     twins = [plasmid.Host("a", generation=1) for _ in range(2)]
     reader = plasmid.Host("r")
     refusals = 0
@@ -415,10 +415,10 @@ def test_tick_refuses_seconds() -> None:
     assert host.last_heard("a") == 0
 
 
-def test_tick_without_a_time_uses_the_clock_of_the_system() -> None:
+def test_tick_without_a_time_uses_the_system_clock() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     b["k"] = "v"
     a.tick()
     exchange(a, b)
-    # The generation of the other host is from today, so the clock is not in 1970.
+    # With a clock in 1970, `a` would have refused the generation of `b` as too far ahead.
     assert a.last_heard("b") == 0

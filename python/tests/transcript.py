@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from common import mended
+from common import with_valid_checksum
 
 import plasmid
 
-# The default of all budgets and pieces.
+# The default budget and chunk size.
 _DEFAULT_BYTES = 65536
-# A longer string of equal bytes is printed as one byte and a count.
+# A run of equal bytes that is longer than this is printed as one byte and a count.
 _LONGEST_PLAIN = 32
 
 _ESCAPE = re.compile(rb"\\x([0-9a-f]{2})")
@@ -22,8 +22,8 @@ _PLAIN = {*range(0x21, 0x7F)} - {*b'"$\\'}
 
 Lines = list[str]
 End = plasmid.Stream | plasmid.Exchange
-# The lines that a command prints. Or bytes, of which it prints the size. Or the end of a stream. Or
-# bytes to store, and the lines that the command prints.
+# The result of a command: lines to print, bytes to store (their size is printed), a stream or an
+# exchange to store, or a pair of bytes to store and lines to print.
 Outcome = Lines | bytes | End | tuple[bytes, Lines]
 
 _NUMBERS = """
@@ -33,13 +33,13 @@ _NUMBERS = """
 """
 
 
-def run(script: str, folder: Path, *, durable: bool) -> str:
+def run(script: str, directory: Path, *, durable: bool) -> str:
     """Run a script. Returns it with the real output under each command.
 
-    The folder is empty, and the files of the hosts go there. With `durable`, every host has a file.
-    These hosts return bytes, and all others return text.
+    The hosts store their files in `directory`, which must be empty. With `durable`, every host has
+    a file and returns `bytes`. Otherwise hosts return `str`, so both result types are tested.
     """
-    stage = Stage(folder, durable)
+    interpreter = Interpreter(directory, durable)
     text: Lines = []
     for number, line in enumerate(script.splitlines(), 1):
         if line.startswith("> "):
@@ -47,19 +47,20 @@ def run(script: str, folder: Path, *, durable: bool) -> str:
         text.append(line)
         if line and not line.startswith("#"):
             try:
-                text += [f"> {output}" for output in stage.line(line)]
+                text += [f"> {output}" for output in interpreter.line(line)]
             except Exception as error:
                 error.add_note(f"line {number}: {line}")
                 raise
-            for host in stage.hosts.values():
-                # A host with a file stores its new generation at the next write.
+            for host in interpreter.hosts.values():
+                # Write an empty batch: a host with a file only stores a new generation at its next
+                # write.
                 with suppress(plasmid.Error), host.batch():
                     pass
     return "".join(f"{line}\n" for line in text)
 
 
 def parse(word: str) -> bytes:
-    """Return the bytes that a word stands for."""
+    """Decode a word of a transcript."""
     if word == '""':
         return b""
     plain, _, count = word.partition("\\*")
@@ -68,7 +69,7 @@ def parse(word: str) -> bytes:
 
 
 def show(data: str | bytes) -> str:
-    """Return the word that stands for the bytes."""
+    """Encode bytes as a word of a transcript."""
     if isinstance(data, str):
         data = data.encode("utf-8", "surrogateescape")
     if not data:
@@ -83,7 +84,7 @@ def options(words: Sequence[str], **kinds: Callable[[str], Any]) -> dict[str, An
     return {name: kinds[name](value) for name, value in pairs}
 
 
-def refusal(error: plasmid.Error) -> str:
+def format_error(error: plasmid.Error) -> str:
     match error:
         case plasmid.DecodeError() | plasmid.DamagedError():
             return "error malformed"
@@ -106,23 +107,23 @@ def refusal(error: plasmid.Error) -> str:
     raise error
 
 
-def spell(number: int, *data: str | bytes | None) -> str:
+def format_line(number: int, *data: str | bytes | None) -> str:
     """Return a line of a number and words. None is left out."""
-    return " ".join([str(number), *spelled(*data)])
+    return " ".join([str(number), *format_words(*data)])
 
 
-def spelled(*data: str | bytes | None) -> Lines:
+def format_words(*data: str | bytes | None) -> Lines:
     return [show(part) for part in data if part is not None]
 
 
 def updates(found: Sequence[tuple[int, Any, Any]]) -> Lines:
-    return [spell(*update) for update in found] or ["none"]
+    return [format_line(*update) for update in found] or ["none"]
 
 
 def change(change: plasmid.Change[Any]) -> str:
     words = [change.kind, show(change.participant), str(change.version)]
     words.append("shared" if change.shared else str(change.generation))
-    return " ".join([*words, *spelled(change.key, change.value)])
+    return " ".join([*words, *format_words(change.key, change.value)])
 
 
 def or_none(found: object) -> Lines:
@@ -133,16 +134,16 @@ def yes(answer: bool) -> Lines:
     return ["yes" if answer else "no"]
 
 
-def bound(words: Sequence[str]) -> int:
+def size_or_default(words: Sequence[str]) -> int:
     return int(words[0]) if words else _DEFAULT_BYTES
 
 
 @dataclass
-class Stage:
+class Interpreter:
     """The hosts, streams and buffers of a script."""
 
-    folder: Path
-    # Every host has a file, even if the script does not say so.
+    directory: Path
+    # Whether every host has a file, even without `path=` in the script.
     durable: bool
     hosts: dict[str, plasmid.Host[Any]] = field(default_factory=dict)
     ends: dict[str, End] = field(default_factory=dict)
@@ -162,7 +163,7 @@ class Stage:
         try:
             outcome = self.command(words)
         except plasmid.Error as error:
-            return [refusal(error)]
+            return [format_error(error)]
         match outcome:
             case list():
                 return outcome
@@ -185,13 +186,13 @@ class Stage:
                 self.hosts.pop(name).close()
                 return []
             case ["same", a, b]:
-                return yes(self.whole(self.hosts[a]) == self.whole(self.hosts[b]))
+                return yes(self.contents(self.hosts[a]) == self.contents(self.hosts[b]))
             case ["exchange", a, b, *budget]:
-                return self.exchange(self.hosts[a], self.hosts[b], bound(budget))
+                return self.exchange(self.hosts[a], self.hosts[b], size_or_default(budget))
             case ["pull", a, b]:
                 return pump(self.hosts[a].create_stream(), self.hosts[b].exchange())
-            case ["pump", stream, answerer, *rest]:
-                ends = self.ends[stream], self.ends[answerer]
+            case ["pump", stream, responder, *rest]:
+                ends = self.ends[stream], self.ends[responder]
                 return pump(*ends, **options(rest, chunk=int))
             case ["hex", *digits]:
                 return bytes.fromhex("".join(digits))
@@ -204,7 +205,7 @@ class Stage:
                 changed[int(offset)] ^= int(mask, 16)
                 return bytes(changed), []
             case ["mend", name]:
-                return mended(self.buffers[name]), []
+                return with_valid_checksum(self.buffers[name]), []
             case [name, *verb] if name in self.hosts:
                 return self.host_verb(self.hosts[name], verb)
             case [name, *verb] if name in self.ends:
@@ -220,12 +221,12 @@ class Stage:
             id=parse,
             restore=self.buffers.__getitem__,
             path=str,
-            relaxed=truth,
+            relaxed=parse_bool,
             ordering=str,
             digests=str,
-            compression=truth,
-            history=truth,
-            auto_compact=truth,
+            compression=parse_bool,
+            history=parse_bool,
+            auto_compact=parse_bool,
             cluster=parse,
             **dict.fromkeys(_NUMBERS.split(), int),
         )
@@ -241,7 +242,7 @@ class Stage:
             restored = plasmid.Host.restore(snapshot, state=state, **given)
         if file is None:
             return restored or plasmid.Host(state=plasmid.LocalState(history), **given)
-        path = self.folder / file
+        path = self.directory / file
         if restored and snapshot is not None:
             given["id"] = restored.id
             path.write_bytes(snapshot)
@@ -313,13 +314,13 @@ class Stage:
             case ["snapshot"]:
                 return host.snapshot()
             case ["initiate", *budget]:
-                return host.initiate(bound(budget))
+                return host.initiate(size_or_default(budget))
             case ["receive", message, *budget]:
-                return host.receive(self.buffers[message], bound(budget))
+                return host.receive(self.buffers[message], size_or_default(budget))
             case ["create_stream", *rest]:
-                return host.create_stream(**options(rest, one_round=truth, mode=str))
+                return host.create_stream(**options(rest, one_round=parse_bool, mode=str))
             case ["exchange", *rest]:
-                return host.exchange(**options(rest, one_round=truth))
+                return host.exchange(**options(rest, one_round=parse_bool))
         raise ValueError("not understood")
 
     def changes(self, host: plasmid.Host[Any], words: list[str]) -> tuple[bytes, Lines]:
@@ -336,8 +337,8 @@ class Stage:
             case ["receive", message]:
                 end.receive(self.buffers[message])
                 return []
-            case ["transmit", *most]:
-                return end.transmit(bound(most))
+            case ["transmit", *size]:
+                return end.transmit(size_or_default(size))
             case ["finished"]:
                 return yes(end.finished)
             case ["rounds"]:
@@ -358,14 +359,14 @@ class Stage:
         sizes += [0] * (3 - len(sizes))
         return [" ".join([*map(str, sizes), *["again"] * again])]
 
-    def whole(self, host: plasmid.Host[Any]) -> object:
+    def contents(self, host: plasmid.Host[Any]) -> object:
         """Return the shared map, and the maps of the participants that have written something."""
         known = [id for id in host.participants() if host.max_version(id)]
         maps = [(id, host.max_version(id), entries(host, id)) for id in known]
         return shared_entries(host), maps
 
 
-def truth(word: str) -> bool:
+def parse_bool(word: str) -> bool:
     return {"true": True, "false": False}[word]
 
 
@@ -392,18 +393,18 @@ def entries(host: plasmid.Host[Any], participant: str | bytes) -> list[tuple[int
 
 
 def shared_entries(host: plasmid.Host[Any]) -> list[tuple[int, Any, Any]]:
-    """Return the shared map with the versions, which only the changes contain."""
+    """Return the shared map as (version, key, value). Only `changes` exposes the versions."""
     changes, _ = host.changes(limit=2**32)
     versions = {change.key: change.version for change in changes if change.shared}
     return [(versions[key], key, value) for key, value in host.shared.items()]
 
 
-def pump(stream: End, answerer: End, chunk: int = _DEFAULT_BYTES) -> Lines:
+def pump(stream: End, responder: End, chunk: int = _DEFAULT_BYTES) -> Lines:
     out = back = 0
     while True:
         sent = stream.transmit(chunk)
-        answerer.receive(sent)
-        answer = answerer.transmit(chunk)
+        responder.receive(sent)
+        answer = responder.transmit(chunk)
         stream.receive(answer)
         if not sent and not answer:
             return [f"{out} {back}"]

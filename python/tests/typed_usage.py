@@ -142,7 +142,7 @@ def writing(host: plasmid.Host) -> None:
     plasmid.Host("id", change_records=1, auto_compact="never")  # type: ignore[call-overload]
 
 
-def sharing(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
+def shared_map(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
     shared = host.shared
     assert_type(shared, plasmid.SharedMap)
     mapping: MutableMapping[str, str] = shared
@@ -170,7 +170,7 @@ def sharing(host: plasmid.Host, other: plasmid.Host[bytes]) -> None:
     host.shared = shared  # type: ignore[misc]
 
 
-def keeping(host: plasmid.Host, path: Path) -> None:
+def durable_hosts(host: plasmid.Host, path: Path) -> None:
     state = plasmid.DurableState(path, history=False, relaxed=True)
     assert_type(state.path, str)
     assert_type(state.history or state.relaxed, bool)
@@ -190,7 +190,7 @@ def keeping(host: plasmid.Host, path: Path) -> None:
         assert_type(error.code, int)
 
 
-def following(host: plasmid.Host) -> None:
+def change_feed(host: plasmid.Host) -> None:
     changes, cursor = host.changes()
     changes, cursor = host.changes(cursor, limit=1, prefix="load", participant=7)
     assert_type(cursor, bytes)
@@ -225,10 +225,10 @@ def following(host: plasmid.Host) -> None:
 
 def streams(host: plasmid.Host) -> None:
     stream = host.create_stream(one_round=False, mode="push-pull")
-    answerer = host.exchange(one_round=True)
+    responder = host.exchange(one_round=True)
     assert_type(stream, plasmid.Stream)
-    assert_type(answerer, plasmid.Exchange)
-    for end in (stream, answerer):
+    assert_type(responder, plasmid.Exchange)
+    for end in (stream, responder):
         end.gossip()
         end.receive(bytearray())
         assert_type(end.transmit(100), bytes)

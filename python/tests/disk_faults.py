@@ -1,7 +1,7 @@
 """Hosts with files on a disk that hangs or fails. `test_disks.py` runs these tests.
 
-A test that ends shows that no thread held the interpreter or the host while the disk was hanging,
-because the test itself lets the disk continue.
+Each test unblocks the disk itself. So it deadlocks if a thread holds the GIL or the host's lock
+while waiting for the disk.
 """
 
 import os
@@ -14,7 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from common import PATIENCE, exchange, state, wait_until
+from common import TIMEOUT, exchange, state, wait_until
 
 import plasmid
 from plasmid import DurableState, Host
@@ -25,35 +25,35 @@ NOW = 1_700_000_000_000
 class Disk:
     """Controls the disk through the files that `disk.c` looks for."""
 
-    def __init__(self, folder: Path) -> None:
-        self.folder = folder
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
 
     @contextmanager
-    def being(self, how: str) -> Iterator[None]:
-        """Let the disk hang ("stopped") or fail ("broken") during the block."""
-        (self.folder / how).touch()
+    def fault(self, kind: str) -> Iterator[None]:
+        """Make fsync hang ("stopped") or fail ("broken") during the block."""
+        (self.directory / kind).touch()
         try:
             yield
         finally:
-            (self.folder / how).unlink()
+            (self.directory / kind).unlink()
 
     @property
     def is_waited_for(self) -> bool:
-        return (self.folder / "waiting").exists()
+        return (self.directory / "waiting").exists()
 
     def wait(self, working: Future[Any]) -> None:
-        """Wait until a thread waits for the disk."""
+        """Wait until a thread blocks in fsync. Fail if `working` finishes first."""
         while not self.is_waited_for:
-            assert not working.done(), f"it does not wait: {working.exception()}"
+            assert not working.done(), f"the call did not wait for the disk: {working.exception()}"
             time.sleep(0.001)
 
 
 @pytest.fixture
 def disk(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Disk:
-    folder = tmp_path / "disk"
-    folder.mkdir()
-    monkeypatch.setenv("DISK", str(folder))
-    return Disk(folder)
+    directory = tmp_path / "disk"
+    directory.mkdir()
+    monkeypatch.setenv("DISK", str(directory))
+    return Disk(directory)
 
 
 @pytest.fixture
@@ -89,7 +89,7 @@ def test_changes_are_invisible_until_they_are_on_the_disk(
             batch.set("k", "newer")
         return batch.version
 
-    with disk.being("stopped"):
+    with disk.fault("stopped"):
         writing = threads.submit(host.set, "k", "new")
         disk.wait(writing)
         other = threads.submit(write)
@@ -102,7 +102,7 @@ def test_changes_are_invisible_until_they_are_on_the_disk(
             assert host.changes(cursor, participant="a")[0] == []
             assert "max_version=1" in repr(host)
             assert Host.restore(host.snapshot())["k"] == "old"
-            # Gossip works in both directions, but peers do not get the change either.
+            # Gossip works in both directions, but the unsynced change is not sent.
             assert gossip(peer, host) == old
             version = peer.set("p", "v")
             gossip(peer, host)
@@ -116,13 +116,13 @@ def test_changes_are_invisible_until_they_are_on_the_disk(
     assert [change.key for change in host.changes(cursor, participant="a")[0]] == ["k"]
 
 
-def leave(host: Host) -> None:
+def exit_with_block(host: Host) -> None:
     with host:
         pass
 
 
 # The calls that wait for the disk, and whether the host is relaxed.
-WAITS: dict[str, tuple[Callable[[Host], object], bool]] = {
+BLOCKING_CALLS: dict[str, tuple[Callable[[Host], object], bool]] = {
     "set": (lambda host: host.set("k", "w"), False),
     "set_expiring": (lambda host: host.set("k", "w", ttl_ms=1), False),
     "setitem": (lambda host: host.__setitem__("k", "w"), False),
@@ -136,15 +136,15 @@ WAITS: dict[str, tuple[Callable[[Host], object], bool]] = {
     "evict": (lambda host: host.evict("peer"), False),
     "close": (lambda host: host.close(), False),
     "close, relaxed": (lambda host: host.close(), True),
-    "the end of a block": (leave, False),
+    "the end of a block": (exit_with_block, False),
 }
 
 
-@pytest.mark.parametrize("verb", WAITS)
+@pytest.mark.parametrize("verb", BLOCKING_CALLS)
 def test_readers_do_not_wait_for_the_disk(
     disk: Disk, path: Path, threads: ThreadPoolExecutor, verb: str
 ) -> None:
-    work, relaxed = WAITS[verb]
+    work, relaxed = BLOCKING_CALLS[verb]
     host = Host("a", state=DurableState(path, relaxed=relaxed))
     peer = Host("peer", generation=1)
     peer["p"] = "v"
@@ -153,7 +153,7 @@ def test_readers_do_not_wait_for_the_disk(
     host["k"] = "v"
     host.set("lease", "mine", ttl_ms=1000)
     exchange(host, peer)
-    with disk.being("stopped"):
+    with disk.fault("stopped"):
         working = threads.submit(work, host)
         disk.wait(working)
         assert host["k"] == "v"
@@ -170,12 +170,12 @@ def test_other_threads_run_while_a_host_is_opened_or_dropped(
 ) -> None:
     hosts: list[Host] = []
     for work in (lambda: hosts.append(Host("a", state=DurableState(path))), hosts.clear):
-        with disk.being("stopped"):
+        with disk.fault("stopped"):
             working: Future[None] = threads.submit(work)
             disk.wait(working)
             assert not working.done()
         working.result()
-        (disk.folder / "waiting").unlink()
+        (disk.directory / "waiting").unlink()
 
 
 def test_a_relaxed_host_does_not_wait_for_the_disk(
@@ -183,13 +183,13 @@ def test_a_relaxed_host_does_not_wait_for_the_disk(
 ) -> None:
     peer = Host("peer")
     host = Host("a", state=DurableState(path, relaxed=True))
-    with disk.being("stopped"):
+    with disk.fault("stopped"):
         host["k"] = "v"
         assert gossip(peer, host) == [(1, "k", "v")]
         assert not disk.is_waited_for
         ticking = threads.submit(host.tick, NOW)
         disk.wait(ticking)
-        # Writes do not wait either while another thread waits for the disk.
+        # Writes do not block even while `tick` waits for the disk in another thread.
         for count in range(100):
             host["k"] = "\0" * 5000 + str(count)
         assert host["k"].endswith("\x0099")
@@ -202,7 +202,7 @@ def test_a_fork_during_a_write_leaves_the_child_usable(
 ) -> None:
     host = Host("a", state=DurableState(path))
     host["k"] = "old"
-    with disk.being("stopped"):
+    with disk.fault("stopped"):
         writing = threads.submit(host.set, "k", "new")
         disk.wait(writing)
         with warnings.catch_warnings():
@@ -226,17 +226,17 @@ def test_a_fork_during_a_write_leaves_the_child_usable(
     assert host["k"] == "new"
 
 
-def test_other_threads_run_while_a_relaxed_host_writes_much(
+def test_other_threads_run_while_a_relaxed_host_rewrites_its_file(
     disk: Disk, path: Path, threads: ThreadPoolExecutor
 ) -> None:
     host = Host("a", state=DurableState(path, relaxed=True))
 
     def write() -> None:
-        # This is enough to replace the file several times.
+        # Write enough to make the host rewrite its file several times.
         for count in range(1000):
             host["k"] = "\0" * 2000 + str(count)
 
-    with disk.being("stopped"):
+    with disk.fault("stopped"):
         writing = threads.submit(write)
         disk.wait(writing)
         assert len(host["k"]) > 2000
@@ -247,7 +247,7 @@ def test_other_threads_run_while_a_relaxed_host_writes_much(
         assert again["k"].endswith("\x00999")
 
 
-FAILS: dict[str, Callable[[Host], object]] = {
+WRITING_CALLS: dict[str, Callable[[Host], object]] = {
     "set": lambda host: host.set("k", "newest"),
     "setitem": lambda host: host.__setitem__("k", "newest"),
     "delete": lambda host: host.delete("k"),
@@ -263,17 +263,17 @@ FAILS: dict[str, Callable[[Host], object]] = {
 
 
 def test_after_a_disk_error_the_host_never_writes_again(disk: Disk, path: Path) -> None:
-    # Its generation must not be ahead of the clock, which goes on after the error.
+    # A default generation would be too far ahead of NOW. `tick` sets the clock even if it fails.
     peer = Host("peer", generation=1)
     host = Host("a", state=DurableState(path))
     host["k"] = "old"
     old = gossip(peer, host)
-    with disk.being("broken"), pytest.raises(plasmid.StoreError) as first:
+    with disk.fault("broken"), pytest.raises(plasmid.StoreError) as first:
         host["k"] = "new"
     assert type(first.value) is plasmid.StoreError
     assert "Input/output error" in str(first.value)
     # The host never writes again, even if the disk works again.
-    for work in FAILS.values():
+    for work in WRITING_CALLS.values():
         # Reading and gossip still work.
         assert host["k"] == "old"
         assert gossip(peer, host) == old == host.updates()
@@ -283,7 +283,7 @@ def test_after_a_disk_error_the_host_never_writes_again(disk: Disk, path: Path) 
         with pytest.raises(plasmid.StoreError) as caught:
             work(host)
         assert str(caught.value) == str(first.value)
-    # After an error, the second call closes the host.
+    # The first `close`, in the loop, raised the error. A second call does not.
     host.close()
     with pytest.raises(plasmid.ClosedError):
         host["k"] = "newest"
@@ -300,15 +300,15 @@ def test_the_end_of_the_block_raises_a_disk_error(disk: Disk, path: Path, relaxe
     with pytest.raises(plasmid.StoreError, match="Input/output error"):  # noqa: SIM117
         with Host("a", state=DurableState(path, relaxed=relaxed)) as host:
             host["k"] = "v"
-            (disk.folder / "broken").touch()
-    # Python cannot report an error when it drops the host.
+            (disk.directory / "broken").touch()
+    # Dropping the host must not raise, although the disk is still broken.
     del host
-    (disk.folder / "broken").unlink()
+    (disk.directory / "broken").unlink()
     assert Host("a", state=DurableState(path))["k"] == "v"
 
 
 def test_a_host_is_not_opened_if_its_file_cannot_be_written(disk: Disk, path: Path) -> None:
-    with disk.being("broken"), pytest.raises(plasmid.StoreError, match="Input/output error"):
+    with disk.fault("broken"), pytest.raises(plasmid.StoreError, match="Input/output error"):
         Host("a", state=DurableState(path))
     Host("a", state=DurableState(path)).close()
 
@@ -321,9 +321,9 @@ def test_a_node_gossips_while_the_disk_hangs(
         plasmid.Node(cluster, "b") as b,
         plasmid.Node(cluster, "a", path=path, relaxed=relaxed) as a,
     ):
-        a.wait_joined(PATIENCE)
-        with disk.being("stopped"):
-            # A relaxed node only waits for the disk in a thread of its own.
+        a.wait_joined(TIMEOUT)
+        with disk.fault("stopped"):
+            # A relaxed node calls fsync from a background thread, so the disk blocks in both modes.
             writing = threads.submit(a.host.set, "k", "v")
             wait_until(lambda: disk.is_waited_for)
             b["p"] = "v"
@@ -340,8 +340,8 @@ def test_a_node_gossips_while_the_disk_hangs(
 def test_a_node_gossips_after_a_disk_error(disk: Disk, path: Path, cluster: str) -> None:
     with plasmid.Node(cluster, "b") as b:
         a = plasmid.Node(cluster, "a", path=path)
-        a.wait_joined(PATIENCE)
-        with disk.being("broken"), pytest.raises(plasmid.StoreError, match="Input/output error"):
+        a.wait_joined(TIMEOUT)
+        with disk.fault("broken"), pytest.raises(plasmid.StoreError, match="Input/output error"):
             a["k"] = "v"
         b["p"] = "v"
         wait_until(lambda: a.get("p", participant="b") == "v")
