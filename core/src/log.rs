@@ -1,8 +1,7 @@
-//! The log of one participant: its entries in the order of their versions, as the bytes in which
-//! they are sent.
+//! The log of one participant: its entries in version order, stored in wire format.
 //!
-//! A delta is therefore a copy of the end of a log, and received entries are stored and forwarded
-//! as they are. A log knows nothing about generations, limits or its owner.
+//! So a delta is built by copying the tail of a log, and received entries are stored and forwarded
+//! without re-encoding. Generations and limits are handled outside of the log.
 
 mod after;
 pub(crate) mod batches;
@@ -29,8 +28,7 @@ use crate::log::subject::{Subject, Update};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
 
-/// The entries that a host keeps of one participant. A clone shares a large log, and the first
-/// write after that copies it.
+/// The stored entries of one participant. A large log is copy-on-write, so cloning it is cheap.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
     store: Store,
@@ -43,7 +41,7 @@ impl Log {
         self.tally.keys as usize
     }
 
-    /// The bytes of the entries.
+    /// The total size of the entries, in bytes.
     pub(crate) fn len(&self) -> usize {
         match &self.store {
             Store::Small(small) => small.len(),
@@ -51,11 +49,11 @@ impl Log {
         }
     }
 
-    /// The memory that the log takes, in bytes.
+    /// The memory use of the log as the limits count it, in bytes.
     pub(crate) fn memory(&self) -> usize {
         match &self.store {
             Store::Large(_) => self.size().memory(),
-            // Without an index, only the batches matter.
+            // A small log has no index, so its entries and keys need not be counted.
             Store::Small(_) => {
                 let batches = self.tally.batches.count();
                 Size { len: self.len(), batches, ..Size::default() }.memory()
@@ -63,7 +61,7 @@ impl Log {
         }
     }
 
-    /// The size of the entries and of their index.
+    /// Returns the counts from which the log's memory use is computed.
     pub(crate) fn size(&self) -> Size {
         let batches = self.tally.batches.count();
         let (entries, keys) = match &self.store {
@@ -75,13 +73,15 @@ impl Log {
         Size { len: self.len(), entries, keys, batches }
     }
 
-    /// The checksum of the values, if it is kept.
+    /// The checksum of the values. `None` unless [`track_checksum`](Log::track_checksum) has
+    /// enabled it.
     pub(crate) fn checksum(&self) -> Option<Checksum> {
         self.tally.checksum
     }
 
-    /// Keep the checksum up to date from now on. Most hosts never exchange messages with the owners
-    /// of most copies, so they never need the checksums of these.
+    /// Computes the checksum, and keeps it up to date from now on. This is opt-in because a
+    /// checksum is needed only for messages exchanged directly with the log's owner, and a host
+    /// never meets most owners.
     pub(crate) fn track_checksum(&mut self, hasher: &KeyHasher) {
         if self.tally.checksum.is_none() {
             let mut checksum = Checksum::default();
@@ -94,7 +94,7 @@ impl Log {
         }
     }
 
-    /// The bytes that a full compaction would free.
+    /// The number of bytes that a full compaction would free.
     pub(crate) fn dead(&self) -> usize {
         self.tally.dead as usize
     }
@@ -104,8 +104,8 @@ impl Log {
         !self.tally.batches.is_empty()
     }
 
-    /// Append an entry. Its version is above all others. Without `history`, the log does not keep
-    /// the entries that it replaces. Of entries that change no key, it never keeps replaced ones.
+    /// Appends an entry, whose version must be above all others. The key changes that it replaces
+    /// are kept only with `history`. A replaced card, compaction or eviction is always removed.
     pub(crate) fn append(&mut self, entry: &Entry<'_>, history: bool, hasher: &KeyHasher) {
         let Log { store, tally } = self;
         let small = match store {
@@ -132,7 +132,7 @@ impl Log {
         }
     }
 
-    /// Make room for `entries` more entries of `len` bytes together.
+    /// Reserves capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         match &mut self.store {
             Store::Large(index) => Arc::make_mut(index).reserve(entries, len),
@@ -143,7 +143,7 @@ impl Log {
         }
     }
 
-    /// Give back the memory of [`reserve`](Log::reserve) that was not needed.
+    /// Shrinks the hash table if [`reserve`](Log::reserve) made it much larger than needed.
     pub(crate) fn release_unused(&mut self) {
         if let Store::Large(index) = &mut self.store
             && index.is_table_oversized()
@@ -152,7 +152,8 @@ impl Log {
         }
     }
 
-    /// Make an index, with room for `entries` more entries of `len` bytes together.
+    /// Converts a small log to an indexed one, with capacity for `entries` more entries with a
+    /// total of `len` bytes.
     fn build_index(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         let Store::Small(small) = &self.store else {
             return;
@@ -169,11 +170,11 @@ impl Log {
         self.store.find(subject, &self.tally.batches, hasher)
     }
 
-    /// Keep only the entries for which `keep` returns `true`.
+    /// Keeps only the entries for which `keep` returns `true`.
     pub(crate) fn retain(&mut self, hasher: &KeyHasher, mut keep: impl FnMut(&Entry<'_>) -> bool) {
         let mut kept = Log::default();
         for entry in self.after(0).filter(|entry| keep(entry)) {
-            // With history: replaced entries that were kept until now stay.
+            // Pass `history = true`, so that only `keep` decides which entries are dropped.
             kept.append(&entry, true, hasher);
         }
         if let Store::Large(index) = &mut kept.store {
@@ -182,27 +183,27 @@ impl Log {
         *self = kept;
     }
 
-    /// The entry that a new one about `subject` frees if the log keeps no history.
+    /// Returns the size that a new entry about `subject` would free in a log without history.
     pub(crate) fn freed_by(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Size {
         self.find(subject, hasher).map_or(Size::default(), |(_, older)| {
             let is_last = self.tally.batches.get(older.version).is_none_or(|batch| batch.ops == 1);
-            // A batch can have other keys that the log no longer has.
+            // Count one key only: the other keys of a batch may no longer be in the index.
             if is_last { Size { keys: 1, ..Size::of(&older) } } else { Size::default() }
         })
     }
 
-    /// Whether the entry with that version is the newest about `subject`.
+    /// Returns whether the entry with `version` is the newest about `subject`.
     pub(crate) fn is_newest(&self, subject: Subject<'_>, version: u64, hasher: &KeyHasher) -> bool {
         self.find(subject, hasher).is_some_and(|(_, newest)| newest.version == version)
     }
 
-    /// The newest change of `key`, which can be a deletion.
+    /// Returns the newest change of `key`, which can be a deletion.
     pub(crate) fn get<'a>(&'a self, key: &[u8], hasher: &KeyHasher) -> Option<Update<'a>> {
         let (_, entry) = self.find(Subject::Key(key), hasher)?;
         Some(Update::new(entry.version, self.tally.batches.op(&entry, key)?))
     }
 
-    /// All changes of `key` that are kept, the newest first.
+    /// Returns all stored changes of `key`, newest first.
     pub(crate) fn history<'a>(&'a self, key: &[u8], hasher: &KeyHasher) -> Vec<Update<'a>> {
         let mut found = Vec::new();
         let mut add = |held: Entry<'a>| {
@@ -234,7 +235,7 @@ impl Log {
         found
     }
 
-    /// The card of the owner. `None`: the owner has never written one.
+    /// Returns the card of the owner. `None` if the owner has never written one.
     pub(crate) fn card(&self, hasher: &KeyHasher) -> Option<&[u8]> {
         match self.find(Subject::Card, hasher)?.1.body {
             Body::Card(card) => Some(card),
@@ -242,7 +243,7 @@ impl Log {
         }
     }
 
-    /// The entries above `version`, in the order of their versions.
+    /// Returns the entries above `version`, in version order.
     pub(crate) fn after(&self, version: u64) -> After<'_> {
         After::new(&self.store, self.store.position(version))
     }

@@ -1,5 +1,5 @@
-//! The entries of a log above some version. The log is searched for the first of them only once.
-//! Then the entries can be read, counted and copied.
+//! An iterator over the tail of a log. The start is looked up once, and the entries can then be
+//! read, counted and copied without another search.
 
 use alloc::vec::Vec;
 
@@ -7,11 +7,11 @@ use crate::log::scan::{Prefix, Quota, entry_at};
 use crate::log::store::Store;
 use crate::wire::entry::Entry;
 
-/// Iterator over the last entries of a log, in the order of their versions.
+/// Iterator over the entries of a log above some version, in version order.
 #[derive(Clone, Debug)]
 pub(crate) struct After<'a> {
     store: &'a Store,
-    /// A position in the index, or an offset in the bytes of a small log.
+    /// The location of the next entry: a position in the index, or a byte offset in a small log.
     at: usize,
 }
 
@@ -20,12 +20,12 @@ impl<'a> After<'a> {
         After { store, at }
     }
 
-    /// Continue with the first entry above `version`.
+    /// Moves the iterator to the first entry above `version`.
     pub(crate) fn skip_to(&mut self, version: u64) {
         self.at = self.store.position(version);
     }
 
-    /// The number of entries.
+    /// The number of remaining entries.
     pub(crate) fn remaining(&self) -> usize {
         match self.store {
             Store::Large(index) => index.count(self.at),
@@ -33,7 +33,8 @@ impl<'a> After<'a> {
         }
     }
 
-    /// The size of these entries in bytes, or a little more if there are holes between them.
+    /// An upper bound for the size of the remaining entries, in bytes. It includes the holes that
+    /// removed entries have left.
     pub(crate) fn len(&self) -> usize {
         match self.store {
             Store::Large(index) => index.len_from(self.at),
@@ -41,7 +42,7 @@ impl<'a> After<'a> {
         }
     }
 
-    /// The first entries that fit into `room`.
+    /// Measures the longest prefix of the remaining entries that fits into `quota`.
     pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.store {
             Store::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
@@ -49,7 +50,7 @@ impl<'a> After<'a> {
         }
     }
 
-    /// Append the first entries to `out`, `len` bytes in total.
+    /// Appends the next `len` bytes of entries to `out`. `len` must end at an entry boundary.
     pub(crate) fn copy(&self, len: usize, out: &mut Vec<u8>) {
         match self.store {
             Store::Large(index) => index.copy(self.at, len, out),

@@ -1,5 +1,5 @@
-//! The batches of a log: how many changes of each batch are still the newest of their keys, and the
-//! offset of each key.
+//! Bookkeeping for the batch entries of a log: how many changes of each batch have not been
+//! replaced yet, and the offset of each change.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -7,12 +7,12 @@ use alloc::sync::Arc;
 
 use crate::wire::entry::{Body, Entry, Op};
 
-/// One batch.
+/// The bookkeeping for one batch entry.
 #[derive(Clone, Debug)]
 pub(crate) struct BatchInfo {
-    /// The number of changes that are still the newest of their keys, deletions included.
+    /// The number of changes (sets and deletes) that no newer entry has replaced.
     pub(crate) ops: u32,
-    /// The number of values that are still the newest of their keys.
+    /// The number of sets that no newer entry has replaced.
     pub(crate) values: u32,
     /// The offset of each change in the entry. The keys ascend, so a key is found by binary search.
     offsets: Box<[u32]>,
@@ -23,13 +23,13 @@ pub(crate) struct BatchInfo {
 pub(crate) struct Superseded {
     /// The batch had set the key to a value.
     pub(crate) had_value: bool,
-    /// This value was the last one of the batch that was still the newest of its key.
+    /// The replaced value was the last current value of the batch.
     pub(crate) was_last_value: bool,
     /// The batch is still the newest entry about another key.
     pub(crate) is_needed: bool,
 }
 
-/// The batches of a log, by version. Most logs have none. A clone shares them.
+/// The batches of a log, by version. Most logs have none. The map is copy-on-write.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Batches {
     batches: Option<Arc<BTreeMap<u64, BatchInfo>>>,
@@ -44,8 +44,7 @@ impl Batches {
         self.batches.as_ref().map_or(0, |batches| batches.len())
     }
 
-    /// Add an entry if it is a batch. `ops` is the number of its changes, and `values` is the
-    /// number of its values. All of them are the newest of their keys.
+    /// Registers a new entry if it is a batch. It has `ops` changes, of which `values` are sets.
     pub(crate) fn insert(&mut self, entry: &Entry<'_>, ops: u32, values: u32) {
         if let Body::Batch(changes) = entry.body {
             let offsets = changes.offsets_in(entry.bytes).collect();
@@ -54,7 +53,7 @@ impl Batches {
         }
     }
 
-    /// Record that a newer entry replaces the change of `key` in `entry`, which is a batch.
+    /// Records that a newer entry replaces the change of `key` in `entry`, which is a batch.
     pub(crate) fn supersede(&mut self, entry: &Entry<'_>, key: &[u8]) -> Superseded {
         let had_value = self.op(entry, key).is_some_and(|op| op.value.is_some());
         let batches = self.batches.as_mut().map(Arc::make_mut);
@@ -70,7 +69,7 @@ impl Batches {
         self.batches.as_ref()?.get(&version)
     }
 
-    /// Whether an entry is a batch, and still the newest entry about one of its keys.
+    /// Returns whether an entry is a batch, and still the newest entry about one of its keys.
     pub(crate) fn is_needed(&self, entry: &Entry<'_>) -> bool {
         self.get(entry.version).is_some_and(|batch| batch.ops > 0)
     }
@@ -86,12 +85,12 @@ impl Batches {
         }
     }
 
-    /// The number of keys that an entry changes, or 1 if it is not a batch.
+    /// Returns the number of keys that an entry changes, or 1 if it is not a batch.
     pub(crate) fn len_of(&self, entry: &Entry<'_>) -> usize {
         self.get(entry.version).map_or(1, |batch| batch.offsets.len())
     }
 
-    /// The change of `key` in an entry of the log.
+    /// Returns the change of `key` in an entry of the log.
     #[inline]
     pub(crate) fn op<'a>(&self, entry: &Entry<'a>, key: &[u8]) -> Option<Op<'a>> {
         match entry.body {

@@ -1,12 +1,12 @@
-//! Finds out how far a log can be compacted.
+//! Detection of batches that block a compaction.
 //!
-//! A batch stays whole while one of its values is the newest of its key. Another of its keys may
-//! have been deleted since. If a compaction removed that tombstone, the batch would bring the
-//! deleted key back. Such a batch is *tangled*, and a compaction must stop before the tombstone.
+//! A batch stays in the log as a whole while any of its values is current. Another of its keys may
+//! have been deleted since. If a compaction removed that tombstone, the batch would resurrect the
+//! key. Such a batch is *blocking*: a compaction must stop before the tombstone.
 //!
-//! So before the owner compacts, it writes the remaining values of tangled batches again. Then no
-//! batch is in the way. Only the owner does this. A copy compacts only when it has everything that
-//! came before the compaction. So its log is then the same as the owner's was.
+//! So before it compacts, the owner rewrites the current values of blocking batches as new entries.
+//! Other hosts need no such check. A copy compacts only after it has received all entries before
+//! the compaction, which include the rewritten values.
 
 use alloc::collections::BTreeSet;
 
@@ -16,8 +16,8 @@ use crate::log::subject::Subject;
 use crate::wire::entry::{Body, Op};
 
 impl Log {
-    /// The version up to which the log can be compacted as it is, at most `up_to`, and the versions
-    /// of the tangled batches that are in the way.
+    /// Returns the highest version, at most `up_to`, up to which the log can safely be compacted,
+    /// and the versions of the batches that block a compaction up to `up_to`.
     pub(crate) fn compactable(&self, up_to: u64, hasher: &KeyHasher) -> (u64, BTreeSet<u64>) {
         let (mut end, mut blocking) = (up_to, BTreeSet::new());
         if !self.has_batches() {

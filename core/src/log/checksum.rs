@@ -1,8 +1,8 @@
-//! The checksum of a map. Two complete copies of a map in the same version have the same checksum.
-//! If they do not, one of them contains something that the owner never wrote.
+//! The checksum of a map. Two complete copies at the same version have the same checksum, unless
+//! one of them contains data that the owner never wrote.
 //!
-//! This finds forged values, unless the forger has chosen them for their checksum. Only a secret
-//! keeps such a forger out.
+//! The checksum is not cryptographic: it detects forged values unless the attacker chose them to
+//! match it. Only a secret protects against such an attacker.
 
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
@@ -21,7 +21,7 @@ impl Default for Checksum {
 }
 
 impl Checksum {
-    /// Add the card in an entry, or the values for which `is_newest` returns `true`.
+    /// Adds an entry to the checksum: its card, or those of its values that `is_newest` accepts.
     #[inline]
     pub(crate) fn add(&mut self, entry: &Entry<'_>, is_newest: impl Fn(Op<'_>) -> bool) {
         match entry.body {
@@ -37,13 +37,13 @@ impl Checksum {
         }
     }
 
-    /// Remove the value of a `Set`, or a card. `entry` contains the bytes of the entry.
+    /// Subtracts an encoded `Set` or card entry from the checksum.
     #[inline]
     pub(crate) fn remove_entry(&mut self, entry: &[u8]) {
         self.change(xxh3_64(entry).wrapping_neg());
     }
 
-    /// Remove one value of the batch with that version.
+    /// Subtracts one change of a batch from the checksum. `version` is the version of the batch.
     pub(crate) fn remove_op(&mut self, version: u64, op: Op<'_>) {
         self.change(of_op(version, op).wrapping_neg());
     }
@@ -54,7 +54,7 @@ impl Checksum {
     }
 }
 
-/// The hash of a value in a batch. A deletion has none.
+/// Hashes one change of a batch. A delete hashes to 0.
 fn of_op(version: u64, op: Op<'_>) -> u64 {
     op.value.map_or(0, |value| xxh3_64_with_seed(value, xxh3_64_with_seed(op.key, version)))
 }
@@ -91,7 +91,8 @@ mod tests {
         assert_eq!(log.checksum(), Some(Checksum(1)));
     }
 
-    /// A small log, a large one, and logs that were compacted have the same checksum.
+    /// Logs with the same current values have the same checksum, regardless of earlier writes and
+    /// of compaction.
     #[test]
     fn the_checksum_depends_only_on_the_values() {
         let (mut long, mut short) = (Log::default(), Log::default());

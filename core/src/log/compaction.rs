@@ -11,18 +11,18 @@ use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
 
 impl Log {
-    /// Whether a compaction up to `up_to` would remove anything.
+    /// Returns whether a compaction up to `up_to` would remove anything.
     pub(crate) fn has_removable(&self, up_to: u64, hasher: &KeyHasher) -> bool {
         self.removable(up_to, hasher).next().is_some()
     }
 
-    /// The number of entries that a full compaction would remove.
+    /// Returns the number of entries that a full compaction would remove.
     pub(crate) fn removable_count(&self, hasher: &KeyHasher) -> usize {
         self.removable(u64::MAX, hasher).count()
     }
 
-    /// The entries that a compaction up to `up_to` removes: replaced entries, tombstones and
-    /// evictions.
+    /// Returns the entries that a compaction up to `up_to` removes: replaced entries, tombstones
+    /// and evictions.
     fn removable<'a>(
         &'a self,
         up_to: u64,
@@ -41,8 +41,8 @@ impl Log {
         upto.filter(move |entry| !stays(entry))
     }
 
-    /// Compact the log up to `up_to`. Returns the greatest version of the tombstones that were
-    /// removed, or 0: readers that stopped before it can no longer learn of these deletes.
+    /// Compacts the log up to version `up_to`. Returns the highest version of a removed tombstone,
+    /// or 0. A reader whose cursor is older than that version may have missed a delete.
     pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) -> u64 {
         if self.tally.dead == 0 {
             return 0;
@@ -66,11 +66,11 @@ impl Log {
         deleted
     }
 
-    /// Remove the replaced entries if they take at least an eighth of the log. All tombstones stay.
-    /// Readers still see the same, even if the log is incomplete.
+    /// Removes replaced entries, but keeps the tombstone of each deleted key. This never changes
+    /// the visible map, even if the log is incomplete.
     ///
-    /// This reads the whole log. Without the condition, a peer could make the host read a large log
-    /// for each small update.
+    /// A large log is left alone unless replaced entries make up more than an eighth of it.
+    /// Otherwise a peer could trigger a full scan with each small update.
     pub(crate) fn drop_superseded(&mut self, hasher: &KeyHasher) {
         if let Store::Large(index) = &self.store
             && index.superseded() <= index.len() / 8
@@ -89,7 +89,7 @@ impl Log {
         self.remove(&removed, hasher);
     }
 
-    /// Remove the entries with these versions, which are in ascending order.
+    /// Removes the entries with these versions, which are in ascending order.
     fn remove(&mut self, versions: &[u64], hasher: &KeyHasher) {
         if !versions.is_empty() {
             let mut next = versions.iter().peekable();
@@ -98,16 +98,17 @@ impl Log {
     }
 }
 
-/// Compact a log without batches. If there is little to remove, this reads only the removed
-/// entries, and those that are new since the last compaction. So a peer cannot make a host read a
-/// large log for each small message.
+/// Compacts a large log that has no batches, and returns the same as [`Log::compact`]. If there is
+/// little to remove, this reads only the removed entries and those added since the last compaction.
+/// So a peer cannot trigger a full scan with each small message.
 ///
-/// If the log has batches, this is not enough: behind a tombstone, a batch can have an older change
-/// of the same key.
+/// This does not work with batches: after a tombstone is removed, a remaining batch may hold an
+/// older change of the same key, which the index would have to find.
 fn compact_in_place(index: &mut Index, tally: &mut Tally, up_to: u64, hasher: &KeyHasher) -> u64 {
     let before = index.len();
     let deleted = if tally.dead as usize > before / 8 {
-        // If every newest entry is a value, except for two that last, none has to be read.
+        // If the only subjects are live keys, the last compaction and the card, there are no
+        // tombstones or evictions to search for.
         let others = [Subject::Compaction, Subject::Card];
         let others = others.into_iter().filter_map(|of| index.find(&tally.batches, of, hasher));
         let is_all_values = index.subjects() <= tally.keys as usize + others.count();
@@ -118,7 +119,7 @@ fn compact_in_place(index: &mut Index, tally: &mut Tally, up_to: u64, hasher: &K
         dead.into_iter().filter_map(|at| index.remove_dead(at, hasher)).max()
     };
     tally.dead -= (before - index.len()) as u32;
-    // Closing the holes takes as long as reading the whole log.
+    // Closing the holes costs a pass over the whole log, so wait until they add up.
     if index.holes() > index.len() / 8 {
         index.close_holes();
     }

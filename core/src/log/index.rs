@@ -20,32 +20,31 @@ use crate::wire::entry::{Body, Entry};
 /// collide.
 pub(crate) type KeyHasher = foldhash::fast::FixedState;
 
-/// The value of [`Slot::older`] if there is no older entry.
+/// Marker in [`Slot::older`]: there is no older entry.
 const NONE: u32 = u32::MAX;
-/// The value of [`Slot::older`] if this entry itself was removed, so that its bytes are a hole.
+/// Marker in [`Slot::older`]: this entry was removed. Its bytes remain as a *hole* until
+/// [`Index::close_holes`] runs.
 const HOLE: u32 = u32::MAX - 1;
-/// The value of [`Slot::older`] if the older entry was removed. A batch before that one may still
-/// have the key.
+/// Marker in [`Slot::older`]: the next older entry about the subject was removed. An even older
+/// batch may still contain the key.
 const OLDER_REMOVED: u32 = u32::MAX - 2;
 
 /// The entries of a large log, and their index.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// The entries back to back, with holes between them.
+    /// The concatenated entries, including removed ones (holes).
     pub(super) bytes: Vec<u8>,
-    /// One slot for each entry in `bytes`, in the order of their versions.
+    /// One slot for each entry in `bytes`, in version order.
     slots: Vec<Slot>,
     /// The newest entry about each subject.
     newest: HashTable<Row>,
     /// The size of all holes, in bytes.
     holes: usize,
-    /// The dead entries that were found so far.
+    /// The positions of the dead entries (those that a compaction removes) found so far.
     dead: PositionSet,
-    /// The entries before this position have been searched for dead ones, and for the entries that
-    /// they replaced.
+    /// The position at which the next [`find_dead`](Index::find_dead) resumes.
     searched: usize,
-    /// The size of the entries that are the newest about nothing, in bytes. Only a log with history
-    /// has any.
+    /// The total size of fully replaced entries, in bytes. Always 0 in a log without history.
     superseded: usize,
     /// The number of slots that belong to holes.
     removed: usize,
@@ -60,8 +59,8 @@ struct Slot {
     older: u32,
 }
 
-/// One row of the hash table. A batch has a row for each of its keys, so the position alone does
-/// not tell which key the row is for. The row therefore stores the hash too.
+/// One row of the hash table, which points to the newest entry about a subject. It also stores the
+/// subject's hash, because all keys of a batch point to the same slot.
 #[derive(Clone, Copy, Debug)]
 struct Row {
     slot: u32,
@@ -69,8 +68,8 @@ struct Row {
 }
 
 impl Row {
-    /// Spread a 32-bit hash over 64 bits, because the table uses the highest and the lowest of
-    /// them.
+    /// Spreads a 32-bit hash over 64 bits, because the table uses both the highest and the lowest
+    /// bits.
     const fn spread(hash: u32) -> u64 {
         (hash as u64) << 32 | hash as u64
     }
@@ -88,16 +87,17 @@ fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
 }
 
 impl Index {
-    /// An empty index with room for `entries` entries of `len` bytes together.
+    /// Creates an empty index with capacity for `entries` entries with a total of `len` bytes.
     pub(crate) fn with_capacity(entries: usize, len: usize) -> Self {
         let (bytes, slots) = (Vec::with_capacity(len), Vec::with_capacity(entries));
-        // There is room for as many keys as entries, unless the entries are so small that the table
-        // would take most of the memory.
+        // Reserve one row per entry, unless the entries are so small that the table would dominate
+        // the memory use.
         let newest = HashTable::with_capacity(entries.min(len / 16));
         Index { bytes, slots, newest, ..Index::default() }
     }
 
-    /// Append an entry of a small log. The tally of the log has counted it already.
+    /// Appends an entry while a small log is converted to an index. The log's tally already
+    /// includes the entry.
     pub(crate) fn adopt(&mut self, entry: &Entry<'_>, batches: &Batches, hasher: &KeyHasher) {
         let mut older = None;
         Subject::each(entry, |subject, _| {
@@ -106,7 +106,7 @@ impl Index {
         self.push(entry, older);
     }
 
-    /// Append an entry, and update the tally.
+    /// Appends a new entry, and updates `tally`.
     pub(crate) fn append(
         &mut self,
         entry: &Entry<'_>,
@@ -122,13 +122,13 @@ impl Index {
             _ => Subject::each(entry, |subject, _| supersede(subject)),
         }
         self.push(entry, older);
-        // Holes take at most half of the bytes.
+        // Keep holes to at most half of the buffer.
         if self.holes > self.len() {
             self.close_holes();
         }
     }
 
-    /// Replace the newest entry about `subject` with the entry that is pushed next. Returns the
+    /// Replaces the newest entry about `subject` with the entry that is pushed next. Returns the
     /// position of the replaced entry.
     #[inline]
     fn supersede(
@@ -159,8 +159,8 @@ impl Index {
         Some(at)
     }
 
-    /// Make the entry that is pushed next the newest about `subject`. Returns the position of the
-    /// entry that was the newest until now, and its relation to the subject.
+    /// Points the row of `subject` to the entry that is pushed next. Returns the position of the
+    /// entry that the row pointed to before, and that entry's relation to the subject.
     fn set_newest(
         &mut self,
         batches: &Batches,
@@ -186,7 +186,8 @@ impl Index {
         None
     }
 
-    /// Append the bytes and the slot of an entry. `older` is the entry that it replaces.
+    /// Appends the bytes and the slot of an entry. `older` is the position of the entry that it
+    /// replaces.
     #[inline]
     fn push(&mut self, entry: &Entry<'_>, older: Option<usize>) {
         let older = older.filter(|_| !matches!(entry.body, Body::Batch(_)));
@@ -197,7 +198,7 @@ impl Index {
         self.bytes.extend_from_slice(entry.bytes);
     }
 
-    /// Make room for `entries` more entries of `len` bytes together.
+    /// Reserves capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize) {
         reserve_tight(&mut self.slots, entries);
         reserve_tight(&mut self.bytes, len);
@@ -239,7 +240,7 @@ impl Index {
         self.newest.len()
     }
 
-    /// The number of entries from position `at` on.
+    /// Returns the number of entries from position `at` on.
     pub(crate) fn count(&self, at: usize) -> usize {
         let rest = &self.slots[at..];
         if self.holes == 0 {
@@ -248,16 +249,16 @@ impl Index {
         rest.iter().filter(|slot| slot.older != HOLE).count()
     }
 
-    /// The size in bytes of the entries from position `at` on, with the holes between them.
+    /// Returns the size in bytes of the entries from position `at` on, with the holes between them.
     pub(crate) fn len_from(&self, at: usize) -> usize {
         self.bytes.len() - self.start(at)
     }
 
-    /// The position of the first entry above `version`.
+    /// Returns the position of the first entry above `version`.
     pub(crate) fn position(&self, version: u64) -> usize {
         let is_below = |slot: &Slot| entry_at(&self.bytes, slot.start as usize).version <= version;
-        // Most searches are for the start of the log, or for a place shortly before its end. So the
-        // search covers larger and larger parts of the log, beginning at the end.
+        // Most searches are for version 0 or for a recent version. So handle 0 directly, and
+        // otherwise use an exponential search from the end.
         let (mut end, mut part) = (if version == 0 { 0 } else { self.slots.len() }, 1);
         while end > 0 {
             let start = end.saturating_sub(part);
@@ -269,14 +270,15 @@ impl Index {
         0
     }
 
-    /// The first position from `at` on whose entry is not a hole.
+    /// Returns the first position from `at` on whose entry is not a hole.
     pub(crate) fn skip_holes(&self, at: usize) -> Option<usize> {
         let skip = self.slots.get(at..)?.iter().position(|slot| slot.older != HOLE)?;
         Some(at + skip)
     }
 
-    /// The position of the next older entry about `key`. `at` is the position of an entry about the
-    /// same key. If the log has batches, the older entry can be hidden behind one that was removed.
+    /// Returns the position of the previous entry about `key`, given the position `at` of an entry
+    /// about that key. Falls back to a linear search if batches interrupt the chain of `older`
+    /// links.
     pub(crate) fn older(&self, at: usize, key: &[u8], batches: &Batches) -> Option<usize> {
         let older = self.slots[at].older;
         let is_batch = !batches.is_empty() && matches!(self.entry(at).body, Body::Batch(_));
@@ -290,17 +292,18 @@ impl Index {
         (0..at).rev().find(|at| is_kept(*at) && batches.op(&self.entry(*at), key).is_some())
     }
 
-    /// The offset of the entry at position `at`, or the end of the last entry.
+    /// Returns the offset of the entry at position `at`, or the buffer length if `at` is past the
+    /// last entry.
     fn start(&self, at: usize) -> usize {
         self.slots.get(at).map_or(self.bytes.len(), |slot| slot.start as usize)
     }
 
-    /// The first entries from position `from` on that fit into `room`. The log must have no holes.
-    /// Then a search of the offsets is enough, and the entries need not be read.
+    /// Measures the longest run of entries from position `from` that fits into `quota`. The log
+    /// must have no holes, because this searches the offsets instead of decoding the entries.
     pub(crate) fn prefix(&self, from: usize, quota: Quota) -> Prefix {
         let start = self.start(from);
         let starts = &self.slots[from..];
-        // The last entry that starts within the room ends beyond it, unless all entries fit.
+        // The last entry that starts within the quota ends beyond it, unless all entries fit.
         let fits_all = self.bytes.len() - start <= quota.bytes;
         let within = starts.partition_point(|slot| slot.start as usize - start <= quota.bytes);
         let count = if fits_all { starts.len() } else { within - 1 }.min(quota.entries);
@@ -310,7 +313,7 @@ impl Index {
         Prefix { len: end - start, count, last, next_len }
     }
 
-    /// Append `len` bytes of entries to `out`, beginning with the entry at position `at`.
+    /// Appends `len` bytes of entries to `out`, starting with the entry at position `at`.
     pub(crate) fn copy(&self, mut at: usize, mut len: usize, out: &mut Vec<u8>) {
         if self.holes == 0 {
             let run = self.start(at);
@@ -330,7 +333,7 @@ impl Index {
     }
 }
 
-/// An index is cloned only when it is about to be written, so the clone has room for more entries.
+/// An index is cloned only just before a write (copy-on-write), so the clone gets spare capacity.
 impl Clone for Index {
     fn clone(&self) -> Self {
         let Index { bytes, slots, newest, dead, .. } = self;

@@ -1,36 +1,36 @@
-//! The memory that a log takes, as the limits of a host count it.
+//! The formula by which a host's limits count the memory of a log.
 //!
-//! The count depends only on the entries, and not on the history of the log. So hosts with the same
-//! limits agree on what fits.
+//! The result depends only on the current entries, not on how they arrived or on spare capacity. So
+//! hosts with the same limits agree on what fits.
 
 use alloc::vec::Vec;
 use core::ops::{Add, Sub};
 
 use crate::wire::entry::{Body, Entry};
 
-/// A log with more entries than this gets an index. Scanning so few entries takes about as long as
-/// one look into a hash table, and most participants have fewer.
+/// A log with more entries than this gets an index. Scanning this many entries takes about as long
+/// as one hash table lookup, and most participants have fewer.
 pub(super) const MAX_SMALL_ENTRIES: usize = 16;
 
-/// A log with more bytes than this gets an index too. Each clone copies a small log, but shares an
-/// index.
+/// A log with more bytes than this gets an index, because cloning copies a small log but shares an
+/// indexed one.
 pub(super) const MAX_SMALL_LEN: usize = 4096;
 
-/// An index without entries takes about this many bytes.
+/// The approximate size of an empty index.
 const INDEX_BYTES: usize = 128;
 
-/// The index takes about this many bytes for each entry.
+/// The approximate index overhead per entry.
 const SLOT_BYTES: usize = 9;
 
-/// The index takes about this many bytes for each key.
+/// The approximate index overhead per key.
 const ROW_BYTES: usize = 19;
 
-/// The records of batches are in blocks of about this size. There is one block for each
-/// [`BLOCK_BATCHES`] records, and at least one.
+/// The approximate size of a B-tree node in the bookkeeping for batches. A log with batches is
+/// charged one node per [`BATCHES_PER_BLOCK`] batches, and at least one.
 const BLOCK_BYTES: usize = 400;
 const BATCHES_PER_BLOCK: usize = 6;
 
-/// The contents of a log, or of some entries.
+/// The counts that determine the memory use of a log, or of some entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Size {
     /// The size of the entries in bytes.
@@ -42,7 +42,7 @@ pub(crate) struct Size {
 }
 
 impl Size {
-    /// The size of one entry.
+    /// Returns the size of one entry.
     pub(crate) fn of(entry: &Entry<'_>) -> Self {
         let (keys, batches) = match entry.body {
             Body::Batch(ops) => (ops.count(), 1),
@@ -51,7 +51,7 @@ impl Size {
         Size { len: entry.bytes.len(), entries: 1, keys, batches }
     }
 
-    /// The memory that a log with these contents takes, in bytes.
+    /// Returns the memory use of a log with these counts, in bytes.
     pub(crate) fn memory(self) -> usize {
         let Size { len, entries, keys, batches } = self;
         let has_index =
@@ -62,7 +62,8 @@ impl Size {
         len + index + BLOCK_BYTES * blocks
     }
 
-    /// The most memory by which these entries can make any log grow, in bytes.
+    /// Returns an upper bound for the memory that these entries add to any log, in bytes. It
+    /// includes the index that a small log may then need.
     pub(crate) const fn max_growth(self) -> usize {
         let Size { len, entries, keys, batches } = self;
         len + INDEX_BYTES
@@ -98,8 +99,8 @@ impl Sub for Size {
     }
 }
 
-/// Make room for `more` elements. The capacity grows by a quarter instead of doubling, because
-/// updates take most of the memory of a host.
+/// Reserves capacity for `more` elements. The capacity grows by a quarter instead of doubling,
+/// because updates account for most of a host's memory.
 #[inline]
 pub(crate) fn reserve_tight<T>(vec: &mut Vec<T>, more: usize) {
     if vec.capacity() - vec.len() < more {

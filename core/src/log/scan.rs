@@ -1,9 +1,9 @@
-//! Reads entries that stand back to back in memory.
+//! Sequential reading of concatenated entries.
 
 use crate::read_count;
 use crate::wire::entry::Entry;
 
-/// Iterator over entries that stand back to back, with the offset of each.
+/// Iterator over concatenated entries and their byte offsets.
 pub(crate) struct Scan<'a> {
     bytes: &'a [u8],
     at: usize,
@@ -27,35 +27,35 @@ impl<'a> Iterator for Scan<'a> {
     }
 }
 
-/// The entry at offset `at`. It was checked before it was stored.
+/// Decodes the entry at offset `at`. The entry was validated before it was stored.
 #[inline(always)]
 pub(crate) fn entry_at(bytes: &[u8], at: usize) -> Entry<'_> {
     read_count::add(1);
     Entry::stored(bytes, at)
 }
 
-/// The most that may be taken from a log.
+/// The maximum number of bytes and of entries to copy from a log into a message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Quota {
     pub(crate) bytes: usize,
     pub(crate) entries: usize,
 }
 
-/// The part of a log that fits into some room.
+/// The measurements of the leading entries that fit into a [`Quota`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Prefix {
     /// The size of the entries, in bytes.
     pub(crate) len: usize,
     /// The number of entries.
     pub(crate) count: usize,
-    /// The version of the last entry. 0: there is none.
+    /// The version of the last entry that fits, or 0 if none fits.
     pub(crate) last: u64,
-    /// The size of the first entry that did not fit, in bytes. `None`: all entries fit.
+    /// The size of the first entry that did not fit, in bytes. `None` if all entries fit.
     pub(crate) next_len: Option<usize>,
 }
 
 impl Prefix {
-    /// The first of `entries` that fit into `room`.
+    /// Measures the longest prefix of `entries` that fits into `quota`.
     pub(crate) fn of<'a>(entries: impl Iterator<Item = Entry<'a>>, quota: Quota) -> Self {
         let mut prefix = Prefix::default();
         for entry in entries {

@@ -1,5 +1,5 @@
-//! The entries of a log, in one of two forms: a small log is one run of bytes, and a larger one has
-//! an index.
+//! The two representations of a log: a plain byte buffer while it is small, and an indexed one when
+//! it is large.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -13,9 +13,9 @@ use crate::wire::entry::Entry;
 /// The entries of a log.
 #[derive(Clone, Debug)]
 pub(super) enum Store {
-    /// The entries back to back, as they are sent. Readers scan them.
+    /// The concatenated entries in wire format. Lookups scan them linearly.
     Small(Vec<u8>),
-    /// The entries with an index. A clone shares it.
+    /// The entries with an index, copy-on-write.
     Large(Arc<Index>),
 }
 
@@ -26,8 +26,8 @@ impl Default for Store {
 }
 
 impl Store {
-    /// The newest entry about `subject`, and its place: a position in the index, or an offset in
-    /// the bytes of a small log.
+    /// Returns the newest entry about `subject`, and its location: a position in the index, or an
+    /// offset in the bytes of a small log.
     pub(super) fn find(
         &self,
         subject: Subject<'_>,
@@ -43,7 +43,8 @@ impl Store {
         }
     }
 
-    /// The place of the first entry above `version`.
+    /// Returns the location of the first entry above `version`: a position in the index, or a byte
+    /// offset in a small log.
     pub(super) fn position(&self, version: u64) -> usize {
         match self {
             Store::Large(index) => index.position(version),
@@ -55,7 +56,7 @@ impl Store {
     }
 }
 
-/// The newest entry about `subject` in the bytes of a small log, and its offset.
+/// Returns the newest entry about `subject` in the bytes of a small log, and its offset.
 pub(super) fn find_in<'a>(
     small: &'a [u8],
     subject: Subject<'_>,

@@ -11,7 +11,7 @@ pub struct Update<'a> {
     pub version: u64,
     /// The key.
     pub key: &'a [u8],
-    /// The new value. `None`: the key was deleted.
+    /// The new value. `None` if the key was deleted.
     pub value: Option<&'a [u8]>,
 }
 
@@ -20,13 +20,14 @@ impl<'a> Update<'a> {
         Update { version, key: op.key, value: op.value }
     }
 
-    /// All changes of keys in an entry.
+    /// Returns all changes of keys in an entry.
     pub(crate) fn all(entry: Entry<'a>) -> impl Iterator<Item = Self> {
         entry.ops().map(move |op| Update::new(entry.version, op))
     }
 }
 
-/// The subject of an entry. A newer entry replaces the older entries about the same subject.
+/// The part of a participant's state that an entry changes. A newer entry replaces the older
+/// entries about the same subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Subject<'a> {
     /// The value of a key.
@@ -40,7 +41,8 @@ pub(crate) enum Subject<'a> {
 }
 
 impl<'a> Subject<'a> {
-    /// The subject of an entry. A batch has several, and a `Leave` has none.
+    /// Returns the subject of an entry. `None` for a batch, which has several, and for a `Leave`,
+    /// which has none.
     pub(crate) fn of(entry: &Entry<'a>) -> Option<Self> {
         match entry.body {
             Body::One(op) => Some(Subject::Key(op.key)),
@@ -51,7 +53,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    /// Call `visit` with every subject of an entry.
+    /// Calls `visit` with every subject of an entry.
     pub(crate) fn each(entry: &Entry<'a>, mut visit: impl FnMut(Self, Option<Op<'a>>)) {
         match entry.body {
             Body::Batch(ops) => ops.for_each(|op| visit(Subject::Key(op.key), Some(op))),
@@ -64,7 +66,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    /// The relation of the entry at offset `at` to this subject.
+    /// Returns the relation of the entry at offset `at` to this subject.
     #[inline(always)]
     pub(crate) fn relation_at(&self, bytes: &[u8], at: usize, batches: &Batches) -> Relation {
         match (self, Entry::key_at(bytes, at)) {
@@ -75,7 +77,7 @@ impl<'a> Subject<'a> {
         }
     }
 
-    /// Whether an entry is about this subject. `batches` are the batches of the same log.
+    /// Returns whether an entry is about this subject. `batches` are the batches of the same log.
     #[inline]
     pub(crate) fn is_in(&self, entry: &Entry<'_>, batches: &Batches) -> bool {
         match (self, entry.body) {
@@ -92,16 +94,17 @@ impl<'a> Subject<'a> {
 /// The relation of an entry to a subject.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Relation {
-    /// The entry is about something else.
+    /// The entry does not affect the subject.
     Unrelated,
-    /// The entry sets the key to a value, and does nothing else.
+    /// The entry is a plain `Set` of the key. This common case has a fast path.
     SingleSet,
-    /// The entry is about the subject in another way.
+    /// The entry affects the subject, and has to be decoded in full: for example a delete, a batch
+    /// or a card.
     OtherChange,
 }
 
-/// Whether a compaction must keep the newest entry about `subject`. It can remove tombstones. It
-/// can also remove evictions, because the copy of the evicted participant records them.
+/// Returns whether a compaction must keep the newest entry about `subject`. Tombstones can be
+/// removed. So can evictions, because the status of the evicted participant's copy preserves them.
 pub(crate) fn survives_compaction(subject: Subject<'_>, op: Option<Op<'_>>) -> bool {
     match op {
         Some(op) => op.value.is_some(),

@@ -1,11 +1,11 @@
-//! The counts of a log, kept up to date while entries come and go.
+//! The running totals of a log, updated as entries are added and removed.
 
 use crate::log::batches::{Batches, Superseded};
 use crate::log::checksum::Checksum;
 use crate::log::subject::{Subject, survives_compaction};
 use crate::wire::entry::{Body, Entry};
 
-/// The counts of a log.
+/// The running totals of a log.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     /// The number of keys that have a value.
@@ -13,13 +13,13 @@ pub(crate) struct Tally {
     /// The number of bytes that a full compaction would free: those of replaced entries and of
     /// tombstones.
     pub(crate) dead: u32,
-    /// The checksum of these keys and their values. `None`: nobody has needed it yet.
+    /// The checksum of the current values and the card. `None` until it is first needed.
     pub(crate) checksum: Option<Checksum>,
     pub(crate) batches: Batches,
 }
 
 impl Tally {
-    /// Count a new entry. It is the newest entry about all of its subjects.
+    /// Counts a new entry. It is the newest entry about all of its subjects.
     #[inline]
     pub(crate) fn add(&mut self, entry: &Entry<'_>) {
         let values = match entry.body {
@@ -48,8 +48,8 @@ impl Tally {
         }
     }
 
-    /// Count a `Set` as replaced by a newer entry. `set` contains its bytes. Returns whether the
-    /// log keeps the `Set`.
+    /// Updates the totals after the encoded `Set` entry `set` was replaced. Returns whether that
+    /// entry stays in the log.
     #[inline]
     pub(crate) fn supersede_value(&mut self, set: &[u8], history: bool) -> bool {
         self.keys -= 1;
@@ -60,7 +60,7 @@ impl Tally {
         history
     }
 
-    /// Count `older` as replaced by a newer entry about `subject`. Returns whether the log keeps
+    /// Counts `older` as replaced by a newer entry about `subject`. Returns whether the log keeps
     /// `older`. Without `history`, the log keeps it only if it is still the newest entry about
     /// another key.
     pub(crate) fn supersede(
@@ -71,7 +71,7 @@ impl Tally {
     ) -> bool {
         let len = older.bytes.len() as u32;
         let Subject::Key(key) = subject else {
-            // An eviction was counted as dead already when it was added.
+            // `older` is removed now. If it is an eviction, `add` had counted it as dead.
             self.dead -= if survives_compaction(subject, None) { 0 } else { len };
             if let (Subject::Card, Some(checksum)) = (subject, &mut self.checksum) {
                 checksum.remove_entry(older.bytes);

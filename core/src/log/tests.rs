@@ -1,4 +1,4 @@
-//! Compares logs with a simple list of entries.
+//! Tests that compare a log with an oracle: a plain list of entries.
 
 use alloc::collections::BTreeMap;
 use alloc::vec;
@@ -8,7 +8,7 @@ use crate::log::scan::Quota;
 use crate::wire::entry::{self, Op};
 use crate::wire::reader::Reader;
 
-/// One entry of the list: its version, its changes of keys, and its bytes.
+/// One entry of the oracle: its version, its key changes and its encoding.
 #[derive(Clone)]
 struct OracleEntry {
     version: u64,
@@ -16,7 +16,7 @@ struct OracleEntry {
     bytes: Vec<u8>,
 }
 
-/// The simple list.
+/// A naive reference implementation of a log.
 #[derive(Clone, Default)]
 struct Oracle(Vec<OracleEntry>);
 
@@ -42,15 +42,15 @@ impl Oracle {
         }
     }
 
-    /// Whether a compaction removes an entry: it removes every entry without a value that is the
-    /// newest of its key.
+    /// Returns whether a compaction up to `up_to` removes `held`. Only entries with a current value
+    /// survive.
     fn drops(&self, held: &OracleEntry, up_to: u64) -> bool {
         let is_value =
             |op: &(u8, Option<u8>)| op.1.is_some() && self.newest(op.0) == Some(held.version);
         held.version <= up_to && !held.ops.iter().any(is_value)
     }
 
-    /// Whether readers see the same after a compaction.
+    /// Returns whether a compaction up to `up_to` leaves the value of every key unchanged.
     fn preserves_values(&self, up_to: u64) -> bool {
         let mut after = self.clone();
         after.0.retain(|held| !self.drops(held, up_to));
@@ -81,7 +81,7 @@ fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng
     assert_eq!(log.get(&[key], hasher).map(as_tuple).as_ref(), of_key.first());
     let history: Vec<_> = log.history(&[key], hasher).into_iter().map(as_tuple).collect();
     assert_eq!(history, of_key);
-    // Everything that a compaction would remove, and the tombstones that it would keep.
+    // An entry counts as dead if it contains no current value.
     let is_dead = |held: &&OracleEntry| {
         let is_value =
             |op: &(u8, Option<u8>)| op.1.is_some() && oracle.newest(op.0) == Some(held.version);
@@ -116,7 +116,7 @@ fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng
     assert!(next.is_none_or(is_full));
 }
 
-/// The bytes of a log, with its holes.
+/// Returns the bytes of a log, with its holes.
 fn stored(log: &Log) -> &Vec<u8> {
     match &log.store {
         Store::Small(small) => small,
@@ -130,7 +130,7 @@ fn random_entry(version: u64, has_batches: bool, rng: &mut fastrand::Rng) -> Ora
     while ops.len() < count {
         ops.insert(rng.u8(..KEYS), (rng.u8(..4) > 0).then(|| rng.u8(..)));
     }
-    // The shortest entries take another path through the decoder.
+    // Vary the length, because the decoder has a separate path for the shortest entries.
     let len = rng.usize(1..4);
     let owned: Vec<_> =
         ops.iter().map(|(key, value)| ([*key], value.map(|value| vec![value; len]))).collect();
@@ -195,13 +195,13 @@ fn without_history_overwriting_takes_no_more_memory() {
         entry::put_set(&mut bytes, version, &[(version % KEYS) as u8], b"value");
         let entry = Entry::read(&mut Reader::new(&bytes)).expect("it was just written");
         log.append(&entry, false, &hasher);
-        // Holes take at most half of the bytes, and all entries have about the same size.
+        // Holes make up at most half of the bytes, and all entries have about the same size.
         assert!(stored(&log).len() <= 2 * log.len() + bytes.len());
         let slots = log.store.position(u64::MAX);
         assert!(matches!(log.store, Store::Small(_)) || slots as u64 <= 3 * KEYS, "{slots} slots");
     }
     assert_eq!(log.newest().len() as u64, KEYS);
-    assert!(stored(&log).capacity() <= 4 * log.len(), "memory is given back");
+    assert!(stored(&log).capacity() <= 4 * log.len(), "spare capacity is released");
 }
 
 #[test]

@@ -8,12 +8,12 @@ use crate::log::scan::entry_at;
 use crate::log::subject::{Subject, survives_compaction};
 
 impl Index {
-    /// The size of the entries that are the newest about nothing, in bytes.
+    /// The total size of fully replaced entries, in bytes.
     pub(crate) fn superseded(&self) -> usize {
         self.superseded
     }
 
-    /// Count these entries after all entries of a small log were adopted.
+    /// Initializes `superseded` after a small log was converted to this index.
     pub(crate) fn count_superseded(&mut self) {
         let mut newest = alloc::vec![false; self.slots.len()];
         self.newest.iter().for_each(|held| newest[held.slot as usize] = true);
@@ -22,8 +22,9 @@ impl Index {
         }
     }
 
-    /// Find the dead entries. The log must have no batches. This reads only entries that are new
-    /// since the last call. Each of them names the entry that it has replaced.
+    /// Adds replaced entries, tombstones and evictions to `dead`. The log must have no batches.
+    /// Only entries added since the last call are read, because each links to the entry that it
+    /// replaced.
     pub(crate) fn find_dead(&mut self) {
         for at in self.searched..self.slots.len() {
             let older = self.slots[at].older;
@@ -46,13 +47,14 @@ impl Index {
         self.slots[at].older == HOLE
     }
 
-    /// The positions of all dead entries up to that version, in ascending order.
+    /// Iterates over the positions in `dead` whose entries are not above `version`, in ascending
+    /// order.
     pub(crate) fn dead_up_to(&self, version: u64) -> impl Iterator<Item = usize> {
         self.dead.positions().take_while(move |at| self.entry(*at).version <= version)
     }
 
-    /// Remove the dead entry at position `at`. The log must have no batches. Returns the version
-    /// of the entry if it was the newest of its key, which is a tombstone then.
+    /// Removes the dead entry at position `at`. The log must have no batches. Returns the entry's
+    /// version if it was the current tombstone of its key.
     pub(crate) fn remove_dead(&mut self, at: usize, hasher: &KeyHasher) -> Option<u64> {
         let Index { bytes, slots, newest, .. } = self;
         let entry = entry_at(bytes, slots[at].start as usize);
@@ -69,9 +71,9 @@ impl Index {
         is_tombstone.then_some(version)
     }
 
-    /// Remove all dead entries up to that version. The log must have no batches. This looks at
-    /// every entry. `is_all_values`: the log has no tombstones. Returns the greatest version of the
-    /// removed tombstones.
+    /// Removes all dead entries up to version `up_to` in one full pass, and returns the highest
+    /// version of a removed tombstone. The log must have no batches. With `is_all_values`, the
+    /// caller guarantees that no current entry is a tombstone or an eviction.
     pub(crate) fn remove_all_dead(
         &mut self,
         up_to: u64,
@@ -96,12 +98,12 @@ impl Index {
                 deleted = self.remove_dead(at, hasher).or(deleted);
             }
         }
-        // The next search for dead entries begins again.
+        // `dead` is outdated now, so the next `find_dead` starts from the beginning.
         (self.dead, self.searched) = (PositionSet::default(), 0);
         deleted
     }
 
-    /// Turn the entry at position `at` into a hole.
+    /// Turns the entry at position `at` into a hole.
     pub(crate) fn remove(&mut self, at: usize) {
         self.holes += self.start(at + 1) - self.start(at);
         self.removed += 1;
@@ -113,7 +115,7 @@ impl Index {
         self.holes
     }
 
-    /// Move the entries together, so that there are no more holes.
+    /// Moves the entries together, so that there are no more holes.
     pub(crate) fn close_holes(&mut self) {
         let Index { bytes, slots, newest, holes, removed, dead, searched, .. } = self;
         *searched -= slots[..*searched].iter().filter(|slot| slot.older == HOLE).count();
@@ -146,25 +148,25 @@ impl Index {
         for at in core::mem::take(dead).positions() {
             dead.add(moved[at] as usize);
         }
-        // Most entries are gone, and will not be replaced soon.
+        // Release memory if the buffer is mostly empty, as it is unlikely to fill up soon.
         if bytes.len() < bytes.capacity() / 4 {
             self.shrink_to_fit();
         }
     }
 
-    /// Whether the table has room for more than four times as many keys as there are.
+    /// Whether less than a quarter of the hash table's capacity is used.
     pub(crate) fn is_table_oversized(&self) -> bool {
         self.newest.len() < self.newest.capacity() / 4
     }
 
-    /// Give back all memory that is not used.
+    /// Releases all spare capacity.
     pub(crate) fn shrink_to_fit(&mut self) {
         self.bytes.shrink_to_fit();
         self.slots.shrink_to_fit();
         self.shrink_keys_to_fit();
     }
 
-    /// Give back the memory of the table that is not used.
+    /// Releases the spare capacity of the hash table.
     pub(crate) fn shrink_keys_to_fit(&mut self) {
         self.newest.shrink_to_fit(|held| Row::spread(held.hash));
     }

@@ -1,16 +1,16 @@
-//! The dead entries of a large log: those that a compaction removes.
+//! A bit set of entry positions, which tracks the entries that a compaction can remove.
 
 use alloc::vec::Vec;
 
 use crate::read_count;
 
-/// A set of positions. It takes one bit for each entry, and finds the next position after reading
-/// hardly anything. So the work of a compaction depends only on what it removes.
+/// A set of positions, stored as a two-level bitmap. Iteration skips empty regions quickly, so the
+/// cost of a compaction depends on the number of entries that it removes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PositionSet {
     /// One bit for each position.
     bits: Vec<u64>,
-    /// One bit for each number in `bits`: whether it is not 0.
+    /// One bit per word of `bits`, set if that word is not 0.
     filled: Vec<u64>,
 }
 
@@ -42,7 +42,8 @@ fn set(bits: &mut Vec<u64>, at: usize) {
     bits[at / 64] |= 1 << (at % 64);
 }
 
-/// The positions of the bits that are set. `first` is the position of the first number.
+/// Iterates over the positions of the set bits. `first` is the index of `bits[0]` in the whole
+/// bitmap.
 fn positions(bits: &[u64], first: usize) -> impl Iterator<Item = usize> {
     bits.iter().enumerate().flat_map(move |(at, bits)| {
         read_count::add(1);
