@@ -1,7 +1,7 @@
 //! The copies that a host holds of every participant's state, its own included.
 //!
-//! [`copy`](copy::Replica) is one of them, and [`state`](state::State) is where all of them change.
-//! Readers and messages use a [`view`](view::View), which does not change.
+//! A [`Replica`](copy::Replica) is one copy. All changes go through [`State`](state::State).
+//! Readers and outgoing messages use the read-only [`View`](view::View).
 
 pub(crate) mod catch_up;
 pub(crate) mod change;

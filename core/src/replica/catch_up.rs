@@ -1,34 +1,35 @@
 //! Lets a copy catch up after it missed a compaction.
 //!
 //! The sender's copy may be compacted beyond the version of the receiver's copy. Then the receiver
-//! may hold keys that the owner has deleted, and the tombstones of these keys are gone. Starting
-//! again from nothing would be safe, but slow, and readers would see the keys disappear.
+//! may hold keys that the owner has deleted, and the tombstones of these keys are gone. Rebuilding
+//! the copy from scratch would be safe, but slow, and readers would see the keys disappear.
 //!
 //! So the sender lists the versions that it still holds (a *keep list*). The entries that the
 //! receiver holds and the sender does not are *suspects*: the owner replaced or deleted them. The
-//! receiver drops them when it has received everything that may have replaced them. It knows the
-//! greatest such version, the *horizon*.
+//! receiver drops them when it has received everything that may have replaced them. The highest
+//! version that such a replacement can have is the *horizon*.
 //!
 //! There are four rules. An exhaustive model check shows that each of them is needed.
 //!
-//! 1. A copy accepts a delta that starts at or below its max_version, if one of these holds: the
-//!    sender's gc_version is not above the copy's max_version, or the copy is already catching up
-//!    with a compaction that is at least as new, or the delta brings a keep list with which it can
-//!    begin.
-//! 2. A copy that is catching up with a compaction ignores senders that have missed it too, and
-//!    they send it nothing. They may hold replaced values whose tombstones other hosts have
-//!    removed.
-//! 3. A copy that is catching up is not sent to others, because it may contain deleted keys. There
-//!    is one exception: it tells the owner if there is a generation newer than the owner's.
-//!    Suspects are never sent, and never in keep lists.
-//! 4. A copy has caught up when all of its old entries were checked and it has reached the version
-//!    of the compaction. Then it is compacted up to there. It drops the suspects, and follows later
-//!    compactions, only when its max_version has reached the horizon as well. Until then a value
-//!    can be the newest of its key only because the entry that replaced it is missing.
+//! 1. A copy accepts a delta that starts at or below its `max_version`, if one of these holds:
+//!    * The sender's `gc_version` is not above the copy's `max_version`.
+//!    * The copy is already catching up with a compaction at least as new as the sender's.
+//!    * The delta contains a keep list that starts a catch-up.
+//! 2. A copy that is catching up with a compaction ignores senders that have also missed that
+//!    compaction, and such senders send it nothing. They may still hold outdated values whose
+//!    tombstones other hosts have removed.
+//! 3. A copy that is catching up is not sent to peers, because it may contain deleted keys. There
+//!    is one exception: if its generation is newer than the owner's, that generation is reported to
+//!    the owner. Suspects are never sent, and never appear in keep lists.
+//! 4. A copy has caught up when all of its old entries have been checked against keep lists, and it
+//!    has reached the version of the compaction. It then counts as compacted up to that version. It
+//!    drops the suspects, and applies later compactions, only when its `max_version` has also
+//!    reached the horizon. Until then, a value may look current only because the entry that
+//!    replaced it has not arrived.
 //!
-//! A copy that is full drops its suspects as soon as all of its old entries were checked, because
-//! it must not refuse updates for the sake of old values. Readers then miss these keys until the
-//! copy has caught up.
+//! A copy that has reached a limit drops its suspects as soon as all of its old entries were
+//! checked, because outdated values must not crowd out new updates. Readers then miss these keys
+//! until the copy has caught up.
 
 use alloc::vec::Vec;
 
@@ -43,8 +44,9 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::entry::{Entry, Op};
 use crate::wire::keep::{CatchUp, KeepList};
 
-/// Whether a copy accepts a delta (rules 1 and 2), and what it has to catch up with afterwards. The
-/// copy has reached `max_version` and is already catching up with `catch_up`.
+/// Applies rules 1 and 2 to a delta, for a copy with the given `max_version` and `catch_up` state.
+/// Returns `None` if the delta must be skipped, and otherwise `Some` of the copy's new catch-up
+/// state. `has_left` is whether the delta contains a `Leave`.
 pub(crate) fn accept(
     section: &ParticipantDelta<'_>,
     max_version: u64,
@@ -70,14 +72,15 @@ pub(crate) fn accept(
 }
 
 impl Replica {
-    /// Set how far the copy has caught up.
+    /// Sets the progress of the catch-up. `None` ends the catch-up.
     pub(crate) fn set_catch_up(&mut self, catch_up: Option<CatchUp>) {
         if catch_up.is_some() || self.extras.missed.is_some() {
             self.extras.change(|extras| extras.missed.get_or_insert_default().catch_up = catch_up);
         }
     }
 
-    /// Whether a keep list continues the check of this copy's entries where it stopped.
+    /// Returns whether `keep` belongs to this copy's current catch-up, and extends the checked
+    /// range without a gap.
     pub(crate) fn is_continued_by(&self, keep: &KeepList<'_>) -> bool {
         self.catch_up().is_some_and(|mine| {
             let theirs = keep.catch_up;
@@ -87,7 +90,7 @@ impl Replica {
         })
     }
 
-    /// Compare the copy's entries with a keep list. Those that are not in it become suspects.
+    /// Compares the copy's entries with a keep list. Those that are not in it become suspects.
     pub(crate) fn apply_keep_list(&mut self, keep: &KeepList<'_>) {
         if !self.is_continued_by(keep) {
             return;
@@ -98,7 +101,7 @@ impl Replica {
                 &mut **extras.missed.get_or_insert_default();
             let mut kept = keep.versions().peekable();
             let mut entries = log.after(keep.catch_up.checked_to);
-            // All entries since the last one that is in the list.
+            // The current run of suspects, as (first version, last version).
             let mut range: Option<(u64, u64)> = None;
             while let Some(held) = entries.next().filter(|held| held.version <= keep.end) {
                 while kept.next_if(|kept| *kept < held.version).is_some() {}
@@ -119,8 +122,8 @@ impl Replica {
         });
     }
 
-    /// End the catch-up, drop the suspects and compact the log, as far as rule 4 allows. `before`
-    /// is the version of the copy before this delta.
+    /// Ends the catch-up, drops the suspects and compacts the log, as far as rule 4 allows.
+    /// `before` is the version of the copy before the delta that was just applied.
     pub(crate) fn finish_catch_up(&mut self, before: u64, hasher: &KeyHasher) {
         if let Some(CatchUp { compacted_to, checked_to, check_until }) = self.catch_up()
             && checked_to >= check_until
@@ -141,11 +144,11 @@ impl Replica {
         }
     }
 
-    /// Remove the suspects from the log, if all old entries were checked. `before` is the version
-    /// of the copy before this delta.
+    /// Removes the suspects from the log, if all old entries were checked. `before` is the version
+    /// of the copy before the current delta.
     ///
-    /// This reads the whole log. Without the condition, a peer could make the host do so for each
-    /// suspect.
+    /// Removal reads the whole log. Waiting for the end of the check keeps a peer from triggering
+    /// one full scan per suspect.
     pub(crate) fn drop_suspects(&mut self, before: u64, hasher: &KeyHasher) {
         let Some(missed) = self.extras.missed.as_ref() else {
             return;
@@ -161,7 +164,8 @@ impl Replica {
             entry.ops().any(is_newest)
         };
         let mut dropped = self.log.after(0).filter(|entry| suspects.contains(entry.version));
-        // Readers see these keys vanish now, and nobody knows the versions of the deletes.
+        // Dropping the newest entry of a key deletes the key without a tombstone, so the change
+        // feed has no delete to report.
         let has_visible = dropped.any(|entry| is_visible(&entry));
         self.log.retain(hasher, |entry| !suspects.contains(entry.version));
         self.extras.change(|extras| {
@@ -170,12 +174,13 @@ impl Replica {
             }
         });
         if has_visible {
-            // A reader may have seen these keys when the copy was still at version `before`.
+            // Report the whole map again to every reader that may have seen these keys, including
+            // readers at version `before`.
             self.forget_deletes(self.max_version.max(before + 1));
         }
     }
 
-    /// The entries above `version` that may be sent to others.
+    /// Iterates over the entries above `version`, except for suspects, which are never sent.
     pub(crate) fn sendable_after(&self, version: u64) -> Sendable<'_> {
         let suspects = self.extras.missed.as_ref().map(|missed| &missed.suspects);
         let suspects = suspects.filter(|suspects| !suspects.is_empty());
@@ -183,7 +188,7 @@ impl Replica {
     }
 }
 
-/// Iterator over the entries of a log that may be sent to others: all but the suspects.
+/// Iterator over the entries of a log that may be sent to peers: all but the suspects.
 #[derive(Clone, Debug)]
 pub(crate) struct Sendable<'a> {
     after: After<'a>,
@@ -191,7 +196,7 @@ pub(crate) struct Sendable<'a> {
 }
 
 impl<'a> Sendable<'a> {
-    /// The first entry. The iterator stays where it is.
+    /// Returns the next entry without advancing the iterator.
     pub(crate) fn first(&self) -> Option<Entry<'a>> {
         self.clone().next()
     }
@@ -206,7 +211,7 @@ impl<'a> Sendable<'a> {
         self.after.len()
     }
 
-    /// The first entries that fit into `room`.
+    /// Measures the longest prefix of the remaining entries that fits into `quota`.
     pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.suspects {
             None => self.after.prefix(quota),
@@ -214,7 +219,7 @@ impl<'a> Sendable<'a> {
         }
     }
 
-    /// Append the first entries to `out`, `len` bytes in total.
+    /// Appends the next `len` bytes of entries to `out`. `len` must end at an entry boundary.
     pub(crate) fn copy(&self, len: usize, out: &mut Vec<u8>) {
         if self.suspects.is_none() {
             return self.after.copy(len, out);

@@ -1,5 +1,5 @@
-//! One change of the host's own participant. The same code applies it when it is new and when it is
-//! read from a file.
+//! Changes of the host's own participant. Live writes and recovery from a file apply them with the
+//! same code.
 
 use alloc::sync::Arc;
 
@@ -16,17 +16,18 @@ pub(crate) enum OwnChange<'a> {
     Entry(Entry<'a>),
     /// The value with this version got a deadline.
     Deadline { version: u64, deadline: u64 },
-    /// The participant took a generation, left or came back. If it left, `farewell` is the entry
-    /// that says so.
+    /// The participant's generation or status changed. If it left, `leave_entry` is its `Leave`
+    /// entry.
     Membership { generation: u64, status: Status, leave_entry: Option<Entry<'a>> },
     /// The clock was set for the first time.
     Start { now_ms: u64, wall_ms: u64 },
-    /// The participant took another id and a newer generation.
+    /// The participant switched to another id and a newer generation.
     Rename { id: &'a [u8], generation: u64 },
 }
 
 impl OwnChange<'_> {
-    /// Whether this change can come next. A damaged file may contain changes that cannot.
+    /// Returns whether this change is valid for the state `own`. A corrupt file may contain invalid
+    /// changes.
     pub(crate) fn can_follow(&self, own: &Replica) -> bool {
         match self {
             OwnChange::Deadline { version, .. } => (1..=own.max_version).contains(version),
@@ -46,8 +47,8 @@ impl OwnChange<'_> {
         }
     }
 
-    /// Apply the change to the participant. Its deadlines must have been changed before, by
-    /// [`apply_to_expiry`](OwnChange::apply_to_expiry).
+    /// Applies the change to `own`. Call [`apply_to_expiry`](OwnChange::apply_to_expiry) first,
+    /// because it needs the state before the change.
     pub(crate) fn apply(&self, own: &mut Replica, settings: Settings<'_>) {
         match self {
             OwnChange::Entry(entry) => append(own, entry, settings),
@@ -71,7 +72,7 @@ impl OwnChange<'_> {
         }
     }
 
-    /// Apply the change to the deadlines of the participant's values.
+    /// Applies the change to the deadlines of the participant's values.
     pub(crate) fn apply_to_expiry(
         &self,
         expiry: &mut Arc<Expiry>,
@@ -98,7 +99,7 @@ impl OwnChange<'_> {
     }
 }
 
-/// Append an entry to the participant's map.
+/// Appends an entry to the participant's map.
 #[inline(always)]
 pub(crate) fn append(own: &mut Replica, entry: &Entry<'_>, settings: Settings<'_>) {
     own.log.append(entry, settings.config.state.history, settings.hasher);
@@ -109,7 +110,7 @@ pub(crate) fn append(own: &mut Replica, entry: &Entry<'_>, settings: Settings<'_
     }
 }
 
-/// Cancel the deadlines of the values that a new entry replaces.
+/// Cancels the deadlines of the values that a new entry replaces.
 #[inline(always)]
 pub(crate) fn cancel_deadlines(
     expiry: &mut Arc<Expiry>,

@@ -1,42 +1,42 @@
-//! The host's clock. The program sets it, and it never goes back.
+//! The host's monotonic clock, derived from the wall-clock times that the program supplies.
 
 use crate::wire::bounds::MAX_GENERATION;
 
-/// The latest time to which a program can set the clock: about 8,900 years after 1970. The clock
-/// can still go on from there.
+/// The maximum wall-clock time, about 8,900 years after 1970. Later times are clamped, which leaves
+/// headroom for the monotonic time.
 const MAX_WALL_MS: u64 = 1 << 48;
 
 /// The host's clock, in milliseconds since 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Clock {
-    /// The time that the host uses. It never goes back.
+    /// The monotonic time. It never decreases.
     pub(crate) now_ms: u64,
-    /// The time that the program has set last.
+    /// The wall-clock time of the most recent tick. It can jump backwards.
     pub(crate) wall_ms: u64,
-    /// The latest time that the program has ever set.
+    /// The highest wall-clock time of any tick so far.
     pub(crate) latest_ms: u64,
-    /// The time by which the clock advanced when it was last set.
+    /// The amount by which the most recent tick advanced `now_ms`.
     pub(crate) step_ms: u64,
 }
 
 impl Clock {
-    /// A clock that was set for the first time.
+    /// Creates the clock at the first tick.
     pub(crate) const fn first(now_ms: u64) -> Self {
         Clock { now_ms, wall_ms: now_ms, latest_ms: now_ms, step_ms: 0 }
     }
 
-    /// The clock after the program has set it to `told_ms`. If the program's clock was set back,
-    /// the host's clock continues from where it was.
+    /// Returns the clock after a tick at `wall_ms`. If the wall clock was set back, the monotonic
+    /// time continues from its previous value.
     pub(crate) fn advance(before: Option<Clock>, wall_ms: u64) -> Self {
         let wall_ms = wall_ms.min(MAX_WALL_MS);
         let Some(Clock { now_ms: before_ms, wall_ms: last_ms, latest_ms, .. }) = before else {
             return Clock::first(wall_ms);
         };
-        // If the program's clock was set back and is now past its latest time again, only the time
-        // since then counts. The rest has counted already.
+        // If the wall clock was set back and now passes its high-water mark, count only the time
+        // above that mark. The time below it was counted before.
         let since = if last_ms < latest_ms && wall_ms >= latest_ms { latest_ms } else { last_ms };
         let now_ms = before_ms.saturating_add(wall_ms.saturating_sub(since));
-        // Durations must fit into messages.
+        // Clamp the time, so that durations derived from it fit into a varint.
         let now_ms = now_ms.min(MAX_GENERATION);
         let (latest_ms, step_ms) = (latest_ms.max(wall_ms), now_ms - before_ms);
         Clock { now_ms, wall_ms, latest_ms, step_ms }

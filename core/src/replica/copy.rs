@@ -16,20 +16,20 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
 
-/// The approximate size of a copy in bytes, without its entries: the copy itself, and its places in
-/// the table, in the journal and among the peers. This size counts towards `state_bytes`, so a peer
-/// that invents ids cannot take more memory than that.
+/// The approximate memory of a copy without its entries, in bytes: the struct, and its records in
+/// the table, the journal and the list of peers. It counts towards `state_bytes`, so a peer cannot
+/// bypass that limit with many empty participants.
 pub(crate) const COPY_COST: usize = 220;
 
 /// The approximate size of a stored copy in bytes, without its id and its entries.
 const COPY_LEN: usize = 24;
 
-/// The size of a copy, or of many copies.
+/// The size of one or more copies, in memory and on disk.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Cost {
     /// The bytes that count towards `state_bytes`.
     pub(crate) memory: usize,
-    /// The bytes in a store.
+    /// The approximate number of bytes in a checkpoint.
     pub(crate) stored: usize,
 }
 
@@ -54,7 +54,7 @@ pub(crate) struct Settings<'a> {
     pub(crate) hasher: &'a KeyHasher,
 }
 
-/// One copy of a participant's state. A clone shares a large log.
+/// One copy of a participant's state. A large log is copy-on-write, so cloning is cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
     pub(crate) id: Id,
@@ -66,12 +66,12 @@ pub(crate) struct Replica {
     pub(crate) max_version: u64,
     /// The copy is compacted up to this version, so it has no tombstones up to here.
     pub(crate) gc_version: u64,
-    /// The greatest version that this host knows of. Updates that replace entries of this copy may
-    /// exist up to this version.
+    /// The highest version that the owner is known to have reached. While `max_version` is below
+    /// it, entries of this copy may have been replaced by updates that have not arrived yet.
     pub(crate) horizon: u64,
     pub(crate) log: Log,
     pub(crate) extras: LazyExtras,
-    /// The place of the copy's last record in the journal.
+    /// The journal position of the copy's latest record.
     pub(crate) changed_at: u64,
 }
 
@@ -101,47 +101,48 @@ impl Replica {
         (self.generation, version)
     }
 
-    /// The numbers that the copy adds to a sketch. A participant that has not written adds nothing,
-    /// because hosts do not tell each other about it.
+    /// The (generation, version) that the copy contributes to a sketch. A participant that has
+    /// never written contributes (0, 0), because it is not gossiped.
     pub(crate) const fn numbers(&self) -> Numbers {
         let (generation, version) = self.reached();
         if version == 0 { (0, 0) } else { (generation, version) }
     }
 
-    /// The progress of the copy in catching up, if it missed a compaction.
+    /// The progress of the catch-up after a missed compaction, if one is running.
     pub(crate) fn catch_up(&self) -> Option<CatchUp> {
         self.extras.missed.as_ref()?.catch_up
     }
 
-    /// Whether the copy has to catch up, or holds a part of its next update.
+    /// Whether the copy is catching up, or has a partly received update.
     pub(crate) fn is_unfinished(&self) -> bool {
         self.extras.partial.is_some() || self.catch_up().is_some()
     }
 
-    /// The checksum of the map. 0: it is not known, or the copy can lack values.
+    /// The checksum of the map, or 0 if it is not tracked or the copy may be incomplete.
     pub(crate) fn checksum(&self) -> u32 {
         let is_complete = self.extras.missed.is_none() && self.horizon <= self.max_version;
         self.log.checksum().filter(|_| is_complete).map_or(0, |checksum| checksum.0)
     }
 
-    /// Whether the participant is present and its copy consists of nothing but entries.
+    /// Whether this is the ordinary case: a present participant (not a shared key), with no
+    /// catch-up and no suspects.
     pub(crate) fn is_plain(&self) -> bool {
         self.status == Status::Present && self.extras.missed.is_none() && !self.is_shared
     }
 
-    /// The first generation that had this map. Since then, there were only further changes.
+    /// The oldest generation that the current map continues without a reset. Readers that last saw
+    /// that generation or a later one need no `Replace`.
     pub(crate) fn first_generation(&self) -> u64 {
         self.extras.first_generation.unwrap_or(self.generation)
     }
 
-    /// Begin a newer generation with an empty copy.
+    /// Resets the copy to an empty map in a newer generation.
     pub(crate) fn restart(&mut self, generation: u64) {
         let id = core::mem::take(&mut self.id);
         *self = Replica { id, changed_at: self.changed_at, ..Replica::new(&[], generation) };
     }
 
-    /// Record that the log now goes up to `version`. The pieces of an update up to there are no
-    /// longer needed.
+    /// Sets `max_version`, and drops a partly received update that this makes obsolete.
     pub(crate) fn advance_to(&mut self, version: u64) {
         self.max_version = version;
         if self.extras.partial.as_ref().is_some_and(|partial| partial.version() <= version) {
@@ -149,7 +150,7 @@ impl Replica {
         }
     }
 
-    /// Record that the participant left or was evicted. Its generation and version are kept, and
+    /// Records that the participant left or was evicted. Its generation and version are kept, and
     /// everything else is dropped.
     pub(crate) fn depart(&mut self, status: Status) {
         self.status = status;
@@ -159,15 +160,15 @@ impl Replica {
         self.extras = LazyExtras::default();
     }
 
-    /// Record that the owner compacted up to `up_to`. The copy does the same when it has everything
-    /// that came before the compaction.
+    /// Records that the owner compacted up to `up_to`. The copy is compacted later, once it has
+    /// received all entries before the compaction.
     pub(crate) fn schedule_compaction(&mut self, up_to: u64) {
         if up_to > self.gc_version.max(self.extras.compact_to) {
             self.extras.change(|extras| extras.compact_to = up_to);
         }
     }
 
-    /// Record that the log has no tombstones up to `up_to` any more.
+    /// Raises `gc_version` to `up_to`, and clears a scheduled compaction that this covers.
     pub(crate) fn mark_compacted(&mut self, up_to: u64) {
         self.gc_version = self.gc_version.max(up_to);
         if self.extras.compact_to <= self.gc_version {
@@ -175,14 +176,15 @@ impl Replica {
         }
     }
 
-    /// Compact the log as its owner did.
+    /// Compacts the log up to version `up_to`.
     pub(crate) fn compact(&mut self, up_to: u64, hasher: &KeyHasher) {
         self.mark_compacted(up_to);
         let deleted = self.log.compact(self.gc_version, hasher);
         self.forget_deletes(deleted);
     }
 
-    /// Record that the log no longer shows all deletes up to `up_to`.
+    /// Records that tombstones up to version `up_to` are gone. Readers that are behind that version
+    /// get the whole map again.
     pub(crate) fn forget_deletes(&mut self, up_to: u64) {
         if up_to > self.extras.forgotten_deletes {
             self.extras.change(|extras| extras.forgotten_deletes = up_to);
@@ -192,17 +194,17 @@ impl Replica {
     /// The size of the copy.
     pub(crate) fn cost(&self) -> Cost {
         let stored = COPY_LEN + self.id.len() + self.log.len();
-        // A host without room must remember deletes all the same. Otherwise it would receive them
-        // again and again.
+        // Deleted shared keys do not count towards `state_bytes`. A full host must still accept
+        // them, or peers would resend them forever.
         if self.shared().is_some_and(|shared| shared.value.is_none()) {
             return Cost { memory: 0, stored };
         }
         Cost { memory: COPY_COST + self.id.len() + self.log.memory(), stored }
     }
 
-    /// Refuse an entry for which the copy has no room. `room` is the number of bytes that all
-    /// copies together may still take. `besides` is the number of bytes that this participant takes
-    /// besides its entries.
+    /// Checks that appending `entry` stays within the limits. `state_free` is the unused part of
+    /// `state_bytes`. `overhead` is memory outside of the log that counts towards
+    /// `participant_bytes`.
     ///
     /// Entries that make the copy smaller are always accepted: a `Leave`, a compaction, and
     /// tombstones of keys that have a value. Otherwise a full copy could never be emptied.
@@ -229,7 +231,8 @@ impl Replica {
         self.check_limits_exactly(entry, values, settings, state_free, overhead)
     }
 
-    /// Check the limits exactly. Near a limit, it matters which older entries the new one replaces.
+    /// The slow path of `check_limits`, used near a limit. It accounts for the older entries that
+    /// `entry` replaces.
     #[cold]
     fn check_limits_exactly(
         &self,
@@ -272,7 +275,7 @@ impl Replica {
 mod tests {
     use super::*;
 
-    /// There can be very many participants with very few updates.
+    /// The size of the struct dominates memory use when many participants have few updates each.
     #[cfg(target_pointer_width = "64")]
     #[test]
     fn a_copy_is_small() {

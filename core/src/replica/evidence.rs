@@ -1,15 +1,15 @@
-//! The evidence that a participant is alive, by the host's own clock.
+//! Signs of life of a participant. All times are by this host's clock.
 
-/// The times at which a participant was known to be alive, in its present generation.
+/// The times at which a participant was known to be alive, in its current generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Evidence {
-    /// The time at which this host began to wait for evidence.
+    /// The time at which this host started to wait for evidence.
     pub(crate) since: u64,
     /// The last time at which the participant was known to be alive.
     pub(crate) heard_at: Option<u64>,
-    /// The last time at which the participant's version was known too, and that version.
+    /// The latest sign of life that included the participant's version, as (time, version).
     pub(crate) seen: Option<(u64, u64)>,
-    /// The last time at which this host's copy was known to be complete.
+    /// The last time at which this host's copy was known to be complete, not counting `seen`.
     complete_at: Option<u64>,
 }
 
@@ -18,8 +18,8 @@ impl Evidence {
         Evidence { since: now, heard_at: None, seen: None, complete_at: None }
     }
 
-    /// Record that the participant was alive at the time `at`. `version` is the version that it had
-    /// reached then, if that is known. `reached` is the version of this host's copy.
+    /// Records that the participant was alive at the time `at`. `version` is the version that it
+    /// had reached then, if that is known. `reached` is the version of this host's copy.
     pub(crate) fn add(&mut self, at: u64, version: Option<u64>, reached: u64) {
         self.heard_at = self.heard_at.max(Some(at));
         if let Some(version) = version
@@ -30,7 +30,8 @@ impl Evidence {
         }
     }
 
-    /// The last time at which the copy, which has reached `reached`, was known to be complete.
+    /// Returns the last time at which the copy was known to be complete. `reached` is the copy's
+    /// current version.
     pub(crate) fn complete_at(&self, reached: u64) -> Option<u64> {
         let seen = self.seen.filter(|(_, version)| *version <= reached);
         self.complete_at.max(seen.map(|(at, _)| at))

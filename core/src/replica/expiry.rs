@@ -11,8 +11,8 @@ use crate::wire::varint;
 /// The approximate size of a deadline in memory, in bytes.
 const DEADLINE_BYTES: usize = 64;
 
-/// The deadlines of the host's own updates, by the host's clock. Before the clock is set for the
-/// first time, they are durations.
+/// The times at which the host's own values expire, by the host's clock. Before the first tick, the
+/// stored numbers are TTLs instead of absolute times.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Expiry {
     by_version: BTreeMap<u64, u64>,
@@ -20,40 +20,39 @@ pub(crate) struct Expiry {
 }
 
 impl Expiry {
-    /// Set the deadline of the update with the given version.
+    /// Sets the deadline of the update with the given version.
     pub(crate) fn insert(&mut self, version: u64, deadline: u64) {
         self.cancel(version);
         self.by_version.insert(version, deadline);
         self.by_deadline.insert((deadline, version));
     }
 
-    /// Remove the deadline of an update that was replaced.
+    /// Removes the deadline of an update that was replaced.
     pub(crate) fn cancel(&mut self, version: u64) {
         if let Some(deadline) = self.by_version.remove(&version) {
             self.by_deadline.remove(&(deadline, version));
         }
     }
 
-    /// The version of an update whose deadline has passed.
+    /// Returns the version of an update whose deadline has passed.
     pub(crate) fn due(&self, now: u64) -> Option<u64> {
         let (deadline, version) = *self.by_deadline.first()?;
         (deadline <= now).then_some(version)
     }
 
-    /// Turn the durations into deadlines. They count from `now`, when the clock was set for the
-    /// first time.
+    /// Converts the stored TTLs to absolute deadlines at the first tick, whose time is `now`.
     pub(crate) fn start(&mut self, now: u64) {
         for (version, ttl) in core::mem::take(self).by_version {
             self.insert(version, now.saturating_add(ttl));
         }
     }
 
-    /// Whether the update with the given version has a deadline.
+    /// Returns whether the update with the given version has a deadline.
     pub(crate) fn has(&self, version: u64) -> bool {
         self.by_version.contains_key(&version)
     }
 
-    /// The memory that the deadlines take, in bytes.
+    /// The approximate memory use of the deadlines, in bytes.
     pub(crate) fn memory(&self) -> usize {
         DEADLINE_BYTES * self.by_version.len()
     }
@@ -62,12 +61,12 @@ impl Expiry {
         self.by_version.is_empty()
     }
 
-    /// The deadlines of all updates above `version`, as (version, deadline).
+    /// Returns the deadlines of all updates above `version`, as (version, deadline).
     pub(crate) fn above(&self, version: u64) -> Vec<(u64, u64)> {
         self.by_version.range(version + 1..).map(|(version, at)| (*version, *at)).collect()
     }
 
-    /// Append `<count> (<version> <deadline (Varint)>)*`, in ascending order of the versions.
+    /// Appends `<count> (<version> <deadline (Varint)>)*`, in ascending order of the versions.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.by_version.len() as u64);
         for (version, deadline) in &self.by_version {
@@ -76,14 +75,14 @@ impl Expiry {
         }
     }
 
-    /// Read the deadlines that [`put`](Expiry::put) wrote. A version above `max_version` is
+    /// Reads the deadlines that [`put`](Expiry::put) wrote. A version above `max_version` is
     /// refused.
     pub(crate) fn read(reader: &mut Reader<'_>, max_version: u64) -> Result<Self, Error> {
         let (mut expiry, mut last) = (Expiry::default(), 0);
         for _ in 0..reader.varint()? {
             let (version, deadline) = (reader.version()?, reader.varint()?);
             if version <= last || version > max_version {
-                return Err(Error::Malformed("a deadline without an update"));
+                return Err(Error::Malformed("a stored deadline has an invalid version"));
             }
             last = version;
             expiry.insert(version, deadline);

@@ -1,5 +1,5 @@
-//! The parts that only a few copies have. They are kept behind one pointer, because there can be
-//! very many copies.
+//! The optional fields of a copy. They share one lazy allocation, which keeps each of the very many
+//! copies small.
 
 use alloc::boxed::Box;
 use alloc::sync::Arc;
@@ -11,34 +11,37 @@ use crate::replica::member_state::MemberState;
 use crate::replica::suspects::Suspects;
 use crate::wire::keep::CatchUp;
 
-/// A pointer to the rare parts, or nothing. Read them as [`Parts`].
+/// [`Extras`] that are allocated only while a field differs from its default. Dereferences to the
+/// defaults otherwise.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct LazyExtras(Option<Box<Extras>>);
 
-/// The rare parts of a copy.
+/// The optional fields of a copy.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extras {
-    /// The copy missed a compaction, and has not caught up yet.
+    /// Set while the copy recovers from a missed compaction.
     pub(crate) missed: Option<Box<MissedCompaction>>,
-    /// The owner compacted up to this version, and the copy has not followed yet. 0: it has.
+    /// The version up to which a pending compaction will compact this copy, or 0 if none is
+    /// pending.
     pub(crate) compact_to: u64,
-    /// The greatest version of the deletes that the log has forgotten. A reader of changes that
-    /// stopped before it gets all keys again.
+    /// The highest version of a delete whose tombstone is gone. A reader that is behind this
+    /// version gets the whole map again.
     pub(crate) forgotten_deletes: u64,
-    /// The first pieces of the next update.
+    /// The next update, if only some of its fragments have arrived.
     pub(crate) partial: Option<Arc<PartialUpdate>>,
     /// The evidence that the participant is alive. Only hosts with a clock have it.
     pub(crate) evidence: Option<Evidence>,
     /// See [`Replica::first_generation`](super::copy::Replica::first_generation).
     pub(crate) first_generation: Option<u64>,
-    /// Whether the participant is alive, as the program has said.
+    /// The liveness of the participant, as set by `Host::mark`.
     pub(crate) member_state: MemberState,
 }
 
 /// The work that is left for a copy that missed a compaction.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct MissedCompaction {
-    /// The progress of the copy. `None`: all of its old entries were checked.
+    /// The progress of the catch-up. `None` once it has ended, and only the suspects remain to be
+    /// dropped.
     pub(crate) catch_up: Option<CatchUp>,
     /// The entries that the owner may have deleted.
     pub(crate) suspects: Suspects,
@@ -55,7 +58,8 @@ static EMPTY: Extras = Extras {
 };
 
 impl LazyExtras {
-    /// Change the parts. If no part is left, they take no memory.
+    /// Calls `change` on the fields, allocating them if needed. Frees them afterwards if all have
+    /// their default values.
     pub(crate) fn change<R>(&mut self, change: impl FnOnce(&mut Extras) -> R) -> R {
         let extras = self.0.get_or_insert_default();
         let result = change(extras);
@@ -65,7 +69,8 @@ impl LazyExtras {
         result
     }
 
-    /// Remove some parts, if there are any.
+    /// Like [`change`](LazyExtras::change), for a closure that only resets fields. Does nothing if
+    /// the fields are not allocated.
     pub(crate) fn clear(&mut self, clear: impl FnOnce(&mut Extras)) {
         if self.0.is_some() {
             self.change(clear);

@@ -1,9 +1,9 @@
-//! The former copies of participants that another host has evicted.
+//! A grace period that hides an eviction from readers while the participant may still return.
 //!
-//! If the participant is alive, it soon comes back in a new generation. So if a host has heard of
-//! the participant a short time ago, it keeps the former copy for a minute, and readers see that
-//! copy. Messages are not made from it. If the participant comes back with the same map, readers of
-//! changes are not told anything.
+//! A live participant that is evicted soon returns in a new generation. So a host with a recent
+//! sign of life from it keeps the *former copy* for a minute, and shows that copy to readers. The
+//! former copy is never sent to peers. If the participant returns with the same map, the change
+//! feed reports nothing.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -16,11 +16,11 @@ use crate::replica::state::State;
 use crate::replica::status::Status;
 use crate::wire::short::ShortId;
 
-/// After so much silence, a participant is gone.
+/// The time without a sign of life after which a process is presumed dead.
 pub(crate) const SILENCE_MS: u64 = 60_000;
 
 impl State {
-    /// Follow the eviction of a participant by another host. If the participant seems to be alive,
+    /// Applies an eviction received from another host. If the participant seems to be alive,
     /// readers see the eviction only after a minute.
     pub(crate) fn follow_eviction(&mut self, id: &[u8], generation: u64) {
         let short = self.short(id);
@@ -39,17 +39,18 @@ impl State {
         }
     }
 
-    /// Whether a participant can be alive although another host evicts it. After half of the
-    /// silence that leads to an eviction, it is probably gone.
+    /// Returns whether an evicted participant is probably still alive: its last sign of life is
+    /// more recent than half of `evict_after`, or 30 seconds without that option.
     fn seems_alive(&self, short: ShortId, shown: &Replica) -> bool {
         let threshold = self.config.evict_after.map_or(SILENCE_MS, millis) / 2;
         let heard_at = shown.extras.evidence.as_ref().and_then(|evidence| evidence.heard_at);
         let age = self.now_ms().zip(heard_at).map(|(now, at)| now.saturating_sub(at));
-        // Between two evictions, an evicted participant cannot be heard of.
+        // Signs of life are not recorded for an evicted participant. So if it is evicted again
+        // during its grace period, assume that it is still alive.
         self.former.contains_key(&short) || age.is_some_and(|age| age < threshold)
     }
 
-    /// Show the evictions of all participants that have not come back in time.
+    /// Ends all grace periods that have expired, so that readers see the evictions.
     pub(crate) fn show_evictions(&mut self, now_ms: u64) {
         let former = self.former.iter();
         let due = former.filter(|(_, (until, _))| *until <= now_ms).map(|(short, _)| *short);
@@ -58,16 +59,16 @@ impl State {
         }
     }
 
-    /// Show the eviction of a participant at once.
+    /// Ends a participant's grace period, if any, so that readers see its eviction.
     pub(crate) fn show_eviction(&mut self, short: ShortId) {
         if self.former.contains_key(&short) {
-            // The journal records what readers have seen until now.
+            // An empty change adds a journal record, so that the change feed reports the eviction.
             self.change(short, |_, _, _| {});
             self.forget_former(short);
         }
     }
 
-    /// Remove the former copy of a participant, if there is one.
+    /// Removes the former copy of a participant, if there is one.
     pub(super) fn forget_former(&mut self, short: ShortId) -> Option<Replica> {
         self.former.get(&short)?;
         let (_, former) = Arc::make_mut(&mut self.view_mut().former).remove(&short)?;
@@ -75,7 +76,8 @@ impl State {
         Some(former)
     }
 
-    /// If a participant that was evicted has come back with its whole map, readers see that map.
+    /// Ends the grace period if the evicted participant has returned and its new copy is complete.
+    /// Readers then see the new copy.
     pub(super) fn handle_return(&mut self, short: ShortId) {
         let is_back =
             |copy: &Replica| copy.status != Status::Evicted && copy.max_version >= copy.horizon;
@@ -88,14 +90,14 @@ impl State {
             self.change(short, |copy, _, _| {
                 copy.extras
                     .change(|extras| extras.first_generation = Some(former.first_generation()));
-                // Readers that have not seen the whole former copy are sent everything again.
+                // Readers that had not reached the end of the former copy get the whole map again.
                 copy.forget_deletes(former.max_version);
             });
         }
     }
 }
 
-/// Whether a copy differs from the former one only by later changes.
+/// Returns whether a copy differs from the former one only by later changes.
 fn continues(copy: &Replica, former: &Replica, hasher: &KeyHasher) -> bool {
     let last = former.max_version;
     let has = |copy: &Replica, update: &Update<'_>| {

@@ -1,4 +1,4 @@
-//! Puts together updates that arrive in pieces.
+//! Reassembly of large updates that arrive in fragments.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -8,36 +8,37 @@ use crate::wire::delta::Piece;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 
-/// After this many pieces of other updates in a row, the host gives up the unfinished update. No
-/// peer seems to have it any more.
+/// A partial update may be discarded after this many consecutive fragments of other updates of the
+/// same participant. Peers have then probably replaced it.
 const MAX_UNRELATED_FRAGMENTS: u8 = 8;
 
-/// The approximate size of an unfinished update in memory, without its bytes.
+/// The approximate memory overhead of a partial update, in bytes.
 pub(crate) const PARTIAL_UPDATE_COST: usize = 200;
 
-/// The first bytes of a participant's next update.
+/// The bytes received so far of a participant's next update.
 #[derive(Clone, Debug)]
 pub(crate) struct PartialUpdate {
     version: u64,
     total: u64,
     bytes: Vec<u8>,
-    /// The number of pieces of other updates that have arrived since the last piece of this one.
+    /// The number of fragments of other updates that have arrived since the last fragment of this
+    /// one.
     unrelated: u8,
-    /// The value of `Room::refusals` when the last piece arrived. It tells how long ago that was.
+    /// The value of [`Capacity::refusals`] when the latest fragment arrived. Used to detect stalled
+    /// updates.
     touched: u64,
 }
 
-/// The result of adding a piece.
+/// The result of adding a fragment.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The piece was added.
+    /// The fragment was added.
     Added,
-    /// The piece was known already, does not follow the bytes that are held, or belongs to another
-    /// update.
+    /// The fragment is a duplicate, would leave a gap, or belongs to another update.
     Ignored,
-    /// There is no room for the piece now.
+    /// The fragment does not fit into the memory that is currently free.
     Full,
-    /// The whole update is too large.
+    /// The complete update would exceed the maximum size.
     TooLarge,
 }
 
@@ -47,7 +48,7 @@ impl PartialUpdate {
         self.version
     }
 
-    /// The number of bytes that are held.
+    /// The number of bytes received so far.
     pub(crate) fn len(&self) -> usize {
         self.bytes.len()
     }
@@ -57,29 +58,30 @@ impl PartialUpdate {
         PARTIAL_UPDATE_COST + self.bytes.len()
     }
 
-    /// The value of [`Room::refusals`] when the last piece arrived.
+    /// The value of [`Capacity::refusals`] when the latest fragment arrived.
     pub(crate) const fn touched(&self) -> u64 {
         self.touched
     }
 
-    /// The update, if all of its pieces have arrived.
+    /// The update, if all of its fragments have arrived.
     pub(crate) fn whole(&self) -> Option<&[u8]> {
         (self.bytes.len() as u64 == self.total).then_some(&self.bytes)
     }
 }
 
-/// The room for pieces.
+/// The memory limits that apply when a fragment is added.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Capacity {
-    /// The number of bytes that this participant may take for unfinished updates.
+    /// The size to which this participant's partial update may currently grow.
     pub(crate) free_bytes: u64,
-    /// The size of the largest update, in bytes.
+    /// The maximum size of a complete update.
     pub(crate) max_update_bytes: u64,
-    /// The number of pieces that this host has refused so far because there was no room.
+    /// The number of fragments that the host has refused for lack of memory. It serves as a logical
+    /// clock.
     pub(crate) refusals: u64,
 }
 
-/// Add a piece if there is room.
+/// Adds `fragment` to the partial update, or starts a new one, within the limits of `capacity`.
 pub(crate) fn add(
     partial: &mut Option<Arc<PartialUpdate>>,
     fragment: &Piece<'_>,
@@ -124,7 +126,8 @@ pub(crate) fn add(
     Outcome::Added
 }
 
-/// The entry in `bytes`. `None`: the bytes are not exactly one entry with the given version.
+/// Decodes a reassembled update. Returns `None` unless `bytes` are exactly one entry with the given
+/// version.
 pub(crate) fn entry(version: u64, bytes: &[u8]) -> Option<Entry<'_>> {
     let mut reader = Reader::new(bytes);
     let entry = Entry::read(&mut reader).ok()?;

@@ -1,13 +1,12 @@
-//! The id of a participant, as copies store it. Most ids are so short that they need no memory of
-//! their own.
+//! Compact storage for participant ids. Most ids are short enough to need no heap allocation.
 
 use alloc::boxed::Box;
 use core::ops::Deref;
 
-/// The length of the longest id that is stored in place. With this length, an `Id` takes 24 bytes.
+/// The maximum length of an inline id, chosen so that an `Id` occupies 24 bytes.
 const MAX_INLINE_LEN: usize = 22;
 
-/// An id. It can be read as bytes.
+/// A participant id, stored inline if it is short. Dereferences to its bytes.
 #[derive(Clone, Debug)]
 pub(crate) enum Id {
     Inline { len: u8, bytes: [u8; MAX_INLINE_LEN] },

@@ -1,9 +1,9 @@
 //! The journal: the order in which copies changed at this host. It lets readers continue where they
 //! stopped.
 //!
-//! A cursor is a place in the journal. When a copy changes, the journal records where the copy was
-//! before. It does so only once between two cursors. So it grows with the number of copies that
-//! readers have not seen yet, and not with the number of writes.
+//! A cursor is a position in the journal. When a copy changes, the journal records the copy's
+//! previous state, but only for the first change since a cursor was last issued. So the journal
+//! grows with the number of copies that change between reads, not with the number of writes.
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -14,15 +14,14 @@ use crate::replica::status::Status;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::short::ShortId;
 
-/// The generation, the status and the version of a copy at some moment, and whether its participant
-/// was alive.
+/// The generation, status, version and member state of a copy at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct CopyState {
     pub(crate) generation: u64,
-    /// `None`: this host did not know the participant.
+    /// `None` if this host did not know the participant.
     pub(crate) status: Option<Status>,
     pub(crate) version: u64,
-    /// `None`: readers may have seen several states.
+    /// `None` if it is unknown which of several member states the reader saw last.
     pub(crate) member_state: Option<MemberState>,
 }
 
@@ -41,13 +40,13 @@ impl CopyState {
     }
 }
 
-/// The standing of one participant's copy, in few bytes, because there can be very many records.
+/// A short id and a [`CopyState`], bit-packed because there can be very many records.
 #[derive(Clone, Copy, Debug)]
 struct Record {
     short: ShortId,
     generation: u64,
-    /// The version in the lower 60 bits, and above them two bits each for the status and for the
-    /// state of the member.
+    /// The version in bits 0 to 59, the status in bits 60 and 61, and the member state in bits 62
+    /// and 63.
     version: u64,
 }
 
@@ -75,24 +74,28 @@ impl Record {
 #[derive(Debug)]
 pub(crate) struct Journal {
     records: VecDeque<Record>,
-    /// The number of the first record. Numbers start at 1.
+    /// The position of the oldest record that is still stored. Positions start at 1.
     first: u64,
-    /// The last place for which a reader got a cursor.
+    /// The position of the most recently issued cursor.
     issued: u64,
-    /// The number of changes so far, also of those without a record of their own.
+    /// The number of changes so far, including those that needed no new record.
     changes: u64,
     max: usize,
-    /// The place of the last conflict. 0: there was none.
+    /// The position of the latest id conflict, or 0 if there was none.
     conflict: u64,
-    /// The things that this host has forgotten, each with its place in the journal.
+    /// The participants and shared keys that the host has forgotten, each with its journal
+    /// position.
     forgotten: VecDeque<(u64, Forgotten)>,
-    /// The place of the last thing that was removed from this list because the list was full.
+    /// Cursors before this position are invalid, because `forgotten` overflowed or the journal was
+    /// restarted.
     forgotten_before: u64,
-    /// The place of the newest deletion of a shared key that the host has forgotten.
+    /// The position of the newest delete of a shared key that the host has forgotten. Cursors
+    /// before it are invalid.
     forgotten_shared: u64,
 }
 
-/// Something that the host has forgotten, and that readers may still show.
+/// A participant or shared key that the host no longer stores, but whose removal must still be
+/// reported to readers.
 #[derive(Debug)]
 pub(crate) struct Forgotten {
     /// The participant, or the writer of the shared key.
@@ -101,12 +104,12 @@ pub(crate) struct Forgotten {
     pub(crate) kind: ForgottenKind,
 }
 
-/// The thing that the host has forgotten.
+/// Distinguishes a forgotten participant from a forgotten shared key.
 #[derive(Debug)]
 pub(crate) enum ForgottenKind {
-    /// A participant that left or was evicted.
+    /// A participant, with the status that it had when it was forgotten.
     Participant(Status),
-    /// This shared key, which still had a value.
+    /// A shared key that still had a value.
     Shared(Box<[u8]>),
 }
 
@@ -126,7 +129,7 @@ impl Journal {
         }
     }
 
-    /// The number of the last record.
+    /// The position of the newest record.
     pub(crate) fn end(&self) -> u64 {
         self.first + self.records.len() as u64 - 1
     }
@@ -136,8 +139,8 @@ impl Journal {
         self.changes
     }
 
-    /// Record where a copy stands, because the copy is about to change. Its last record until now
-    /// is at `changed_at`. Returns the place of its last record from now on.
+    /// Records the state `before` of a copy that is about to change, unless no cursor was issued
+    /// since the copy's latest record at `changed_at`. Returns the new value for `changed_at`.
     pub(crate) fn note(&mut self, short: ShortId, changed_at: u64, before: CopyState) -> u64 {
         self.changes += 1;
         if changed_at > self.issued {
@@ -149,8 +152,8 @@ impl Journal {
         position
     }
 
-    /// Record that another process writes under the host's id. The record belongs to the host's own
-    /// copy.
+    /// Records an id conflict as a change of the host's own copy. Arguments and result are as for
+    /// [`note`](Journal::note).
     pub(crate) fn note_conflict(
         &mut self,
         own: ShortId,
@@ -162,11 +165,12 @@ impl Journal {
         position
     }
 
-    /// Record that the host forgets something. Readers must still learn that it is gone.
+    /// Records that the host forgets a participant or shared key, so that readers still learn of
+    /// its removal.
     pub(crate) fn note_forgotten(&mut self, id: &[u8], generation: u64, kind: ForgottenKind) {
         self.changes += 1;
         let position = self.end() + 1;
-        // The empty record creates a place that no cursor has passed yet.
+        // Push a placeholder record to get a position that is after all issued cursors.
         self.push(0, CopyState::UNKNOWN);
         self.forgotten.push_back((position, Forgotten { id: id.into(), generation, kind }));
         if self.forgotten.len() > self.max
@@ -177,21 +181,22 @@ impl Journal {
         self.trim();
     }
 
-    /// Let all readers begin again.
+    /// Invalidates all cursors, so that every reader gets a `Reset`.
     pub(crate) fn restart(&mut self) {
         self.push(0, CopyState::UNKNOWN);
         self.forgotten_before = self.end();
         self.trim();
     }
 
-    /// Record that the host forgets a shared key without a value. Only readers that stopped before
-    /// `changed_at`, when the key last changed, may still show it.
+    /// Records that the host forgets a deleted or expired shared key. This invalidates the cursors
+    /// before `changed_at`, the key's last change, because their readers may have missed the
+    /// delete.
     pub(crate) fn note_forgotten_shared(&mut self, changed_at: u64) {
         self.forgotten_shared = self.forgotten_shared.max(changed_at);
     }
 
-    /// The things that were forgotten after `place`. `None`: the journal does not reach back
-    /// that far.
+    /// Iterates over the participants and shared keys forgotten after `position`. Returns `None` if
+    /// that list is no longer complete.
     pub(crate) fn forgotten_since(
         &self,
         position: u64,
@@ -216,36 +221,37 @@ impl Journal {
         }
     }
 
-    /// Whether there was a conflict after `place`.
+    /// Returns whether there was a conflict after `position`.
     pub(crate) const fn has_conflict_since(&self, position: u64) -> bool {
         self.conflict > position
     }
 
-    /// Record that a reader gets a cursor for the end of the journal. Returns that place.
+    /// Records that a reader gets a cursor for the end of the journal. Returns that position.
     pub(crate) fn issue(&mut self) -> u64 {
         self.issued = self.end();
         self.issued
     }
 
-    /// Whether the journal still has all records after `place`.
+    /// Returns whether the journal still has all records after `position`.
     pub(crate) const fn reaches(&self, position: u64) -> bool {
         self.first <= position + 1
     }
 
-    /// All copies that have changed after `place`, and where each of them stood at `place`.
+    /// Returns the copies that changed after `position`, each with the state that it had at
+    /// `position`.
     pub(crate) fn since(&self, position: u64) -> BTreeMap<ShortId, CopyState> {
         let skip = usize::try_from((position + 1).saturating_sub(self.first)).unwrap_or(usize::MAX);
         let mut changed = BTreeMap::new();
         for record in self.records.iter().skip(skip) {
             let before = record.copy_state();
             let first = changed.entry(record.short).or_insert(before);
-            // The host had forgotten the participant in between, so readers are told that it was
-            // gone.
+            // The participant was forgotten and then added again. The reader is sent its removal,
+            // so treat it as new.
             if before.status.is_none() {
                 *first = before;
             }
-            // The reader may have been told about each of these states, because it can read several
-            // pages before it gets its next place.
+            // The reader may have seen any of these member states, because its previous pass can
+            // have overlapped with these changes.
             if before.member_state != first.member_state {
                 first.member_state = None;
             }

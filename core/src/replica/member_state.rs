@@ -1,10 +1,10 @@
-//! Whether a participant is alive.
+//! The liveness of a participant.
 
-/// Whether a participant is alive, as the program that connects the hosts has said
-/// ([`Host::mark`](crate::Host::mark)).
+/// The liveness of a participant, as set by the program's failure detector through
+/// [`Host::mark`](crate::Host::mark).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum MemberState {
-    /// Nothing is wrong with the participant.
+    /// No failure of the participant has been reported.
     #[default]
     Alive,
     /// Another host cannot reach the participant.
@@ -16,7 +16,7 @@ pub enum MemberState {
 }
 
 impl MemberState {
-    /// `alive`, `suspect`, `failed` or `stopped`.
+    /// The name of the state: `alive`, `suspect`, `failed` or `stopped`.
     pub const fn name(self) -> &'static str {
         match self {
             MemberState::Alive => "alive",

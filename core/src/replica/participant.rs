@@ -1,4 +1,4 @@
-//! One participant, as readers see it.
+//! Read access to one participant.
 
 use alloc::vec::Vec;
 use core::fmt;
@@ -10,7 +10,8 @@ use crate::replica::copy::Replica;
 use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
 
-/// One participant, as a host holds it. [`View::participant`](crate::View::participant) returns it.
+/// A read-only handle to a host's copy of one participant, returned by
+/// [`View::participant`](crate::View::participant).
 #[derive(Clone, Copy)]
 pub struct Participant<'a> {
     pub(super) copy: &'a Replica,
@@ -36,8 +37,8 @@ impl<'a> Participant<'a> {
         self.copy.generation
     }
 
-    /// The version that this copy has reached. 0: the participant has not written anything, or was
-    /// evicted.
+    /// The version that this copy has reached. 0 if the participant has not written anything, or
+    /// was evicted.
     pub fn max_version(&self) -> u64 {
         if self.copy.status == Status::Evicted { 0 } else { self.copy.max_version }
     }
@@ -48,12 +49,12 @@ impl<'a> Participant<'a> {
         self.copy.gc_version
     }
 
-    /// The newest value of a key.
+    /// Returns the newest value of a key.
     pub fn get(&self, key: &[u8]) -> Option<&'a [u8]> {
         self.copy.log.get(key, self.hasher)?.value
     }
 
-    /// All changes of a key that are kept, the newest first.
+    /// Returns all stored changes of a key, newest first.
     ///
     /// A host that keeps no history forwards only the newest value. So the history of another
     /// participant can be incomplete.
@@ -66,8 +67,8 @@ impl<'a> Participant<'a> {
         self.copy.log.newest()
     }
 
-    /// All changes that are kept, in the order of their versions. The changes of a batch have the
-    /// same version.
+    /// Iterates over all stored changes in version order. The changes of a batch have the same
+    /// version.
     pub fn updates(&self) -> impl Iterator<Item = Update<'a>> + use<'a> {
         self.copy.log.after(0).flat_map(Update::all)
     }
@@ -82,30 +83,30 @@ impl<'a> Participant<'a> {
         self.len() == 0
     }
 
-    /// The newest card of the participant ([`Host::set_card`](crate::Host::set_card)). `None`: it
+    /// The newest card of the participant ([`Host::set_card`](crate::Host::set_card)). `None` if it
     /// has never written one.
     pub fn card(&self) -> Option<&'a [u8]> {
         self.copy.log.card(self.hasher)
     }
 
-    /// Whether the participant is alive, as the program has said
-    /// ([`Host::mark`](crate::Host::mark)).
+    /// The liveness of the participant, as last set by [`Host::mark`](crate::Host::mark).
     pub fn member_state(&self) -> MemberState {
         self.copy.extras.member_state
     }
 
-    /// The time since the participant was last known to be alive: it sent a message to this host,
-    /// or to a host that said so. 0 for the host itself. `None`: there is no evidence, or the host
-    /// has no clock ([`Host::tick`](crate::Host::tick)).
+    /// The time since the participant's last known sign of life: a message that it sent to this
+    /// host, or one that another host has reported. 0 for the host itself. `None` if there was no
+    /// sign of life, or if the host has no clock ([`Host::tick`](crate::Host::tick)).
     ///
-    /// This news takes some rounds to arrive. In a cluster of N hosts, a participant that is alive
-    /// can look silent for as long as N/2 rounds take.
+    /// Reports take several rounds to spread. In a cluster of N hosts, a live participant can
+    /// appear silent for up to N/2 rounds.
     pub fn last_heard(&self) -> Option<Duration> {
         self.since(self.copy.extras.evidence.as_ref().and_then(|evidence| evidence.heard_at))
     }
 
     /// The time since this copy was last known to be complete. Only changes made since then can be
-    /// missing. 0 for the host itself. `None`: as for [`last_heard`](Participant::last_heard).
+    /// missing. 0 for the host itself. `None` in the same cases as
+    /// [`last_heard`](Participant::last_heard).
     pub fn staleness(&self) -> Option<Duration> {
         let evidence = self.copy.extras.evidence.as_ref();
         self.since(evidence.and_then(|evidence| evidence.complete_at(self.copy.max_version)))
@@ -119,7 +120,7 @@ impl<'a> Participant<'a> {
 }
 
 impl fmt::Debug for Participant<'_> {
-    /// Show the id and the version, but not the state, which can be large.
+    /// Shows a summary only, because the state can be large.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Participant")
             .field("id", &format_args!("{}", self.id().escape_ascii()))

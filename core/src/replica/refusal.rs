@@ -6,21 +6,20 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::time::Duration;
 
-/// A host that has refused a write says so in its messages for this long, in milliseconds. So the
-/// writer learns of it.
+/// The time for which a host reports a refused write in its messages, so that the writer finds out.
 const REPORT_FOR_MS: u64 = 60_000;
 
 /// A write of a shared key that a host has refused, because the clock of the writer is too far
 /// ahead ([`Config::generation_ahead`](crate::Config::generation_ahead)).
 ///
-/// Its text ([`Display`](fmt::Display)) says what to do.
+/// Its [`Display`](fmt::Display) text explains how to fix the problem.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// The participant that wrote the key.
     pub writer: Vec<u8>,
     /// The host that refused the write.
     pub refused_by: Vec<u8>,
-    /// The time by which the write is ahead of the clock of that host.
+    /// The time by which the write is ahead of the refusing host's clock.
     pub ahead: Duration,
 }
 
@@ -43,12 +42,13 @@ impl fmt::Display for Refusal {
     }
 }
 
-/// The refusals that concern a host: its own ones, and those of its own writes by other hosts.
+/// The refused writes of shared keys that involve this host, as either the refusing host or the
+/// writer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Refusals {
     pub(crate) count: u64,
     pub(crate) last: Option<Arc<Refusal>>,
-    /// The time of the last one, by the host's own clock.
+    /// The time of the latest refusal, by this host's clock.
     at_ms: u64,
 }
 
@@ -57,7 +57,7 @@ impl Refusals {
         *self = Refusals { count: self.count + 1, last: Some(refusal.into()), at_ms: now_ms };
     }
 
-    /// The last refusal by the host `id` itself, if it is recent.
+    /// Returns the latest refusal if the host `id` made it within the last `REPORT_FOR_MS`.
     pub(crate) fn recent(&self, id: &[u8], now_ms: u64) -> Option<&Refusal> {
         let last = self.last.as_deref().filter(|last| *last.refused_by == *id)?;
         (now_ms - self.at_ms < REPORT_FOR_MS).then_some(last)

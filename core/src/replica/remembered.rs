@@ -1,9 +1,9 @@
-//! The shared keys that hosts forget at some time: deleted keys, and keys with an end. The end of a
-//! key is the time from which on hosts hide its value.
+//! Retention of the shared keys that hosts eventually forget: deleted keys, and keys with an expiry
+//! time, after which hosts hide the value.
 //!
-//! A deleted key stays without a value, so that hosts that missed the delete learn of it. All hosts
-//! remember the same number of them, the newest ones, however old they are. So hosts that are in
-//! sync forget the same keys, and none of them sends a forgotten key again.
+//! A deleted key is kept as a tombstone, so that hosts that missed the delete learn of it. Every
+//! host keeps the same fixed number of the newest tombstones, regardless of their age. So hosts
+//! that are in sync forget the same keys, and do not send them to each other again.
 
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
@@ -12,11 +12,11 @@ use crate::replica::copy::Replica;
 use crate::wire::shared::SharedValue;
 use crate::wire::short::ShortId;
 
-/// The facts about a shared key that decide whether hosts forget it.
+/// The properties of a shared key that determine when hosts forget it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Retention {
     version: u64,
-    /// 0: the key has no end.
+    /// The expiry time, or 0 if the key has no TTL.
     end_ms: u64,
     has_value: bool,
 }
@@ -30,7 +30,7 @@ impl Retention {
         copy.shared().map(|shared| Retention::new(copy.max_version, &shared))
     }
 
-    /// Whether the key has a value and no end. Hosts never forget such a key.
+    /// Whether the key has a value and no TTL. Hosts never forget such a key.
     pub(crate) const fn is_permanent(&self) -> bool {
         self.has_value && self.end_ms == 0
     }
@@ -39,22 +39,22 @@ impl Retention {
 /// Short ids, sorted by a version or by a time.
 type Sorted = BTreeSet<(u64, ShortId)>;
 
-/// The shared keys that hosts forget at some time, in the order in which they forget them.
+/// An index of the deleted and the expiring shared keys, in the order in which they are forgotten.
 #[derive(Debug, Default)]
 pub(crate) struct Remembered {
-    /// The number of keys that hosts never forget.
+    /// The number of keys with a value and no TTL, which are never forgotten.
     pub(crate) permanent: u64,
-    /// The deleted keys without an end.
+    /// The deleted keys that had no TTL, sorted by version.
     deleted: Sorted,
-    /// The keys with an end. A deleted key keeps its end. So keys that come and go with an end do
-    /// not push out the deletes of others.
+    /// The keys with a TTL, sorted by version. They stay in this list when deleted, so that
+    /// short-lived keys do not displace the tombstones in `deleted`.
     expiring: Sorted,
-    /// Those of them that have a value, sorted by their end.
+    /// The keys in `expiring` that are not deleted, sorted by expiry time.
     by_expiry: Sorted,
 }
 
 impl Remembered {
-    /// Record that a key has changed from `before` to `after`.
+    /// Records that a key has changed from `before` to `after`.
     pub(crate) fn change(
         &mut self,
         short: ShortId,
@@ -79,7 +79,7 @@ impl Remembered {
         }
     }
 
-    /// The keys that are forgotten together with those of this end.
+    /// Returns the list for a key with this expiry time: `expiring`, or `deleted` if it is 0.
     const fn list(&self, end_ms: u64) -> &Sorted {
         if end_ms > 0 { &self.expiring } else { &self.deleted }
     }
@@ -88,29 +88,32 @@ impl Remembered {
         if end_ms > 0 { &mut self.expiring } else { &mut self.deleted }
     }
 
-    /// Whether a host that remembers at most `most` keys of each kind would remember this one.
+    /// Returns whether a write would be kept rather than forgotten immediately, if each list holds
+    /// at most `max` keys.
     pub(crate) fn would_keep(&self, short: ShortId, retention: Retention, max: usize) -> bool {
         let list = self.list(retention.end_ms);
-        // The first one can be the same key, with another write of the same version.
+        // Equality counts, because the write may replace the oldest key itself with the same
+        // version.
         let is_after = |first: &(u64, ShortId)| *first <= (retention.version, short);
         retention.is_permanent() || list.len() < max || list.first().is_some_and(is_after)
     }
 
-    /// The version that a write must exceed. Otherwise hosts that remember at most `most` keys of
-    /// each kind would forget the write at once. 0: there is still room.
+    /// Returns the version that a delete or an expiring write must exceed in order not to be
+    /// forgotten immediately. Returns 0 if its list has fewer than `max` keys.
     pub(crate) fn floor(&self, end_ms: u64, max: usize) -> u64 {
         let list = self.list(end_ms);
         let oldest = list.first().filter(|_| list.len() >= max);
         oldest.map_or(0, |(version, _)| *version)
     }
 
-    /// The oldest key beyond the `most` newest ones of its kind.
+    /// Returns the next key to forget: the oldest one of a list that has more than `max` keys.
     pub(crate) fn surplus(&self, max: usize) -> Option<ShortId> {
         let list = [&self.deleted, &self.expiring].into_iter().find(|list| list.len() > max)?;
         list.first().map(|(_, short)| *short)
     }
 
-    /// The keys that have a value at only one of these two times.
+    /// Returns the keys that expire between two times, given in either order. The earlier time is
+    /// exclusive, and the later one inclusive.
     pub(crate) fn expiring_between(&self, one: u64, other: u64) -> Vec<ShortId> {
         let (first, last) = (one.min(other) + 1, one.max(other) + 1);
         self.by_expiry.range((first, 0)..(last, 0)).map(|(_, short)| *short).collect()
@@ -134,12 +137,15 @@ mod tests {
         assert_eq!((all.permanent, all.surplus(1)), (1, None));
         assert!(!all.would_keep(4, retention(9, 0, false), 1), "the delete is older");
         assert!(all.would_keep(4, retention(11, 0, false), 1));
-        assert!(!all.would_keep(4, retention(11, 500, false), 1), "it has an end");
+        assert!(
+            !all.would_keep(4, retention(11, 500, false), 1),
+            "it is older than the expiring key"
+        );
         assert!(all.would_keep(4, retention(1, 0, true), 1), "hosts never forget it");
 
         all.change(2, Some(retention(20, 500, true)), Some(retention(21, 500, false)));
         all.change(4, None, Some(retention(15, 900, true)));
-        assert_eq!(all.surplus(1), Some(4), "it has the lowest version of those with an end");
+        assert_eq!(all.surplus(1), Some(4), "it has the lowest version of the expiring keys");
     }
 
     #[test]

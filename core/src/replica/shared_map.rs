@@ -16,29 +16,29 @@ use crate::wire::entry::Entry;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
-/// A host without a clock accepts no writes from later times. This is a year before the last time
-/// that a write can have.
+/// The latest write time that a host without a clock initially accepts. It is a year before the
+/// maximum time that a version can encode.
 const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 
 impl View {
-    /// The copy of a shared key, which can be deleted.
+    /// Returns the copy of a shared key, even if the key is deleted or has expired.
     pub(crate) fn shared_copy(&self, key: &[u8]) -> Option<&Replica> {
         self.at(shared_short_id(self.cluster, key)).filter(|copy| copy.is_shared_key(key))
     }
 
-    /// The time that decides whether a shared value has ended: the time that the program has set
-    /// last. A host without a clock uses the time of the newest write that it knows.
+    /// The current time for shared keys: the wall-clock time of the last tick. A host without a
+    /// clock uses the time of the newest write that it has seen.
     pub(crate) fn shared_now(&self) -> u64 {
         self.clock.map_or(time_of(self.newest_shared), |clock| clock.wall_ms)
     }
 
-    /// The value of a shared key. `None`: the key was deleted, or its value has ended.
+    /// Returns the value of a shared key. `None` if the key was deleted, or has expired.
     pub(crate) fn shared_value<'a>(&self, copy: &'a Replica) -> Option<&'a [u8]> {
         let SharedValue { end_ms, value, .. } = copy.shared()?;
         value.filter(|_| end_ms == 0 || self.shared_now() < end_ms)
     }
 
-    /// The value of a shared key.
+    /// Returns the value of a shared key.
     pub fn get_shared(&self, key: &[u8]) -> Option<&[u8]> {
         self.shared_value(self.shared_copy(key)?)
     }
@@ -59,8 +59,8 @@ impl View {
         self.shared_copies().filter(|(_, copy)| self.shared_value(copy).is_some()).count()
     }
 
-    /// The time by which a write is too far ahead of the host's clock, in milliseconds. `None`: the
-    /// write is not too far ahead.
+    /// If the write with `version` is too far in the future to be accepted, returns how many
+    /// milliseconds it is ahead of the host's clock.
     pub(crate) fn too_far_ahead(&self, version: u64) -> Option<u64> {
         let time = time_of(version);
         (time > self.max_accepted_ms(MAX_WRITE_MS)).then(|| time.saturating_sub(self.shared_now()))
@@ -68,7 +68,7 @@ impl View {
 }
 
 impl State {
-    /// Hold a write that wins over the one that the host holds.
+    /// Stores a write of a shared key. The caller has checked that it wins over the current one.
     pub(crate) fn put_shared(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>) {
         let before = self.shared_now();
         let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
@@ -78,18 +78,18 @@ impl State {
             self.insert(short, Replica::new_shared(key));
             self.change(short, hold);
         }
-        // Without a clock, the time of the newest write counts.
+        // On a host without a clock, this write can advance the time, so other keys may expire.
         self.note_expiries(before);
         self.forget_shared();
     }
 
-    /// Hold a shared key that was stored, unless the host holds a newer write. A peer can send one
-    /// while the host waits for its disk.
+    /// Applies a write of a shared key from the store, unless the host has a newer one. A peer may
+    /// have sent that one while the disk was busy.
     pub(crate) fn adopt_shared(&mut self, stored: &Replica) {
         let short = self.short_of(stored);
         let is_older =
             |held: &Replica| held.is_shared_key(&stored.id) && held.order() < stored.order();
-        // The clock can be corrected meanwhile too.
+        // Also drop a write that is too far ahead because the clock has been set back since.
         let is_wanted =
             self.at(short).is_none_or(is_older) && self.too_far_ahead(stored.max_version).is_none();
         if let Some(entry) = stored.shared_entry().filter(|_| is_wanted) {
@@ -97,8 +97,8 @@ impl State {
         }
     }
 
-    /// Refuse a value for which there is no room in place of `held`. There is always room for a
-    /// delete, and for a value that is not longer than the last one.
+    /// Checks that replacing `held` with `entry` stays within `state_bytes`. A delete, or a value
+    /// that does not grow, always fits.
     pub(crate) fn check_shared_limits(
         &self,
         held: Option<&Replica>,
@@ -106,7 +106,7 @@ impl State {
         entry: &Entry<'_>,
     ) -> Result<(), Error> {
         if held.is_some_and(|held| !held.is_shared_key(key)) {
-            // Another key has the same short id. Of two given keys, this happens once in 2⁶⁰ times.
+            // Another key has the same short id. The probability is 2⁻⁶⁰ for each pair of keys.
             return Limit::SharedKeys.check(u64::MAX, 0, self.config.limits.shared_keys);
         }
         let held = held.map_or(0, |held| held.cost().memory);
@@ -118,7 +118,8 @@ impl State {
         Limit::StateBytes.check(all, 0, self.config.limits.state_bytes)
     }
 
-    /// Whether the host would remember this write of a shared key.
+    /// Returns whether this write of a shared key would be kept, rather than forgotten immediately
+    /// as too old.
     pub(crate) fn would_remember_shared(&self, short: ShortId, entry: &Entry<'_>) -> bool {
         let retention = SharedValue::of(entry).map(|shared| Retention::new(entry.version, &shared));
         retention.is_some_and(|retention| {
@@ -126,14 +127,14 @@ impl State {
         })
     }
 
-    /// Forget the oldest deletes, and the oldest keys with an end, if there are too many.
+    /// Forgets the oldest deleted keys and the oldest expiring keys beyond `Config::remembered`.
     pub(crate) fn forget_shared(&mut self) {
         while let Some(short) = self.remembered.surplus(self.config.remembered) {
             self.forget(short);
         }
     }
 
-    /// Remove a shared key of which the host holds neither a write nor a piece.
+    /// Removes the copy of a shared key if it has neither an entry nor a partial update.
     pub(crate) fn remove_empty_shared(&mut self, short: ShortId) {
         let is_empty = |copy: &Replica| {
             copy.is_shared && copy.max_version == 0 && copy.extras.partial.is_none()
@@ -143,7 +144,7 @@ impl State {
         }
     }
 
-    /// Forget a shared key, and let readers know.
+    /// Removes a shared key, and records its removal for the change feed.
     fn forget(&mut self, short: ShortId) {
         let Some(copy) = self.view().at(short) else {
             return;
@@ -158,8 +159,8 @@ impl State {
         self.remove(short);
     }
 
-    /// Forget the keys that are too far ahead of the host's clock. There can be some if that clock
-    /// was ahead too, and was set back. Returns their short ids.
+    /// Forgets the shared keys whose write time is too far ahead of the host's clock, and returns
+    /// their short ids. Such keys can exist after the clock was set back.
     pub(crate) fn forget_future_writes(&mut self) -> Vec<ShortId> {
         if self.too_far_ahead(self.newest_shared).is_none() {
             return Vec::new();
@@ -172,16 +173,16 @@ impl State {
         ahead
     }
 
-    /// Tell readers about the keys whose value has ended since the time `before`. If the clock was
-    /// set back, some values can be seen again.
+    /// Adds the shared keys that have expired since the time `before` to the change feed. If the
+    /// clock was set back, adds those that are visible again.
     pub(crate) fn note_expiries(&mut self, before: u64) {
         for short in self.remembered.expiring_between(before, self.shared_now()) {
             self.change(short, |_, _, _| {});
         }
     }
 
-    /// Whether the host refuses a write because it is too far ahead of its clock. The host then
-    /// notes the writer, if it is known.
+    /// Returns whether a write is too far ahead of the host's clock. If so, and if `writer` is
+    /// known, also records the refusal.
     pub(crate) fn refuses(&mut self, version: u64, writer: Option<&[u8]>) -> bool {
         let Some(ahead_ms) = self.too_far_ahead(version) else {
             return false;

@@ -1,4 +1,4 @@
-//! The place where copies change. Every change is counted here, and recorded for readers.
+//! The mutable state of a host. Each change of a copy updates the totals and the journal here.
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
@@ -21,50 +21,49 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::short::{ShortId, cluster_hash, short_id};
 
-/// The host gives up an unfinished update if no piece of it arrives while the host refuses many
-/// others: this many for each unfinished update that it holds.
+/// A partial update is stalled if, since its latest fragment, the host has refused more than this
+/// many fragments per partial update that it holds.
 const MAX_REFUSALS: u64 = 16;
 
-/// The number of unfinished updates among which the host looks for one to give up.
+/// The number of partial updates to examine when choosing one to discard.
 const MAX_CANDIDATES: usize = 16;
 
-/// With this many unfinished updates, the host accepts no piece of a shared key that it does not
-/// know. Otherwise a peer could fill its memory with keys of which it sends one byte each.
+/// With this many partial updates, the host refuses fragments of unknown shared keys. Otherwise a
+/// peer could fill the host's memory by sending one byte each of many keys.
 const MAX_PARTIALS: usize = 1024;
 
-/// The memory that all *other* copies take while one copy is changed.
+/// The memory use of all copies except the host's own and the one that is being changed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct OtherUsage {
     pub(crate) cost: Cost,
     pub(crate) fragment_bytes: usize,
-    /// The number of pieces that the host has refused so far because there was no room.
+    /// The number of fragments that the host has refused for lack of memory.
     pub(crate) refusals: u64,
 }
 
 impl OtherUsage {
-    /// The bytes that all copies together may still take, given the size of the copy that is
-    /// changed.
+    /// Returns the unused part of `state_bytes`. `copy` is the copy that is being changed.
     pub(crate) fn free_bytes(&self, copy: &Replica, config: &Config) -> u64 {
         config.limits.state_bytes.saturating_sub((self.cost.memory + copy.cost().memory) as u64)
     }
 }
 
-/// The state of a host. It can be read like a [`View`].
+/// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
 #[derive(Debug)]
 pub(crate) struct State {
     view: View,
     /// The size of the copies of all other participants and of all shared keys.
     pub(crate) others_cost: Cost,
-    /// The size of all updates that have arrived in part, in bytes.
+    /// The total memory of all partial updates, in bytes.
     fragment_bytes: usize,
-    /// The participants whose next update has arrived in part.
+    /// The copies that have a partial update.
     with_partial: BTreeSet<ShortId>,
     refusals: u64,
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
     pub(crate) journal: Journal,
-    /// The generation in which another host has evicted this one.
+    /// The generation of a received eviction of this host, until `Host::learn` handles it.
     pub(crate) own_evicted: Option<u64>,
 }
 
@@ -109,12 +108,12 @@ impl State {
         &self.view
     }
 
-    /// The parts of the view that are not copies: the clock, the deadlines and the options.
+    /// Mutable access for changes that need no bookkeeping: clock, deadlines and options.
     pub(crate) const fn view_mut(&mut self) -> &mut View {
         &mut self.view
     }
 
-    /// Change the host's own copy.
+    /// Calls `change` on the host's own copy, and records the change in the journal.
     pub(crate) fn change_own<R>(
         &mut self,
         change: impl FnOnce(&mut Replica, Settings<'_>) -> R,
@@ -124,7 +123,7 @@ impl State {
         change(own, Settings { config, hasher })
     }
 
-    /// Apply a change of the host's own participant.
+    /// Applies a change of the host's own participant.
     pub(crate) fn apply_own(&mut self, change: &OwnChange<'_>) {
         if let OwnChange::Entry(entry) = change {
             return self.append(entry);
@@ -137,7 +136,7 @@ impl State {
         self.change_own(|own, settings| change.apply(own, settings));
     }
 
-    /// Append an entry to the host's own map.
+    /// Appends an entry to the host's own map.
     #[inline(always)]
     pub(crate) fn append(&mut self, entry: &Entry<'_>) {
         let View { own, expiry, hasher, .. } = &mut self.view;
@@ -148,8 +147,8 @@ impl State {
         }
     }
 
-    /// Change the copy of another participant or of a shared key, if there is one. Readers of
-    /// changes are told.
+    /// Calls `change` on the copy of another participant or of a shared key, and records the change
+    /// in the journal. Returns `None` if there is no such copy.
     pub(crate) fn change<R>(
         &mut self,
         short: ShortId,
@@ -158,7 +157,7 @@ impl State {
         self.change_copy(short, true, change)
     }
 
-    /// Change a copy in a way that readers of changes do not see.
+    /// Like [`change`](State::change), but does not report anything to the change feed.
     pub(crate) fn change_quietly<R>(
         &mut self,
         short: ShortId,
@@ -167,8 +166,8 @@ impl State {
         self.change_copy(short, false, change)
     }
 
-    /// Change a copy, and update all counts. If readers are told, the old standing of the copy goes
-    /// into the journal.
+    /// Calls `change` on a copy, and updates all totals and indexes. With `is_reported`, also
+    /// records the copy's previous state in the journal.
     fn change_copy<R>(
         &mut self,
         short: ShortId,
@@ -235,7 +234,7 @@ impl State {
         Some(result)
     }
 
-    /// Add an empty copy: of another participant, or of a shared key.
+    /// Adds an empty copy: of another participant, or of a shared key.
     pub(crate) fn insert(&mut self, short: ShortId, empty: Replica) {
         let changed_at = self.journal.note(short, 0, CopyState::UNKNOWN);
         let copy = Replica { changed_at, ..empty };
@@ -244,7 +243,7 @@ impl State {
         if copy.is_shared { shared } else { others }.insert(short, copy);
     }
 
-    /// Forget another participant, or a shared key.
+    /// Removes another participant or a shared key, without a record in the journal.
     pub(crate) fn remove(&mut self, short: ShortId) {
         let View { others, shared, .. } = &mut self.view;
         let Some(copy) = others.remove(short).or_else(|| shared.remove(short)) else {
@@ -264,7 +263,7 @@ impl State {
         self.departed.remove(&(copy.generation, short));
     }
 
-    /// Evict another participant in `generation`, unless its copy here is newer. Returns whether
+    /// Evicts another participant in `generation`, unless its copy here is newer. Returns whether
     /// that changed anything.
     pub(crate) fn evict(&mut self, id: &[u8], generation: u64) -> bool {
         let short = self.short(id);
@@ -295,8 +294,8 @@ impl State {
         true
     }
 
-    /// A generation, at least the given one, in which hosts will remember that this participant is
-    /// gone.
+    /// Returns the generation in which to record a departure: `generation`, or a higher one if the
+    /// list of departed participants is full and would drop it immediately.
     pub(crate) fn remembered_generation(&self, generation: u64, short: ShortId) -> u64 {
         if self.would_remember(generation, short) {
             return generation;
@@ -304,16 +303,16 @@ impl State {
         self.departed.last().map_or(generation, |(last, _)| generation.max(last + 1))
     }
 
-    /// Whether the host would remember that a participant is gone. If too many participants are
-    /// gone, the host forgets those with the lowest generations. All hosts do the same, so they
-    /// forget the same ones.
+    /// Returns whether a departure in `generation` would be kept in the list of departed
+    /// participants. A full list drops the lowest generations, so all hosts forget the same
+    /// participants.
     pub(crate) fn would_remember(&self, generation: u64, short: ShortId) -> bool {
         let is_full = self.departed.len() as u64 >= self.config.limits.departed;
         let first = self.departed.first();
         !is_full || first.is_some_and(|first| *first < (generation, short))
     }
 
-    /// Forget departed participants until there are no more than the limit allows.
+    /// Forgets departed participants until there are no more than the limit allows.
     pub(crate) fn forget_departed(&mut self) {
         while self.departed.len() as u64 > self.config.limits.departed
             && let Some((_, short)) = self.departed.pop_first()
@@ -323,15 +322,13 @@ impl State {
         }
     }
 
-    /// Give up the unfinished update of another participant, because there is no room for a piece
-    /// of this participant's next update. Otherwise no update might ever become whole. Returns
-    /// whether there was one to give up.
+    /// Discards another partial update to free memory for a fragment of the copy `short`. Without
+    /// this, partial updates could block each other forever. Returns whether one was discarded.
     ///
-    /// The host gives up an update that nobody has continued for long. If there is none, it gives
-    /// up the update with the fewest bytes, if that has fewer bytes than the update of this
-    /// participant. If there are too many unfinished updates, it gives up a shared key in any case.
-    /// It looks at the next few participants only. This is enough for the longest update to become
-    /// whole, because all others have fewer bytes.
+    /// The victim is a stalled update, or else the smallest one if it is smaller than that of
+    /// `short`, or else, at `MAX_PARTIALS`, the smallest shared key. Examining only
+    /// `MAX_CANDIDATES` updates still guarantees progress, because the largest partial update can
+    /// displace any other.
     pub(crate) fn discard_partial(&mut self, short: ShortId) -> bool {
         self.refusals += 1;
         let partial = |short| self.at(short).and_then(|copy| copy.extras.partial.as_deref());
@@ -358,13 +355,12 @@ impl State {
         victim.is_some()
     }
 
-    /// Whether the host can begin to put together a shared key that it does not know yet.
+    /// Whether the host may start to reassemble a shared key that it does not know yet.
     pub(crate) fn can_start_partial(&self) -> bool {
         self.with_partial.len() < MAX_PARTIALS
     }
 
-    /// Whether there is room for the copy of a participant that the host does not know yet, without
-    /// its entries.
+    /// Returns whether an empty copy for the new participant `id` fits into `state_bytes`.
     pub(crate) fn has_space_for(&self, id: &[u8]) -> bool {
         let needed = self.others_cost.memory + COPY_COST + id.len();
         needed as u64 <= self.config.limits.state_bytes
@@ -375,7 +371,7 @@ impl State {
         self.count() - self.departed.len()
     }
 
-    /// Record that a participant was alive `age_ms` ago. `generation` is the last 16 bits of its
+    /// Records that a participant was alive `age_ms` ago. `generation` is the low 16 bits of its
     /// generation. `version` is the version that it had reached then, if that is known.
     pub(crate) fn note_alive(
         &mut self,
@@ -395,10 +391,9 @@ impl State {
         }
     }
 
-    /// Set the evidence that a participant is alive. Readers of changes are not told about this.
+    /// Sets the evidence that a participant is alive. This does not appear in the change feed.
     pub(crate) fn set_evidence(&mut self, short: ShortId, evidence: Evidence) {
-        // Often nothing is new. Then the copy is not written, because a clone of the view may share
-        // it.
+        // Skip the write if nothing changed, to avoid a needless copy-on-write.
         if self.at(short).is_some_and(|copy| copy.extras.evidence != Some(evidence))
             && let Some(copy) = self.view.others.get_mut(short)
         {
@@ -406,7 +401,7 @@ impl State {
         }
     }
 
-    /// Record that another process has written under the host's id. Readers of changes are told.
+    /// Reports in the change feed that another process has written under the host's id.
     pub(crate) fn note_conflict(&mut self) {
         let View { own, own_short, .. } = &mut self.view;
         let before = CopyState::of(own);
@@ -436,7 +431,7 @@ mod tests {
 
     use super::*;
 
-    /// Otherwise a peer could choose keys that collide at every host.
+    /// With a fixed hash function, a peer could choose keys that collide on every host.
     #[test]
     fn hosts_hash_keys_differently() {
         let hash = |seed| {

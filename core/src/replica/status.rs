@@ -1,4 +1,4 @@
-//! Whether a participant is present.
+//! The membership status of a participant.
 
 /// Whether a participant is present, as far as this host knows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -13,7 +13,7 @@ pub enum Status {
 }
 
 impl Status {
-    /// `present`, `left` or `evicted`.
+    /// The name of the status: `present`, `left` or `evicted`.
     pub const fn name(self) -> &'static str {
         match self {
             Status::Present => "present",

@@ -1,4 +1,4 @@
-//! Copies as bytes, for snapshots and files.
+//! The serialization of copies, for snapshots and files.
 //!
 //! `Copy := <Id> <generation> <status (Byte)> <max_version> <gc_version> <horizon> <catch-up (Byte,
 //! CatchUp?)> <suspects> <entries (Bytes)>`. Ids, generations, versions and entries have the same
@@ -18,10 +18,10 @@ use crate::wire::keep::CatchUp;
 use crate::wire::reader::Reader;
 use crate::wire::varint;
 
-/// The status of a shared key, which is not a participant.
+/// The value of the status byte that marks a copy as a shared key.
 const SHARED: u8 = 3;
 
-const MALFORMED: Error = Error::Malformed("the bytes are not a whole copy of a participant");
+const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
 
 impl Status {
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
@@ -104,7 +104,7 @@ impl Replica {
             Status::Left => copy.max_version == max_version && max_version > 0,
             Status::Evicted => copy.max_version == 0,
         };
-        // A shared key has a single entry, or none if only pieces of it have arrived.
+        // A shared key has a single entry, or none if only fragments of it have arrived.
         let is_one_write = match copy.log.after(0).count() {
             0 => max_version == 0 && !keeps,
             1 => copy.shared().is_some() && !keeps,
@@ -129,7 +129,7 @@ impl Replica {
 }
 
 impl State {
-    /// Replace the host's own copy with one that was stored.
+    /// Replaces the host's own copy with one that was stored.
     pub(crate) fn adopt_own(&mut self, own: Replica) -> Result<(), Error> {
         if own.catch_up().is_some() {
             return Err(MALFORMED);
@@ -138,7 +138,7 @@ impl State {
         Ok(())
     }
 
-    /// Replace the copy of another participant with one that was stored. Refuses a copy that has
+    /// Replaces the copy of another participant with one that was stored. Refuses a copy that has
     /// the short id of another participant.
     pub(crate) fn adopt(&mut self, stored: Replica) -> Result<(), Error> {
         let short = self.short(&stored.id);

@@ -2,10 +2,10 @@
 
 use alloc::collections::BTreeMap;
 
-/// All entries of a copy whose versions are in some ranges.
+/// The entries of a copy that were missing from a keep list, stored as ranges of versions.
 ///
-/// Every entry between two ranges was in a keep list. So the next check of the same entries skips
-/// each range at once, and takes no longer than its keep list.
+/// Every entry between two ranges was in a keep list. A repeated check skips each range in one
+/// step, so its cost is bounded by the length of its keep list.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Suspects {
     /// The last version of each range, by its first version.
@@ -21,13 +21,14 @@ impl Suspects {
         self.range_of(version).is_some()
     }
 
-    /// The range that contains this version, as its first and its last version.
+    /// Returns the range that contains this version, as its first and its last version.
     pub(crate) fn range_of(&self, version: u64) -> Option<(u64, u64)> {
         let (first, last) = self.ranges.range(..=version).next_back()?;
         (version <= *last).then_some((*first, *last))
     }
 
-    /// Add a range. It replaces the ranges that begin in it, which must end in it too.
+    /// Adds an inclusive range, replacing the ranges that start inside it. Those must also end
+    /// inside it.
     pub(crate) fn add(&mut self, (first, last): (u64, u64)) {
         while let Some((inner, _)) = self.ranges.range(first..=last).next() {
             let inner = *inner;

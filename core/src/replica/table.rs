@@ -1,7 +1,7 @@
-//! The table of copies, sorted by short id, in chunks that clones share.
+//! The table of copies: a map sorted by short id, stored in copy-on-write chunks.
 //!
-//! Cloning the table increments one counter for each chunk. The first write to a copy after that
-//! clones the copy and its chunk, which is a list of pointers.
+//! Cloning the table increments one reference count for each chunk. The first write to a copy after
+//! that clones the copy and its chunk, which is a list of pointers.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -11,22 +11,23 @@ use crate::read_count;
 use crate::replica::copy::Replica;
 use crate::wire::short::ShortId;
 
-/// The most copies in a chunk. With smaller chunks, cloning the table takes longer. With larger
-/// ones, the first write after that takes longer.
+/// The maximum number of copies in a chunk. With smaller chunks, cloning the table takes longer.
+/// With larger ones, the first write after a clone takes longer.
 const MAX_CHUNK: usize = 128;
 
 type Row = (ShortId, Arc<Replica>);
 
-/// The copies from a short id up to the start of the next chunk.
+/// A run of consecutive rows of the table.
 #[derive(Clone, Debug)]
 struct Chunk {
-    /// The first short id. It stands here so that a search reads only the list of chunks.
+    /// The short id of the first row, cached so that a search for a chunk need not dereference
+    /// `rows`.
     first: ShortId,
     /// The copies, sorted by short id. There is at least one.
     rows: Arc<Vec<Row>>,
 }
 
-/// The table of copies.
+/// A sorted map from short id to copy that is cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Table {
     chunks: Vec<Chunk>,
@@ -45,8 +46,8 @@ impl Table {
         Some(&rows[at].1)
     }
 
-    /// The copy with this short id, to change it. If a clone of the table shares the copy, the copy
-    /// is cloned first.
+    /// Returns the copy with this short id for mutation. If a clone of the table shares the copy,
+    /// the copy is cloned first.
     pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut Replica> {
         let at = self.chunk(short);
         let rows = &mut self.chunks.get_mut(at)?.rows;
@@ -54,7 +55,7 @@ impl Table {
         Some(Arc::make_mut(&mut Arc::make_mut(rows)[at].1))
     }
 
-    /// Insert a copy. It replaces the one that had this short id.
+    /// Inserts a copy. It replaces the one that had this short id.
     pub(crate) fn insert(&mut self, short: ShortId, copy: Replica) {
         let row = (short, Arc::new(copy));
         let at = self.chunk(short);
@@ -68,8 +69,8 @@ impl Table {
             Ok(position) => rows[position] = row,
             Err(position) => {
                 if rows.len() == rows.capacity() {
-                    // The chunk grows a little at a time, because there can be very many small
-                    // copies.
+                    // Grow in small steps instead of doubling, because spare capacity adds up over
+                    // very many copies.
                     rows.reserve_exact(MAX_CHUNK / 8);
                 }
                 rows.insert(position, row);
@@ -101,7 +102,7 @@ impl Table {
         Some(copy)
     }
 
-    /// Join a chunk with the next one if both have become small.
+    /// Merges the chunk `at` with the next one if together they fill at most half a chunk.
     fn merge(&mut self, at: usize) {
         let [chunk, next, ..] = &mut self.chunks[at..] else {
             return;
@@ -112,19 +113,19 @@ impl Table {
         }
     }
 
-    /// The position of the chunk that contains this short id, or would get it.
+    /// Returns the index of the chunk that contains `short`, or into which it would be inserted.
     fn chunk(&self, short: ShortId) -> usize {
         self.chunks.partition_point(|chunk| chunk.first <= short).saturating_sub(1)
     }
 
-    /// The number of copies below this short id.
+    /// Returns the number of copies whose short id is below `short`.
     pub(crate) fn rank(&self, short: ShortId) -> usize {
         let at = self.chunk(short);
         let below: usize = self.chunks[..at].iter().map(|chunk| chunk.rows.len()).sum();
         below + self.chunks.get(at).map_or(0, |chunk| position(&chunk.rows, short))
     }
 
-    /// The short id of the copy at position `nth`.
+    /// Returns the short id of the copy at position `nth`.
     pub(crate) fn nth(&self, mut nth: usize) -> Option<ShortId> {
         for Chunk { rows, .. } in &self.chunks {
             if let Some((short, _)) = rows.get(nth) {
@@ -135,8 +136,8 @@ impl Table {
         None
     }
 
-    /// The copies from `first` to `last`, both included. If `first` is above `last`, there are
-    /// none.
+    /// Returns the copies from `first` to `last`, both included. If `first` is above `last`, there
+    /// are none.
     pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_> {
         let at = self.chunk(first);
         let mut chunks = self.chunks.get(at..).unwrap_or_default().iter();
@@ -150,7 +151,7 @@ fn find(rows: &[Row], short: ShortId) -> Result<usize, usize> {
     rows.binary_search_by_key(&short, |(copy, _)| *copy)
 }
 
-/// The position of this short id, or the position that it would get.
+/// Returns the index of `short` in `rows`, or the index at which it would be inserted.
 fn position(rows: &[Row], short: ShortId) -> usize {
     find(rows, short).unwrap_or_else(|position| position)
 }
@@ -191,7 +192,7 @@ mod tests {
         Replica::new(b"x", generation)
     }
 
-    /// The contents of a table, as (short id, generation).
+    /// Returns the contents of a table, as (short id, generation).
     fn contents(table: &Table) -> Vec<(ShortId, u64)> {
         table.range(0, ShortId::MAX).map(|(short, copy)| (short, copy.generation)).collect()
     }
@@ -209,7 +210,7 @@ mod tests {
         let chunks = &table.chunks;
         assert!(chunks.iter().all(|chunk| chunk.first == chunk.rows[0].0));
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
-        // There are never many small chunks.
+        // Adjacent small chunks must have been merged.
         let is_large_enough =
             |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
         assert!(chunks.windows(2).all(is_large_enough), "{}", chunks.len());
@@ -222,7 +223,7 @@ mod tests {
             let (mut table, mut oracle) = (Table::default(), BTreeMap::new());
             for step in 0..20_000 {
                 let short = rng.u64(..=max);
-                // The table grows, and shrinks again until it is empty.
+                // Alternate between phases in which the table grows and shrinks.
                 let grows = step / 4_000 % 2 == 0;
                 if rng.u32(..10) < if grows { 8 } else { 2 } {
                     table.insert(short, copy(step));
@@ -238,7 +239,7 @@ mod tests {
             }
             for (short, generation) in &mut oracle {
                 *generation += 1;
-                table.get_mut(*short).expect("it is there").generation += 1;
+                table.get_mut(*short).expect("the copy was inserted").generation += 1;
             }
             assert_eq!(contents(&table), Vec::from_iter(oracle.clone()));
             for short in oracle.into_keys() {
@@ -272,7 +273,7 @@ mod tests {
         let mut table = Table::default();
         (0..1_000).for_each(|short| table.insert(short, copy(1)));
         let clone = table.clone();
-        table.get_mut(500).expect("it is there").generation = 2;
+        table.get_mut(500).expect("the copy was inserted").generation = 2;
         let shared = table.chunks.iter().zip(&clone.chunks);
         let others = shared.filter(|(ours, theirs)| !Arc::ptr_eq(&ours.rows, &theirs.rows));
         assert_eq!(others.count(), 1);

@@ -1,5 +1,5 @@
-//! Sums over the state that not every host needs. A host calculates each of them when a message
-//! first needs it, and then keeps it up to date.
+//! Lazy tracking of the full sketch and of checksums. Each is computed when a message first needs
+//! it, and is updated incrementally afterwards.
 
 use alloc::sync::Arc;
 
@@ -9,7 +9,7 @@ use crate::sketch::FullSketch;
 use crate::wire::short::ShortId;
 
 impl State {
-    /// Keep the sums for sketches up to date from now on. Small fleets never need them.
+    /// Builds the full sketch, and keeps it up to date from now on. Small clusters never need it.
     pub(crate) fn track_full_sketch(&mut self) {
         if self.full_sketch.is_none() {
             let mut full_sketch = FullSketch::new(self.cluster);
@@ -20,7 +20,7 @@ impl State {
         }
     }
 
-    /// Keep the checksums of the host's own map and of the copy of a peer up to date from now on.
+    /// Keeps the checksums of the host's own map and of the copy of a peer up to date from now on.
     pub(crate) fn track_checksums(&mut self, peer: ShortId) {
         let View { own, hasher, .. } = self.view_mut();
         own.log.track_checksum(hasher);

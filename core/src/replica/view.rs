@@ -1,5 +1,5 @@
-//! A view: everything that a host holds at one moment. Readers use it, and messages are made from
-//! it.
+//! The read-only view of a host's state, which serves readers and is the source of outgoing
+//! messages.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::sync::Arc;
@@ -23,15 +23,15 @@ use crate::wire::message::Sender;
 use crate::wire::short::{ShortId, shared_short_id, short_id};
 use crate::wire::sketch::Cell;
 
-/// A host without a clock accepts no generations from later times. This is the year 4199, so there
-/// are still as many greater generations.
+/// The latest generation time that a host without a clock initially accepts: the year 4199. This is
+/// half of the range, so an accepted generation can always be overtaken.
 const MAX_GENERATION_MS: u64 = 1 << 46;
 
-/// Everything that a host holds at one moment.
+/// The state of a host at one moment.
 ///
-/// [`Host::view`](crate::Host::view) lends the current view. A clone of it stays as it is while the
-/// host continues. So a program that locks its host can clone the view, release the lock, and read
-/// for as long as it likes.
+/// [`Host::view`](crate::Host::view) borrows the current view. A clone is a snapshot that later
+/// changes do not affect. So a program that locks its host can clone the view, release the lock,
+/// and read for as long as it likes.
 ///
 /// Cloning takes about a microsecond for 10,000 participants, because the clone shares everything
 /// that is large. While a clone exists, the first change of a participant copies that participant's
@@ -61,24 +61,24 @@ pub struct View {
     pub(super) own: Replica,
     pub(super) own_short: ShortId,
     pub(super) others: Table,
-    /// The copies that readers see in place of those in the table, and until when. Their
-    /// participants were evicted a short time ago.
+    /// The former copies of recently evicted participants, each with the end of its grace period.
+    /// Until then, readers see them instead of the copies in `others`.
     pub(super) former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
     /// The shared keys.
     pub(super) shared: Table,
-    /// The greatest version of any shared key so far.
+    /// The highest version of any shared key so far.
     pub(super) newest_shared: u64,
     pub(crate) refusals: Refusals,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,
-    /// The time that has passed at this host: by its clock, or half a second for each message that
-    /// it receives while it has no clock.
+    /// The running time of this host, for backoffs. It follows the clock. Without a clock, each
+    /// received message counts as half a second.
     pub(crate) elapsed_ms: u64,
     /// The deadlines of the host's own values.
     pub(crate) expiry: Arc<Expiry>,
-    /// The copies that have to catch up, or that hold a part of their next update.
+    /// The copies that are catching up, or have a partly received update.
     pub(crate) unfinished: Arc<BTreeSet<ShortId>>,
-    /// The sums over all copies but the host's own. `None` until they are first needed.
+    /// The full sketch of all copies except the host's own. `None` until it is first needed.
     pub(super) full_sketch: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
 }
@@ -94,26 +94,26 @@ impl View {
         self.own.generation
     }
 
-    /// The newest value of one of the host's own keys.
+    /// Returns the newest value of one of the host's own keys.
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
         self.own.log.get(key, &self.hasher)?.value
     }
 
-    /// The newest value of one key from every participant that has this key, as (id, value) and
-    /// sorted by id.
+    /// Returns the newest value of one key from every participant that has this key, as (id, value)
+    /// and sorted by id.
     pub fn get_from_all(&self, key: &[u8]) -> Vec<(&[u8], &[u8])> {
         let all = self.participants().into_iter();
         all.filter_map(|participant| Some((participant.id(), participant.get(key)?))).collect()
     }
 
-    /// The participant with the given id, which can be the host's own. `None`: the host does not
-    /// know the participant.
+    /// Returns the participant with the given id, which can be the host's own. `None` if the host
+    /// does not know the participant.
     pub fn participant(&self, id: &[u8]) -> Option<Participant<'_>> {
         self.copy(id).map(|copy| self.handle(copy))
     }
 
-    /// All participants that the host knows, sorted by id. The host's own is one of them, and so
-    /// are those that left or were evicted.
+    /// All participants that the host knows, sorted by id. This includes the host's own, and those
+    /// that left or were evicted.
     ///
     /// Other hosts do not know a participant that has not written anything yet.
     pub fn participants(&self) -> Vec<Participant<'_>> {
@@ -129,7 +129,8 @@ impl View {
         Participant { copy, hasher: &self.hasher, now_ms: self.now_ms(), is_own }
     }
 
-    /// The copy that readers see in place of this one.
+    /// Returns the copy that readers see: the former copy during the grace period of an eviction,
+    /// and otherwise `copy` itself.
     pub(crate) fn shown<'a>(&'a self, copy: &'a Replica) -> &'a Replica {
         if self.former.is_empty() {
             return copy;
@@ -158,7 +159,7 @@ impl View {
         Settings { config: &self.config, hasher: &self.hasher }
     }
 
-    /// The host as the sender of a message.
+    /// The sender fields for this host's messages.
     pub(crate) fn sender(&self) -> Sender<'_> {
         Sender {
             id: &self.own.id,
@@ -172,12 +173,12 @@ impl View {
         short_id(self.cluster, id)
     }
 
-    /// The short id of a copy, which can be a shared key.
+    /// Returns the short id of a copy, which can be a shared key.
     pub(crate) fn short_of(&self, copy: &Replica) -> ShortId {
         if copy.is_shared { shared_short_id(self.cluster, &copy.id) } else { self.short(&copy.id) }
     }
 
-    /// Everything that the host holds except its own copy.
+    /// Iterates over the copies of all other participants, and then over the shared keys.
     pub(crate) fn all_others(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
         self.others().chain(self.shared_copies())
     }
@@ -190,7 +191,7 @@ impl View {
         &self.own
     }
 
-    /// The copy of the participant with the given id.
+    /// Returns the copy of the participant with the given id.
     pub(crate) fn copy(&self, id: &[u8]) -> Option<&Replica> {
         if *id == *self.own.id {
             return Some(&self.own);
@@ -198,7 +199,7 @@ impl View {
         self.at(self.short(id)).filter(|copy| *copy.id == *id)
     }
 
-    /// The copy with the given short id: of a participant, or of a shared key.
+    /// Returns the copy with the given short id: of a participant, or of a shared key.
     pub(crate) fn at(&self, short: ShortId) -> Option<&Replica> {
         if short == self.own_short {
             return Some(&self.own);
@@ -211,7 +212,8 @@ impl View {
         self.others.len() + 1
     }
 
-    /// The short id of the participant at position `nth`.
+    /// Returns the short id of the participant at position `nth` in short id order, including the
+    /// host's own.
     pub(crate) fn nth(&self, nth: usize) -> Option<ShortId> {
         let own = self.others.rank(self.own_short);
         if nth == own {
@@ -226,15 +228,15 @@ impl View {
         self.count() + self.shared.len()
     }
 
-    /// The short id of a random participant or shared key.
+    /// Returns the short id of a random participant or shared key.
     pub(crate) fn random(&self, rng: &mut Rng) -> ShortId {
         let at = rng.usize(..self.total());
         let shared = at.checked_sub(self.count());
         shared.map_or_else(|| self.nth(at), |at| self.shared.nth(at)).unwrap_or(0)
     }
 
-    /// The copies from `first` to `last`, both included. If `first` is above `last`, there are
-    /// none.
+    /// Returns the copies of participants with short ids from `first` to `last`, both included. If
+    /// `first` is above `last`, there are none.
     fn between(&self, first: ShortId, last: ShortId) -> impl Iterator<Item = (ShortId, &Replica)> {
         let own = self.own_short;
         let has_own = first <= own && own <= last;
@@ -243,7 +245,7 @@ impl View {
         below.chain(has_own.then_some((own, &self.own))).chain(above)
     }
 
-    /// All copies, sorted by short id.
+    /// The copies of all participants, including the host's own, sorted by short id.
     pub(crate) fn copies(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
         self.between(0, ShortId::MAX)
     }
@@ -258,7 +260,8 @@ impl View {
         self.shared.range(0, ShortId::MAX)
     }
 
-    /// The copies of participants in `range`, in ascending order from its start, around the circle.
+    /// Returns the copies of participants in `range`, in ascending order from its start, wrapping
+    /// around the ring.
     pub(crate) fn participants_in(
         &self,
         range: Range,
@@ -266,31 +269,32 @@ impl View {
         around(range, |first, last| self.between(first, last))
     }
 
-    /// The copies in `range`, of participants and of shared keys, in the same order.
+    /// Like [`participants_in`](View::participants_in), but includes shared keys.
     pub(crate) fn in_range(&self, range: Range) -> impl Iterator<Item = (ShortId, &Replica)> {
         around(range, |first, last| {
             merge(self.between(first, last), self.shared.range(first, last))
         })
     }
 
-    /// A sketch with `size` cells of everything that the host holds, and the sums that the sketch
-    /// was made from. `None`: [`State::track_full_sketch`](super::state::State::track_full_sketch) was not called
-    /// yet.
+    /// Returns the full sketch, and a sketch of the host's whole state with `size` cells. Returns
+    /// `None` before [`State::track_full_sketch`](super::state::State::track_full_sketch) is
+    /// called.
     pub(crate) fn sketch(&self, size: usize) -> Option<(&FullSketch, Vec<Cell>)> {
         let full_sketch = self.full_sketch.as_deref()?;
         Some((full_sketch, full_sketch.sketch(size, self.own_short, self.own.numbers())))
     }
 
-    /// Whether a generation is further ahead of the host's clock than `generation_ahead` allows.
+    /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
+    /// allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
         generation >> 16 > self.max_accepted_ms(MAX_GENERATION_MS)
     }
 
-    /// The latest time that the host accepts in a generation or in a write. `most` is that time
-    /// for a host without a clock.
+    /// Returns the latest time that the host accepts in a generation or in a write of a shared key.
+    /// Without a clock or `generation_ahead`, this is `default_ms` plus the running time.
     ///
-    /// This time must move. Otherwise nothing could replace a forged generation or write that names
-    /// exactly this time.
+    /// The bound must keep rising. Otherwise a forged generation or write exactly at the bound
+    /// could never be replaced.
     pub(super) fn max_accepted_ms(&self, default_ms: u64) -> u64 {
         match self.clock.zip(self.config.generation_ahead) {
             Some((clock, ahead)) => clock.wall_ms.saturating_add(millis(ahead)),
@@ -299,8 +303,8 @@ impl View {
     }
 }
 
-/// The copies in a range that can wrap around the circle. `between` returns those between two short
-/// ids.
+/// Iterates over a range that may wrap around the ring of short ids. `between` returns the copies
+/// of a range that does not wrap.
 fn around<'a, I: Iterator<Item = (ShortId, &'a Replica)>>(
     Range { first, last }: Range,
     between: impl Fn(ShortId, ShortId) -> I,
@@ -310,7 +314,7 @@ fn around<'a, I: Iterator<Item = (ShortId, &'a Replica)>>(
     head.chain(wraps.then(|| between(0, last)).into_iter().flatten())
 }
 
-/// The copies of two iterators, sorted by short id like each of them.
+/// Merges two iterators that are sorted by short id.
 fn merge<'a>(
     a: impl Iterator<Item = (ShortId, &'a Replica)>,
     b: impl Iterator<Item = (ShortId, &'a Replica)>,
@@ -324,7 +328,7 @@ fn merge<'a>(
 }
 
 impl fmt::Debug for View {
-    /// Show the id and the version of the host, but not its state, which can be large.
+    /// Shows a summary only, because the state can be large.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("View")
             .field("id", &format_args!("{}", self.own.id.escape_ascii()))
