@@ -1,4 +1,4 @@
-//! The host: the object that a program holds.
+//! The [`Host`] type, which is the entry point of the crate.
 //!
 //! [`protocol`](crate::protocol) shows how a host handles messages. The files in `host/` contain
 //! everything else that it does.
@@ -58,76 +58,82 @@ pub struct Host {
     pub(crate) identity: Identity,
     pub(crate) upkeep: Upkeep,
     pub(crate) peers: Peers,
-    /// Identifies this host object. A cursor of another one is refused.
+    /// Identifies this `Host` instance in cursors, so that cursors of other instances are detected.
     pub(crate) instance_id: u64,
     pub(crate) room_needed: usize,
     pub(crate) skipped: u64,
-    /// The number of changes that peers have brought.
+    /// The value of [`Host::learned_count`].
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
-    /// Only a host with a file has this.
+    /// The changes on their way to the store. `None` if the host has no file.
     pub(crate) durable: Option<Box<Durable>>,
 }
 
-/// The host's knowledge of other processes with its own id. All times are by
-/// [`View::elapsed_ms`].
+/// The state for detecting and resolving conflicts with *twins*: other processes with this host's
+/// id. All times are values of [`View::elapsed_ms`].
 #[derive(Debug, Default)]
 pub(crate) struct Identity {
-    /// The number of messages that showed another process, past or present.
+    /// The number of messages that revealed a past or present twin.
     pub(crate) conflicts: u64,
     /// The time when another process with this id last gave a sign of life.
     pub(crate) twin_at: u64,
-    /// The greatest generation and version of this participant that others have shown.
+    /// The highest (generation, version) of this participant in any received message.
     pub(crate) seen: (u64, u64),
-    /// The host must take a new generation, as soon as it may.
+    /// Set if the host must start a new generation as soon as the backoff allows.
     pub(crate) pending_renewal: Option<RenewalReason>,
-    /// The time of the last new generation that the host has taken by itself.
+    /// The time at which the host last started a new generation automatically.
     pub(crate) renewed_at: Option<u64>,
-    /// The number of new generations in a row that a twin was the reason for.
+    /// The number of consecutive new generations caused by a twin.
     pub(crate) attempts: u32,
-    /// The twin had already overtaken this process when this process first heard of it.
+    /// Whether the twin detected the conflict first, and had already overtaken this process.
+    /// Decides which of the two should change its id.
     pub(crate) is_second: bool,
-    /// The host does not write, because another process is running or the file has failed.
+    /// Whether writes are refused, because the host has yielded to a twin, or its file has failed
+    /// or was closed.
     pub(crate) is_fenced: bool,
-    /// The generation and version at which this process took the host over from a file.
+    /// The (generation, version) that this process recovered from its file. Used to detect an
+    /// outdated file.
     pub(crate) taken_over: Option<(u64, u64)>,
-    /// The own map as this process has sent it in this generation.
+    /// The versions of its own map that this process has recently sent in this generation.
     pub(crate) sent: SentVersions,
-    /// The nonces of the earlier processes of this generation, the last one last.
+    /// The nonces of the earlier processes of this generation, oldest first.
     pub(crate) earlier_nonces: Vec<u64>,
 }
 
-/// The reason for which a host must take a new generation.
+/// The reason why a host must start a new generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RenewalReason {
-    /// Others lack its map, and cannot receive it in the present generation.
+    /// Peers have evicted this host or hold a wrong copy of its map. Only a new generation replaces
+    /// their copies.
     BadCopies,
-    /// Another process writes, or wrote, under its id.
+    /// Another process writes, or wrote, under this host's id.
     Overtaken,
 }
 
-/// The notes of the host for its regular work ([`Host::tick`]).
+/// The state of the host's periodic maintenance ([`Host::tick`]) and automatic compaction.
 #[derive(Debug, Default)]
 pub(crate) struct Upkeep {
-    /// No compaction while the log has fewer bytes than this, because the last one freed too
-    /// little.
+    /// The log size in bytes below which non-urgent compactions are skipped. This avoids a retry on
+    /// every write when a compaction frees little.
     pub(crate) next_compaction: usize,
-    /// The version of the own map at some times, as (time, version), the oldest first.
+    /// Samples of (time, version) of the host's own map, oldest first. They give the age of
+    /// tombstones.
     pub(crate) versions: Vec<(u64, u64)>,
-    /// The time since when the program has set the clock without a long pause.
+    /// The time of the first tick after the last long pause. Silence before it does not count
+    /// towards eviction.
     pub(crate) awake_since: u64,
     /// The time at which the host last looked for silent participants.
     pub(crate) silence_checked_at: u64,
-    /// The host was restored, and the clock was not set since. The deadlines of own values above
-    /// this version do not count yet.
+    /// Set between a restore and the first tick after it. The TTLs of own values above this version
+    /// start at that tick.
     pub(crate) untimed_above: Option<u64>,
 }
 
 impl Host {
-    /// Make a host for the participant with that id. An id has 1 to 128 bytes and is unique in the
-    /// cluster.
+    /// Creates a host for the participant `id`. The id must have 1 to 128 bytes and be unique in
+    /// the cluster.
     ///
     /// # Errors
     ///
@@ -158,12 +164,14 @@ impl Host {
         Ok(host)
     }
 
-    /// Refuse the cursors of earlier host objects from now on.
+    /// Derives `instance_id` from the nonce and the current generation, which invalidates the
+    /// cursors of earlier instances.
     pub(crate) fn reset_instance_id(&mut self) {
         self.instance_id = short_id(self.state.nonce, &self.view().generation().to_be_bytes());
     }
 
-    /// Everything that the host holds now. A clone of the view stays as it is.
+    /// The current state of the host. Clone the view to get a snapshot that later changes do not
+    /// affect.
     pub const fn view(&self) -> &View {
         self.state.view()
     }
@@ -183,19 +191,19 @@ impl Host {
         self.view().generation()
     }
 
-    /// The newest value of one of the host's own keys.
+    /// Returns the newest value of one of the host's own keys.
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
         self.view().get(key)
     }
 
-    /// The participant with that id, which can be the host's own. `None`: the host does not know
-    /// it.
+    /// Returns the participant with the given id, which can be the host's own, or `None` if it is
+    /// unknown.
     pub fn participant(&self, id: &[u8]) -> Option<Participant<'_>> {
         self.view().participant(id)
     }
 
-    /// The version of this host's own map that a peer holds, as the peer said in a message to this
-    /// host. `None`: it has said nothing yet, or has started again since.
+    /// Returns the version of this host's own map that `peer` has acknowledged directly to this
+    /// host. Returns `None` if the peer has acknowledged nothing yet, or has restarted since.
     pub fn acked_version(&self, peer: &[u8]) -> Option<u64> {
         self.held_by(self.view().short(peer))
     }
@@ -205,14 +213,13 @@ impl Host {
         self.peers.acked(peer, self.generation(), since)
     }
 
-    /// The number of peers that hold this version of this host's own map, or a later one, as
-    /// [`acked_version`](Host::acked_version) returns it. Peers that have left or were evicted do
-    /// not count.
+    /// Returns the number of peers whose [`acked_version`](Host::acked_version) is at least
+    /// `version`. Peers that have left or were evicted do not count.
     pub fn acked_by(&self, version: u64) -> u64 {
         self.acked_versions().filter(|acked| *acked >= version).count() as u64
     }
 
-    /// The number of other participants that are present and alive, as far as this host knows.
+    /// The number of other participants that are present, and not marked as failed or stopped.
     pub fn others_alive(&self) -> usize {
         let is_alive = |copy: &Replica| {
             let state = copy.extras.member_state;
@@ -222,18 +229,19 @@ impl Host {
         self.state.others().filter(|(_, copy)| is_alive(copy)).count()
     }
 
-    /// The version that each present peer holds, or 0 if the peer has not said so.
+    /// Iterates over the version of this host's map that each present peer has acknowledged, with 0
+    /// for none.
     fn acked_versions(&self) -> impl Iterator<Item = u64> {
-        // A peer that has not written anything is unknown here, but it is present.
+        // A peer that has never written has no copy here, but counts as present.
         self.peers.all_acked(self.generation(), |short| match self.state.at(short) {
             None => Some(0),
             Some(copy) => (copy.status == Status::Present).then_some(copy.generation),
         })
     }
 
-    /// The budget that the answer to the last message would have needed for its largest update. 0:
-    /// no update was too large, or there was no answer. A larger update is sent in pieces, over
-    /// several rounds.
+    /// The budget that the last answer would have needed to contain its largest update in full. 0
+    /// if no update was too large, or if there was no answer. An update that exceeds the budget is
+    /// still delivered, in fragments over several rounds.
     pub const fn room_needed(&self) -> usize {
         self.room_needed
     }
@@ -244,16 +252,17 @@ impl Host {
         self.skipped
     }
 
-    /// The number of messages that brought news of another process under this host's id.
+    /// The number of messages that revealed another process with this host's id.
     ///
-    /// A few can come from an earlier process. The host then takes a new generation, and its peers
-    /// follow. If the number keeps growing, another process is running, and one of the two stops
-    /// writing ([`Error::Conflict`]).
+    /// A few can come from an earlier process. The host then starts a new generation, which
+    /// resolves the conflict. If the number keeps growing, another process is running, and one of
+    /// the two stops writing ([`Error::Conflict`]).
     pub const fn conflicts(&self) -> u64 {
         self.identity.conflicts
     }
 
-    /// Decide how the next round begins.
+    /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
+    /// whether to include the host's own new updates.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
         let request = self.peers.next_request(self.state.total(), terms);
         if request.needs_full_sketch(&self.state) {
@@ -271,7 +280,7 @@ impl Host {
 }
 
 impl fmt::Debug for Host {
-    /// The id and the version of the host. The state can be large.
+    /// Shows a summary only, because the state can be large.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let own = self.state.own();
         f.debug_struct("Host")

@@ -1,12 +1,12 @@
-//! How a program keeps a host in a store of its own.
+//! The interface for persisting a host in a custom store.
 //!
-//! Most programs do not need this: the crate `plasmid` has a host with a file. [`Host::snapshot`]
-//! and [`Host::restore`] serve programs that can lose the last changes.
+//! Most programs do not need this module, because the `plasmid` crate can keep a host in a file.
+//! Programs that can afford to lose recent changes can also use [`Host::snapshot`] and
+//! [`Host::restore`].
 //!
-//! A store keeps records, one after the other. A [`Checkpoint`] contains everything that a host
-//! holds. After it come the changes of the host's own participant ([`unsaved`]), and between them
-//! the changes of other participants, as often as the program likes ([`StoredCopies`]). A [`Recovery`]
-//! makes a host from these records again.
+//! A store is a sequence of records. It starts with a [`Checkpoint`] of the host's whole state. The
+//! program then appends the host's own changes ([`unsaved`]) and, as often as it likes, the changes
+//! of other participants ([`StoredCopies`]). A [`Recovery`] rebuilds the host from these records.
 //!
 //! ```
 //! use plasmid_core::persist::{self, Checkpoint, Durability, Recovery};
@@ -19,7 +19,7 @@
 //! let mut stored: Vec<Vec<u8>> = Checkpoint::new(&mut host).records().collect(); // in a file
 //!
 //! host.set(b"color", b"red")?;
-//! assert_eq!(host.get(b"color"), None); // nobody sees the change yet
+//! assert_eq!(host.get(b"color"), None); // not visible until it is saved
 //! while let Some(unsaved) = persist::unsaved(&mut host) {
 //!     stored.push(unsaved.bytes().to_vec());
 //!     persist::saved(&mut host, unsaved);

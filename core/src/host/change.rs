@@ -1,6 +1,6 @@
-//! A change of what a host holds, as readers are told about it.
+//! The items of the change feed, and the filter that selects them.
 
-/// One change of what a host holds.
+/// One change of a host's state, as reported by [`Host::changes`](crate::Host::changes).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change<'a> {
     /// A key has a new value.
@@ -19,46 +19,47 @@ pub enum Change<'a> {
         /// The key.
         key: &'a [u8],
     },
-    /// The host has learnt about a participant, or the participant has come back after it left or
-    /// was evicted. Its keys follow.
+    /// A participant is new to the reader, or has returned after it left or was evicted. Its keys
+    /// follow as `Set` changes.
     Join(Origin<'a>),
     /// A participant has left, and its keys are gone.
     Leave(Origin<'a>),
     /// A participant was evicted, and its keys are gone.
     Evict(Origin<'a>),
-    /// The reader must forget all keys of this participant. The keys that the participant has now
-    /// follow. This happens when the participant starts again without its earlier state, and when
-    /// the reader has missed too much.
+    /// The reader must discard all keys of this participant. The current keys follow as `Set`
+    /// changes. This happens when the participant restarts without its earlier state, or when the
+    /// reader has fallen too far behind.
     Replace(Origin<'a>),
     /// Another host cannot reach this participant ([`Host::mark`](crate::Host::mark)).
     ///
-    /// Readers are told only about the present state. After [`Join`](Change::Join) and
-    /// [`Replace`](Change::Replace), a participant is alive unless the next change says otherwise.
+    /// Only the latest member state is reported. After [`Join`](Change::Join) and
+    /// [`Replace`](Change::Replace), a participant is alive unless the next change reports another
+    /// state.
     Suspect(Origin<'a>),
     /// Several hosts cannot reach this participant. Its process has probably ended.
     Fail(Origin<'a>),
     /// The participant was stopped on purpose. It can come back.
     Stop(Origin<'a>),
-    /// The participant is alive again, or it has never failed.
+    /// The participant is alive again, or a suspicion has turned out to be false.
     Recover(Origin<'a>),
     /// Another process writes, or wrote, under the host's own id.
     Conflict(Origin<'a>),
-    /// The reader must forget all participants and their keys. Everything that the host holds
-    /// follows. This happens when the host cannot continue from a cursor: the cursor belongs to
-    /// another host or to an earlier process, or is so old that the host no longer knows which
-    /// participants are gone.
+    /// The reader must discard all participants and their keys. The host's whole state follows.
+    /// This happens when the host cannot continue from a cursor: the cursor belongs to another host
+    /// or to an earlier process, or is so old that the host no longer knows which participants are
+    /// gone.
     Reset,
 }
 
-/// The participant that a change belongs to. After [`Change::Reset`], all fields are empty or 0.
+/// The participant that a change belongs to. For [`Change::Reset`], all fields are empty or 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Origin<'a> {
     /// The id of the participant.
     pub participant: &'a [u8],
     /// The generation of the participant.
     pub generation: u64,
-    /// The version of the change. If no key has changed, it is the version that the copy has
-    /// reached.
+    /// The version of the set or delete. For other changes, the current version of the
+    /// participant's copy.
     pub version: u64,
     /// Whether the change concerns a shared key. Then `participant` is the one that wrote it, and
     /// its generation is not known (0).
@@ -66,8 +67,8 @@ pub struct Origin<'a> {
 }
 
 impl<'a> Change<'a> {
-    /// `set`, `delete`, `join`, `leave`, `evict`, `replace`, `suspect`, `fail`, `stop`, `recover`,
-    /// `conflict` or `reset`.
+    /// The name of the variant: `set`, `delete`, `join`, `leave`, `evict`, `replace`, `suspect`,
+    /// `fail`, `stop`, `recover`, `conflict` or `reset`.
     pub const fn name(&self) -> &'static str {
         match self {
             Change::Set { .. } => "set",
@@ -122,11 +123,11 @@ impl<'a> Change<'a> {
     }
 }
 
-/// The changes that a reader wants. The default is all of them.
+/// Selects the changes that a reader receives. The default selects all.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Filter<'a> {
-    /// Only keys with this prefix. Changes of participants are always included.
+    /// Selects only keys with this prefix. Changes without a key, such as joins, are not affected.
     pub prefix: &'a [u8],
-    /// Only this participant.
+    /// If set, selects only the changes of the participant with this id.
     pub participant: Option<&'a [u8]>,
 }

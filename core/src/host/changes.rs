@@ -1,4 +1,4 @@
-//! The changes that a reader has not seen yet: the newest value of each key, once.
+//! The change feed. It reports each key that changed since a cursor once, with its newest value.
 //!
 //! The host queues nothing for readers. A reader holds a cursor, and the host finds the changes in
 //! its copies. If they no longer contain what the reader has missed, the reader gets all keys of
@@ -22,23 +22,24 @@ use crate::wire::short::ShortId;
 /// A page of changes.
 #[derive(Clone, Debug)]
 pub struct Changes<'a> {
-    /// The changes, sorted by participant and then by version.
+    /// The changes, grouped by participant, and in version order within each group.
     pub list: Vec<Change<'a>>,
-    /// The place where the reader continues. The reader can store these bytes anywhere.
+    /// The opaque cursor to pass to the next [`Host::changes`] call.
     pub cursor: Vec<u8>,
-    /// There are more changes already.
+    /// Whether more changes are available right now.
     pub more: bool,
 }
 
 impl Host {
-    /// The changes since `cursor`, about `limit` at most. `None` begins with everything that the
-    /// host holds. Each key comes once, with its newest value, or as deleted.
+    /// Returns a page of up to about `limit` changes since `cursor`. Without a cursor, the feed
+    /// starts with the host's whole state. Each key appears once, with its newest value or as
+    /// deleted.
     ///
-    /// Continue with the returned cursor: at once if there is `more`, otherwise when something may
-    /// have happened. There can be any number of readers, and the host keeps nothing for them. A
-    /// reader that comes back too late gets [`Change::Replace`] and all keys of the participant. If
-    /// the host cannot continue from the cursor, the reader gets [`Change::Reset`] and everything.
-    /// If something changes between two pages, a reader may be told about it twice.
+    /// Call again with the returned cursor: immediately if `more` is set, otherwise when the host
+    /// may have changed. The host keeps no state per reader, so there can be any number of readers.
+    /// A reader that falls too far behind gets [`Change::Replace`] and all keys of the participant.
+    /// If the cursor is unusable, the reader gets [`Change::Reset`] and the whole state. A change
+    /// made between two pages may be reported twice.
     ///
     /// A page can be longer than `limit`, because batches are never split.
     ///
@@ -81,11 +82,11 @@ impl Host {
             Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
                 Cursor { instance_id, from: Start::Stale(position), to: end, progress: None }
             }
-            // A new pass goes up to the present end of the journal.
+            // A new pass goes up to the current end of the journal.
             Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
             Some(cursor) => cursor,
         };
-        // Every later change gets a record of its own.
+        // Later changes must not be merged into journal records that this cursor has passed.
         self.state.journal.issue();
         let mut page = Page { state: &self.state, pass, filter, limit: limit.max(1), list };
         let progress = page.fill();
@@ -106,19 +107,19 @@ impl Host {
         self.state.journal.changes()
     }
 
-    /// The part of the [`change_count`](Host::change_count) that this host need not tell others at
-    /// once: peers have brought these changes, or they are marks.
+    /// The part of [`change_count`](Host::change_count) that was received from peers or caused by
+    /// [`mark`](Host::mark). The host need not push these changes to its peers immediately.
     pub const fn learned_count(&self) -> u64 {
         self.learned
     }
 
-    /// The other part: the changes that this host has made itself.
+    /// The part of [`change_count`](Host::change_count) that this host has caused itself.
     pub const fn written_count(&self) -> u64 {
         self.change_count() - self.learned
     }
 }
 
-/// A page that is being filled.
+/// The builder for one page of changes.
 struct Page<'a, 'f> {
     state: &'a State,
     pass: Cursor,
@@ -127,14 +128,14 @@ struct Page<'a, 'f> {
     list: Vec<Change<'a>>,
 }
 
-/// The news about one participant, for one reader.
+/// The plan of what to report to a reader about one participant.
 #[derive(Clone, Copy)]
 struct Report {
-    /// The event that the reader is told first, if there is one.
+    /// The event to report before the keys, if any.
     event: Option<Event>,
-    /// The reader is told whether the participant is alive.
+    /// Whether to report the member state (alive, suspect, failed or stopped).
     has_state: bool,
-    /// The reader gets every key, and not only the changes after `after`.
+    /// Whether to report the whole map, instead of the changes above version `after`.
     is_whole: bool,
     after: u64,
 }
@@ -149,7 +150,7 @@ enum Event {
 }
 
 impl<'a> Page<'a, '_> {
-    /// Fill the page. If there is more, this returns the place where the page ends.
+    /// Fills the page. Returns where the next page resumes, or `None` if the pass is complete.
     fn fill(&mut self) -> Option<Progress> {
         let state = self.state;
         if self.pass.progress.is_none() {
@@ -180,18 +181,18 @@ impl<'a> Page<'a, '_> {
         }
     }
 
-    /// The participant where the last page stopped.
+    /// The short id at which the previous page stopped, or 0 on the first page.
     fn first(&self) -> ShortId {
         self.pass.progress.map_or(0, |progress| progress.short)
     }
 
-    /// All copies from that participant on.
+    /// Iterates over the copies from where the previous page stopped.
     fn rest(&self) -> impl Iterator<Item = (ShortId, &'a Replica)> + use<'a> {
         let range = Range { first: self.first(), last: ShortId::MAX };
         self.state.in_range(range)
     }
 
-    /// Tell the reader about conflicts since its last visit.
+    /// Adds a `Conflict` change if there was an id conflict since the cursor.
     fn conflict(&mut self) {
         let own = self.state.own();
         if let Start::Position(position) | Start::Stale(position) = self.pass.from
@@ -202,8 +203,8 @@ impl<'a> Page<'a, '_> {
         }
     }
 
-    /// Tell the reader about participants that left or were evicted, and about shared keys that the
-    /// reader may still show, if the host has forgotten them since.
+    /// Reports the removal of the participants and shared keys that the host has forgotten since
+    /// the cursor. They have no copy any more, so they come from the journal.
     fn forgotten(&mut self) {
         let (Start::Position(position) | Start::Stale(position)) = self.pass.from else {
             return;
@@ -231,7 +232,7 @@ impl<'a> Page<'a, '_> {
         self.filter.participant.is_none_or(|wanted| *wanted == *id)
     }
 
-    /// Tell the reader about each participant until the page is full.
+    /// Adds the changes of each participant. Returns where to resume if the page fills up.
     fn participants(
         &mut self,
         mut all: impl Iterator<Item = (ShortId, &'a Replica, Report)>,
@@ -239,8 +240,7 @@ impl<'a> Page<'a, '_> {
         all.find_map(|(short, copy, report)| self.participant(short, copy, report))
     }
 
-    /// Tell the reader about one participant. If the page is full, this returns the place where it
-    /// ends.
+    /// Adds the changes of one participant. Returns where to resume if the page fills up.
     fn participant(
         &mut self,
         short: ShortId,
@@ -266,13 +266,13 @@ impl<'a> Page<'a, '_> {
                 (report, report.after.max(progress.version))
             }
             Some(_) => {
-                // The last page said something about this participant that is no longer true.
+                // The copy has changed too much to resume from the previous page, so start it over.
                 let report = Report::all(copy, Event::Replace);
                 self.event(copy, report);
                 (report, report.after)
             }
             None if self.list.len() >= self.limit && short > 0 => {
-                // The next page begins with this participant.
+                // The next page starts with this participant.
                 let before =
                     Progress { short: short - 1, version: u64::MAX, ..Progress::default() };
                 return Some(before);
@@ -284,7 +284,7 @@ impl<'a> Page<'a, '_> {
         };
         let mut at = start;
         for entry in copy.log.after(start) {
-            // Each page has at least one entry, because the event before it can fill the page.
+            // Add at least one entry even if the event has filled the page, to guarantee progress.
             if self.list.len() >= self.limit && at > start {
                 return Some(Progress {
                     short,
@@ -299,7 +299,7 @@ impl<'a> Page<'a, '_> {
         None
     }
 
-    /// Tell the reader about one shared key.
+    /// Adds the change of one shared key. Returns where to resume if the page is already full.
     fn shared(&mut self, short: ShortId, copy: &'a Replica) -> Option<Progress> {
         if self.pass.progress.is_some_and(|progress| progress.short == short) {
             return None;
@@ -309,7 +309,7 @@ impl<'a> Page<'a, '_> {
         }
         let (key, version) = (&*copy.id, copy.max_version);
         let shared = copy.shared()?;
-        // A new reader need not hear of deleted keys.
+        // Deleted keys are not reported to a new reader.
         let is_new = matches!(self.pass.from, Start::Nothing);
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
@@ -339,7 +339,8 @@ impl<'a> Page<'a, '_> {
         }));
     }
 
-    /// Tell the reader about the keys of which this entry is the newest.
+    /// Adds those changes of `entry` that no newer entry has replaced. With `is_whole`, deletes are
+    /// omitted.
     fn entry(&mut self, copy: &'a Replica, entry: &Entry<'a>, is_whole: bool) {
         let origin = Origin { version: entry.version, ..origin(copy) };
         for op in entry.ops() {
@@ -362,19 +363,20 @@ fn origin(copy: &Replica) -> Origin<'_> {
 }
 
 impl Report {
-    /// Every key of the participant. `event` tells the reader why, if the participant is present.
+    /// Plans to report `event` and the whole map. For a departed participant, the event is `Leave`
+    /// or `Evict` instead.
     fn all(copy: &Replica, event: Event) -> Self {
         let event = match copy.status {
             Status::Present => event,
             Status::Left => Event::Leave,
             Status::Evicted => Event::Evict,
         };
-        // Readers know that a participant is alive when it joins.
+        // `Join` and `Replace` imply that the participant is alive, so report only other states.
         let has_state = copy.extras.member_state != MemberState::Alive;
         Report { event: Some(event), has_state, is_whole: true, after: 0 }
     }
 
-    /// The news since the copy stood at `before`.
+    /// Plans the report for a reader that last saw the copy in the state `before`.
     fn since(copy: &Replica, before: CopyState) -> Self {
         let is_same = (copy.first_generation()..=copy.generation).contains(&before.generation)
             && before.status == Some(copy.status);
@@ -385,7 +387,7 @@ impl Report {
                 Report { event: None, has_state, is_whole: false, after: before.version }
             }
             Some(Status::Present) => Report::all(copy, Event::Replace),
-            // The participant is still gone.
+            // The reader already knows that the participant has departed.
             Some(_) if is_same => {
                 Report { event: None, has_state: false, is_whole: true, after: u64::MAX }
             }
@@ -393,7 +395,7 @@ impl Report {
         }
     }
 
-    /// Whether the next page can continue where the last one stopped.
+    /// Returns whether the next page can continue where the last one stopped.
     fn continues(&self, copy: &Replica, progress: &Progress) -> bool {
         !self.is_whole && copy.extras.forgotten_deletes <= progress.version
     }

@@ -17,22 +17,23 @@ const COMPACTION_LEN: usize = 32;
 const MIN_COMPACTED: usize = 4096;
 
 impl Host {
-    /// Remove the replaced values and the tombstones of the host's own map up to the version
+    /// Removes the replaced values and the tombstones of the host's own map up to the version
     /// `up_to`, here and at all other hosts. `None` removes all of them. Returns the version up to
     /// which the map is compacted now.
     ///
-    /// The returned version can be below `up_to`. A batch stays whole while one of its values is
-    /// still the newest of its key. Then the tombstones of its other keys must stay too. With
-    /// `None`, the host first writes the values of such batches again, so that nothing is in the
-    /// way.
+    /// The returned version can be below `up_to`. A batch is kept as a whole while any of its
+    /// values is current, and the tombstones of its other keys must then be kept too. With `None`,
+    /// the host avoids this by first rewriting the current values of such batches.
     ///
-    /// A host that has not reached that version yet needs more bytes to catch up. So it is cheaper
-    /// to wait until all hosts have it ([`acked_version`](Host::acked_version)).
+    /// A peer that has not reached `up_to` yet needs extra traffic to catch up. So it is cheaper to
+    /// wait until all hosts have acknowledged that version
+    /// ([`acked_version`](Host::acked_version)).
     /// [`Config::auto_compact`](crate::Config::auto_compact) does so.
     ///
     /// # Errors
     ///
-    /// [`Error::Limit`] if `up_to` is above the last version, and otherwise as [`set`](Host::set).
+    /// [`Error::Limit`] if `up_to` is above the last version, and otherwise the same as for
+    /// [`set`](Host::set).
     pub fn compact(&mut self, up_to: Option<u64>) -> Result<u64, Error> {
         self.check_writable()?;
         Limit::Version.check(up_to.unwrap_or(0), 0, self.own().max_version)?;
@@ -50,14 +51,15 @@ impl Host {
         Ok(up_to)
     }
 
-    /// Compact the map if that makes enough room for the entry in `scratch`, which has that many
-    /// changes. Returns whether there is enough room now.
+    /// Compacts the map if the entry in `scratch`, which changes `changes` keys, then fits into
+    /// `participant_bytes`. Returns whether it did so.
     pub(super) fn compact_to_fit(&mut self, changes: usize) -> bool {
         let log = &self.own().log;
         if !self.config().auto_compact || log.dead() == 0 || log.has_batches() {
             return false;
         }
-        // The compaction and the new entry are added. All others have one key each.
+        // Estimate the log afterwards: the surviving entries with one key each, plus the compaction
+        // entry and the new entry.
         let kept = log.size().entries - log.removable_count(&self.state.hasher);
         let needed = Size {
             len: log.len() - log.dead() + self.scratch.len() + COMPACTION_LEN,
@@ -69,8 +71,8 @@ impl Host {
         needed <= self.config().limits.participant_bytes && self.compact(None).is_ok()
     }
 
-    /// Write the remaining values of tangled batches again, so that they do not stop a compaction
-    /// up to `up_to`.
+    /// Rewrites the current values of the batches that block a compaction up to `up_to` as new
+    /// entries, so that the batches become removable.
     pub(crate) fn rewrite_blocking_batches(&mut self, up_to: u64) {
         let (_, blocking) = self.own().log.compactable(up_to, &self.state.hasher);
         for batch in blocking {
@@ -89,7 +91,7 @@ impl Host {
                 entry::put_ops(&mut scratch, version, &ops);
             }
             self.scratch = scratch;
-            // If a limit is in the way, the batch stays, and the compaction stops before it.
+            // If the rewrite exceeds a limit, the batch stays, and the compaction stops early.
             let is_written = !self.scratch.is_empty()
                 && version.and_then(|version| self.append(version, &[])).is_ok();
             if !is_written {
@@ -98,7 +100,7 @@ impl Host {
         }
     }
 
-    /// Compact the map without being asked to. No batch may stop the compaction.
+    /// Rewrites blocking batches and then compacts up to `up_to`, ignoring errors.
     pub(super) fn auto_compact(&mut self, up_to: Option<u64>) {
         if let (Some(up_to), true) = (up_to, self.check_writable().is_ok()) {
             self.rewrite_blocking_batches(up_to);
@@ -107,11 +109,11 @@ impl Host {
         let _ = self.compact(up_to);
     }
 
-    /// Compact the map if replaced values and tombstones take more than half of it.
+    /// Compacts the map if replaced values and tombstones use more than half of it.
     ///
-    /// The host keeps the entries that some present peer has not seen yet, because that peer would
-    /// need more bytes to catch up. But when the replaced bytes are four times the others, the host
-    /// stops waiting for such peers.
+    /// Entries that a present peer has not acknowledged are kept, because that peer would need
+    /// extra traffic to catch up. The host stops waiting for such peers when the removable data
+    /// reaches four times the live data.
     pub(crate) fn compact_if_worthwhile(&mut self) {
         let own = self.own();
         let (len, dead) = (own.log.len(), own.log.dead());

@@ -1,7 +1,7 @@
-//! Cursors: the place where a reader of changes stopped, as bytes that the reader keeps.
+//! Cursors: a reader's position in the change feed, encoded as bytes that the reader keeps.
 //!
-//! `Cursor := <version (Byte = 1)> <life (U64)> <start (U64, U64)> <to (U64)> <done (U64, U64, U64,
-//! U64)> <crc>`. Only the host that made a cursor can read it.
+//! `Cursor := <version (Byte = 1)> <instance id (U64)> <from (U64, U64)> <to (U64)> <progress (U64,
+//! U64, U64, U64)> <crc>`. A cursor is valid only for the host that created it.
 
 use alloc::vec::Vec;
 
@@ -9,49 +9,51 @@ use crate::wire::checksum::crc32c;
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
 
-/// The largest size of a cursor in bytes, in this and all later versions.
+/// The maximum size of a cursor in bytes, in this and all future releases.
 pub const MAX_CURSOR_BYTES: usize = 128;
 
 const VERSION: u8 = 1;
 
-/// The start of a pass over the changes.
+/// The state that a reader had seen before its current pass.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// The reader knows nothing yet.
+    /// The reader is new.
     Nothing,
-    /// The reader knows what the host held at that place of the journal.
+    /// The reader has seen all changes up to this journal position.
     Position(u64),
-    /// The same, but the journal has lost some records since then.
+    /// Like `Position`, but the journal has dropped later records. So changed copies are reported
+    /// in full.
     Stale(u64),
 }
 
-/// The progress of a pass over the changes.
+/// The point within a pass at which the next page resumes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Progress {
-    /// The last participant that the reader was told about, or the place before the next one.
+    /// The short id at which the page stopped. All lower short ids have been reported.
     pub(crate) short: ShortId,
-    /// The generation that the reader was told about.
+    /// The generation of the partly reported copy at `short`.
     pub(crate) generation: u64,
-    /// The version up to which the reader was told. `u64::MAX`: it was told everything.
+    /// The version up to which the copy at `short` was reported. `u64::MAX` if it is finished.
     pub(crate) version: u64,
-    /// The reader is told every key of the participant, not only the changes.
+    /// Whether the whole map of the copy at `short` is being reported, instead of its changes.
     pub(crate) is_whole: bool,
 }
 
-/// A pass over the changes, page by page.
+/// A reader's position in the change feed. The feed is read in *passes*. Each pass visits the
+/// changed copies in short id order, and can span several pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Cursor {
-    /// The host object that made the cursor.
+    /// Identifies the `Host` instance that created the cursor.
     pub(crate) instance_id: u64,
     pub(crate) from: Start,
-    /// The end of the journal when the pass began. The next pass starts there.
+    /// The end of the journal when the pass started. The next pass starts there.
     pub(crate) to: u64,
-    /// The progress of the pass. `None`: the pass is complete, or has not begun.
+    /// The progress of the pass. `None` if the pass is complete, or has not started.
     pub(crate) progress: Option<Progress>,
 }
 
 impl Cursor {
-    /// Whether the cursor names a place after the end of the journal.
+    /// Returns whether the cursor refers to a position after `end`, the end of the journal.
     pub(crate) const fn is_beyond(&self, end: u64) -> bool {
         let from = match self.from {
             Start::Position(position) | Start::Stale(position) => position,
@@ -78,7 +80,7 @@ impl Cursor {
         out
     }
 
-    /// `None`: no host has made these bytes.
+    /// Decodes a cursor. Returns `None` if the bytes are corrupt or not a cursor.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let (body, crc) = bytes.split_last_chunk::<4>()?;
         if crc32c(body) != u32::from_le_bytes(*crc) {

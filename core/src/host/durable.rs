@@ -1,13 +1,12 @@
-//! The changes of a host with a file, until they are on the disk.
+//! The pending changes of a host with a file, until they are on disk.
 //!
-//! Such a host has its own participant twice: as it was last written, and as readers and peers see
-//! it. A change is made in the first one at once. Its record waits until the program has stored it.
-//! Only then is the change made in the second one. So nobody ever sees a change that could still be
-//! lost, and the host is never locked while the disk works.
+//! Such a host keeps two copies of its own participant: the *written* one, and the *visible* one
+//! that readers and peers see. A change is applied to the written copy immediately, and its record
+//! is queued. It is applied to the visible copy only after the program has stored the record. So a
+//! change that could still be lost is never visible, and the host is never locked during disk I/O.
 //!
-//! A *relaxed* host shows its changes at once, and its records are stored later. After a crash,
-//! some of the changes that others have seen may be missing. So the host then takes a new
-//! generation.
+//! A *relaxed* host makes its changes visible immediately, and stores the records later. A crash
+//! can lose changes that peers have seen, so the host then starts a new generation.
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -20,23 +19,23 @@ use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
 use crate::replica::state::State;
 
-/// The changes of a host with a file.
+/// The queue of changes that are not stored yet, and the status of the store.
 #[derive(Debug)]
 pub(crate) struct Durable {
-    /// The host's own participant as it was last written. `None`: the host is relaxed, so readers
-    /// see every change at once.
+    /// The host's own state including unsaved changes. `None` if the host is relaxed, or if its
+    /// file has failed.
     pub(crate) written: Option<Written>,
-    /// The clock was set for the first time, and the record of that is not stored yet.
+    /// Whether the `Start` record of the first tick is queued but not stored yet.
     pub(crate) is_starting: bool,
-    /// The records that the program has not taken yet.
+    /// The encoded records that the next `persist::unsaved` call returns.
     waiting: Vec<u8>,
     /// The shared keys that were written, and are not stored yet. Always empty if the host is
     /// relaxed.
     pub(crate) shared: BTreeMap<Box<[u8]>, Replica>,
-    /// The number of changes that were made so far. The first `stored` of them are stored.
+    /// The number of changes queued so far. The first `stored` of them are stored.
     pub(crate) made: u64,
     pub(crate) stored: u64,
-    /// The program is storing records.
+    /// Whether the program has taken records and not yet reported them as saved.
     pub(crate) is_storing: bool,
     /// The file has failed. The host never writes again.
     pub(crate) has_failed: bool,
@@ -44,7 +43,7 @@ pub(crate) struct Durable {
     pub(crate) has_ended: bool,
 }
 
-/// The host's own participant and its deadlines, as they were last written.
+/// The host's own participant and its deadlines, including unsaved changes.
 #[derive(Debug)]
 pub(crate) struct Written {
     pub(crate) own: Replica,
@@ -70,35 +69,36 @@ impl Durable {
         self.written.is_none()
     }
 
-    /// Whether the host never writes again.
+    /// Whether writes are permanently refused, because the file has failed or was closed.
     pub(crate) const fn is_read_only(&self) -> bool {
         self.has_failed || self.has_ended
     }
 
-    /// Add a record to those that wait to be stored.
+    /// Queues the record that `put` encodes.
     pub(crate) fn push(&mut self, put: impl FnOnce(&mut Vec<u8>)) {
         put(&mut self.waiting);
         self.made += 1;
     }
 
-    /// Take the records that wait to be stored.
+    /// Removes and returns the queued records.
     pub(crate) fn take_waiting(&mut self) -> Vec<u8> {
         mem::take(&mut self.waiting)
     }
 
-    /// The size of the records that wait to be stored, in bytes.
+    /// The size of the queued records, in bytes.
     pub(crate) fn waiting_len(&self) -> usize {
         self.waiting.len()
     }
 
-    /// The host's own participant as it was last written.
+    /// Returns the host's own participant, including unsaved changes.
     #[inline]
     pub(crate) fn own<'a>(durable: &'a Option<Box<Self>>, state: &'a State) -> &'a Replica {
         let written = durable.as_ref().and_then(|durable| durable.written.as_ref());
         written.map_or(state.own(), |written| &written.own)
     }
 
-    /// Make a change of the host's own participant.
+    /// Queues the record of a change, and applies the change to the written copy. A relaxed host
+    /// applies it to the visible `state` instead.
     #[inline(never)]
     pub(crate) fn change_own(&mut self, state: &mut State, change: &OwnChange<'_>) {
         if self.is_read_only() {

@@ -1,12 +1,12 @@
-//! The generations of a host's own participant, and other processes with its id.
+//! New generations of the host's own participant, and the resolution of id conflicts.
 //!
-//! A host takes a new generation when its peers know more of its map than it does, and when another
-//! host has evicted it. Then its peers replace their copies with its present map.
+//! A host starts a new generation when peers hold a higher version of its map than it does, or when
+//! another host has evicted it. The peers then replace their copies with its current map.
 //!
-//! Two processes with the same id are *twins*. Each of them finds that the other one has overtaken
-//! it, so they would take new generations forever. To prevent this, the pauses between new
-//! generations grow. The host that is overtaken after its third one gives way: it does not write
-//! until its twin has been silent for a minute. The twin has the greatest generation and continues.
+//! Two processes with the same id are *twins*. Left alone, they would overtake each other with new
+//! generations forever. So new generations use exponential backoff, and a host that is overtaken
+//! again after its third attempt yields: it refuses writes until its twin has been silent for a
+//! minute. The twin has the higher generation and continues.
 
 use crate::error::{Error, Limit};
 use crate::host::sent::SentVersions;
@@ -17,23 +17,25 @@ use crate::replica::status::Status;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::short_id;
 
-/// The pause after the first new generation because of a twin. Each further one is twice as long.
+/// The backoff after the first new generation caused by a twin. It doubles with each further
+/// attempt.
 const TWIN_BACKOFF_MS: u64 = 2_000;
 
-/// A host that overtakes a twin takes a generation above that of the twin by less than this. The
-/// generations of two processes differ by more when they start, unless they start at the same time.
+/// If a twin's generation is ahead by less than this, the twin is assumed to have overtaken this
+/// host deliberately. The initial generations of two processes are further apart, unless the
+/// processes start within a few milliseconds.
 const MAX_OVERTAKE_GAP: u64 = 1 << 18;
 
-/// After so many new generations in a row, the host gives way to its twin.
+/// The number of consecutive new generations after which the host yields to its twin.
 const MAX_ATTEMPTS: u32 = 3;
 
-/// The pause after a new generation because others lack the map. They show the map of an evicted
-/// participant for longer than that.
+/// The minimum time between new generations caused by evictions or wrong copies. It is shorter than
+/// the time for which peers still show an evicted participant's map, so the map does not disappear.
 const BAD_COPIES_BACKOFF_MS: u64 = SILENCE_MS / 2;
 
 impl Host {
-    /// React to an eviction of this host in `generation`. A host that is present comes back in a
-    /// new generation. A host that had left stays away.
+    /// Handles the eviction of this host in `generation`. A present host returns in a new
+    /// generation. A host that had left accepts the eviction.
     pub(super) fn handle_own_eviction(&mut self, generation: u64) {
         if self.own().status == Status::Left {
             self.change_own(&OwnChange::Membership {
@@ -45,13 +47,14 @@ impl Host {
         self.request_renewal();
     }
 
-    /// Take a new generation soon, so that other hosts replace their copies.
+    /// Schedules a new generation, so that peers replace their copies of this host's map.
     pub(super) fn request_renewal(&mut self) {
         self.identity.pending_renewal =
             self.identity.pending_renewal.max(Some(RenewalReason::BadCopies));
     }
 
-    /// React to news of another process that writes, or wrote, under this host's id.
+    /// Records that another process writes, or wrote, under this host's id, and schedules a new
+    /// generation.
     pub(super) fn conflict(&mut self) {
         let generation = self.own().generation;
         let (now, identity) = (self.state.elapsed_ms, &mut self.identity);
@@ -65,13 +68,13 @@ impl Host {
         }
         identity.twin_at = now;
         identity.pending_renewal = Some(RenewalReason::Overtaken);
-        // From now on, the host knows what its file has forgotten.
+        // Stop checking for an outdated file: the new generation resolves that case too.
         identity.taken_over = None;
         self.state.note_conflict();
     }
 
-    /// React to the news that a process with this host's id was alive `age_ms` ago. Its generation
-    /// ends in `generation`.
+    /// Handles a report that a process with this host's id was alive `age_ms` ago. It counts only
+    /// if `generation` matches the low 16 bits of a twin that is ahead of this host.
     pub(super) fn note_twin_alive(&mut self, generation: u16, age_ms: u64) {
         let seen = self.identity.seen.0;
         if seen > self.own().generation && seen as u16 == generation {
@@ -80,7 +83,8 @@ impl Host {
         }
     }
 
-    /// Take the new generation that the host needs, or give way to a twin.
+    /// Starts the pending new generation if its backoff has elapsed. After too many attempts,
+    /// yields to the twin instead.
     pub(super) fn renew_if_due(&mut self) {
         let Some(pending_renewal) = self.identity.pending_renewal else {
             return;
@@ -108,12 +112,14 @@ impl Host {
             return;
         }
         if identity.is_fenced {
-            // If the twin comes back within a minute, the host gives way at once.
+            // Keep `attempts` from being reset for another minute, so that the host yields
+            // immediately if the twin reappears.
             identity.twin_at = now;
         } else if pending_renewal == RenewalReason::Overtaken {
             identity.attempts += 1;
         }
-        // If no generation is left above the one that a message claims, this is no accident.
+        // This fails only if a message claimed a generation near the maximum, which does not happen
+        // by accident. The host then stops writing.
         let generation = self.next_generation();
         self.identity.is_fenced = generation.is_err();
         if let Ok(generation) = generation {
@@ -122,8 +128,8 @@ impl Host {
         }
     }
 
-    /// A generation above all that the host has seen of itself. Two processes with the same id draw
-    /// different ones, even if they have the same seed.
+    /// Picks a random generation above all that the host has seen for its id. The nonce is mixed
+    /// in, so twins pick different generations even if they have the same seed.
     pub(crate) fn next_generation(&mut self) -> Result<u64, Error> {
         self.generation_above(self.own().generation.max(self.identity.seen.0))
     }
@@ -135,17 +141,17 @@ impl Host {
         Ok(generation)
     }
 
-    /// Take a new generation, above all that were ever seen of this participant. Returns it. The
+    /// Starts a new generation, above all that the host has seen for its id, and returns it. The
     /// host keeps its entries and versions.
     ///
-    /// This ends [`Error::Conflict`] and [`Error::Left`]: the host writes again. After
-    /// [`leave`](Host::leave), it comes back with an empty map. After a conflict, it continues by
-    /// itself when the other process has been silent for a minute. Call this if you know before
+    /// This clears [`Error::Conflict`] and [`Error::Left`], so the host can write again. After
+    /// [`leave`](Host::leave), it rejoins with an empty map. A conflict also clears automatically
+    /// when the other process has been silent for a minute. Call this to skip the wait if you know
     /// that the other process has stopped.
     ///
     /// # Errors
     ///
-    /// [`Error::Limit`] if no greater generation is left, and [`Error::Store`] if the host's file
+    /// [`Error::Limit`] if the generations are exhausted, and [`Error::Store`] if the host's file
     /// has failed.
     pub fn renew(&mut self) -> Result<u64, Error> {
         if self.is_read_only() {
@@ -158,25 +164,25 @@ impl Host {
         Ok(generation)
     }
 
-    /// Whether this process should take another id ([`rename`](Host::rename)) because another one
-    /// has the same. The other process finds that it should not, so one of them keeps the id.
+    /// Whether this process should [`rename`](Host::rename) itself to resolve an id conflict. The
+    /// other process in the conflict gets `false`, and keeps the id.
     pub const fn should_rename(&self) -> bool {
         self.identity.is_second
     }
 
-    /// Continue under another id, in a new generation. Returns the generation. The host keeps its
-    /// map, with all versions and deadlines, and its copies of other participants. Readers of
-    /// changes begin again ([`Change::Reset`](crate::Change::Reset)).
+    /// Switches to another id and a new generation, and returns the generation. The host keeps its
+    /// map, with all versions and deadlines, and its copies of other participants. Readers of the
+    /// change feed start over ([`Change::Reset`](crate::Change::Reset)).
     ///
-    /// This ends a conflict with another process for good: the other one keeps the old id. To other
-    /// hosts, this host is a new participant. They show its map under the old id too, until the
-    /// other process has replaced it.
+    /// This ends a conflict with another process permanently: the other one keeps the old id. To
+    /// other hosts, this host is a new participant. They show its map under the old id too, until
+    /// the other process has replaced it.
     ///
     /// # Errors
     ///
-    /// [`Error::Conflict`] if a participant with that id is present. [`Error::Limit`] if the id has
-    /// not 1 to 128 bytes, or if no greater generation is left. [`Error::Store`] if the host's file
-    /// has failed or was closed.
+    /// [`Error::Conflict`] if a participant with that id is present. [`Error::Limit`] if the id
+    /// does not have 1 to 128 bytes, or if the generations are exhausted. [`Error::Store`] if the
+    /// host's file has failed or was closed.
     pub fn rename(&mut self, id: &[u8]) -> Result<u64, Error> {
         Limit::IdBytes.check(id.len() as u64, 1, MAX_ID_BYTES as u64)?;
         if self.is_read_only() {
@@ -193,8 +199,8 @@ impl Host {
         Ok(generation)
     }
 
-    /// Continue in `generation`. Late messages of earlier processes have an older generation, so
-    /// they need not be recognised any more.
+    /// Switches to `generation` and `status`. The nonces of earlier processes are dropped, because
+    /// their delayed messages now have an older generation and cannot cause a conflict.
     pub(crate) fn take_generation(&mut self, generation: u64, status: Status) {
         self.identity.earlier_nonces.clear();
         self.identity.sent = SentVersions::default();

@@ -1,7 +1,7 @@
-//! Step 4 of the protocol: the host learns more from a message than its updates.
+//! Step 4 of the protocol: processing the information in a message other than its updates.
 //!
-//! It learns which participants are alive, how far its peers are, and whether another process
-//! writes under its own id.
+//! The host learns which participants are alive, which version of its map the peer holds, and
+//! whether another process uses its id.
 
 use crate::exchange::answer::{Answer, Learned};
 use crate::host::Host;
@@ -11,20 +11,21 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::lines::{Acked, Refused};
 use crate::wire::message::{Message, Sender};
 
-/// The conclusion from a message about the host's own participant.
+/// The problem, if any, that a message reveals about the host's own participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Finding {
     Nothing,
-    /// Another host has evicted the participant in this generation.
+    /// Another host has evicted this host in the given generation.
     Evicted(u64),
     /// Another process writes, or wrote, under the participant's id.
     AnotherProcess,
-    /// The sender's copy of the host's map can never be right in this generation.
+    /// The sender's copy of this host's map is wrong, and only a new generation can repair it.
     BadCopy,
 }
 
 impl Host {
-    /// Step 4: remember what the message tells about the peer and about this host.
+    /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
+    /// id conflict or to the eviction of this host.
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
         let Learned { own, differences, sent, room_needed } = answer.learned;
         if self.state.clock.is_none() {
@@ -53,7 +54,8 @@ impl Host {
         self.state.is_too_far_ahead(generation)
     }
 
-    /// Record that the sender is alive, and when the other participants in its message were.
+    /// Records that the sender is alive, along with the signs of life that it reports for other
+    /// participants.
     fn note_alive(&mut self, message: &Message<'_>) {
         if self.state.clock.is_none() {
             return;
@@ -69,7 +71,7 @@ impl Host {
         }
     }
 
-    /// Record that the sender has refused a write of this host.
+    /// Records the sender's report, if any, that it has refused a shared key written by this host.
     fn note_refusal(&mut self, message: &Message<'_>) {
         let refused = message.refused.filter(|refused| *refused.writer == *self.id());
         if let Some(Refused { writer, ahead_ms }) = refused {
@@ -79,7 +81,7 @@ impl Host {
         }
     }
 
-    /// Record up to which version the sender holds this host's map. `own` is the generation and
+    /// Records up to which version the sender holds this host's map. `own` is the generation and
     /// version that the sender's digest or sketch shows.
     fn note_peer(&mut self, message: &Message<'_>, own: Option<(u64, u64)>) {
         let issued = (self.generation(), self.state.own().max_version);
@@ -90,8 +92,8 @@ impl Host {
         self.peers.note(message.sender.short, process, holds, max);
     }
 
-    /// Find out whether another process uses this host's id, or whether the host was evicted. `own`
-    /// is the generation and version of this host that the sender's digest or sketch shows.
+    /// Determines whether another process uses this host's id, or whether the host was evicted.
+    /// `own` is the generation and version of this host that the sender's digest or sketch shows.
     ///
     /// A message never changes the host's own map.
     fn look_for_conflict(&mut self, message: &Message<'_>, own: Option<(u64, u64)>) -> Finding {
@@ -104,16 +106,17 @@ impl Host {
         if shown.1 == EVICTED && shown.0 >= made.0 {
             return Finding::Evicted(shown.0.max(evicted.unwrap_or_default()));
         }
-        // If the other process has an older generation, it will learn of this one.
+        // A twin with an older generation is ignored here. It detects the conflict itself when it
+        // sees this host's generation.
         let is_own_id = *message.sender.id == *self.id();
         let has_come_back = is_own_id && self.is_own_nonce(message);
         let is_twin = is_own_id && !has_come_back && shown.0 >= made.0;
-        // Somebody holds updates that this process never made, or that it has forgotten. A message
-        // of this host that has come back does not tell what others hold.
+        // Check whether a peer holds updates that were missing from this host's file. An echo of
+        // the host's own message is no evidence of that.
         let is_forgotten = !has_come_back && self.is_forgotten(shown)
             || self.acked(message).is_some_and(|acked| self.is_forgotten(acked));
-        // A generation and version that the host has seen before are no news. Other hosts hold them
-        // until this host takes a newer generation.
+        // A (generation, version) that was seen before is not a new conflict: peers keep reporting
+        // it until this host starts a newer generation.
         if is_twin || shown > made.max(seen) || is_forgotten {
             return Finding::AnotherProcess;
         }
@@ -124,9 +127,10 @@ impl Host {
         }
     }
 
-    /// Whether the sender's copy of this host's map can never be right in this generation. It waits
-    /// for updates or a compaction that never happened, or it contains something that this process
-    /// never wrote. The reason is a forged message, or an older copy of the host's file.
+    /// Returns whether the sender's copy of this host's map can be repaired only by a new
+    /// generation. Such a copy waits for updates or a compaction that never happened, or contains
+    /// data that this process never wrote. The cause is a forged message, or a host that was
+    /// restored from an outdated file.
     fn has_bad_copy(&self, message: &Message<'_>) -> bool {
         let own = self.own();
         let acked = message.acked.filter(|copy| copy.generation == own.generation);
@@ -141,7 +145,8 @@ impl Host {
         own.status == Status::Present && waits || self.has_wrong_checksum(copy)
     }
 
-    /// Whether a copy of this host's map differs from the map as it was in that version.
+    /// Returns whether the checksum of a peer's copy differs from that of this host's map at the
+    /// same version. `false` if either checksum is unknown.
     fn has_wrong_checksum(&self, copy: Acked) -> bool {
         let own = self.state.own();
         let expected = if copy.version == own.max_version {
@@ -152,7 +157,7 @@ impl Host {
         copy.checksum != 0 && expected.is_some_and(|expected| expected.0 != copy.checksum)
     }
 
-    /// The greatest generation and version of this host that the message shows.
+    /// Returns the highest (generation, version) that the message contains for this host's id.
     fn shown(&self, message: &Message<'_>) -> Option<(u64, u64)> {
         let Message { sender, delta, digest, .. } = message;
         let (id, short) = (self.id(), self.state.own_short());
@@ -166,14 +171,15 @@ impl Host {
         all.filter(|shown| !self.is_too_far_ahead(shown.0)).max()
     }
 
-    /// Whether this process, or an earlier one with the same file, has sent the message.
+    /// Returns whether this process, or an earlier one with the same file, has sent the message.
     fn is_own_nonce(&self, message: &Message<'_>) -> bool {
         let nonce = message.sender.nonce;
         nonce == self.state.nonce || self.identity.earlier_nonces.contains(&nonce)
     }
 
-    /// The generation and version of this host that the sender acknowledges. A message can reach
-    /// the wrong host. So this only counts if the sender asks for the updates after that version.
+    /// Returns the (generation, version) of this host's map that the sender acknowledges. An
+    /// acknowledgement contains no id, and may have been meant for another host. So it is trusted
+    /// only if the message also requests this host's updates from that version on.
     fn acked(&self, message: &Message<'_>) -> Option<(u64, u64)> {
         let short = self.state.own_short();
         let asked = message.want?.lines().find(|line| line.short == short)?;
@@ -181,9 +187,9 @@ impl Host {
         Some((acked.generation, acked.version))
     }
 
-    /// Whether a peer holds updates that this process has never sent to anyone. Then an earlier
-    /// process sent them, and the file did not contain them: an older copy of the file had been
-    /// restored.
+    /// Returns whether a peer's (generation, version) of this host's map is above both the
+    /// recovered version and every version that this process has sent. If so, an earlier process
+    /// sent those updates, and this one started from an outdated file.
     fn is_forgotten(&self, holds: (u64, u64)) -> bool {
         self.identity.taken_over.is_some_and(|(generation, version)| {
             holds.0 == generation && holds.1 > version.max(self.identity.sent.version())

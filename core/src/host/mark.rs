@@ -1,13 +1,13 @@
-//! The program that connects the hosts tells its own host which participants are alive.
+//! Lets the program's failure detector record which participants are alive.
 
 use crate::host::Host;
 use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
 
 impl Host {
-    /// Record whether another participant is alive. Readers of this host see it
-    /// ([`Participant::member_state`](crate::Participant::member_state)), and readers of changes
-    /// are told. Other hosts do not learn of it, and it is in no file.
+    /// Sets the member state of another participant. It appears in
+    /// [`Participant::member_state`](crate::Participant::member_state) and in the change feed. It
+    /// is local to this host: it is neither gossiped nor stored.
     ///
     /// A participant that starts a new generation, or comes back after it left, is alive again. For
     /// the host itself, and for participants that are not present, this does nothing.
@@ -37,7 +37,7 @@ impl Host {
             self.state.change(short, |copy, _, _| {
                 copy.extras.change(|extras| extras.member_state = state);
             });
-            // Nothing that other hosts must learn has changed.
+            // A mark is not gossiped, so keep it out of `written_count`.
             self.learned += self.change_count() - before;
         }
     }

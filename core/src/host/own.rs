@@ -1,4 +1,4 @@
-//! The host's own participant, as it was last written. New entries are appended here.
+//! Low-level reads and writes of the host's own participant, including its unsaved changes.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -15,8 +15,7 @@ use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::{self, Entry, Op};
 
 impl Host {
-    /// The host's own participant. Readers may see an older one, if the last changes are not stored
-    /// yet.
+    /// The host's own participant, including unsaved changes that readers do not see yet.
     #[inline]
     pub(crate) fn own(&self) -> &Replica {
         Durable::own(&self.durable, &self.state)
@@ -28,7 +27,7 @@ impl Host {
         written.map_or(&self.state.expiry, |written| &written.expiry)
     }
 
-    /// Make a change of the host's own participant.
+    /// Applies a change to the host's own participant. A host with a file also queues its record.
     pub(crate) fn change_own(&mut self, change: &OwnChange<'_>) {
         let Host { state, durable, .. } = self;
         match durable {
@@ -37,7 +36,7 @@ impl Host {
         }
     }
 
-    /// Forget the deadline of a value that is gone.
+    /// Removes the deadline of the value with `version`, which no longer exists.
     pub(crate) fn cancel_deadline(&mut self, version: u64) {
         let written = self.durable.as_mut().and_then(|durable| durable.written.as_mut());
         let shown = &mut self.state.view_mut().expiry;
@@ -45,12 +44,12 @@ impl Host {
         Arc::make_mut(expiry).cancel(version);
     }
 
-    /// Whether the host never writes again, because its file has failed or was closed.
+    /// Whether writes are permanently refused, because the file has failed or was closed.
     pub(crate) fn is_read_only(&self) -> bool {
         self.durable.as_ref().is_some_and(|durable| durable.is_read_only())
     }
 
-    /// Store the time of the host's clock, if the host has a file.
+    /// Queues a record of the host's clock, if the host has a file.
     pub(crate) fn record_clock(&mut self) {
         if let Some((durable, clock)) = self.durable.as_mut().zip(self.state.clock) {
             durable.push(|out| Record::Clock(clock).put(out));
@@ -81,7 +80,7 @@ impl Host {
         Ok(version)
     }
 
-    /// Encode changes with the next version into `scratch`. Returns the version.
+    /// Encodes changes with the next version into `scratch`. Returns the version.
     pub(super) fn encode(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
         let version = self.next_version()?;
         self.scratch.clear();
@@ -89,7 +88,8 @@ impl Host {
         Ok(version)
     }
 
-    /// Append an entry that changes no key.
+    /// Appends an entry that changes no key: a compaction, an eviction or a card. `put` encodes it
+    /// with the given version, which is also returned.
     pub(super) fn append_control(
         &mut self,
         put: impl FnOnce(&mut Vec<u8>, u64),
@@ -101,9 +101,10 @@ impl Host {
         Ok(version)
     }
 
-    /// Append the entry in `scratch`, which has the version `version` and makes the changes `ops`.
+    /// Checks the limits, and appends the entry in `scratch`. `version` and `ops` must match that
+    /// entry.
     pub(super) fn append(&mut self, version: u64, ops: &[Op<'_>]) -> Result<(), Error> {
-        // Other hosts put the pieces of an update together only up to this size.
+        // Peers reassemble an update from fragments only up to `message_bytes`.
         let max_len = self.config().limits.message_bytes;
         Limit::MessageBytes.check(self.scratch.len() as u64, 0, max_len)?;
         let deadlines = self.own_expiry().memory();

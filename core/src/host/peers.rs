@@ -1,5 +1,5 @@
-//! The records of a host about its peers: the version of the host's own map that each of them
-//! holds, and the number of differences that a round usually finds.
+//! Peer tracking: the version of the host's own map that each peer has acknowledged, and the mean
+//! number of differences per round.
 //!
 //! The number of differences decides how large the next sketch is. It does not depend on the number
 //! of participants, only on how much is written between two rounds.
@@ -14,24 +14,25 @@ use crate::wire::sketch::MAX_CELLS;
 /// The expected number of differences before the first round.
 const INITIAL_DIFFERENCES: u64 = 64;
 
-/// The mean is stored as a whole number of parts. This many parts are one difference.
+/// The scale of the fixed-point mean: this value represents one difference.
 const SCALE: u64 = 256;
 
-/// Below this mean, most rounds find no difference. Then a sketch with a single cell is enough: it
-/// can show that there is no difference, or only one.
+/// Below this scaled mean (about 0.3 differences), most rounds find no difference. A sketch with a
+/// single cell is then enough, because it can decode zero or one difference.
 const IDLE_MEAN: u64 = 77;
 
-/// A sketch has two cells for each expected difference, and some more. With half of its cells used,
-/// it can nearly always be read.
+/// A sketch gets this many cells per expected difference, plus `EXTRA_CELLS`. At half load, it can
+/// nearly always be decoded.
 const CELLS_PER_DIFFERENCE: u64 = 2;
 const EXTRA_CELLS: u64 = 4;
 
-/// One in this many rounds begins with a digest. So no difference stays hidden for good, even if
-/// two numbers in the sketches cancel each other out. The number is a prime, so a host that calls
-/// its peers in turn does not always send the digest to the same ones.
+/// One in this many rounds starts with a digest. This finds differences that cancel each other out
+/// in sketches. The number is prime, so that a host that contacts its peers round-robin does not
+/// always send the digest to the same ones.
 const DIGEST_EVERY: u64 = 67;
 
-/// The largest size of such a digest, in bytes. Each digest covers different participants.
+/// The maximum size of the periodic digest in a datagram, in bytes. Successive digests cover
+/// different participants.
 const DIGEST_LEN: usize = 2048;
 
 /// The approximate size of a line in a digest, in bytes.
@@ -40,12 +41,12 @@ const LINE_LEN: usize = 16;
 /// The record of one peer.
 #[derive(Clone, Copy, Debug, Default)]
 struct Peer {
-    /// The generation and the process of the peer. A newer process may have lost state.
+    /// The peer's generation. Together with `nonce`, it detects a restart, in which the peer may
+    /// have lost state.
     generation: u64,
     nonce: u64,
-    /// The generation + 1 and the version of the host's own map that the peer holds. Both are 0 if
-    /// it has not said so. An `Option` would take eight bytes more, and there can be very many
-    /// peers.
+    /// The (generation + 1, version) of this host's map that the peer has acknowledged, or (0, 0)
+    /// for none. An `Option` would use eight more bytes for each of very many peers.
     holds: (u64, u64),
 }
 
@@ -53,20 +54,22 @@ struct Peer {
 #[derive(Debug)]
 pub(crate) struct Peers {
     peers: BTreeMap<ShortId, Peer>,
-    /// The mean number of differences, in parts. `None` before the first round.
+    /// The moving average of the differences per round, times `SCALE`. `None` before the first
+    /// round.
     mean: Option<u64>,
-    /// The number of rounds that the host has begun.
+    /// A counter of started rounds, which schedules the periodic digest.
     rounds: u64,
 }
 
 impl Peers {
-    /// `turn` is any number. Hosts with different numbers send their digests in different rounds.
+    /// Creates an empty table. `phase` is an arbitrary number that staggers the periodic digests of
+    /// different hosts.
     pub(crate) fn new(phase: u64) -> Self {
         Peers { peers: BTreeMap::new(), mean: None, rounds: phase / STEP % DIGEST_EVERY }
     }
 
-    /// Record that a peer has sent a message. `holds` is the generation and version of the host's
-    /// own map that the peer holds, if the peer said so. At most `max` peers are remembered.
+    /// Records that a peer has sent a message. `holds` is the generation and version of the host's
+    /// own map that the peer holds, if the peer reported it. At most `max` peers are remembered.
     pub(crate) fn note(
         &mut self,
         peer: ShortId,
@@ -87,7 +90,8 @@ impl Peers {
         if known.generation < generation || is_new_process {
             *known = Peer { generation, nonce, holds: (0, 0) };
         }
-        // A late message of an earlier generation takes nothing back.
+        // Ignore delayed messages: those from an earlier generation of the peer, and lower
+        // acknowledgements.
         if known.generation == generation
             && let Some((generation, version)) = holds
         {
@@ -95,7 +99,8 @@ impl Peers {
         }
     }
 
-    /// Forget some other peer. A real one will call again, and an invented one will not.
+    /// Drops an arbitrary peer to make space for `new`. A real peer is added again with its next
+    /// message, while a forged one stays out.
     fn forget_one(&mut self, new: ShortId) {
         let next = self.peers.range(new..).next().or(self.peers.iter().next());
         if let Some(next) = next.map(|(short, _)| *short) {
@@ -103,16 +108,15 @@ impl Peers {
         }
     }
 
-    /// The version of the host's own map that a peer holds, if it holds one of `generation`.
-    /// `since` is the generation of the peer that the host knows. Messages from earlier generations
-    /// of the peer do not count.
+    /// Returns the version that `peer` has acknowledged of this host's map in `generation`.
+    /// Acknowledgements that the peer sent before its own generation `since` do not count.
     pub(crate) fn acked(&self, peer: ShortId, generation: u64, since: u64) -> Option<u64> {
         let known = self.peers.get(&peer).filter(|known| known.generation >= since)?;
         (known.holds.0 == generation + 1).then_some(known.holds.1)
     }
 
-    /// The version that each peer holds, or 0 if the peer has not said so. `since` returns the
-    /// generation of a peer, or nothing if the peer is gone.
+    /// Iterates over the acknowledged version of each peer, with 0 for none. `since` returns a
+    /// peer's current generation, or `None` to skip a departed peer.
     pub(crate) fn all_acked(
         &self,
         generation: u64,
@@ -122,9 +126,9 @@ impl Peers {
         present.map(move |(short, since)| self.acked(short, generation, since).unwrap_or(0))
     }
 
-    /// Adjust the expected number of differences after a round in which `differ` numbers differed.
-    /// One round can at most double it. Otherwise one peer could make the host send large sketches
-    /// for nothing.
+    /// Updates the moving average with the number of differences that a round found. One round can
+    /// at most double the average, or raise it to 8. Otherwise a single peer could make the host
+    /// send needlessly large sketches.
     pub(crate) fn note_differences(&mut self, differences: Option<usize>) {
         let Some(differences) = differences else {
             return;
@@ -139,11 +143,12 @@ impl Peers {
         });
     }
 
-    /// The description of the host's state for the next Syn: a digest or a sketch. `participants`
-    /// is the number of participants that the host knows.
+    /// Chooses between a digest and a sketch for the next Syn, and its size. `participants` is the
+    /// number of participants that the host knows.
     pub(crate) fn next_request(&mut self, participants: usize, terms: &Terms) -> Request<'static> {
         self.rounds += 1;
-        // A digest on a stream is complete. To cost the same, it comes less often in a large fleet.
+        // A digest on a stream lists all participants. Send it less often in a large cluster, so
+        // that the average cost per round stays the same.
         let parts = participants * LINE_LEN / DIGEST_LEN + 1;
         let every = if terms.is_stream() { DIGEST_EVERY * parts as u64 } else { DIGEST_EVERY };
         if self.rounds.is_multiple_of(every) {
@@ -167,7 +172,7 @@ mod tests {
 
     fn open(peers: &mut Peers) -> Request<'static> {
         let host = State::new(Replica::new(b"a", 1), 1, Arc::default(), 1);
-        peers.next_request(1, &host.datagram_terms(0).expect("there is no answer"))
+        peers.next_request(1, &host.datagram_terms(0).expect("a budget of 0 is valid"))
     }
 
     fn cells(peers: &mut Peers) -> usize {

@@ -20,7 +20,7 @@ pub struct RefusedMessages {
 }
 
 impl RefusedMessages {
-    /// Count a message that was refused with this error.
+    /// Counts a message that was refused with this error.
     pub(crate) fn count(&mut self, error: &Error) {
         let count = match error {
             Error::Malformed(_) => &mut self.malformed,

@@ -10,17 +10,17 @@ use crate::host::refused::RefusedMessages;
 use crate::seal::Secret;
 
 impl Host {
-    /// Replace the [secrets](Config::secrets) while the host runs. From now on, the host refuses
+    /// Replaces the [secrets](Config::secrets) while the host runs. From now on, the host refuses
     /// unsealed messages, even if it has accepted them until now.
     ///
     /// To replace an old secret by a new one, call this three times on every host, with `[old,
-    /// new]`, `[new, old]` and `[new]`. Finish each step on all hosts before you begin the next
+    /// new]`, `[new, old]` and `[new]`. Finish each step on all hosts before you start the next
     /// one.
     ///
     /// # Errors
     ///
-    /// [`Error::NoSecret`] if there is none. [`Error::Limit`] if `message_bytes` is below 545:
-    /// sealed messages would have no room.
+    /// [`Error::NoSecret`] if `secrets` is empty. [`Error::Limit`] if `message_bytes` is below 545,
+    /// the minimum for sealed messages.
     pub fn set_secrets(&mut self, secrets: Vec<Secret>) -> Result<(), Error> {
         if secrets.is_empty() {
             return Err(Error::NoSecret);
@@ -36,8 +36,8 @@ impl Host {
         self.refused
     }
 
-    /// Count a message that was refused with this error. [`Host::receive`] does so by itself. This
-    /// is for programs that handle a message in [steps](Host::apply).
+    /// Counts a message that was refused with this error. [`Host::receive`] does so automatically.
+    /// This is for programs that handle a message in [steps](Host::apply).
     pub fn note_refused(&mut self, error: &Error) {
         self.refused.count(error);
     }

@@ -1,13 +1,14 @@
-//! The versions in which the host has sent its own map, so that it can check the copies of its
-//! peers.
+//! The checksums of recently sent versions of the host's own map, used to verify the copies that
+//! peers hold.
 
 use crate::log::checksum::Checksum;
 
-/// The number of versions that a host remembers. While it writes in every round, the copies of its
-/// peers are some rounds behind.
+/// The number of versions to remember. One is not enough: if the host writes continuously, the
+/// copies of its peers lag several rounds behind.
 const CAPACITY: usize = 32;
 
-/// The last versions of the host's own map that were sent, with their checksums if they were known.
+/// A ring buffer of the most recently sent versions of the host's own map, each with its checksum
+/// if known.
 #[derive(Debug, Default)]
 pub(crate) struct SentVersions {
     maps: [(u64, Option<Checksum>); CAPACITY],
@@ -15,7 +16,7 @@ pub(crate) struct SentVersions {
 }
 
 impl SentVersions {
-    /// Record that the map was sent in `version`.
+    /// Records that the map was sent in `version`.
     pub(crate) fn add(&mut self, version: u64, checksum: Option<Checksum>) {
         if self.maps.iter().all(|sent| sent.0 != version) {
             self.maps[self.next] = (version, checksum);
@@ -23,12 +24,12 @@ impl SentVersions {
         }
     }
 
-    /// The greatest version that was sent. 0: none was.
+    /// The highest version sent, or 0 if none was sent.
     pub(crate) fn version(&self) -> u64 {
         self.maps.iter().map(|sent| sent.0).max().unwrap_or(0)
     }
 
-    /// The checksum of the map in `version`, if that version was sent a short time ago.
+    /// Returns the checksum of the map at `version`, if it is still in the buffer.
     pub(crate) fn checksum(&self, version: u64) -> Option<Checksum> {
         self.maps.iter().find(|sent| sent.0 == version)?.1
     }

@@ -16,14 +16,14 @@ use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::shared_short_id;
 
 impl Host {
-    /// Set a shared key. Returns the version of this write.
+    /// Sets a shared key. Returns the version of this write.
     ///
     /// Every host can write every shared key, and the newest write wins at every host. The value
-    /// stays when this host leaves. With a `ttl`, no host shows the value after that time, by its
-    /// own clock.
+    /// stays when this host leaves. With a `ttl`, each host hides the value once it has expired by
+    /// that host's clock.
     ///
-    /// "Newest" is as exact as the clocks of the hosts ([`tick`](Host::tick)). But a write always
-    /// wins over the writes that its host has seen.
+    /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
+    /// write always wins over the writes that its host has seen.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};
@@ -53,12 +53,12 @@ impl Host {
         self.write_shared(key, Some(value), end_ms)
     }
 
-    /// Delete a shared key. Returns the version of this write. `None`: the key has no value, so
+    /// Deletes a shared key. Returns the version of this write. `None` if the key has no value, so
     /// nothing changes.
     ///
     /// # Errors
     ///
-    /// As [`set_shared`](Host::set_shared).
+    /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
         let held = self.written_shared(key, self.state.shared_copy(key));
         let held = held.filter(|held| self.state.shared_value(held).is_some());
@@ -69,24 +69,26 @@ impl Host {
     }
 
     /// The number of times that a write of a shared key was refused because the writer's clock is
-    /// too far ahead: by this host, or by another host that this one has written to. One write can
-    /// be refused several times.
+    /// too far ahead. This counts both refusals by this host, and refusals of this host's writes
+    /// that peers have reported. One write can be refused several times.
     pub const fn shared_refusals(&self) -> u64 {
         self.view().refusals.count
     }
 
-    /// The last of these refusals. As a text, it says what to do.
+    /// The most recent of the [`shared_refusals`](Host::shared_refusals). Its `Display` text
+    /// explains how to fix the problem.
     pub fn last_shared_refusal(&self) -> Option<&Refusal> {
         self.view().refusals.last.as_deref()
     }
 
-    /// The newest write of a shared key. It can be one that is not stored yet. Then readers see an
-    /// older value.
+    /// Returns the newest write of a shared key: either the visible one, `shown`, or an unsaved
+    /// one.
     fn written_shared<'a>(&'a self, key: &[u8], shown: Option<&'a Replica>) -> Option<&'a Replica> {
         let written = self.durable.as_ref().and_then(|durable| durable.shared.get(key));
-        // The clock can be corrected before the write is stored. Then the host drops the write.
+        // Ignore an unsaved write that is too far ahead because the clock has been set back since.
+        // It will never become visible.
         let written = written.filter(|copy| self.state.too_far_ahead(copy.max_version).is_none());
-        // A peer can send a newer write meanwhile.
+        // A peer may have sent a write that is newer than the unsaved one.
         written.into_iter().chain(shown).max_by_key(|copy| copy.max_version)
     }
 
@@ -113,8 +115,9 @@ impl Host {
         // A write always wins over the one that its writer has seen, even if that is from a host
         // whose clock is ahead.
         let seen = held.map_or(0, |held| held.max_version);
-        // A peer can send many deletes that are ahead of the clock. Hosts must not forget this
-        // write before them.
+        // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
+        // with future times. This write must be newer than the oldest one in its list, or hosts
+        // would forget it immediately.
         let floor =
             if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
         let after = seen.max(floor);

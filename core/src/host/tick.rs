@@ -1,5 +1,5 @@
-//! The regular work of a host, which it does whenever the program sets its clock: it deletes
-//! expired values, compacts its map, and evicts silent participants.
+//! Periodic maintenance, which runs whenever the program sets the clock. It deletes expired values,
+//! compacts the host's map, and evicts silent participants.
 
 use alloc::vec::Vec;
 use core::time::Duration;
@@ -14,21 +14,22 @@ use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
 use crate::wire::short::{ShortId, short_id};
 
-/// The host waits this many times as long before it evicts a participant that was stopped on
-/// purpose, because the participant wants to come back.
+/// The factor by which `evict_after` is extended for a participant that was stopped on purpose,
+/// because it is expected to return.
 const STOPPED_FACTOR: u64 = 24;
 
 impl Host {
-    /// Set the clock of the host to the time since 1970. Call this about once a second. The host
-    /// has no other clock. If the program's clock is set back, the host's clock continues from
-    /// where it was. If it jumps ahead, values expire earlier. So call this only after the time of
-    /// the machine is set.
+    /// Sets the clock of the host to `now`, the time since 1970, and runs periodic maintenance.
+    /// Call this about once a second. The host has no other clock. If the program's clock is set
+    /// back, the host's clock continues from where it was. If it jumps ahead, values expire
+    /// earlier. So call this only after the time of the machine is set.
     ///
-    /// The host deletes values whose time is over ([`set_expiring`](Host::set_expiring)), removes
-    /// old tombstones ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
+    /// The host deletes expired values ([`set_expiring`](Host::set_expiring)), removes old
+    /// tombstones ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
     /// participants that have been silent for too long
-    /// ([`Config::evict_after`](crate::Config::evict_after), off by default). If it has given way
-    /// to another process with its id, it continues when that process has been silent for a minute.
+    /// ([`Config::evict_after`](crate::Config::evict_after), off by default). If it has yielded to
+    /// another process with its id, it resumes writing when that process has been silent for a
+    /// minute.
     pub fn tick(&mut self, now: Duration) {
         let before = self.state.clock;
         let clock = Clock::advance(before, millis(now));
@@ -56,7 +57,8 @@ impl Host {
                 self.upkeep.awake_since = now_ms;
                 self.change_own(&OwnChange::Start { now_ms, wall_ms: clock.wall_ms });
             }
-            // A process that slept has heard nobody, which proves nothing about the others.
+            // This process was paused and could not receive anything, so restart the measurement of
+            // silence.
             Some(before) if now_ms - before.now_ms > self.evict_after_ms() / 4 => {
                 self.upkeep.awake_since = now_ms;
             }
@@ -67,14 +69,13 @@ impl Host {
         self.evict_silent(now_ms);
     }
 
-    /// The silence after which the host evicts a participant, in milliseconds. 0: the host evicts
-    /// nobody by itself.
+    /// `Config::evict_after` in milliseconds, or 0 if automatic eviction is disabled.
     fn evict_after_ms(&self) -> u64 {
         self.config().evict_after.map_or(0, millis)
     }
 
-    /// Let the deadlines of own values above `version` count from now on. They were set while the
-    /// process had no clock.
+    /// Postpones the deadlines of own values above `version` by `by` milliseconds. They were
+    /// computed from the outdated clock of a restored host, before its first tick.
     fn postpone_deadlines(&mut self, version: u64, by: u64) {
         if self.is_read_only() {
             return;
@@ -100,7 +101,7 @@ impl Host {
                 break;
             }
             if self.own_expiry().has(version) {
-                // The key had no value any more.
+                // The key had no value, so `delete` did nothing and left the deadline in place.
                 self.cancel_deadline(version);
             }
         }
@@ -150,7 +151,8 @@ impl Host {
             let is_stopped = copy.extras.member_state == MemberState::Stopped;
             quiet += u64::from(silence > after / 2 && !is_stopped);
             let after = if is_stopped { after.saturating_mul(STOPPED_FACTOR) } else { after };
-            // Hosts take turns. A host that hears of an eviction need not write one itself.
+            // Stagger the timeout across hosts, so that most of them receive the eviction before
+            // they would write their own.
             let turn = short_id(self.state.own_short(), &copy.id) % 8;
             if silence > after.saturating_add(after / 8 * turn) {
                 silent.push((silence, copy.id.to_vec()));
@@ -159,7 +161,8 @@ impl Host {
         for short in unknown {
             self.state.set_evidence(short, Evidence::new(now_ms));
         }
-        // If many participants are quiet, it is more likely that this host hears too little.
+        // If many participants are quiet, this host is probably the one that is cut off, so wait
+        // longer.
         let min_silence = if quiet > 1.max(present / 8) { after.saturating_mul(4) } else { after };
         for (_, id) in silent.into_iter().filter(|(silence, _)| *silence > min_silence) {
             // This fails only if the host cannot write at all.

@@ -13,7 +13,7 @@ use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
 
 impl Host {
-    /// Set a key of the host's own map. Returns the version of this change, which is one more than
+    /// Sets a key of the host's own map. Returns the version of this change, which is one more than
     /// that of the last change. The first one is 1. Setting a key to the value that it already has
     /// is a change too.
     ///
@@ -31,7 +31,7 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// * [`Error::Limit`] names the limit that this change would cross.
+    /// * [`Error::Limit`] if the change would exceed a limit.
     /// * [`Error::Conflict`] if another process runs under this id.
     /// * [`Error::Left`] after [`leave`](Host::leave).
     /// * [`Error::Store`] if the host's file has failed or was closed.
@@ -41,11 +41,11 @@ impl Host {
         self.write(&[Op { key, value: Some(value) }])
     }
 
-    /// Set a key that the host deletes by itself, at the first [`tick`](Host::tick) after `ttl`.
-    /// Any later change of the key cancels this.
+    /// Sets a key with a time to live. The host deletes the key at the first [`tick`](Host::tick)
+    /// after `ttl` has elapsed. Any later change of the key cancels the expiry.
     ///
-    /// Only this host needs a clock. The time starts to count when the program sets the clock for
-    /// the first time, and after a restart when it sets the clock again.
+    /// Only this host needs a clock. If this process has not called `tick` yet, whether the host is
+    /// new or restored, the TTL starts at the first call.
     ///
     /// ```
     /// # use core::time::Duration;
@@ -65,7 +65,7 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// The same as for [`set`](Host::set).
     pub fn set_expiring(&mut self, key: &[u8], value: &[u8], ttl: Duration) -> Result<u64, Error> {
         let now = self.state.now_ms().unwrap_or(0);
         let version = self.write(&[Op { key, value: Some(value) }])?;
@@ -76,36 +76,36 @@ impl Host {
         Ok(version)
     }
 
-    /// Delete a key of the host's own map. Returns the version of this change. If the key has no
+    /// Deletes a key of the host's own map. Returns the version of this change. If the key has no
     /// value, nothing changes, and this returns the version of the last change.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// The same as for [`set`](Host::set).
     pub fn delete(&mut self, key: &[u8]) -> Result<u64, Error> {
         self.write(&[Op { key, value: None }])
     }
 
-    /// Make all changes of a batch at once, with a single version. Returns the version. If the
-    /// batch changes nothing, this returns the version of the last change.
+    /// Applies all changes of a batch atomically, with a single version. Returns the version. If
+    /// the batch changes nothing, this returns the version of the last change.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set), for the batch as a whole.
+    /// The same as for [`set`](Host::set), for the batch as a whole.
     pub fn commit(&mut self, batch: &Batch) -> Result<u64, Error> {
         self.write(&batch.ops().collect::<Vec<_>>())
     }
 
-    /// Leave the cluster. The host's map becomes empty, and all other hosts learn that it has left.
-    /// Returns the version of this change. The host does not write until [`renew`](Host::renew) is
-    /// called.
+    /// Leaves the cluster. The host's map becomes empty, and all other hosts learn that it has
+    /// left. Returns the version of this change. The host does not write until
+    /// [`renew`](Host::renew) is called.
     ///
-    /// Keep gossiping until some peer knows.
+    /// Keep gossiping until at least one peer has received this change.
     ///
     /// # Errors
     ///
     /// [`Error::Conflict`] if another process runs under this id, [`Error::Store`] if the host's
-    /// file has failed, and [`Error::Limit`] if no version is left.
+    /// file has failed, and [`Error::Limit`] if the versions are exhausted.
     pub fn leave(&mut self) -> Result<u64, Error> {
         if self.own().status != Status::Present {
             return Ok(self.own().max_version);
@@ -122,16 +122,16 @@ impl Host {
         Ok(version)
     }
 
-    /// Evict another participant: all hosts drop its map, and refuse late updates of its present
+    /// Evicts another participant: all hosts drop its map, and refuse late updates of its current
     /// generation. Returns the version of this change of the host's own map. If the participant is
     /// evicted already, nothing changes, and this returns the version of the last change.
     ///
-    /// A participant that is still running comes back by itself, in a new generation. So other
-    /// hosts that have heard of it a short time ago still show its map for a minute.
+    /// A participant that is still running rejoins automatically, in a new generation. So other
+    /// hosts with a recent sign of life from it keep showing its map for a minute.
     ///
     /// # Errors
     ///
-    /// [`Error::UnknownParticipant`], [`Error::OwnParticipant`], and otherwise as
+    /// [`Error::UnknownParticipant`], [`Error::OwnParticipant`], and otherwise the same as for
     /// [`set`](Host::set).
     pub fn evict(&mut self, participant: &[u8]) -> Result<u64, Error> {
         if *participant == *self.id() {
@@ -152,10 +152,9 @@ impl Host {
         })
     }
 
-    /// Write the card of this host: a text that all hosts receive
-    /// ([`Participant::card`](crate::Participant::card)), but that readers of maps and of changes
-    /// do not see. It replaces the card before. The library that connects the hosts uses it, for
-    /// example to tell the others at which addresses they can call this one.
+    /// Sets this host's card, replacing the previous one. A card is metadata that all hosts receive
+    /// ([`Participant::card`](crate::Participant::card)), but that is not part of the map or the
+    /// change feed. The networking layer uses it, for example to publish the host's addresses.
     ///
     /// Returns the version of this change. Writing the same card again is a change too, which shows
     /// that the host is alive. After [`leave`](Host::leave), the host has no card.
@@ -174,14 +173,16 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// [`Error::Limit`] if the card has more than 4,096 bytes. Otherwise as [`set`](Host::set).
+    /// [`Error::Limit`] if the card has more than 4,096 bytes. Otherwise the same as for
+    /// [`set`](Host::set).
     pub fn set_card(&mut self, card: &[u8]) -> Result<u64, Error> {
         self.check_writable()?;
         Limit::CardBytes.check(card.len() as u64, 0, MAX_CARD_BYTES as u64)?;
         self.append_control(|out, version| entry::put_card(out, version, card))
     }
 
-    /// Make changes of keys at once. The keys are in ascending order.
+    /// Validates `ops`, which must be sorted by key, and writes them as one entry. Returns the
+    /// map's version afterwards.
     fn write(&mut self, ops: &[Op<'_>]) -> Result<u64, Error> {
         self.check_writable()?;
         for op in ops {

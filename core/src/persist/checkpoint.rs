@@ -1,5 +1,4 @@
-//! The contents of a store: first a checkpoint of the whole host, and later the changes in the
-//! copies of other participants.
+//! Checkpoints of the whole host, and incremental records for the copies of other participants.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -12,22 +11,22 @@ use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::short::ShortId;
 
-/// Small records are put together until they have about this many bytes.
+/// Records are concatenated into chunks of about this many bytes.
 const CHUNK_LEN: usize = 64 << 10;
 
-/// Everything that a store keeps of a host at one moment. It replaces all earlier records.
+/// The complete persistent state of a host at one moment. It replaces all earlier records.
 #[derive(Debug)]
 pub struct Checkpoint {
     view: View,
-    /// The nonces of the processes that had the host in this generation.
+    /// The nonces of the processes that have run the host in this generation.
     nonces: Vec<u64>,
     untimed_above: Option<u64>,
     is_relaxed: bool,
 }
 
 impl Checkpoint {
-    /// Everything that the host holds. Changes that wait to be stored are not part of it, unless
-    /// the host is relaxed.
+    /// Captures the state of the host. Unsaved changes are included only if the host is relaxed,
+    /// and they then count as stored.
     pub fn new(host: &mut Host) -> Self {
         let view = stored_view(host);
         let mut nonces = host.identity.earlier_nonces.clone();
@@ -43,12 +42,12 @@ impl Checkpoint {
         Checkpoint { view, nonces, untimed_above: host.upkeep.untimed_above, is_relaxed }
     }
 
-    /// The approximate size of a checkpoint of the host now, in bytes.
+    /// Returns the approximate size of a checkpoint of the host now, in bytes.
     pub fn expected_len(host: &Host) -> usize {
         host.state.own().log.len() + host.state.others_cost.stored
     }
 
-    /// The records of the checkpoint. Small records are put together.
+    /// Encodes the checkpoint. Each item is a chunk of one or more whole records.
     pub fn records(&self) -> impl Iterator<Item = Vec<u8>> {
         let Checkpoint { view, nonces, untimed_above, is_relaxed } = self;
         let mut next = Vec::new();
@@ -79,7 +78,7 @@ impl Checkpoint {
     }
 }
 
-/// The state of a copy at the time when it was stored, in a few numbers.
+/// A summary of a copy as it was stored, used to detect later changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct CopySummary {
     reached: (u64, u64),
@@ -93,15 +92,15 @@ impl CopySummary {
         CopySummary { reached: copy.reached(), gc_version, is_plain: copy.is_plain() }
     }
 
-    /// Whether the copy has only received more entries since `before`.
+    /// Returns whether the copy has only received more entries since `before`.
     fn continues(&self, before: &CopySummary) -> bool {
         let has_grown = self.reached.0 == before.reached.0 && self.reached.1 > before.reached.1;
         has_grown && self.is_plain && before.is_plain && self.gc_version == before.gc_version
     }
 }
 
-/// A summary of the copies of other participants in a store. It shows which changes the store
-/// lacks.
+/// Tracks which state of the other participants and of the shared keys a store contains, so that
+/// only the differences need to be written.
 #[derive(Debug, Default)]
 pub struct StoredCopies {
     summaries: BTreeMap<ShortId, CopySummary>,
@@ -109,15 +108,15 @@ pub struct StoredCopies {
 }
 
 impl StoredCopies {
-    /// The summary of a store that contains this checkpoint.
+    /// Starts tracking a store that contains only `checkpoint`.
     pub fn new(checkpoint: &Checkpoint) -> Self {
         let summaries =
             checkpoint.view.all_others().map(|(short, copy)| (short, CopySummary::of(copy)));
         StoredCopies { summaries: summaries.collect(), clock: checkpoint.view.clock }
     }
 
-    /// The records of everything that the view contains and the store lacks. The store must contain
-    /// them from now on. They are empty if it lacks nothing.
+    /// Returns the records that bring the store up to date with `view`, or no bytes if it is up to
+    /// date. The caller must store them, because later calls assume so.
     pub fn update(&mut self, view: &View) -> Vec<u8> {
         let mut out = Vec::new();
         self.summaries.retain(|short, _| {

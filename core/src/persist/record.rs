@@ -1,25 +1,25 @@
-//! The records in which a store keeps a host.
+//! The encoding of the records in a store.
 //!
 //! `Record := <kind (Byte)> <body>`. Numbers, ids and entries have the same form as in messages.
 //!
 //! ```text
 //!  1 entry      <Entry>                      an entry was added to the host's own map
-//!  2 standing   <generation> <status (Byte)> <has entry (Byte)> <Entry?>
-//!                                            the host took a generation, left or came back
-//!  3 start      <now> <told>                 the clock was set for the first time
-//!  4 clock      <now> <told> <latest>        the time of the host's clock
-//!  5 copy       <Copy>                       everything that the host holds of a participant
+//!  2 membership <generation> <status (Byte)> <has entry (Byte)> <Entry?>
+//!                                            the host's generation or status changed
+//!  3 start      <now> <wall>                 the clock was set for the first time
+//!  4 clock      <now> <wall> <latest>        the time of the host's clock
+//!  5 copy       <Copy>                       the whole copy of a participant or shared key
 //!  6 deadlines  <count> (<version> <deadline>)*
 //!                                            all deadlines of the host's own values
 //!  7 growth     <Id> <generation> <from> <to> <horizon> <entries (Bytes)>
 //!                                            a copy received these entries
 //!  8 process    <cluster (U64)> <Id> <nonce (U64)> <is relaxed (Byte)>
-//!                                            a process took the host over
+//!                                            a process opened the store
 //!  9 end                                     the process closed the host, and nothing was lost
 //! 10 deadline   <version> <deadline>         a value of the host got a deadline
 //! 11 forgotten  <short id (U64)>             the host forgot a participant
-//! 12 untimed    <version>                    deadlines above this version do not count yet
-//! 13 rename     <Id> <generation>            the host took another id, and a new generation
+//! 12 untimed    <version>                    TTLs above this version start at the next tick
+//! 13 rename     <Id> <generation>            the host switched to another id and a new generation
 //! ```
 
 use alloc::vec::Vec;
@@ -50,7 +50,7 @@ const FORGOTTEN: u8 = 11;
 const UNTIMED: u8 = 12;
 const RENAME: u8 = 13;
 
-const MALFORMED: Error = Error::Malformed("the bytes are not a record of a host");
+const MALFORMED: Error = Error::Malformed("a stored record is invalid");
 
 /// The entries that a copy has received since it was stored.
 #[derive(Clone, Copy, Debug)]
@@ -63,7 +63,7 @@ pub(crate) struct Growth<'a> {
     pub(crate) entries: &'a [u8],
 }
 
-/// A process that took the host over.
+/// The identity of a process that opened the store.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ProcessInfo<'a> {
     pub(crate) cluster: u64,
@@ -72,14 +72,14 @@ pub(crate) struct ProcessInfo<'a> {
     pub(crate) is_relaxed: bool,
 }
 
-/// One record.
+/// One record of a store. The module documentation lists the encodings.
 #[derive(Debug)]
 pub(crate) enum Record<'a> {
     Own(OwnChange<'a>),
     Clock(Clock),
-    /// The copy follows. [`Replica::read`] reads it.
+    /// The header of a stored copy. The caller decodes the body with [`Replica::read`].
     Copy,
-    /// The deadlines follow. [`Expiry::read`] reads them.
+    /// The header of the list of deadlines. The caller decodes the body with [`Expiry::read`].
     Deadlines,
     Growth(Growth<'a>),
     Forgotten(ShortId),
@@ -139,7 +139,7 @@ impl<'a> Record<'a> {
         })
     }
 
-    /// Append the record. After a copy and after deadlines, the caller appends what follows.
+    /// Appends the record to `out`. For `Copy` and `Deadlines`, the caller must append the body.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         match self {
             Record::Own(change) => change.put(out),
@@ -175,20 +175,20 @@ impl<'a> Record<'a> {
     }
 }
 
-/// Append the record of a copy.
+/// Appends the record of a copy.
 pub(crate) fn put_copy(out: &mut Vec<u8>, copy: &Replica) {
     Record::Copy.put(out);
     copy.put(out);
 }
 
-/// Append the record of all deadlines.
+/// Appends the record of all deadlines.
 pub(crate) fn put_deadlines(out: &mut Vec<u8>, expiry: &Expiry) {
     Record::Deadlines.put(out);
     expiry.put(out);
 }
 
 impl OwnChange<'_> {
-    /// Append the record of this change.
+    /// Appends the record of this change.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         match self {
             OwnChange::Entry(entry) => {
@@ -227,7 +227,8 @@ fn flag(reader: &mut Reader<'_>) -> Result<bool, Error> {
     }
 }
 
-/// Append numbers. A time that is too large for a varint is reduced to the greatest one.
+/// Appends each number as a varint. Numbers too large for a varint, which only times can be, are
+/// clamped.
 fn put_numbers<const N: usize>(out: &mut Vec<u8>, numbers: [u64; N]) {
     numbers.iter().for_each(|number| varint::put(out, (*number).min(MAX_GENERATION)));
 }

@@ -1,4 +1,4 @@
-//! Makes a host from the records of a store.
+//! Rebuilds a host from the records of a store.
 //!
 //! The records are not trusted. A record that is malformed, or that cannot follow the ones before
 //! it, is refused.
@@ -21,49 +21,49 @@ use crate::wire::entries::Entries;
 use crate::wire::entry::Body;
 use crate::wire::reader::Reader;
 
-/// The number of earlier processes of one generation that the host remembers. If a late message
-/// comes from an even earlier process, the host believes that this process is still running, and
-/// takes a new generation.
+/// The maximum number of earlier processes of one generation whose nonces the host remembers. A
+/// delayed message from an even earlier process looks like an id conflict, and causes a new
+/// generation.
 const MAX_EARLIER_NONCES: usize = 16;
 
-const MALFORMED: Error = Error::Malformed("the records of a host contradict each other");
+const MALFORMED: Error = Error::Malformed("the stored records contradict each other");
 
-/// The time at which others see a change of a host with a store.
+/// Determines when the changes of a host with a store become visible to readers and peers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Durability {
-    /// Others see a change when it is stored. No change that others have seen is ever lost.
+    /// A change becomes visible after it is stored. So a visible change is never lost.
     #[default]
     Full,
-    /// Others see a change at once. A crash can lose the last changes, and the host then takes a
-    /// new generation.
+    /// A change is visible immediately. A crash can lose the latest changes, so the host starts a
+    /// new generation after a crash.
     Relaxed,
 }
 
-/// A host that is being made from records. The [module](super) has an example.
+/// Rebuilds a host from stored records. The [module](super) has an example.
 #[derive(Debug)]
 pub struct Recovery {
     host: Host,
-    /// The id that the host must have in the end. `None`: any.
+    /// The id that the recovered host must have. `None` accepts any id.
     id: Option<Id>,
     durability: Durability,
-    /// The generation of this process.
+    /// The [`Process::generation`] of this process: the minimum if a new generation is needed.
     generation: u64,
-    /// The records contain the host's own copy.
+    /// Whether the host's own copy has been read.
     has_own: bool,
-    /// The durability of the last process. `None`: there was none.
+    /// The durability with which the store was last opened. `None` for a new store.
     last: Option<Durability>,
     has_ended: bool,
-    /// The configured limit on departed participants.
+    /// The configured `departed` limit, which is lifted during recovery and restored by `finish`.
     departed: u64,
     untimed_above: Option<u64>,
 }
 
 impl Recovery {
-    /// Begin with an empty store.
+    /// Starts a recovery. If no records are read, the result is a new, empty host.
     ///
     /// # Errors
     ///
-    /// As [`Host::new`].
+    /// The same as for [`Host::new`].
     pub fn new(
         id: &[u8],
         process: Process,
@@ -73,12 +73,12 @@ impl Recovery {
         Ok(Recovery::of(Host::new(id, process, config)?, process, durability))
     }
 
-    /// Begin with a [`snapshot`](Host::snapshot) instead of records. The host takes a new
+    /// Starts from a [`snapshot`](Host::snapshot) instead of records. The host starts a new
     /// generation.
     ///
     /// # Errors
     ///
-    /// As [`Host::restore`].
+    /// The same as for [`Host::restore`].
     pub fn from_snapshot(
         id: &[u8],
         snapshot: &[u8],
@@ -92,15 +92,16 @@ impl Recovery {
         Ok(Recovery { id: Some(id.into()), has_own: true, last, has_ended: true, ..recovery })
     }
 
-    /// Accept any host of this cluster. It keeps the id that it has in the store. Only a new host
-    /// gets the id that this recovery was begun with.
+    /// Accepts a store with any participant id. The host keeps the stored id. The id passed to the
+    /// constructor is used only if the store is empty.
     #[must_use]
     pub fn of_any_id(self) -> Self {
         Recovery { id: None, ..self }
     }
 
     fn of(mut host: Host, process: Process, durability: Durability) -> Self {
-        // The records can contain more departed participants than there ever were at once.
+        // Lift the `departed` limit until `finish`: during replay, there can be more departed
+        // participants than the host ever had at one time.
         let limits = &mut Arc::make_mut(&mut host.state.view_mut().config).limits;
         let departed = core::mem::replace(&mut limits.departed, u64::MAX);
         Recovery {
@@ -116,7 +117,7 @@ impl Recovery {
         }
     }
 
-    /// Read the next records. They were stored together.
+    /// Applies the next chunk of the store, which must consist of whole records.
     ///
     /// # Errors
     ///
@@ -133,7 +134,8 @@ impl Recovery {
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {
         let record = Record::read(reader)?;
         let Host { state, identity, .. } = &mut self.host;
-        // The first record names the host, and the second one is its own copy.
+        // A store starts with a `Process` record and the host's own copy. Only another `Process`
+        // record may follow an `End`.
         let can_follow = match record {
             Record::Process(_) => true,
             Record::Copy => self.last.is_some() && !self.has_ended,
@@ -165,7 +167,7 @@ impl Recovery {
                 }
                 if let OwnChange::Start { now_ms, wall_ms } = change {
                     if state.clock.is_some() {
-                        // This changes all deadlines, so it must not come again and again.
+                        // `Start` shifts every deadline, so it is accepted only once.
                         return Err(MALFORMED);
                     }
                     let clock = Clock { now_ms, ..Clock::first(wall_ms) };
@@ -174,7 +176,8 @@ impl Recovery {
                 let before = state.own().generation;
                 state.apply_own(&change);
                 if state.own().generation > before {
-                    // Only the last process has been in this generation.
+                    // The new generation was started by the latest process, so drop the nonces of
+                    // the processes before it.
                     let last = identity.earlier_nonces.len().saturating_sub(1);
                     identity.earlier_nonces.drain(..last);
                 }
@@ -183,8 +186,9 @@ impl Recovery {
                 let copy = Replica::read(reader, state.settings())?;
                 if !copy.is_shared && *copy.id == *state.own().id {
                     if self.has_own {
-                        // Another process has this id, and a relaxed host has taken another one.
-                        // The record of that follows. Other hosts send this copy again.
+                        // A relaxed host was renamed, and stored the map of the other process with
+                        // its old id before the `Rename` record. Skip that copy. Peers will send it
+                        // again.
                         return Ok(());
                     }
                     self.has_own = true;
@@ -192,7 +196,8 @@ impl Recovery {
                 }
                 let short = state.short_of(&copy);
                 if state.at(short).is_some_and(|other| *other.id != *copy.id) {
-                    // The host had forgotten that participant, and then met this one.
+                    // Two ids have the same short id. The host must have forgotten the earlier one
+                    // before it stored this one.
                     state.remove(short);
                 }
                 if copy.is_shared {
@@ -221,17 +226,17 @@ impl Recovery {
         Ok(())
     }
 
-    /// Return the host. Before anybody sees it, the program must store its first records: those
-    /// that are [`unsaved`](super::unsaved), or a [`Checkpoint`](super::Checkpoint).
+    /// Returns the recovered host. Before using it, the program must store either its
+    /// [`unsaved`](super::unsaved) records or a [`Checkpoint`](super::Checkpoint).
     ///
     /// The host stays in its generation, with one exception. If the last process was relaxed and
-    /// did not [`end`](super::end), the host takes a new generation, which is at least that of this
-    /// process.
+    /// did not [`end`](super::end), the host starts a new generation, which is at least
+    /// [`Process::generation`].
     ///
     /// # Errors
     ///
     /// [`Error::Malformed`] if the records end too early, [`Error::Foreign`] if they belong to
-    /// another participant, and [`Error::Limit`] if no greater generation is left.
+    /// another participant, and [`Error::Limit`] if the generations are exhausted.
     pub fn finish(self) -> Result<Host, Error> {
         let Recovery { mut host, id, durability, has_own, last, has_ended, departed, .. } = self;
         if last.is_some() != has_own {
@@ -271,9 +276,9 @@ impl Recovery {
     }
 }
 
-/// Add the entries that a copy has received since it was stored. Entries that do not follow the
-/// copy are left out: the host had forgotten the participant in between, and other hosts will send
-/// these entries again.
+/// Applies a `Growth` record, which appends entries to a stored copy. The record is ignored if it
+/// does not continue the copy. That happens if the host forgot the participant in between, and
+/// peers will then send the entries again.
 fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     let Growth { id, generation, from, to, horizon, entries } = growth;
     let entries = Entries::new(entries);
@@ -301,7 +306,7 @@ fn grow(state: &mut State, growth: Growth<'_>) -> Result<(), Error> {
     Ok(())
 }
 
-/// Remember the nonce of one more process, the last one.
+/// Appends `nonce` as the most recent one, dropping the oldest if the list is full.
 fn remember(earlier_nonces: &mut Vec<u64>, nonce: u64) {
     earlier_nonces.retain(|other| *other != nonce);
     if earlier_nonces.len() >= MAX_EARLIER_NONCES {

@@ -1,4 +1,4 @@
-//! The steps in which a program stores the changes of a host.
+//! The functions through which a program stores a host's own changes.
 
 use alloc::vec::Vec;
 
@@ -9,24 +9,24 @@ use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::reader::Reader;
 
-/// Records that a program must store: all of them or none.
+/// Records that the program must store atomically, and then pass to [`saved`].
 #[derive(Debug)]
-#[must_use = "nobody sees these changes until they are saved"]
+#[must_use = "these changes are not visible until they are saved"]
 pub struct Unsaved {
     records: Vec<u8>,
-    /// The number of changes that are stored once these records are stored.
+    /// The value that [`stored`] returns once these records are saved.
     until: u64,
 }
 
 impl Unsaved {
-    /// The bytes to store. [`Recovery::read`](super::Recovery::read) takes them again.
+    /// The bytes to store. Pass them to [`Recovery::read`](super::Recovery::read) after a restart.
     pub fn bytes(&self) -> &[u8] {
         &self.records
     }
 }
 
-/// The changes since the last call. `None`: there are no changes, or the program has not yet
-/// reported the last ones as [`saved`], or the store has failed.
+/// Takes the records of the changes since the last call. Returns `None` if there are none, if the
+/// previous records have not been passed to [`saved`] yet, or if the store has failed.
 pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
     let durable = host.durable.as_mut().filter(|durable| !durable.is_storing)?;
     if durable.waiting_len() == 0 || durable.has_failed {
@@ -36,7 +36,7 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
     Some(Unsaved { records: durable.take_waiting(), until: durable.made })
 }
 
-/// Tell the host that these changes are stored. From now on, readers and peers see them.
+/// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
     let Host { state, durable: Some(durable), .. } = host else {
         return;
@@ -66,9 +66,8 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
     }
 }
 
-/// Tell the host that the store has failed. Nobody knows then which of the last changes the store
-/// contains, so the host never writes again ([`Error::Store`](crate::Error::Store)). Readers still
-/// see what they saw before.
+/// Reports that the store has failed. It is then unknown which recent changes were stored, so all
+/// further writes fail with [`Error::Store`](crate::Error::Store). Reading still works.
 pub fn fail(host: &mut Host) {
     if let Some(durable) = &mut host.durable {
         durable.has_failed = true;
@@ -78,8 +77,8 @@ pub fn fail(host: &mut Host) {
     }
 }
 
-/// Close the host, which never writes again. The program must then store the last records. If it
-/// does, nothing is lost, and the next process continues in the same generation.
+/// Closes the host for writing, and queues a record of the clean shutdown. If the program stores
+/// the remaining records, nothing is lost, and the next process continues in the same generation.
 pub fn end(host: &mut Host) {
     if let Some(durable) = &mut host.durable {
         durable.push(|out| Record::End.put(out));
@@ -88,27 +87,28 @@ pub fn end(host: &mut Host) {
     }
 }
 
-/// The state of the host that readers and peers see now, as a store must keep it.
+/// Returns the currently visible state of the host, in a form that is consistent for storing.
 pub fn stored_view(host: &Host) -> View {
     let mut view = host.view().clone();
     if host.durable.as_ref().is_some_and(|durable| durable.is_starting) {
-        // Until the first time of the clock is stored, the deadlines do not count from it.
+        // Until the `Start` record is saved, the visible deadlines are still durations. With a
+        // clock, recovery would mistake them for absolute times.
         view.clock = None;
     }
     view
 }
 
-/// The number of changes that the host has made so far.
+/// Returns the number of changes that the host has queued for its store so far.
 pub fn made(host: &Host) -> u64 {
     host.durable.as_ref().map_or(0, |durable| durable.made)
 }
 
-/// The number of these changes that are stored.
+/// Returns the number of changes that have been stored. At most [`made`].
 pub fn stored(host: &Host) -> u64 {
     host.durable.as_ref().map_or(0, |durable| durable.stored)
 }
 
-/// The size of the changes that wait to be stored, in bytes.
+/// Returns the size of the changes that wait to be stored, in bytes.
 pub fn unsaved_len(host: &Host) -> usize {
     host.durable.as_ref().map_or(0, |durable| durable.waiting_len())
 }

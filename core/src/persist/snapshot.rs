@@ -1,4 +1,4 @@
-//! A whole host as bytes.
+//! Snapshots: a whole host serialized into one byte string.
 //!
 //! `Snapshot := "plasmid" <version (Byte = 1)> <cluster (U64)> <now (Byte, Varint)> <Copy>+
 //! <Expiry> <crc>`. The first copy is the host's own.
@@ -21,12 +21,12 @@ use crate::wire::varint;
 
 const MAGIC: &[u8] = b"plasmid\x01";
 
-/// Whether a snapshot begins with these bytes.
+/// Returns whether `bytes` start with the magic number of a snapshot.
 pub fn is_snapshot(bytes: &[u8]) -> bool {
     bytes.starts_with(MAGIC)
 }
 
-/// As [`Host::snapshot`], for a view that [`stored_view`] has returned.
+/// Like [`Host::snapshot`], for a view that [`stored_view`] has returned.
 pub fn snapshot(view: &View) -> Vec<u8> {
     let now_ms = view.now_ms();
     let mut out = MAGIC.to_vec();
@@ -45,10 +45,11 @@ pub fn snapshot(view: &View) -> Vec<u8> {
 const MALFORMED: Error = Error::Malformed("the bytes are not a whole snapshot");
 
 impl Host {
-    /// The whole host as bytes: its own map, its copies of all others, the deadlines and the clock.
+    /// Serializes the host: its own map, its copies of all other maps, the deadlines and the clock.
     ///
-    /// A restored host learns the rest again: which participants are alive, how far its peers are,
-    /// and updates that had arrived in part. Readers of changes start again.
+    /// A snapshot omits state that a restored host learns again: which participants are alive,
+    /// which versions its peers have acknowledged, and partly received updates. Cursors of the
+    /// change feed are not valid for the restored host.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Process};
@@ -68,17 +69,17 @@ impl Host {
         snapshot(&stored_view(self))
     }
 
-    /// Make a host from a [`snapshot`](Host::snapshot). It has the same id.
+    /// Creates a host from a [`snapshot`](Host::snapshot), with the id stored in the snapshot.
     ///
-    /// The host takes a generation above that of the snapshot, and not below that of `process`. The
-    /// reason is that other hosts may know changes that were made after the snapshot, and this host
-    /// uses the versions of these changes again.
+    /// The host starts a generation above that of the snapshot, and not below that of `process`.
+    /// Peers may hold changes made after the snapshot, and the restored host would otherwise reuse
+    /// their versions in the same generation.
     ///
     /// # Errors
     ///
     /// [`Error::Malformed`] if the bytes are not a whole snapshot, [`Error::Foreign`] if it comes
-    /// from another cluster, and otherwise as [`Host::new`]. The limits in `config` apply only to
-    /// later changes.
+    /// from another cluster, and otherwise the same as for [`Host::new`]. The limits in `config`
+    /// apply only to later changes.
     pub fn restore(snapshot: &[u8], process: Process, config: Config) -> Result<Host, Error> {
         let (body, crc) = snapshot.split_last_chunk::<4>().ok_or(MALFORMED)?;
         if crc32c(body) != u32::from_le_bytes(*crc) {
@@ -120,8 +121,9 @@ impl Host {
         if reader.is_empty() { Ok(host) } else { Err(MALFORMED) }
     }
 
-    /// Record that the host was restored, and that its clock is not set yet. `untimed`: the earlier
-    /// process had not set its clock either, and its deadlines above this version do not count yet.
+    /// Marks the restored clock as outdated, so that TTLs set from now on start at the next tick.
+    /// Pass `untimed_above` if the previous process never ticked either: the TTLs of its values
+    /// above that version have not started yet.
     pub(super) fn take_over(&mut self, untimed_above: Option<u64>) {
         let max_version = self.state.own().max_version;
         self.upkeep.untimed_above = self.state.clock.map(|_| untimed_above.unwrap_or(max_version));
