@@ -1,12 +1,12 @@
-//! Several changes that are made at once.
+//! Atomic changes of several keys.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::wire::entry::Op;
 
-/// Changes of several keys that are made at once ([`Host::commit`]). No reader, at any host, ever
-/// sees only some of them.
+/// A set of key changes that [`Host::commit`] applies atomically. Readers on every host see either
+/// all of the changes or none.
 ///
 /// ```
 /// # use plasmid_core::{Batch, Config, Host, Process};
@@ -29,18 +29,18 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// An empty batch.
+    /// Creates an empty batch.
     pub const fn new() -> Self {
         Batch { ops: BTreeMap::new() }
     }
 
-    /// Set a key. If a batch changes a key several times, the last change counts.
+    /// Sets a key. If a batch changes a key several times, the last change wins.
     pub fn set(&mut self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> &mut Self {
         self.ops.insert(key.as_ref().to_vec(), Some(value.as_ref().to_vec()));
         self
     }
 
-    /// Delete a key. If it has no value when the batch is committed, this does nothing.
+    /// Deletes a key. If it has no value when the batch is committed, this does nothing.
     pub fn delete(&mut self, key: impl AsRef<[u8]>) -> &mut Self {
         self.ops.insert(key.as_ref().to_vec(), None);
         self
@@ -56,7 +56,7 @@ impl Batch {
         self.ops.is_empty()
     }
 
-    /// Remove all changes.
+    /// Removes all changes.
     pub fn clear(&mut self) {
         self.ops.clear();
     }

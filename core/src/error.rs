@@ -1,19 +1,20 @@
-//! Why a call was refused. A refused call leaves the host exactly as it was.
+//! The error type of the core, and the limits that an error can refer to.
 
 use core::fmt;
 
-/// Why a call was refused. Nothing changed and nothing was lost.
+/// The reason why a call failed. A failed call leaves the host unchanged.
 ///
-/// A call that takes in several messages at once, such as
-/// [`Stream::receive`](crate::Stream::receive), keeps what the messages before the faulty one
-/// brought. [`Exchange::receive`](crate::Exchange::receive) refuses another process with the id of
-/// the host, but notes the conflict.
+/// There are two exceptions. A call that processes several messages, such as
+/// [`Stream::receive`](crate::Stream::receive), keeps the effects of the messages before the
+/// invalid one. And when [`Exchange::receive`](crate::Exchange::receive) refuses another process
+/// with the host's id, it still records the conflict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// The bytes are not a message of this protocol. The text names the rule that they break.
+    /// The bytes are not a valid message, snapshot or record. The text describes the defect.
     Malformed(&'static str),
-    /// The message is sound, but it comes from another cluster. Check the cluster names.
+    /// The message or snapshot is well-formed, but belongs to another cluster. Check the cluster
+    /// names.
     Foreign,
     /// The message is not sealed, but this host has secrets. If the sender belongs to this cluster,
     /// it needs them too.
@@ -21,45 +22,45 @@ pub enum Error {
     /// The message is sealed with a secret that this host does not have. If the sender belongs to
     /// this cluster, compare the secrets of both.
     UnknownSecret,
-    /// These bytes are not a [`Secret`](crate::Secret).
+    /// The bytes are not a valid [`Secret`](crate::Secret).
     InvalidSecret,
-    /// A host cannot give up its secrets while it runs, because strangers could then read its maps.
+    /// The new list of secrets is empty. A running host must keep at least one secret, because
+    /// strangers could otherwise read its maps.
     NoSecret,
-    /// A value is above or below a limit of this host. For a write, the value is the caller's; for
-    /// a message that is too large, it is the peer's.
+    /// An argument, an option or a received message violates a limit of this host.
     Limit {
-        /// The limit that was crossed.
+        /// The limit that was violated.
         limit: Limit,
-        /// The value that crossed it, in the unit of the limit.
+        /// The offending value, in the unit of the limit.
         value: u64,
-        /// The nearest value that is allowed, in the same unit.
+        /// The nearest allowed value: the maximum, or the minimum if `value` is too small.
         max: u64,
     },
-    /// Another process runs under this host's id, and this host has given way to it. The host
-    /// writes again by itself when the other process has been silent for a minute, or at once after
+    /// Another process uses this host's id, so this host has stopped writing. It resumes when the
+    /// other process has been silent for a minute, or immediately after
     /// [`Host::renew`](crate::Host::renew).
     Conflict,
     /// The host has left. It does not write until [`Host::renew`](crate::Host::renew) is called.
     Left,
     /// The host no longer writes, because its file failed or was closed. Reading still works.
     Store,
-    /// This host has never heard of that participant.
+    /// This host knows no participant with the given id.
     UnknownParticipant,
-    /// A host cannot evict itself. It can leave.
+    /// The host tried to evict itself. Use [`Host::leave`](crate::Host::leave) instead.
     OwnParticipant,
-    /// The budget is too small for any message, and not 0.
+    /// The budget is above 0, but too small for any message.
     BudgetTooSmall {
-        /// The smallest budget: [`MIN_BUDGET`](crate::MIN_BUDGET), and 33 bytes more if the host
-        /// has secrets.
+        /// The minimum budget: [`MIN_BUDGET`](crate::MIN_BUDGET), plus 33 bytes if the host has
+        /// secrets.
         needed: usize,
     },
 }
 
-/// The limit that an [`Error::Limit`] names.
+/// The limit that an [`Error::Limit`] refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Limit {
-    /// The bytes of a participant's id: 1 to 128. This limit is fixed.
+    /// The length of a participant's id: 1 to 128 bytes. This limit is fixed.
     IdBytes,
     /// [`Limits::key_bytes`](crate::Limits::key_bytes). A key has at least 1 byte.
     KeyBytes,
@@ -81,12 +82,12 @@ pub enum Limit {
     SharedKeys,
     /// [`Limits::change_records`](crate::Limits::change_records).
     ChangeRecords,
-    /// The bytes of a participant's card: at most 4,096. This limit is fixed.
+    /// The length of a participant's card: at most 4,096 bytes. This limit is fixed.
     CardBytes,
     /// Generations are below 2⁶³.
     Generation,
-    /// Versions are below 2⁶⁰. A participant that writes 10⁹ times a second gets there in 36
-    /// years, and can then continue in a new generation.
+    /// Versions are below 2⁶⁰, which lasts for 36 years at 10⁹ writes per second. Also reported if
+    /// [`Host::compact`](crate::Host::compact) is given a version that the host has not reached.
     Version,
 }
 
@@ -149,7 +150,7 @@ impl Limit {
         }
     }
 
-    /// `Ok` if `value` is between `min` and `max`, otherwise the error that names this limit.
+    /// Returns an error for this limit unless `value` is in `min..=max`.
     pub(crate) fn check(self, value: u64, min: u64, max: u64) -> Result<(), Error> {
         if value < min {
             return Err(Error::Limit { limit: self, value, max: min });

@@ -1,8 +1,8 @@
 //! The protocol of `plasmid`: anti-entropy gossip as bytes in, bytes out.
 //!
-//! This crate is for programs that bring their own transport, and for devices without an operating
-//! system. It opens no sockets, reads no clock, draws no random numbers and starts no threads. Most
-//! Rust programs want the crate `plasmid`, which is built on this one.
+//! This crate is for programs that provide their own transport, and for devices without an
+//! operating system. It opens no sockets, reads no clock, needs no source of randomness and starts
+//! no threads. Most Rust programs should use the `plasmid` crate, which is built on this one.
 //!
 //! Each process has a [`Host`]. The host owns a map of keys and values, and holds copies of the
 //! maps of all other participants. Two hosts bring each other up to date in a *round* of two to
@@ -12,7 +12,7 @@
 //! use plasmid_core::{Config, Host, Process};
 //!
 //! # fn main() -> Result<(), plasmid_core::Error> {
-//! // A real program draws these numbers from the system.
+//! // A real program gets these numbers from the operating system.
 //! let process = |nonce| Process { generation: 1, nonce, seed: nonce };
 //! let mut a = Host::new(b"a", process(1), Config::default())?;
 //! let mut b = Host::new(b"b", process(2), Config::default())?;
@@ -20,12 +20,12 @@
 //! b.set(b"shape", b"round")?;
 //!
 //! let budget = 1200; // bytes, for example one datagram
-//! // What a holds:
+//! // The Syn summarizes a's state.
 //! let syn = a.initiate(budget)?;
-//! // What a lacks, and what b lacks:
+//! // The SynAck contains the updates that a lacks, and requests those that b lacks.
 //! let syn_ack = b.receive(&syn, budget)?.message.expect("every Syn is answered");
-//! // What b lacks:
-//! let ack = a.receive(&syn_ack, budget)?.message.expect("b has asked for something");
+//! // The Ack contains the requested updates.
+//! let ack = a.receive(&syn_ack, budget)?.message.expect("b has requested updates");
 //! assert!(b.receive(&ack, budget)?.message.is_none());
 //!
 //! assert_eq!(a.participant(b"b").and_then(|b| b.get(b"shape")), Some(&b"round"[..]));
@@ -34,7 +34,7 @@
 //! # }
 //! ```
 //!
-//! On a byte stream, [`Host::create_stream`] and [`Host::exchange`] make complete rounds of any
+//! On a byte stream, [`Host::create_stream`] and [`Host::exchange`] run complete rounds of any
 //! size. The module [`wire`] describes the messages.
 
 #![no_std]
