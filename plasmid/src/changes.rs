@@ -57,7 +57,7 @@ impl Host {
 /// A page of changes, returned by [`Host::changes`](crate::Host::changes).
 #[derive(Clone)]
 pub struct Changes {
-    changes: Vec<Stored>,
+    changes: Vec<OwnedChange>,
     /// The place where the next call continues. A program can keep these bytes, but only for as
     /// long as the process runs.
     pub cursor: Vec<u8>,
@@ -67,7 +67,7 @@ pub struct Changes {
 
 /// One change that owns its bytes.
 #[derive(Clone)]
-struct Stored {
+struct OwnedChange {
     participant: Vec<u8>,
     generation: u64,
     version: u64,
@@ -90,18 +90,18 @@ enum Kind {
 
 impl Changes {
     pub(crate) fn new(page: &plasmid_core::Changes<'_>) -> Self {
-        let changes = page.list.iter().map(Stored::new).collect();
+        let changes = page.list.iter().map(OwnedChange::new).collect();
         Changes { changes, cursor: page.cursor.clone(), more: page.more }
     }
 
     /// The changes, sorted by participant and then by version.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Change<'_>> {
-        self.changes.iter().map(Stored::change)
+        self.changes.iter().map(OwnedChange::change)
     }
 
     /// The change at the given position. The first one is at position 0.
     pub fn get(&self, position: usize) -> Option<Change<'_>> {
-        self.changes.get(position).map(Stored::change)
+        self.changes.get(position).map(OwnedChange::change)
     }
 
     /// The number of changes.
@@ -115,7 +115,7 @@ impl Changes {
     }
 }
 
-impl Stored {
+impl OwnedChange {
     #[expect(clippy::redundant_closure, reason = "a variant alone has only one lifetime")]
     fn new(change: &Change<'_>) -> Self {
         let Origin { participant, generation, version, is_shared } = change.origin();
@@ -133,11 +133,11 @@ impl Stored {
             Change::Conflict(_) => Kind::Participant(|origin| Change::Conflict(origin)),
             Change::Reset => Kind::Participant(|_| Change::Reset),
         };
-        Stored { participant: participant.into(), generation, version, is_shared, kind }
+        OwnedChange { participant: participant.into(), generation, version, is_shared, kind }
     }
 
     fn change(&self) -> Change<'_> {
-        let Stored { ref participant, generation, version, is_shared, ref kind } = *self;
+        let OwnedChange { ref participant, generation, version, is_shared, ref kind } = *self;
         let origin = Origin { participant, generation, version, is_shared };
         match kind {
             Kind::Set { key, value } => Change::Set { origin, key, value },

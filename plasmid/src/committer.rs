@@ -25,12 +25,12 @@ struct Slot {
     /// The number of stored changes.
     stored: u64,
     /// A thread has panicked while it used the file.
-    is_lost: bool,
+    is_poisoned: bool,
 }
 
 impl Committer {
     pub(crate) const fn new(store: Store) -> Self {
-        let slot = Slot { store: Some(store), stored: 0, is_lost: false };
+        let slot = Slot { store: Some(store), stored: 0, is_poisoned: false };
         Committer { slot: Mutex::new(slot), is_free: Condvar::new(), failure: OnceLock::new() }
     }
 
@@ -40,17 +40,17 @@ impl Committer {
     }
 
     /// Store the first `made` changes, or wait until another thread has stored them.
-    pub(crate) fn commit(&self, host: &Lock, made: u64) -> Result<(), Error> {
-        match self.take(Some(made))? {
-            Some(mut used) => used.with(host, Store::commit),
+    pub(crate) fn commit(&self, host: &Lock, count: u64) -> Result<(), Error> {
+        match self.acquire(Some(count))? {
+            Some(mut guard) => guard.with(host, Store::commit),
             None => Ok(()),
         }
     }
 
     /// Store the first `made` changes, unless another thread uses the file.
-    pub(crate) fn try_commit(&self, host: &Lock, made: u64) -> Result<(), Error> {
-        let used = self.free(&mut self.slot(), Some(made))?;
-        used.map_or(Ok(()), |mut used| used.with(host, Store::commit))
+    pub(crate) fn try_commit(&self, host: &Lock, count: u64) -> Result<(), Error> {
+        let guard = self.try_acquire(&mut self.slot(), Some(count))?;
+        guard.map_or(Ok(()), |mut guard| guard.with(host, Store::commit))
     }
 
     /// Run `work` with the file, as soon as no other thread uses it.
@@ -59,17 +59,17 @@ impl Committer {
         host: &Lock,
         work: impl FnOnce(&mut Store, &Lock) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        self.take(None)?.map_or(Ok(()), |mut used| used.with(host, work))
+        self.acquire(None)?.map_or(Ok(()), |mut guard| guard.with(host, work))
     }
 
     /// Wait for the file. `None`: the first `made` changes are stored by now.
-    fn take(&self, made: Option<u64>) -> Result<Option<Used<'_>>, Error> {
+    fn acquire(&self, count: Option<u64>) -> Result<Option<StoreGuard<'_>>, Error> {
         let mut slot = self.slot();
         loop {
-            if let Some(used) = self.free(&mut slot, made)? {
-                return Ok(Some(used));
+            if let Some(guard) = self.try_acquire(&mut slot, count)? {
+                return Ok(Some(guard));
             }
-            if slot.has_stored(made) {
+            if slot.has_stored(count) {
                 return Ok(None);
             }
             slot = self.is_free.wait(slot).unwrap_or_else(PoisonError::into_inner);
@@ -77,13 +77,17 @@ impl Committer {
     }
 
     /// The file, if no thread uses it and if it lacks some of the first `made` changes.
-    fn free(&self, slot: &mut Slot, made: Option<u64>) -> Result<Option<Used<'_>>, Error> {
-        if slot.is_lost {
+    fn try_acquire(
+        &self,
+        slot: &mut Slot,
+        count: Option<u64>,
+    ) -> Result<Option<StoreGuard<'_>>, Error> {
+        if slot.is_poisoned {
             return Err(Error::Panicked);
         }
-        let store = if slot.has_stored(made) { None } else { slot.store.take() };
+        let store = if slot.has_stored(count) { None } else { slot.store.take() };
         let stored = slot.stored;
-        Ok(store.map(|store| Used { committer: self, store: Some(store), stored }))
+        Ok(store.map(|store| StoreGuard { committer: self, store: Some(store), stored }))
     }
 
     /// Nothing panics while it holds this.
@@ -93,20 +97,20 @@ impl Committer {
 }
 
 impl Slot {
-    fn has_stored(&self, made: Option<u64>) -> bool {
-        made.is_some_and(|made| self.stored >= made)
+    fn has_stored(&self, count: Option<u64>) -> bool {
+        count.is_some_and(|count| self.stored >= count)
     }
 }
 
 /// The file while a thread uses it. When this is dropped, the next thread can use the file.
-struct Used<'a> {
+struct StoreGuard<'a> {
     committer: &'a Committer,
     /// `None` after a panic.
     store: Option<Store>,
     stored: u64,
 }
 
-impl Used<'_> {
+impl StoreGuard<'_> {
     fn with(
         &mut self,
         host: &Lock,
@@ -124,10 +128,10 @@ impl Used<'_> {
     }
 }
 
-impl Drop for Used<'_> {
+impl Drop for StoreGuard<'_> {
     fn drop(&mut self) {
         let mut slot = self.committer.slot();
-        slot.is_lost |= self.store.is_none();
+        slot.is_poisoned |= self.store.is_none();
         slot.stored = slot.stored.max(self.stored);
         slot.store = self.store.take();
         drop(slot);

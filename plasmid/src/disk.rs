@@ -9,8 +9,8 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, FileError};
 
 /// The endings of the two files beside a state: the lock, and the next version of the file.
-const LOCK: &str = ".plasmid-lock";
-const NEW: &str = ".plasmid-new";
+const LOCK_SUFFIX: &str = ".plasmid-lock";
+const NEW_SUFFIX: &str = ".plasmid-new";
 
 /// The place of one host: a file that grows at its end, and that is replaced by a new one now and
 /// then. Most programs use a [`FileDisk`], which [`DurableState::new`](crate::DurableState::new)
@@ -94,15 +94,15 @@ impl FileDisk {
         let failed = |error: io::Error| FileError::io("open", &error);
         // A file has one lock, even if several symbolic links lead to it.
         let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path)).map_err(failed)?;
-        if [LOCK, NEW]
+        if [LOCK_SUFFIX, NEW_SUFFIX]
             .iter()
-            .any(|ending| path.as_os_str().as_encoded_bytes().ends_with(ending.as_bytes()))
+            .any(|suffix| path.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes()))
         {
             let text = "this name is reserved: choose another ending";
             return Err(failed(io::Error::new(io::ErrorKind::InvalidFilename, text)));
         }
         let options = OpenOptions::new().write(true).create(true).truncate(false).to_owned();
-        let lock = options.open(beside(&path, LOCK)).map_err(failed)?;
+        let lock = options.open(with_suffix(&path, LOCK_SUFFIX)).map_err(failed)?;
         match lock.try_lock() {
             Ok(()) => Ok(FileDisk { path, file: None, lock, process: std::process::id() }),
             Err(TryLockError::WouldBlock) => Err(FileError::InUse),
@@ -126,9 +126,9 @@ impl Drop for FileDisk {
 }
 
 /// The path of the file beside `path` whose name has the given ending.
-fn beside(path: &Path, ending: &str) -> PathBuf {
+fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut name = OsString::from(path);
-    name.push(ending);
+    name.push(suffix);
     name.into()
 }
 
@@ -142,7 +142,7 @@ impl Disk for FileDisk {
     }
 
     fn create(&mut self) -> io::Result<()> {
-        let file = File::create(beside(&self.path, NEW))?;
+        let file = File::create(with_suffix(&self.path, NEW_SUFFIX))?;
         // The new file gets the permissions of the present one, because its contents may be secret.
         match fs::metadata(&self.path) {
             Ok(before) => file.set_permissions(before.permissions())?,
@@ -162,12 +162,12 @@ impl Disk for FileDisk {
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        fs::rename(beside(&self.path, NEW), &self.path)
+        fs::rename(with_suffix(&self.path, NEW_SUFFIX), &self.path)
     }
 
     fn discard(&mut self) {
         self.file = None;
-        let _ = fs::remove_file(beside(&self.path, NEW));
+        let _ = fs::remove_file(with_suffix(&self.path, NEW_SUFFIX));
     }
 
     /// Only Unix can sync a directory. Elsewhere the system does it by itself, or cannot do it.

@@ -69,7 +69,7 @@ pub(crate) struct File {
     /// The file is durable up to this position.
     synced: u64,
     /// The position at which the zeros after the last frame end.
-    grown: u64,
+    allocated: u64,
 }
 
 /// The contents of a file.
@@ -93,18 +93,27 @@ impl File {
         created.map_err(|e| Error::file(path.as_deref(), FileError::io("create", &e)))?;
         let header = header(number, nonce);
         let checksum = checksum(&[&header]);
-        let (end, synced, grown) = (0, 0, 0);
-        let mut file =
-            File { disk, path, number, header: checksum, end, previous: checksum, synced, grown };
-        let begun = file.begin([&header[..], &checksum.to_le_bytes()].concat(), payloads);
-        begun.inspect_err(|_| file.disk.discard())?;
+        let (end, synced, allocated) = (0, 0, 0);
+        let mut file = File {
+            disk,
+            path,
+            number,
+            header: checksum,
+            end,
+            previous: checksum,
+            synced,
+            allocated,
+        };
+        let initialized =
+            file.initialize([&header[..], &checksum.to_le_bytes()].concat(), payloads);
+        initialized.inspect_err(|_| file.disk.discard())?;
         let synced = file.disk.sync_place();
-        synced.map_err(|error| file.failed("sync the folder of", &error))?;
+        synced.map_err(|error| file.io_error("sync the folder of", &error))?;
         Ok(file)
     }
 
     /// Write the header and the checkpoint, and replace the present file.
-    fn begin(
+    fn initialize(
         &mut self,
         header: Vec<u8>,
         payloads: impl Iterator<Item = Vec<u8>>,
@@ -113,7 +122,7 @@ impl File {
         // Many small frames take one write.
         let mut buffer = Vec::new();
         for payload in payloads {
-            self.frame(&payload, &mut buffer)?;
+            self.encode_frame(&payload, &mut buffer)?;
             if buffer.len() >= 1 << 20 {
                 self.write(&buffer)?;
                 buffer.clear();
@@ -123,11 +132,11 @@ impl File {
         // Nobody reads the file before it is durable.
         self.synced = self.end;
         buffer.clear();
-        self.frame(&[], &mut buffer)?;
+        self.encode_frame(&[], &mut buffer)?;
         self.write(&buffer)?;
         self.sync()?;
         let replaced = self.disk.replace();
-        replaced.map_err(|error| self.failed("replace", &error))
+        replaced.map_err(|error| self.io_error("replace", &error))
     }
 
     /// Replace this file with a new one that has these payloads.
@@ -142,7 +151,7 @@ impl File {
     /// Append one frame.
     pub(crate) fn append(&mut self, payload: &[u8]) -> Result<(), Error> {
         let mut frame = Vec::with_capacity(FRAME_HEADER_LEN + payload.len());
-        self.frame(payload, &mut frame)?;
+        self.encode_frame(payload, &mut frame)?;
         self.write(&frame)?;
         self.grow()
     }
@@ -150,7 +159,7 @@ impl File {
     /// Make all appended frames durable.
     pub(crate) fn sync(&mut self) -> Result<(), Error> {
         let synced = self.disk.sync();
-        synced.map_err(|error| self.failed("sync", &error))?;
+        synced.map_err(|error| self.io_error("sync", &error))?;
         self.synced = self.end;
         Ok(())
     }
@@ -161,14 +170,14 @@ impl File {
 
     /// The size of the file, in bytes.
     pub(crate) fn len(&self) -> u64 {
-        self.grown.max(self.end)
+        self.allocated.max(self.end)
     }
 
     /// Append a frame to `buffer`, which will be written to the end of the file.
-    fn frame(&mut self, payload: &[u8], buffer: &mut Vec<u8>) -> Result<(), Error> {
+    fn encode_frame(&mut self, payload: &[u8], buffer: &mut Vec<u8>) -> Result<(), Error> {
         let Ok(len) = u32::try_from(payload.len()) else {
             let error = io::Error::from(io::ErrorKind::FileTooLarge);
-            return Err(self.failed("write a change of over 4 GiB to", &error));
+            return Err(self.io_error("write a change of over 4 GiB to", &error));
         };
         let at = self.end + buffer.len() as u64;
         let mut head = [0; FRAME_HEADER_LEN - 4];
@@ -187,24 +196,24 @@ impl File {
 
     /// If the zeros are used up, append more.
     fn grow(&mut self) -> Result<(), Error> {
-        if self.end > self.grown {
-            let grown = self.end.next_multiple_of(GROWTH);
-            let zeros = vec![0; usize::try_from(grown - self.end).unwrap_or(0)];
+        if self.end > self.allocated {
+            let allocated = self.end.next_multiple_of(GROWTH);
+            let zeros = vec![0; usize::try_from(allocated - self.end).unwrap_or(0)];
             let written = self.disk.write(self.end, &zeros);
-            written.map_err(|error| self.failed("write to", &error))?;
-            self.grown = grown;
+            written.map_err(|error| self.io_error("write to", &error))?;
+            self.allocated = allocated;
         }
         Ok(())
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let written = self.disk.write(self.end, bytes);
-        written.map_err(|error| self.failed("write to", &error))?;
+        written.map_err(|error| self.io_error("write to", &error))?;
         self.end += bytes.len() as u64;
         Ok(())
     }
 
-    fn failed(&self, doing: &'static str, error: &io::Error) -> Error {
+    fn io_error(&self, doing: &'static str, error: &io::Error) -> Error {
         Error::file(self.path.as_deref(), FileError::io(doing, error))
     }
 }
@@ -217,20 +226,20 @@ impl<'a> Contents<'a> {
             return Err(if is_torn { FileError::Damaged { at: 0 } } else { FileError::NotAState });
         }
         let header = bytes.first_chunk::<HEADER_LEN>().ok_or(FileError::Damaged { at: 0 })?;
-        let format = number(&header[..20], 16) as u32;
+        let format = read_le(&header[..20], 16) as u32;
         if format > FORMAT {
             return Err(FileError::Newer { format });
         }
         let checksum = checksum(&[&header[..HEADER_LEN - 4]]);
-        if checksum != number(header, HEADER_LEN - 4) as u32 || format != FORMAT {
+        if checksum != read_le(header, HEADER_LEN - 4) as u32 || format != FORMAT {
             return Err(FileError::Damaged { at: 0 });
         }
-        let (mut at, mut previous, mut is_begun) = (HEADER_LEN, checksum, false);
+        let (mut at, mut previous, mut has_checkpoint) = (HEADER_LEN, checksum, false);
         let mut payloads = Vec::new();
         while let Some(frame) = Frame::at(bytes, at, checksum).filter(|f| f.previous == previous) {
             at += FRAME_HEADER_LEN + frame.payload.len();
             previous = frame.checksum;
-            is_begun |= frame.payload.is_empty();
+            has_checkpoint |= frame.payload.is_empty();
             payloads.push(frame.payload);
         }
         let rest = at + 1..bytes.len();
@@ -238,12 +247,12 @@ impl<'a> Contents<'a> {
         // many overlap, somebody has made them, and computing their checksums would take too long.
         let later = rest.clone().filter_map(|at| Frame::parts(bytes, at));
         let len: usize = later.map(|(_, payload)| payload.len()).sum();
-        let is_made = len / MAX_OVERLAP > rest.len();
+        let is_crafted = len / MAX_OVERLAP > rest.len();
         let mut later = rest.filter_map(|at| Frame::at(bytes, at, checksum));
-        if !is_begun || is_made || later.any(|frame| frame.synced > at as u64) {
+        if !has_checkpoint || is_crafted || later.any(|frame| frame.synced > at as u64) {
             return Err(FileError::Damaged { at: at as u64 });
         }
-        Ok(Contents { number: number(header, 20), payloads })
+        Ok(Contents { number: read_le(header, 20), payloads })
     }
 }
 
@@ -260,17 +269,17 @@ impl<'a> Frame<'a> {
     fn parts(bytes: &'a [u8], at: usize) -> Option<(&'a [u8; FRAME_HEADER_LEN], &'a [u8])> {
         let rest = bytes.get(at..).filter(|rest| rest.starts_with(&FRAME_MAGIC))?;
         let (head, rest) = rest.split_first_chunk::<FRAME_HEADER_LEN>()?;
-        let payload = rest.get(..number(&head[..8], 4) as usize)?;
-        (number(head, 8) == at as u64).then_some((head, payload))
+        let payload = rest.get(..read_le(&head[..8], 4) as usize)?;
+        (read_le(head, 8) == at as u64).then_some((head, payload))
     }
 
     fn at(bytes: &'a [u8], at: usize, header: u32) -> Option<Self> {
         let (head, payload) = Frame::parts(bytes, at)?;
-        let stored = number(head, 28) as u32;
+        let stored = read_le(head, 28) as u32;
         let found = checksum(&[&header.to_le_bytes(), &head[..FRAME_HEADER_LEN - 4], payload]);
         (found == stored).then(|| Frame {
-            synced: number(head, 16),
-            previous: number(&head[..28], 24) as u32,
+            synced: read_le(head, 16),
+            previous: read_le(&head[..28], 24) as u32,
             checksum: stored,
             payload,
         })
@@ -287,7 +296,7 @@ fn header(number: u64, nonce: u64) -> [u8; HEADER_LEN - 4] {
 }
 
 /// The number at position `at`. It has eight bytes, or fewer if `bytes` ends earlier.
-fn number(bytes: &[u8], at: usize) -> u64 {
+fn read_le(bytes: &[u8], at: usize) -> u64 {
     let bytes = bytes[at..].iter().take(8);
     bytes.rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }

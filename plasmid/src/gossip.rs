@@ -9,10 +9,10 @@ use crate::error::Error;
 use crate::host::Host;
 
 /// The bytes of a small message.
-const SMALL: usize = 16 << 10;
+const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 
 /// A host that knows so few participants compares them within microseconds.
-const FEW: usize = 64;
+const FEW_PARTICIPANTS: usize = 64;
 
 impl Host {
     /// Begin a round: returns a message of at most `budget` bytes for a random peer. It may get
@@ -23,11 +23,11 @@ impl Host {
     /// [`Error::Host`] if `budget` is below 512 bytes, or below 545 bytes if the host has secrets.
     /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn initiate(&self, budget: usize) -> Result<Vec<u8>, Error> {
-        if let Some(syn) = self.at_once(budget, |host| host.initiate(budget))? {
+        if let Some(syn) = self.try_fast_path(budget, |host| host.initiate(budget))? {
             return Ok(syn?);
         }
         let terms = self.terms(|view| view.syn_terms(budget))??;
-        self.begin(&terms)
+        self.build_syn(&terms)
     }
 
     /// Receive a message. Returns the answer to send back, which has at most `budget` bytes. With a
@@ -42,8 +42,8 @@ impl Host {
     /// Otherwise as [`initiate`](Host::initiate).
     pub fn receive(&self, message: &[u8], budget: usize) -> Result<Answer, Error> {
         let len = budget.max(message.len());
-        if let Some(answer) = self.at_once(len, |host| host.receive(message, budget))? {
-            self.waits().wake();
+        if let Some(answer) = self.try_fast_path(len, |host| host.receive(message, budget))? {
+            self.waiters().wake();
             return Ok(answer?);
         }
         let terms = self.terms(|view| view.datagram_terms(budget))??;
@@ -53,20 +53,20 @@ impl Host {
     /// Run `work` while the host stays locked, if that takes only microseconds: the host knows few
     /// participants, and the messages have at most `len` bytes. This is faster than locking the
     /// host twice. `None`: it would take longer.
-    fn at_once<R>(
+    fn try_fast_path<R>(
         &self,
         len: usize,
         work: impl FnOnce(&mut plasmid_core::Host) -> R,
     ) -> Result<Option<R>, Error> {
         self.check_open()?;
-        if len > SMALL {
+        if len > SMALL_MESSAGE_BYTES {
             return Ok(None);
         }
-        self.lock().write(|host| (host.view().total() <= FEW).then(|| work(host)))
+        self.lock().write(|host| (host.view().total() <= FEW_PARTICIPANTS).then(|| work(host)))
     }
 
     /// Begin a round on these terms.
-    pub(crate) fn begin(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
+    pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
         let (opening, view) = self.lock().write(|host| (host.begin(terms), host.view().clone()))?;
         Ok(view.syn(&opening, terms))
     }
@@ -76,9 +76,9 @@ impl Host {
         &self,
         bytes: &[u8],
         terms: Terms,
-        meet: impl FnOnce(&[u8]),
+        on_sender: impl FnOnce(&[u8]),
     ) -> Result<Answer, Error> {
-        let answer = self.take_steps(bytes, terms, meet);
+        let answer = self.handle_message(bytes, terms, on_sender);
         if let Err(Error::Host(error)) = &answer {
             self.lock().write(|host| host.note_refused(error))?;
         }
@@ -86,16 +86,16 @@ impl Host {
     }
 
     /// Handle a message in four steps: decode, apply, answer, learn.
-    fn take_steps(
+    fn handle_message(
         &self,
         bytes: &[u8],
         mut terms: Terms,
-        meet: impl FnOnce(&[u8]),
+        on_sender: impl FnOnce(&[u8]),
     ) -> Result<Answer, Error> {
         let lock = self.lock();
         let bytes = terms.unpack(bytes)?;
         let message = terms.decode(&bytes)?;
-        meet(message.sender.id);
+        on_sender(message.sender.id);
         let mut applied = lock.write(|host| host.prepare(&message))?;
         let mut updates = message.updates().peekable();
         while updates.peek().is_some() {
@@ -103,7 +103,7 @@ impl Host {
             // until all updates are applied.
             lock.write(|host| {
                 let mut len = 0;
-                while len < SMALL
+                while len < SMALL_MESSAGE_BYTES
                     && let Some(next) = updates.next()
                 {
                     host.apply_updates(&next, &mut applied);
@@ -112,12 +112,12 @@ impl Host {
             })?;
         }
         let view = lock.read(|host| host.view().clone())?;
-        lock.give_way();
+        lock.yield_if_contended();
         let answer = view.answer(&message, applied, &terms);
         drop(view);
         lock.write(|host| host.learn(&message, &answer))?;
-        self.waits().wake();
-        lock.give_way();
+        self.waiters().wake();
+        lock.yield_if_contended();
         Ok(answer)
     }
 }

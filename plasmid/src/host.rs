@@ -9,12 +9,12 @@ use plasmid_core::persist;
 use plasmid_core::{Batch, Config, View};
 
 use crate::committer::Committer;
+use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::process::{forks, new_process};
-use crate::state::DurableState;
 use crate::store::Store;
-use crate::waits::Waits;
+use crate::waiters::Waiters;
 
 /// A relaxed host writes its changes to the file at the next tick, or when they have this many
 /// bytes.
@@ -40,7 +40,7 @@ struct Inner {
     committer: Option<Committer>,
     is_relaxed: bool,
     is_closed: AtomicBool,
-    waits: Waits,
+    waiters: Waiters,
     /// The number of forks when the host was made.
     forks: u64,
 }
@@ -118,7 +118,7 @@ impl Host {
             committer,
             is_relaxed,
             is_closed: AtomicBool::new(false),
-            waits: Waits::new(),
+            waiters: Waiters::new(),
             forks: forks(),
         };
         Host { inner: Arc::new(inner) }
@@ -229,7 +229,7 @@ impl Host {
         // The clock also goes on after the file has failed, because the host still gossips. With a
         // clock that stands still, it would tell its peers that silent participants are alive.
         self.inner.host.write(|host| host.tick(now))?;
-        self.with_store(Store::upkeep)
+        self.with_store(Store::maintain)
     }
 
     /// The terms of a message. A host that is closed or forked has none.
@@ -265,7 +265,7 @@ impl Host {
         }
         let result = self.with_store(Store::close);
         self.lock().wake();
-        self.waits().wake();
+        self.waiters().wake();
         result
     }
 
@@ -341,8 +341,8 @@ impl Host {
     }
 
     /// The calls that wait until other hosts have something.
-    pub(crate) fn waits(&self) -> &Waits {
-        &self.inner.waits
+    pub(crate) fn waiters(&self) -> &Waiters {
+        &self.inner.waiters
     }
 
     /// Refuse a host that is closed, or that belongs to the parent process. It only answers reads.

@@ -47,7 +47,7 @@ mod stream;
 
 mod changes;
 mod news;
-mod seen;
+mod wait_seen;
 
 #[cfg(all(feature = "node", unix))]
 mod node;
@@ -55,6 +55,7 @@ mod node;
 mod committer;
 mod compression;
 mod disk;
+mod durable_state;
 mod error;
 mod file;
 mod listeners;
@@ -63,9 +64,8 @@ mod options;
 mod process;
 mod receipts;
 mod secrets;
-mod state;
 mod store;
-mod waits;
+mod waiters;
 mod waker;
 
 pub use plasmid_core::{
@@ -77,6 +77,7 @@ pub use plasmid_core::{
 pub use crate::changes::Changes;
 pub use crate::compression::ZSTD;
 pub use crate::disk::{Disk, FileDisk};
+pub use crate::durable_state::DurableState;
 pub use crate::error::{Error, FileError};
 pub use crate::host::Host;
 pub use crate::news::News;
@@ -85,7 +86,6 @@ pub use crate::node::{Event, Member, Node, NodeOptions, Stats};
 pub use crate::options::{InvalidOption, Options};
 pub use crate::process::{new_process, was_forked};
 pub use crate::secrets::new_secret;
-pub use crate::seen::WaitSeen;
 pub use crate::shared::Shared;
-pub use crate::state::DurableState;
 pub use crate::stream::{Exchange, Stream};
+pub use crate::wait_seen::WaitSeen;

@@ -58,7 +58,7 @@ impl Lock {
     /// Run `work` on the host while no other thread uses it. If `work` panics, the host may be
     /// inconsistent, and refuses every later call.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
-        let free = if self.is_awaited() { None } else { self.host.try_write().ok() };
+        let free = if self.is_contended() { None } else { self.host.try_write().ok() };
         let host = match free {
             Some(host) => host,
             None => self.wait(|| self.host.write())?,
@@ -122,15 +122,15 @@ impl Lock {
         host.map_err(|_| Error::Panicked)
     }
 
-    fn is_awaited(&self) -> bool {
+    fn is_contended(&self) -> bool {
         self.waiting.load(Ordering::Relaxed) > 0
     }
 
     /// Let the next thread run, if one waits for the host. Otherwise a thread that handles one
     /// message after the other could keep the processor, and the waiting thread would not notice
     /// that the host is free.
-    pub(crate) fn give_way(&self) {
-        if self.is_awaited() {
+    pub(crate) fn yield_if_contended(&self) {
+        if self.is_contended() {
             thread::yield_now();
         }
     }

@@ -125,7 +125,7 @@ impl News {
 
     /// Wake the thread that waits for this `News`.
     #[cfg(feature = "node")]
-    pub(crate) fn ring(&self) {
+    pub(crate) fn wake(&self) {
         self.waker.wake();
     }
 }

@@ -1,28 +1,28 @@
 //! A host that finds the other hosts of its cluster, and gossips with them by itself.
 
-mod book;
-mod callers;
+mod address_book;
+mod address_file;
 mod card;
+pub(crate) mod close_on_fork;
+mod connection;
+mod control;
 mod driver;
-mod earlier;
 mod events;
-pub(crate) mod inherited;
-mod link;
+mod failure_detector;
 mod listen;
+mod maintenance;
 mod members;
-mod names;
 mod options;
-mod own;
-mod pace;
+mod own_addresses;
+mod pacer;
 mod peers;
+mod refusal_log;
 mod report;
+mod resolver;
 mod seeds;
-mod shared;
 #[cfg(test)]
 mod simulation;
 mod stats;
-mod upkeep;
-mod verdict;
 
 use std::fmt;
 use std::net::SocketAddr;
@@ -35,27 +35,27 @@ use fastrand::Rng;
 use nix::sys::signal::{SigSet, SigmaskHow};
 use plasmid_core::MemberState;
 
+use crate::durable_state::Location;
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::control::Control;
 use crate::node::driver::Driver;
-use crate::node::names::Names;
-use crate::node::own::Own;
+use crate::node::maintenance::Maintenance;
+use crate::node::own_addresses::OwnAddresses;
 use crate::node::peers::Peers;
+use crate::node::resolver::Resolver;
 use crate::node::seeds::Seed;
-use crate::node::shared::Shared;
-use crate::node::upkeep::Upkeep;
 use crate::process::new_process;
-use crate::state::Place;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
 pub use crate::node::stats::Stats;
 
 /// A node that closes spends at most so much time on handing over what it holds.
-const CLOSE_TIME: Duration = Duration::from_secs(2);
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// While it does so, it looks this often whether anybody is left.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A host that finds the other hosts of its cluster, and gossips with them by itself.
 ///
@@ -79,11 +79,11 @@ const LOOK_EVERY: Duration = Duration::from_millis(50);
 /// the node [closes](Node::close) it.
 pub struct Node {
     host: Host,
-    shared: Arc<Shared>,
+    control: Arc<Control>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     has_file: bool,
     /// The node may talk to other machines.
-    is_open: bool,
+    allows_remote: bool,
 }
 
 /// Another host of the cluster, or the node itself.
@@ -112,20 +112,21 @@ impl Node {
             // Otherwise all programs that forget it would form one cluster.
             return Err(Error::Address("a node needs the name of its cluster".into()));
         }
-        let is_open = !config.secrets.is_empty() || listen.is_some();
-        let seeds = read_seeds(&seeds, is_open)?;
-        let listener = listen::listen(listen.as_deref(), is_open)?;
+        let allows_remote = !config.secrets.is_empty() || listen.is_some();
+        let seeds = parse_seeds(&seeds, allows_remote)?;
+        let listener = listen::listen(listen.as_deref(), allows_remote)?;
         let listens_on = listener.as_ref().and_then(|listener| listener.local_addr().ok());
         let port = listens_on.map(|address| address.port());
-        let own = Own::new(listens_on, options::read_advertised(advertise.as_deref(), port)?);
+        let own_addresses =
+            OwnAddresses::new(listens_on, options::parse_advertised(advertise.as_deref(), port)?);
 
         let default_id = options::default_id(port);
-        let path = state.as_ref().and_then(|state| match &state.place {
-            Place::Path(path) => Some(earlier::path_beside(path)),
-            Place::Disk(_) => None,
+        let path = state.as_ref().and_then(|state| match &state.location {
+            Location::Path(path) => Some(address_file::path_beside(path)),
+            Location::Disk(_) => None,
         });
         let has_file = state.is_some();
-        let chosen_id = if id.is_none() { Some(default_id.clone()) } else { None };
+        let generated_id = if id.is_none() { Some(default_id.clone()) } else { None };
         let host = match (id, state) {
             (Some(id), None) => Host::new(id, config)?,
             (Some(id), Some(state)) => Host::open(id, config, state)?,
@@ -134,25 +135,34 @@ impl Node {
         };
         // With its clock set, the first write to a shared key wins over older ones.
         host.tick()?;
-        let shared = Arc::new(Shared::new(host.own_news()?));
-        shared.published.update(&host, own.addresses(), Vec::new(), true)?;
+        let control = Arc::new(Control::new(host.own_news()?));
+        control.own_card.update(&host, own_addresses.addresses(), Vec::new(), true)?;
 
         let mut peers = Peers::new(Rng::with_seed(new_process()?.seed));
-        let neighbours = listen::neighbours().filter(|address| Some(address.port()) != port);
-        peers.book.neighbours = neighbours.collect();
+        let local_ports = listen::local_ports().filter(|address| Some(address.port()) != port);
+        peers.book.local_ports = local_ports.collect();
         if let Some(path) = &path {
-            peers.book.remember(earlier::read(path));
+            peers.book.add_former(address_file::read(path));
         }
-        let mut names = Names::default();
-        names.add(seeds);
-        let upkeep = Upkeep::new(host.clone(), shared.clone(), names, own, has_file, chosen_id);
-        let driver = Driver::new(upkeep, peers, listener).map_err(|_| Error::Descriptors)?;
+        let mut resolver = Resolver::default();
+        resolver.add(seeds);
+        let maintenance = Maintenance::new(
+            host.clone(),
+            control.clone(),
+            resolver,
+            own_addresses,
+            has_file,
+            generated_id,
+        );
+        let driver = Driver::new(maintenance, peers, listener).map_err(|_| Error::Descriptors)?;
 
-        let node = Node { host, shared, threads: Mutex::default(), has_file, is_open };
+        let node = Node { host, control, threads: Mutex::default(), has_file, allows_remote };
         node.spawn("plasmid", move || driver.run())?;
         if has_file {
-            let (host, shared) = (node.host.clone(), node.shared.clone());
-            node.spawn("plasmid-disk", move || earlier::keep(&host, &shared, path.as_deref()))?;
+            let (host, control) = (node.host.clone(), node.control.clone());
+            node.spawn("plasmid-disk", move || {
+                address_file::keep(&host, &control, path.as_deref())
+            })?;
         }
         Ok(node)
     }
@@ -163,11 +173,11 @@ impl Node {
         name: &str,
         work: impl FnOnce() -> Result<(), Error> + Send + 'static,
     ) -> Result<(), Error> {
-        let shared = self.shared.clone();
+        let control = self.control.clone();
         let run = move || {
             let result = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked));
             if let Err(error) = result {
-                shared.fail(error);
+                control.fail(error);
             }
         };
         // The new thread inherits the blocked signals. So the program's handlers never run there,
@@ -190,7 +200,7 @@ impl Node {
     /// The addresses at which others can call this node, the best one first. A node that listens on
     /// all addresses of its machine learns them from its connections.
     pub fn addresses(&self) -> Vec<SocketAddr> {
-        self.shared.published.addresses()
+        self.control.own_card.addresses()
     }
 
     /// All present members of the cluster, including this node.
@@ -200,8 +210,8 @@ impl Node {
     /// As [`Host::get`].
     pub fn members(&self) -> Result<Vec<Member>, Error> {
         let view = self.host.view()?;
-        let sights = members::sights(&view);
-        let members = sights.into_iter().map(|member| Member {
+        let infos = members::member_infos(&view);
+        let members = infos.into_iter().map(|member| Member {
             id: member.id.to_vec(),
             state: member.state,
             addresses: member.card.into_owned().addresses,
@@ -217,7 +227,7 @@ impl Node {
     /// [`Error::Address`] if a text is no address. None of the addresses counts then.
     pub fn join(&self, addresses: &[impl AsRef<str>]) -> Result<(), Error> {
         self.host.check_open()?;
-        self.shared.join(read_seeds(addresses, self.is_open)?);
+        self.control.add_seeds(parse_seeds(addresses, self.allows_remote)?);
         Ok(())
     }
 
@@ -230,20 +240,20 @@ impl Node {
     /// answer. [`Error::Closed`] and [`Error::Forked`].
     pub fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         self.host.check_open()?;
-        self.shared.wait_joined(timeout)
+        self.control.wait_joined(timeout)
     }
 
     /// The last events after the one with this number: usually problems, and how to solve them. If
     /// there is none, this waits for one. The result is empty after `timeout`, and when the node is
     /// closed.
     pub fn events(&self, after: u64, timeout: Duration) -> Vec<Event> {
-        self.shared.wait_events(after, timeout)
+        self.control.wait_events(after, timeout)
     }
 
     /// Numbers for monitoring.
     pub fn stats(&self) -> Stats {
         let refused = self.host.read(plasmid_core::Host::refused_messages).unwrap_or_default();
-        Stats { refused, ..self.shared.stats() }
+        Stats { refused, ..self.control.stats() }
     }
 
     /// Everything about the node that people need to find a problem, as JSON: its id and addresses,
@@ -271,11 +281,11 @@ impl Node {
         }
         // After an earlier call, or if the file has failed, these change nothing.
         if self.has_file {
-            let _ = self.shared.published.stop(&self.host);
+            let _ = self.control.own_card.stop(&self.host);
         } else {
             let _ = self.host.leave();
         }
-        let _ = self.hand_over(CLOSE_TIME);
+        let _ = self.hand_over(CLOSE_TIMEOUT);
         self.stop()
     }
 
@@ -302,12 +312,12 @@ impl Node {
     fn hand_over(&self, timeout: Duration) -> Result<(), Error> {
         let start = Instant::now();
         // A program can end before its node has found the others.
-        self.shared.wait_looked(timeout);
+        self.control.wait_discovery(timeout);
         let waiting = self.host.begin_wait_seen(None, None)?;
         // The last of the others can leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
             let rest = timeout.saturating_sub(start.elapsed());
-            if waiting.wait(Some(rest.min(LOOK_EVERY)), false)? {
+            if waiting.wait(Some(rest.min(POLL_INTERVAL)), false)? {
                 return Ok(());
             }
             if rest.is_zero() {
@@ -319,7 +329,7 @@ impl Node {
 
     /// End the threads, and close the host.
     fn stop(&self) -> Result<(), Error> {
-        self.shared.close();
+        self.control.close();
         let threads =
             std::mem::take(&mut *self.threads.lock().unwrap_or_else(PoisonError::into_inner));
         for thread in threads {
@@ -344,7 +354,7 @@ impl fmt::Debug for Node {
 }
 
 /// Read the places where the program wants its node to look.
-fn read_seeds(texts: &[impl AsRef<str>], is_open: bool) -> Result<Vec<Seed>, Error> {
+fn parse_seeds(texts: &[impl AsRef<str>], allows_remote: bool) -> Result<Vec<Seed>, Error> {
     let mut seeds = Vec::new();
     for text in texts {
         let text = text.as_ref();
@@ -354,7 +364,7 @@ fn read_seeds(texts: &[impl AsRef<str>], is_open: bool) -> Result<Vec<Seed>, Err
                  with a port up to 65535, or as file:PATH"
             )));
         };
-        if seed.is_remote() && !is_open {
+        if seed.is_remote() && !allows_remote {
             let correct = if let Seed::Name(..) = seed { "correct the name, " } else { "" };
             return Err(Error::Address(format!(
                 "{text} is not localhost, but this node only talks to its own machine: {correct}\

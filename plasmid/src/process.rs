@@ -40,7 +40,7 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
     #[cfg(all(feature = "node", unix))]
-    crate::node::inherited::close_all();
+    crate::node::close_on_fork::close_all();
 }
 
 /// The number of forks so far. It differs between a process and its child.

@@ -15,18 +15,18 @@ use crate::host::Host;
 pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
     /// The peer is another process with the id of this host.
-    is_twin: bool,
+    has_same_id: bool,
     /// This host sends updates on the stream.
     sends: bool,
     /// The round that has begun.
-    present: Option<u64>,
+    current: Option<u64>,
     /// The complete round whose last message the peer has not confirmed yet.
     unconfirmed: Option<u64>,
 }
 
 impl Receipts {
     pub(crate) const fn new(sends: bool) -> Self {
-        Receipts { peer: None, is_twin: false, sends, present: None, unconfirmed: None }
+        Receipts { peer: None, has_same_id: false, sends, current: None, unconfirmed: None }
     }
 
     pub(crate) fn peer(&self) -> Option<&[u8]> {
@@ -34,35 +34,35 @@ impl Receipts {
     }
 
     #[cfg(all(feature = "node", unix))]
-    pub(crate) const fn is_twin(&self) -> bool {
-        self.is_twin
+    pub(crate) const fn has_same_id(&self) -> bool {
+        self.has_same_id
     }
 
     /// Note the id of the peer, from its first message.
-    pub(crate) fn meet(&mut self, id: &[u8]) {
+    pub(crate) fn set_peer(&mut self, id: &[u8]) {
         self.peer.get_or_insert_with(|| id.to_vec());
     }
 
     /// Begin a round, unless one has begun already. Call this before the host's state is read for
     /// the round.
-    pub(crate) fn begin_round(&mut self, host: &Host) {
-        self.present.get_or_insert_with(|| host.waits().begun());
+    pub(crate) fn start_round(&mut self, host: &Host) {
+        self.current.get_or_insert_with(|| host.waiters().started());
     }
 
     /// Draw the conclusions from a message of the peer, and from the answer to it.
-    pub(crate) fn add(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
-        self.is_twin |= answer.is_for_twin();
-        let complete = self.present.take_if(|_| !answer.asks());
+    pub(crate) fn on_message(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
+        self.has_same_id |= answer.is_for_twin();
+        let complete = self.current.take_if(|_| !answer.asks());
         let confirmed = match answer.message {
             // The peer has sent the last message of the round, so nothing is on its way.
             None => complete,
             Some(_) => std::mem::replace(&mut self.unconfirmed, complete),
         };
-        if let Some(begun) = confirmed
-            && let Some(peer) = self.peer().filter(|_| self.sends && host.is_awaited())
+        if let Some(started) = confirmed
+            && let Some(peer) = self.peer().filter(|_| self.sends && host.has_waiters())
             && host.read(|host| host.id() != peer)?
         {
-            host.waits().add_holder(peer, begun);
+            host.waiters().add_holder(peer, started);
         }
         Ok(())
     }

@@ -11,14 +11,14 @@ use std::time::Duration;
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_core::{Config, Host, Process};
 
+use crate::durable_state::{DurableState, Location};
 use crate::error::{Error, FileError};
 use crate::file::{Contents, File};
 use crate::lock::Lock;
-use crate::state::{DurableState, Place};
 
 /// The time after which the copies of other participants are stored again. The stored copies may be
 /// old, because other hosts send the newer updates again.
-const COPIES_EVERY: Duration = Duration::from_secs(5);
+const COPIES_INTERVAL: Duration = Duration::from_secs(5);
 
 /// A file may be longer than its necessary contents by half, and by this many bytes more.
 const SLACK: u64 = 32 << 10;
@@ -33,9 +33,9 @@ pub(crate) struct Store {
     /// An error means that nothing is stored any more, because the file has failed or was closed.
     file: Result<File, Error>,
     /// A summary of the copies of other participants in the file.
-    kept: StoredCopies,
+    copies: StoredCopies,
     /// The time at which their copies were last stored.
-    kept_at: Option<Duration>,
+    copies_saved_at: Option<Duration>,
     /// The number of bytes by which the last checkpoint was longer than expected.
     surplus: u64,
     nonce: u64,
@@ -53,17 +53,17 @@ impl Store {
         state: DurableState,
     ) -> Result<(Lock, Store), Error> {
         let (durability, keeps_id) = (state.durability, state.keeps_id);
-        let path = match &state.place {
-            Place::Path(path) => Some(path.clone()),
-            Place::Disk(_) => None,
+        let path = match &state.location {
+            Location::Path(path) => Some(path.clone()),
+            Location::Disk(_) => None,
         };
         let refused = |error| Error::file(path.as_deref(), error);
-        let mut disk = state.place.open()?;
+        let mut disk = state.location.open()?;
         let bytes = disk.read().map_err(|error| refused(FileError::io("read", &error)))?;
         let recovered = recover(id, process, config, durability, bytes.as_deref(), keeps_id);
         let (mut host, number) = recovered.map_err(|error| match error {
-            Refusal::File(error) => refused(error),
-            Refusal::Host(error) => error.into(),
+            RecoveryError::File(error) => refused(error),
+            RecoveryError::Host(error) => error.into(),
         })?;
         drop(bytes);
         // The system may have read these bytes from memory, although an earlier process had failed
@@ -71,8 +71,8 @@ impl Store {
         let checkpoint = Checkpoint::new(&mut host);
         let file = File::create(disk, path, number, process.nonce, checkpoint.records())?;
         let mut store = Store {
-            kept: StoredCopies::new(&checkpoint),
-            kept_at: None,
+            copies: StoredCopies::new(&checkpoint),
+            copies_saved_at: None,
             surplus: file.len().saturating_sub(Checkpoint::expected_len(&host) as u64),
             file: Ok(file),
             nonce: process.nonce,
@@ -94,29 +94,30 @@ impl Store {
 
     /// Store the changes since the last call. Then readers and peers can see them.
     ///
-    /// The changes of a relaxed host are only written. [`upkeep`](Store::upkeep) makes them
+    /// The changes of a relaxed host are only written. [`maintain`](Store::maintain) makes them
     /// durable.
     pub(crate) fn commit(&mut self, host: &Lock) -> Result<(), Error> {
         let result = self.save(host);
-        self.note(host, result)?;
+        self.record_failure(host, result)?;
         let is_relaxed = self.durability == Durability::Relaxed;
-        self.shorten(host, if is_relaxed { RELAXED_FACTOR } else { 1 })
+        self.rewrite_if_too_long(host, if is_relaxed { RELAXED_FACTOR } else { 1 })
     }
 
     /// Do the regular work after the host's clock was set: store the changes of a relaxed host, and
     /// now and then the copies of other participants.
-    pub(crate) fn upkeep(&mut self, host: &Lock) -> Result<(), Error> {
+    pub(crate) fn maintain(&mut self, host: &Lock) -> Result<(), Error> {
         self.commit(host)?;
-        self.shorten(host, 1)?;
+        self.rewrite_if_too_long(host, 1)?;
         let now = host.read(|host| host.view().now())?;
-        let is_due = |at: Duration| now.is_some_and(|now| now.saturating_sub(at) >= COPIES_EVERY);
-        if self.kept_at.is_none_or(is_due) {
-            self.kept_at = now;
+        let is_due =
+            |at: Duration| now.is_some_and(|now| now.saturating_sub(at) >= COPIES_INTERVAL);
+        if self.copies_saved_at.is_none_or(is_due) {
+            self.copies_saved_at = now;
             let result = self.save_copies(host);
-            self.note(host, result)?;
+            self.record_failure(host, result)?;
         }
         let result = self.sync();
-        self.note(host, result)
+        self.record_failure(host, result)
     }
 
     /// Store everything, and close the file. The next host continues in the same generation, even
@@ -130,7 +131,7 @@ impl Store {
             self.sync()
         };
         let result = end();
-        self.note(host, result)?;
+        self.record_failure(host, result)?;
         self.file = Err(Error::Closed);
         Ok(())
     }
@@ -157,7 +158,7 @@ impl Store {
 
     fn save_copies(&mut self, host: &Lock) -> Result<(), Error> {
         self.file()?;
-        let records = self.kept.update(&host.read(persist::stored_view)?);
+        let records = self.copies.update(&host.read(persist::stored_view)?);
         if records.is_empty() { Ok(()) } else { self.file()?.append(&records) }
     }
 
@@ -167,13 +168,13 @@ impl Store {
     }
 
     /// Replace the file with a new one if it is longer than `factor` times the allowed length.
-    fn shorten(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
+    fn rewrite_if_too_long(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
         let expected = host.read(Checkpoint::expected_len)? as u64 + self.surplus;
         if self.file()?.len() > factor * (expected + expected / 2 + SLACK) {
             // The changes of the caller are stored already. If this fails, the next call returns
             // the error.
             let result = self.replace(host);
-            let _ = self.note(host, result);
+            let _ = self.record_failure(host, result);
         }
         Ok(())
     }
@@ -183,7 +184,7 @@ impl Store {
         let file = std::mem::replace(&mut self.file, Err(Error::Closed))?;
         let (checkpoint, expected) =
             host.write(|host| (Checkpoint::new(host), Checkpoint::expected_len(host) as u64))?;
-        self.kept = StoredCopies::new(&checkpoint);
+        self.copies = StoredCopies::new(&checkpoint);
         let file = file.replace(self.nonce, checkpoint.records())?;
         self.surplus = file.len().saturating_sub(expected);
         self.file = Ok(file);
@@ -191,7 +192,7 @@ impl Store {
     }
 
     /// If the file has failed, neither the store nor the host ever writes again.
-    fn note(&mut self, host: &Lock, result: Result<(), Error>) -> Result<(), Error> {
+    fn record_failure(&mut self, host: &Lock, result: Result<(), Error>) -> Result<(), Error> {
         if let Err(error) = &result
             && !matches!(error, Error::Forked | Error::Closed)
         {
@@ -204,23 +205,23 @@ impl Store {
 }
 
 /// Why a file does not become a host.
-enum Refusal {
+enum RecoveryError {
     File(FileError),
     Host(plasmid_core::Error),
 }
 
-impl From<FileError> for Refusal {
+impl From<FileError> for RecoveryError {
     fn from(error: FileError) -> Self {
-        Refusal::File(error)
+        RecoveryError::File(error)
     }
 }
 
-impl From<plasmid_core::Error> for Refusal {
+impl From<plasmid_core::Error> for RecoveryError {
     fn from(error: plasmid_core::Error) -> Self {
         match error {
-            plasmid_core::Error::Foreign => Refusal::File(FileError::Foreign),
-            plasmid_core::Error::Malformed(rule) => Refusal::File(FileError::Malformed(rule)),
-            error => Refusal::Host(error),
+            plasmid_core::Error::Foreign => RecoveryError::File(FileError::Foreign),
+            plasmid_core::Error::Malformed(rule) => RecoveryError::File(FileError::Malformed(rule)),
+            error => RecoveryError::Host(error),
         }
     }
 }
@@ -233,7 +234,7 @@ fn recover(
     durability: Durability,
     bytes: Option<&[u8]>,
     keeps_id: bool,
-) -> Result<(Host, u64), Refusal> {
+) -> Result<(Host, u64), RecoveryError> {
     let (recovery, number) = match bytes {
         None => (Recovery::new(id, process, config, durability)?, 0),
         Some(bytes) if persist::is_snapshot(bytes) => {

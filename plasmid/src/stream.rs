@@ -61,10 +61,10 @@ impl Host {
         self.terms(|_| ())?;
         let mut failure = None;
         let mut respond = |message: &[u8], terms: StreamTerms| {
-            receipts.begin_round(self);
+            receipts.start_round(self);
             let answer = self.terms(|view| view.stream_terms(terms)).and_then(|terms| {
-                let answer = self.respond(message, terms, |id| receipts.meet(id))?;
-                receipts.add(self, &answer)?;
+                let answer = self.respond(message, terms, |id| receipts.set_peer(id))?;
+                receipts.on_message(self, &answer)?;
                 Ok(answer)
             });
             answer.map_err(|error| match error {
@@ -124,9 +124,9 @@ impl Stream {
         let Stream { host, stream, receipts } = self;
         let host = &*host;
         stream.transmit_with(max, |terms| {
-            receipts.begin_round(host);
+            receipts.start_round(host);
             let terms = host.terms(|view| view.stream_terms(terms))?;
-            host.begin(&terms)
+            host.build_syn(&terms)
         })
     }
 
@@ -190,8 +190,8 @@ impl Exchange {
 
     /// Whether another process with the id of this host is at the other end.
     #[cfg(all(feature = "node", unix))]
-    pub(crate) const fn is_twin(&self) -> bool {
-        self.receipts.is_twin()
+    pub(crate) const fn has_same_id(&self) -> bool {
+        self.receipts.has_same_id()
     }
 
     /// The id of the host at the other end. `None`: no message has come from it yet.

@@ -11,11 +11,11 @@ use plasmid::{Config, DurableState, Error, Filter, Host, Mode, Process, Rounds};
 /// Run `work` while another thread uses the host. In a child, nobody would ever unlock the host, so
 /// no call may wait for that.
 fn while_in_use(host: &Host, work: impl FnOnce()) {
-    let ((begun, begins), (done, ends)) = (channel(), channel::<()>());
+    let ((started, begins), (done, ends)) = (channel(), channel::<()>());
     thread::scope(|scope| {
         scope.spawn(move || {
             let use_it = |_: &plasmid::core::Host| {
-                begun.send(()).expect("the test waits for this");
+                started.send(()).expect("the test waits for this");
                 // If `work` waits for this thread, it fails after this time.
                 let _ = ends.recv_timeout(Duration::from_secs(10));
             };
@@ -29,9 +29,9 @@ fn while_in_use(host: &Host, work: impl FnOnce()) {
 
 #[test]
 fn a_child_only_reads_the_hosts_of_its_parent() {
-    let folder = std::env::temp_dir().join(format!("plasmid-forks-{}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a folder");
-    let path = folder.join("state");
+    let directory = std::env::temp_dir().join(format!("plasmid-forks-{}", std::process::id()));
+    fs::create_dir_all(&directory).expect("a folder");
+    let path = directory.join("state");
     let open = |nonce| {
         let process = Process { generation: 1, nonce, seed: nonce };
         let state = DurableState::new(&path).relaxed().with_process(process);
@@ -71,5 +71,5 @@ fn a_child_only_reads_the_hosts_of_its_parent() {
     assert_eq!(host.get("k"), Ok(Some(b"v".to_vec())));
     assert!(host.view().expect("a host").generation() > 1);
     drop(host);
-    fs::remove_dir_all(&folder).expect("a folder");
+    fs::remove_dir_all(&directory).expect("a folder");
 }

@@ -9,7 +9,7 @@ fn host(id: &str, compression: Option<Compression>) -> Host {
 }
 
 /// One round of datagrams.
-fn meet(initiator: &Host, responder: &Host) -> Result<(), Error> {
+fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
     let mut message = Some(initiator.initiate(1200)?);
     for host in [responder, initiator].into_iter().cycle() {
         let Some(bytes) = message else { break };
@@ -19,7 +19,7 @@ fn meet(initiator: &Host, responder: &Host) -> Result<(), Error> {
 }
 
 /// One round on a stream. Returns the number of transmitted bytes.
-fn connect(initiator: &Host, responder: &Host) -> Result<usize, Error> {
+fn stream_round(initiator: &Host, responder: &Host) -> Result<usize, Error> {
     let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
     let mut exchange = responder.exchange(Rounds::One)?;
     let mut transmitted = 0;
@@ -47,16 +47,18 @@ fn threads_gossip_and_write_at_the_same_time() {
                     host.set([n as u8 % 50], n.to_be_bytes()).expect("room");
                 }
             });
-            scope.spawn(move || (0..200).for_each(|_| meet(host, next).expect("a message")));
+            scope.spawn(move || {
+                (0..200).for_each(|_| datagram_round(host, next).expect("a message"))
+            });
             scope.spawn(move || {
                 for _ in 0..50 {
-                    connect(next, host).expect("a message");
+                    stream_round(next, host).expect("a message");
                 }
             });
         }
     });
     for [a, b] in [[0, 1], [1, 2], [2, 0], [0, 1]] {
-        connect(&hosts[a], &hosts[b]).expect("a message");
+        stream_round(&hosts[a], &hosts[b]).expect("a message");
     }
     for reader in &hosts {
         let view = reader.view().expect("a host");
@@ -77,7 +79,7 @@ fn large_messages_on_streams_are_compressed() {
     for (ours, theirs) in [(Some(ZSTD), Some(ZSTD)), (Some(ZSTD), None), (None, Some(ZSTD))] {
         let (a, b) = (host("a", ours), host("b", theirs));
         b.set("k", &value).expect("room");
-        let transmitted = connect(&a, &b).expect("a message");
+        let transmitted = stream_round(&a, &b).expect("a message");
         assert_eq!(a.get_from("b", "k"), Ok(Some(value.clone())));
         let is_compressed = ours.is_some() && theirs.is_some();
         assert_eq!(transmitted < value.len() / 10, is_compressed, "{transmitted} bytes");

@@ -6,7 +6,7 @@ use std::time::Duration;
 use plasmid::{Change, Config, Error, Filter, Host, News, Process};
 
 const AT_ONCE: Option<Duration> = Some(Duration::ZERO);
-const PATIENCE: Option<Duration> = Some(Duration::from_secs(60));
+const TIMEOUT: Option<Duration> = Some(Duration::from_secs(60));
 
 fn host(id: &str) -> Host {
     Host::new(id, Config::default()).expect("a host")
@@ -102,7 +102,7 @@ fn a_reader_that_waits_misses_nothing() {
     let host = host("a");
     let follow = |news: News| {
         let mut cursor = None;
-        while news.wait(PATIENCE).expect("an open host") {
+        while news.wait(TIMEOUT).expect("an open host") {
             read(&host, &mut cursor);
             if host.get("last").expect("a host").is_some() {
                 return;

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use plasmid::{DurableState, Error, Node, NodeOptions, Secret, new_secret};
 
 /// Nothing takes so long, not even on a busy machine.
-const LONG: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn cluster(test: &str) -> String {
     format!("{test}-{}", std::process::id())
@@ -26,10 +26,10 @@ fn with_id(id: &str) -> NodeOptions {
 }
 
 /// Wait until something is so.
-fn until(what: &str, is_so: impl Fn() -> Result<bool, Error>) -> Result<(), Error> {
+fn wait_until(what: &str, condition: impl Fn() -> Result<bool, Error>) -> Result<(), Error> {
     let start = Instant::now();
-    while !is_so()? {
-        assert!(start.elapsed() < LONG, "not so after a minute: {what}");
+    while !condition()? {
+        assert!(start.elapsed() < TIMEOUT, "not so after a minute: {what}");
         std::thread::sleep(Duration::from_millis(1));
     }
     Ok(())
@@ -45,13 +45,13 @@ fn nodes_of_one_machine_find_each_other() -> Result<(), Error> {
         .map(|at| start("neighbours", with_id(&format!("n{at}"))))
         .collect::<Result<Vec<Node>, Error>>()?;
     let stranger = start("strangers", NodeOptions::default())?;
-    until("all nodes know all others", || {
+    wait_until("all nodes know all others", || {
         Ok(nodes.iter().all(|node| node.members().is_ok_and(|all| all.len() == nodes.len())))
     })?;
     nodes[3].host().shared().set("flag", "on")?;
     for node in &nodes {
-        node.wait_joined(LONG)?;
-        until("the flag is known", || knows_flag(node, "on"))?;
+        node.wait_joined(TIMEOUT)?;
+        wait_until("the flag is known", || knows_flag(node, "on"))?;
         assert!(node.stats().rounds > 0 && node.stats().bytes_in > 0);
     }
     assert_eq!(stranger.members()?.len(), 1);
@@ -76,9 +76,9 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
 
 #[test]
 fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> {
-    let folder = std::env::temp_dir().join(cluster("plasmid-nodes"));
-    std::fs::create_dir_all(&folder).expect("a folder");
-    let path = folder.join("a.state");
+    let directory = std::env::temp_dir().join(cluster("plasmid-nodes"));
+    std::fs::create_dir_all(&directory).expect("a folder");
+    let path = directory.join("a.state");
     let open = || {
         let state = Some(DurableState::new(&path));
         start("file", NodeOptions { state, ..NodeOptions::default() })
@@ -87,7 +87,7 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     let node = open()?;
     let id = node.host().read(|host| host.id().to_vec())?;
     node.host().set("color", "red")?;
-    node.wait_joined(LONG)?;
+    node.wait_joined(TIMEOUT)?;
     drop(node);
     assert_eq!(other.host().get_from(&id, "color")?.as_deref(), Some(&b"red"[..]));
 
@@ -98,7 +98,7 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     assert_eq!(node.host().read(|host| host.id().to_vec())?, id);
     assert_eq!(node.host().get("color")?.as_deref(), Some(&b"red"[..]));
     drop(node);
-    std::fs::remove_dir_all(&folder).expect("no folder");
+    std::fs::remove_dir_all(&directory).expect("no folder");
     Ok(())
 }
 
@@ -109,7 +109,7 @@ fn free_port() -> SocketAddr {
 }
 
 /// The options of a node at an address where other nodes do not look for neighbours.
-fn apart(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
+fn undiscoverable(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
     let mut options = NodeOptions {
         listen: Some(free_port().to_string()),
         seeds: seeds.iter().map(|seed| (*seed).to_owned()).collect(),
@@ -128,7 +128,7 @@ fn reason(node: &Node) -> String {
             Err(Error::TimedOut(text)) if !text.starts_with("no other node was found") => {
                 return text;
             }
-            Err(Error::TimedOut(_)) if start.elapsed() < LONG => {}
+            Err(Error::TimedOut(_)) if start.elapsed() < TIMEOUT => {}
             result => panic!("no reason: {result:?}"),
         }
     }
@@ -141,29 +141,29 @@ fn has_event(node: &Node, text: &str) -> bool {
 #[test]
 fn a_node_says_why_a_seed_does_not_answer() -> Result<(), Error> {
     let secret = new_secret()?;
-    let seed = start("seeds", apart(Some(&secret), &[]))?;
+    let seed = start("seeds", undiscoverable(Some(&secret), &[]))?;
     let address = seed.addresses()[0].to_string();
     let closed = format!(
         "{address} has closed the connection: give both nodes the same cluster name and the same \
          secrets, but different ids"
     );
-    let other = start("others", apart(Some(&secret), &[&address]))?;
+    let other = start("others", undiscoverable(Some(&secret), &[&address]))?;
     assert_eq!(reason(&other), closed);
     assert!(has_event(&other, &closed));
     assert!(other.report()?.contains(&closed));
 
     let free = free_port().to_string();
-    let alone = start("seeds", apart(Some(&secret), &[&free]))?;
+    let alone = start("seeds", undiscoverable(Some(&secret), &[&free]))?;
     let refused = format!("{free} refuses connections: check that a node listens there");
     assert_eq!(reason(&alone), refused);
 
     let server = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = server.local_addr().expect("an address").to_string();
-    let lost = start("seeds", apart(Some(&secret), &[&address]))?;
-    let (mut caller, _) = server.accept().expect("a connection");
-    caller.read_exact(&mut [0]).expect("a question");
+    let lost = start("seeds", undiscoverable(Some(&secret), &[&address]))?;
+    let (mut client, _) = server.accept().expect("a connection");
+    client.read_exact(&mut [0]).expect("a question");
     let answer = b"HTTP/1.1 400 Bad Request\r\n\r\n".repeat(3);
-    caller.write_all(&answer).expect("the caller reads the answer");
+    client.write_all(&answer).expect("the caller reads the answer");
     assert_eq!(reason(&lost), format!("{address} does not answer like a node: check the port"));
     Ok(())
 }
@@ -172,11 +172,11 @@ fn a_node_says_why_a_seed_does_not_answer() -> Result<(), Error> {
 #[test]
 fn a_node_says_why_it_refuses_a_caller() -> Result<(), Error> {
     let (secret, other) = (new_secret()?, new_secret()?);
-    let sealed = start("called", apart(Some(&secret), &[]))?;
-    let open = start("called", apart(None, &[]))?;
+    let sealed = start("called", undiscoverable(Some(&secret), &[]))?;
+    let open = start("called", undiscoverable(None, &[]))?;
     let unknown = "a node on this machine has called, but with a secret that this node does not \
                    have: if it should join, give both the same secret";
-    for (called, cluster, secret, text) in [
+    for (server, cluster, secret, text) in [
         (
             &sealed,
             "others",
@@ -194,11 +194,11 @@ fn a_node_says_why_it_refuses_a_caller() -> Result<(), Error> {
         (&sealed, "called", Some(&other), unknown),
         (&open, "called", Some(&secret), unknown),
     ] {
-        let address = called.addresses()[0].to_string();
-        let _caller = start(cluster, apart(secret.map(String::as_str), &[&address]))?;
-        until(text, || Ok(has_event(called, text)))?;
-        assert!(called.report()?.contains(text));
-        assert!(reason(called).contains(text));
+        let address = server.addresses()[0].to_string();
+        let _client = start(cluster, undiscoverable(secret.map(String::as_str), &[&address]))?;
+        wait_until(text, || Ok(has_event(server, text)))?;
+        assert!(server.report()?.contains(text));
+        assert!(reason(server).contains(text));
     }
     Ok(())
 }
@@ -210,7 +210,7 @@ fn a_node_says_that_the_name_of_a_seed_is_wrong() -> Result<(), Error> {
     let is_clear =
         |text: &str| text.contains("is not localhost") && text.contains("correct the name");
     assert!(matches!(&closed, Err(Error::Address(text)) if is_clear(text)), "{closed:?}");
-    let open = start("names", apart(None, &["loclahost.invalid"]))?;
+    let open = start("names", undiscoverable(None, &["loclahost.invalid"]))?;
     let text = "the name of the seed loclahost.invalid:7527 was not found: correct it, or check \
                 the DNS of this machine";
     assert_eq!(reason(&open), text);
@@ -227,7 +227,7 @@ fn nodes_with_the_same_id_name_each_other() -> Result<(), Error> {
     let text = "another process on this machine has the id a, too: give each node an id of its own";
     let pair = [start("pair", with_id("a"))?, start("pair", with_id("a"))?];
     for node in &pair {
-        until("the other one is named", || Ok(has_event(node, text)))?;
+        wait_until("the other one is named", || Ok(has_event(node, text)))?;
         assert_eq!(reason(node), text);
     }
 
@@ -236,7 +236,7 @@ fn nodes_with_the_same_id_name_each_other() -> Result<(), Error> {
     let _witness = start("hidden", with_id("witness"))?;
     let hidden = || NodeOptions { listen: Some(String::new()), ..with_id("a") };
     let pair = [start("hidden", hidden())?, start("hidden", hidden())?];
-    until("one of them knows", || Ok(pair.iter().any(|node| has_event(node, text))))
+    wait_until("one of them knows", || Ok(pair.iter().any(|node| has_event(node, text))))
 }
 
 #[test]
@@ -250,7 +250,7 @@ fn a_node_starts_without_its_seeds_and_joins_later() -> Result<(), Error> {
     early.host().shared().set("flag", "on")?;
     std::thread::sleep(Duration::from_millis(100));
     let late = start("later", at(&second, &[]))?;
-    until("the flag is known", || knows_flag(&late, "on"))?;
+    wait_until("the flag is known", || knows_flag(&late, "on"))?;
 
     let guest = start("guest", at(&free_port().to_string(), &[]))?;
     assert!(matches!(guest.join(&["no address"]), Err(Error::Address(_))));
@@ -285,15 +285,15 @@ fn a_node_that_meets_another_one_with_its_id_takes_a_new_one() -> Result<(), Err
     let unnamed = || NodeOptions { listen: Some(port.clone()), ..NodeOptions::default() };
     let taken = id(&start("twins", unnamed())?)?;
     let owner = start("twins", with_id(&taken))?;
-    owner.wait_joined(LONG)?;
+    owner.wait_joined(TIMEOUT)?;
     let twin = start("twins", unnamed())?;
     twin.host().set("color", "red")?;
-    until("the twin has another id", || Ok(id(&twin)? != taken))?;
+    wait_until("the twin has another id", || Ok(id(&twin)? != taken))?;
     let new = id(&twin)?;
     assert!(new.starts_with(&taken), "{new}");
-    until("all know both", || Ok(witness.host().get_from(&new, "color")?.is_some()))?;
+    wait_until("all know both", || Ok(witness.host().get_from(&new, "color")?.is_some()))?;
     owner.host().set("color", "blue")?;
-    until("the other one keeps its id", || {
+    wait_until("the other one keeps its id", || {
         Ok(witness.host().get_from(&taken, "color")?.is_some())
     })?;
     assert_eq!(id(&owner)?, taken);

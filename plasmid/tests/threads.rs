@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use plasmid::{Config, Error, Filter, Host};
 
 /// If a thread waits for the host for so long in all, it starves.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 fn host() -> Host {
     let host = Host::new("a", Config::default()).expect("a host");
@@ -18,8 +18,8 @@ fn host() -> Host {
 }
 
 fn work_for(time: Duration) {
-    let begun = Instant::now();
-    while begun.elapsed() < time {
+    let started = Instant::now();
+    while started.elapsed() < time {
         spin_loop();
     }
 }
@@ -27,12 +27,12 @@ fn work_for(time: Duration) {
 /// Three threads use the host again and again, without a pause. Another thread must be able to use
 /// it twenty times.
 fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
-    let (is_over, begun, start) = (AtomicBool::new(false), Instant::now(), Barrier::new(4));
+    let (is_over, started, start) = (AtomicBool::new(false), Instant::now(), Barrier::new(4));
     thread::scope(|scope| {
         for _ in 0..3 {
             scope.spawn(|| {
                 start.wait();
-                while !is_over.load(Ordering::Relaxed) && begun.elapsed() < 2 * PATIENCE {
+                while !is_over.load(Ordering::Relaxed) && started.elapsed() < 2 * TIMEOUT {
                     greedy();
                 }
             });
@@ -44,7 +44,7 @@ fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
             patient();
         }
         is_over.store(true, Ordering::Relaxed);
-        assert!(begun.elapsed() < PATIENCE, "the thread has waited for {:?}", begun.elapsed());
+        assert!(started.elapsed() < TIMEOUT, "the thread has waited for {:?}", started.elapsed());
     });
 }
 

@@ -4,7 +4,7 @@ use super::*;
 
 /// A frame at the end of these bytes.
 fn frame(bytes: &[u8], previous: u32, len: usize, payload: &[u8]) -> Vec<u8> {
-    let header = number(&bytes[..HEADER_LEN], HEADER_LEN - 4) as u32;
+    let header = read_le(&bytes[..HEADER_LEN], HEADER_LEN - 4) as u32;
     let (at, synced) = (bytes.len() as u64, 0_u64);
     let mut frame = [&FRAME_MAGIC[..], &(len as u32).to_le_bytes(), &at.to_le_bytes()].concat();
     frame.extend_from_slice(&synced.to_le_bytes());

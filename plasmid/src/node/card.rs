@@ -27,12 +27,12 @@ pub(crate) struct Card {
     /// The node was closed. Its state is in a file, so it can come back.
     pub(crate) is_stopped: bool,
     /// The members that the node cannot reach.
-    pub(crate) lost: Vec<Lost>,
+    pub(crate) lost: Vec<LostMember>,
 }
 
 /// A member that a node cannot reach.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Lost {
+pub(crate) struct LostMember {
     pub(crate) id: Vec<u8>,
     /// The generation and the version of the member's last update that the node knows. If another
     /// host knows a newer one, the member was alive later, so this line does not count.
@@ -41,7 +41,7 @@ pub(crate) struct Lost {
 
 impl Card {
     /// Read a card. Lines that this version does not know are left out.
-    pub(crate) fn read(text: &[u8]) -> Card {
+    pub(crate) fn parse(text: &[u8]) -> Card {
         let mut card = Card::default();
         for line in String::from_utf8_lossy(text).lines() {
             let words: Vec<&str> = line.split(' ').collect();
@@ -52,7 +52,7 @@ impl Card {
                 ["stopped"] => card.is_stopped = true,
                 ["lost", id, generation, version] => {
                     let last = generation.parse().ok().zip(version.parse().ok());
-                    let lost = read_hex(id).zip(last).map(|(id, last)| Lost { id, last });
+                    let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
                     card.lost.extend(lost);
                 }
                 _ => {}
@@ -61,7 +61,7 @@ impl Card {
         card
     }
 
-    pub(crate) fn write(&self) -> Vec<u8> {
+    pub(crate) fn encode(&self) -> Vec<u8> {
         let mut text = String::new();
         // Writing to a string cannot fail.
         for address in &self.addresses {
@@ -70,7 +70,7 @@ impl Card {
         if self.is_stopped {
             text.push_str("stopped\n");
         }
-        for Lost { id, last: (generation, version) } in &self.lost {
+        for LostMember { id, last: (generation, version) } in &self.lost {
             let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
             let line = format!("lost {id} {generation} {version}\n");
             // After a great failure, the card has no room for all. Other nodes name the rest.
@@ -82,7 +82,7 @@ impl Card {
     }
 }
 
-fn read_hex(text: &str) -> Option<Vec<u8>> {
+fn parse_hex(text: &str) -> Option<Vec<u8>> {
     let digits: Option<Vec<u8>> =
         text.chars().map(|digit| digit.to_digit(16).map(|digit| digit as u8)).collect();
     let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
@@ -96,19 +96,19 @@ mod tests {
     #[test]
     fn a_card_is_read_as_it_was_written() {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
-        let lost = vec![Lost { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
+        let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
         let card = Card { addresses: addresses.to_vec(), is_stopped: true, lost };
-        assert_eq!(Card::read(&card.write()), card);
-        assert_eq!(Card::read(b""), Card::default());
+        assert_eq!(Card::parse(&card.encode()), card);
+        assert_eq!(Card::parse(b""), Card::default());
     }
 
     #[test]
     fn a_card_names_as_many_lost_members_as_it_has_room_for() {
-        let lost = (0..99).map(|id| Lost { id: vec![id; 128], last: (1, 1) });
+        let lost = (0..99).map(|id| LostMember { id: vec![id; 128], last: (1, 1) });
         let card = Card { lost: lost.collect(), ..Card::default() };
-        let text = card.write();
+        let text = card.encode();
         assert!((MAX_BYTES - 300..=MAX_BYTES).contains(&text.len()), "{}", text.len());
-        assert_eq!(Card::read(&text).lost[..], card.lost[..15]);
+        assert_eq!(Card::parse(&text).lost[..], card.lost[..15]);
     }
 
     #[test]
@@ -116,6 +116,6 @@ mod tests {
         let text =
             b"at nowhere\nat 10.0.0.7:7527\nzone a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
         let addresses = vec!["10.0.0.7:7527".parse().expect("an address")];
-        assert_eq!(Card::read(text), Card { addresses, ..Card::default() });
+        assert_eq!(Card::parse(text), Card { addresses, ..Card::default() });
     }
 }

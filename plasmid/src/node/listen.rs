@@ -15,7 +15,7 @@ fn ports() -> impl Iterator<Item = u16> {
 }
 
 /// The addresses at which nodes of this machine look for each other.
-pub(crate) fn neighbours() -> impl Iterator<Item = SocketAddr> {
+pub(crate) fn local_ports() -> impl Iterator<Item = SocketAddr> {
     ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
 }
 
@@ -23,11 +23,14 @@ pub(crate) fn neighbours() -> impl Iterator<Item = SocketAddr> {
 ///
 /// `wanted` is the option `listen`: an address, with a port or without one, or an empty text.
 /// `is_open`: by default, other machines can connect too.
-pub(crate) fn listen(wanted: Option<&str>, is_open: bool) -> Result<Option<TcpListener>, Error> {
+pub(crate) fn listen(
+    wanted: Option<&str>,
+    allows_remote: bool,
+) -> Result<Option<TcpListener>, Error> {
     let listener = match wanted {
         Some("") => return Ok(None),
         Some(text) => listen_at(text),
-        None if is_open => {
+        None if allows_remote => {
             // On most systems, this accepts IPv4 too. Some machines have no IPv6.
             bind_any(Ipv6Addr::UNSPECIFIED.into())
                 .or_else(|_| bind_any(Ipv4Addr::UNSPECIFIED.into()))

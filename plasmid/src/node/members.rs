@@ -9,46 +9,46 @@ use plasmid_core::{Status, View};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::card::{Card, Lost};
+use crate::node::card::{Card, LostMember};
+use crate::node::failure_detector::MemberInfo;
 use crate::node::peers::Peers;
-use crate::node::peers::follow::Findings;
-use crate::node::verdict::Sight;
+use crate::node::peers::scan::ScanResult;
 
 /// All present members, as a host sees them.
-pub(crate) fn sights(view: &View) -> Vec<Sight<'_>> {
+pub(crate) fn member_infos(view: &View) -> Vec<MemberInfo<'_>> {
     let all = view.participants().into_iter();
     let present = all.filter(|one| one.status() == Status::Present);
-    let sights = present.map(|one| Sight {
+    let infos = present.map(|one| MemberInfo {
         id: one.id(),
-        card: Cow::Owned(Card::read(one.card().unwrap_or_default())),
+        card: Cow::Owned(Card::parse(one.card().unwrap_or_default())),
         last: (one.generation(), one.max_version()),
         silent_for: one.last_heard(),
         state: one.member_state(),
     });
-    sights.collect()
+    infos.collect()
 }
 
 /// The card that this node has published.
 #[derive(Debug, Default)]
-pub(crate) struct Published {
+pub(crate) struct OwnCard {
     card: Mutex<Card>,
 }
 
-impl Published {
+impl OwnCard {
     /// Publish new addresses and lost members. `again`: even if nothing has changed.
     pub(crate) fn update(
         &self,
         host: &Host,
         addresses: Vec<SocketAddr>,
-        lost: Vec<Lost>,
-        again: bool,
+        lost: Vec<LostMember>,
+        force: bool,
     ) -> Result<(), Error> {
         // This thread must not wait for the disk. The next tick stores the card.
         let write = |card: &[u8]| {
             host.check_open()?;
             host.lock().write(|host| host.set_card(card))
         };
-        self.change(again, |card| (card.addresses, card.lost) = (addresses, lost), write)
+        self.change(force, |card| (card.addresses, card.lost) = (addresses, lost), write)
     }
 
     /// Tell the others that the node is closed, and may come back.
@@ -66,7 +66,7 @@ impl Published {
 
     fn change(
         &self,
-        again: bool,
+        force: bool,
         change: impl FnOnce(&mut Card),
         write: impl FnOnce(&[u8]) -> Result<Result<u64, plasmid_core::Error>, Error>,
     ) -> Result<(), Error> {
@@ -74,8 +74,8 @@ impl Published {
         let mut card = self.card.lock().unwrap_or_else(PoisonError::into_inner);
         let mut new = card.clone();
         change(&mut new);
-        if new != *card || again {
-            write(&new.write())??;
+        if new != *card || force {
+            write(&new.encode())??;
             *card = new;
         }
         Ok(())
@@ -83,19 +83,20 @@ impl Published {
 }
 
 /// Read the cards of all members, and publish the own one with these addresses.
-pub(crate) fn follow(
+pub(crate) fn scan_members(
     host: &Host,
-    published: &Published,
+    own_card: &OwnCard,
     addresses: Vec<SocketAddr>,
     peers: &mut Peers,
     now: Duration,
 ) -> Result<(), Error> {
     let view = host.view()?;
-    let Findings { states, lost, is_lost } = peers.follow(sights(&view), view.id(), now);
+    let ScanResult { states, lost, must_refute } =
+        peers.scan_members(member_infos(&view), view.id(), now);
     if !states.is_empty() {
         host.lock().write(|host| states.iter().for_each(|(id, state)| host.mark(id, *state)))?;
     }
-    published.update(host, addresses, lost, is_lost)
+    own_card.update(host, addresses, lost, must_refute)
 }
 
 #[cfg(test)]
@@ -104,16 +105,16 @@ mod tests {
     use plasmid_core::Config;
 
     use super::*;
-    use crate::node::upkeep::gossip_on;
+    use crate::node::maintenance::ignore_nonfatal;
 
     #[test]
     fn a_node_that_has_left_continues_without_a_new_card() {
         let host = Host::new("a", Config::default()).expect("a host");
         host.leave().expect("an open host");
         let new = vec!["10.0.0.7:7527".parse().expect("an address")];
-        let (published, mut peers) = (Published::default(), Peers::new(Rng::with_seed(2)));
-        let result = follow(&host, &published, new, &mut peers, Duration::ZERO);
+        let (own_card, mut peers) = (OwnCard::default(), Peers::new(Rng::with_seed(2)));
+        let result = scan_members(&host, &own_card, new, &mut peers, Duration::ZERO);
         assert_eq!(result, Err(Error::Host(plasmid_core::Error::Left)));
-        assert_eq!(gossip_on(result), Ok(()));
+        assert_eq!(ignore_nonfatal(result), Ok(()));
     }
 }

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use plasmid_core::Config;
 
+use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::node::seeds::Seed;
-use crate::state::DurableState;
 
 /// Silent members are evicted after an hour. They come back by themselves if they were only cut
 /// off.
@@ -64,7 +64,7 @@ pub(super) fn default_id(port: Option<u16>) -> Vec<u8> {
 }
 
 /// Read the option `advertise`. Without a port, it is the one on which the node listens.
-pub(super) fn read_advertised(
+pub(super) fn parse_advertised(
     text: Option<&str>,
     port: Option<u16>,
 ) -> Result<Option<SocketAddr>, Error> {

@@ -24,7 +24,7 @@ pub(super) fn report(node: &Node) -> Result<String, Error> {
         list(node.addresses().iter().map(|address| text(&address.to_string()))),
         stats(&node.stats()),
         list(members),
-        list(node.shared.problems().iter().map(|problem| text(problem))),
+        list(node.control.problems().iter().map(|problem| text(problem))),
         list(events),
     ))
 }

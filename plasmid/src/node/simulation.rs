@@ -4,12 +4,12 @@
 //! alive. The rest is a model: a round makes the states of two hosts the same, and a state is only
 //! the number of the newest change of each member. The same seed always gives the same run.
 
-mod calm;
+mod basic_tests;
+mod cluster;
 mod connections;
+mod fault_tests;
 mod faults;
-mod faulty;
 mod members;
 mod network;
 mod process;
 mod state;
-mod world;

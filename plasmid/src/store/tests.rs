@@ -14,23 +14,23 @@ const START: Duration = Duration::from_secs(500_000 * 3600);
 type Bytes = Arc<Mutex<Vec<u8>>>;
 
 /// The work of another thread at each call of the disk.
-type Other = Box<dyn FnMut() + Send>;
+type Hook = Box<dyn FnMut() + Send>;
 
 /// A disk in memory. Before each of its calls, another thread does something.
 #[derive(Clone, Default)]
-struct Busy {
-    present: Arc<Mutex<Option<Bytes>>>,
+struct HookedDisk {
+    current: Arc<Mutex<Option<Bytes>>>,
     open: Bytes,
-    other: Arc<Mutex<Option<Other>>>,
+    hook: Arc<Mutex<Option<Hook>>>,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().expect("no thread has panicked")
 }
 
-impl Busy {
+impl HookedDisk {
     fn open(&self, nonce: u64, durability: Durability) -> (Arc<Lock>, Store) {
-        *lock(&self.other) = None;
+        *lock(&self.hook) = None;
         let process = Process { generation: 1, nonce, seed: nonce };
         let state = DurableState { durability, ..DurableState::on(self.clone()) };
         let opened = Store::open(b"a", process, Config::default(), state);
@@ -41,36 +41,36 @@ impl Busy {
     /// From now on, another thread does this with the host.
     fn at_each_call(&self, host: &Arc<Lock>, mut work: impl FnMut(&mut Host) + Send + 'static) {
         let host = Arc::clone(host);
-        let other = move || host.write(&mut work).expect("no panic");
-        *lock(&self.other) = Some(Box::new(other));
+        let hook = move || host.write(&mut work).expect("no panic");
+        *lock(&self.hook) = Some(Box::new(hook));
     }
 
-    fn step(&self) {
-        if let Some(other) = &mut *lock(&self.other) {
-            other();
+    fn run_hook(&self) {
+        if let Some(hook) = &mut *lock(&self.hook) {
+            hook();
         }
     }
 
     /// The number of the present file.
     fn number(&self) -> u64 {
-        let bytes = lock(&self.present).clone().expect("a file");
+        let bytes = lock(&self.current).clone().expect("a file");
         Contents::read(&lock(&bytes)).expect("a sound file").number
     }
 }
 
-impl Disk for Busy {
+impl Disk for HookedDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
-        Ok(lock(&self.present).as_ref().map(|bytes| lock(bytes).clone()))
+        Ok(lock(&self.current).as_ref().map(|bytes| lock(bytes).clone()))
     }
 
     fn create(&mut self) -> io::Result<()> {
-        self.step();
+        self.run_hook();
         self.open = Bytes::default();
         Ok(())
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        self.step();
+        self.run_hook();
         let mut file = lock(&self.open);
         let (at, len) = (at as usize, file.len());
         file.resize(len.max(at + bytes.len()), 0);
@@ -79,25 +79,25 @@ impl Disk for Busy {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.step();
+        self.run_hook();
         Ok(())
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        self.step();
-        *lock(&self.present) = Some(Arc::clone(&self.open));
+        self.run_hook();
+        *lock(&self.current) = Some(Arc::clone(&self.open));
         Ok(())
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        self.step();
+        self.run_hook();
         Ok(())
     }
 }
 
-impl fmt::Debug for Busy {
+impl fmt::Debug for HookedDisk {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Busy").finish_non_exhaustive()
+        f.debug_struct("HookedDisk").finish_non_exhaustive()
     }
 }
 
@@ -107,14 +107,14 @@ fn has_lease(host: &Lock) -> bool {
 
 fn tick(host: &Lock, store: &mut Store, at: Duration) {
     host.write(|host| host.tick(START + at)).expect("a host");
-    store.upkeep(host).expect("a sound disk");
+    store.maintain(host).expect("a sound disk");
 }
 
 /// If the host accepts a change while it is closed, the file contains it. The host is relaxed, so
 /// others may have seen the change.
 #[test]
 fn a_change_during_a_close_is_stored_or_refused() {
-    let disk = Busy::default();
+    let disk = HookedDisk::default();
     let (host, mut store) = disk.open(1, Durability::Relaxed);
     let last = Arc::new(Mutex::new(0));
     let accepted = Arc::clone(&last);
@@ -135,7 +135,7 @@ fn a_change_during_a_close_is_stored_or_refused() {
 /// not from 1970.
 #[test]
 fn the_first_tick_can_come_while_the_file_is_written() {
-    let disk = Busy::default();
+    let disk = HookedDisk::default();
     let (host, mut store) = disk.open(1, Durability::Full);
     host.write(|host| host.set_expiring(b"lease", b"mine", 2 * HOUR))
         .expect("a host")
@@ -145,7 +145,7 @@ fn the_first_tick_can_come_while_the_file_is_written() {
         now += 10 * MS;
         host.tick(now);
     });
-    store.upkeep(&host).expect("a sound disk");
+    store.maintain(&host).expect("a sound disk");
     let (host, mut store) = disk.open(2, Durability::Full);
     tick(&host, &mut store, HOUR);
     assert!(has_lease(&host));
@@ -158,7 +158,7 @@ fn the_first_tick_can_come_while_the_file_is_written() {
 #[test]
 fn a_tick_can_come_at_any_step_of_a_close() {
     for (step, had_clock) in (0..10).flat_map(|step| [(step, false), (step, true)]) {
-        let disk = Busy::default();
+        let disk = HookedDisk::default();
         let (host, mut store) = disk.open(1, Durability::Full);
         if had_clock {
             tick(&host, &mut store, Duration::ZERO);
@@ -213,7 +213,7 @@ fn a_closed_host_makes_no_more_records() {
 /// must delete it.
 #[test]
 fn no_value_outlives_its_deadline_because_the_file_was_replaced() {
-    let disk = Busy::default();
+    let disk = HookedDisk::default();
     let (host, mut store) = disk.open(1, Durability::Full);
     tick(&host, &mut store, Duration::ZERO);
     let mut now = START;

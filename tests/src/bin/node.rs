@@ -20,7 +20,7 @@ use std::time::Duration;
 use plasmid::{DurableState, Error, MemberState, Node, NodeOptions, Secret};
 
 /// The process looks for failed members so often.
-const LOOK_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn main() -> Result<(), Error> {
     let mut arguments = env::args().skip(1);
@@ -44,7 +44,7 @@ fn main() -> Result<(), Error> {
             let members = members.into_iter().filter(|one| one.state == MemberState::Failed);
             let ids = members.map(|one| String::from_utf8_lossy(&one.id).into_owned());
             seen.lock().unwrap_or_else(PoisonError::into_inner).extend(ids);
-            thread::sleep(LOOK_EVERY);
+            thread::sleep(POLL_INTERVAL);
         }
     });
 

@@ -14,13 +14,13 @@ pub(crate) const SECRET: &str =
     "secret=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
 /// After a fault, a cluster must be whole within this time.
-const WHOLE_WITHIN: Duration = Duration::from_secs(30);
+const CONVERGE_WITHIN: Duration = Duration::from_secs(30);
 
 /// The pause between two looks at a cluster.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// The time for which each fault lasts. `None`: only the short tests run.
-pub(crate) fn fault() -> Option<Duration> {
+pub(crate) fn fault_duration() -> Option<Duration> {
     Some(Duration::from_secs(number("FAULT", 0))).filter(|time| !time.is_zero())
 }
 
@@ -81,9 +81,9 @@ impl Cluster {
 
     /// Wait until every node calls all nodes alive, and holds every value that was ever written.
     #[track_caller]
-    pub(crate) fn wait_whole(&mut self) {
+    pub(crate) fn wait_converged(&mut self) {
         let alive = self.processes.iter().map(|one| (one.id.clone(), "alive".to_owned())).collect();
-        self.wait(WHOLE_WITHIN, |process| {
+        self.wait(CONVERGE_WITHIN, |process| {
             let states = states(process);
             if states == alive { Ok(()) } else { Err(format!("sees {states:?}")) }
         });
@@ -94,7 +94,7 @@ impl Cluster {
     #[track_caller]
     pub(crate) fn wait_values(&mut self) {
         let written = self.written.to_string();
-        self.wait(WHOLE_WITHIN, |process| {
+        self.wait(CONVERGE_WITHIN, |process| {
             let held = process.ask("held");
             if held == written { Ok(()) } else { Err(format!("holds {held} of {written} values")) }
         });

@@ -13,12 +13,12 @@ fn all_others_call_a_killed_node_failed_until_it_comes_back() {
     for id in ["a", "b", "c", "d", "e"] {
         cluster.start(id, &[]);
     }
-    cluster.wait_whole();
+    cluster.wait_converged();
 
     // Dropping a process kills it.
     cluster.processes.retain(|process| process.id != "c");
     cluster.wait_failed("c", NOTICED_WITHIN);
 
     cluster.start("c", &[]);
-    cluster.wait_whole();
+    cluster.wait_converged();
 }

@@ -6,11 +6,11 @@
 
 #![cfg(target_os = "linux")]
 
-mod busy;
 mod cluster;
 mod crash;
 mod network;
+mod network_faults;
+mod overload;
 mod process;
 mod restart;
-mod splits;
 mod strangers;

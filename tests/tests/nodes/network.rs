@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::process::{self, Command};
 use std::time::Duration;
 
-use crate::cluster::fault;
+use crate::cluster::fault_duration;
 use crate::process::PROGRAM;
 
 /// The machines of a test, and the bridge that connects them. Each machine has a number, which is
@@ -17,7 +17,7 @@ pub(crate) struct Network {
     name: String,
     machines: BTreeSet<u8>,
     /// The time for which each fault lasts.
-    pub(crate) fault: Duration,
+    pub(crate) fault_duration: Duration,
 }
 
 impl Network {
@@ -25,7 +25,8 @@ impl Network {
     /// or only the short tests run.
     pub(crate) fn new(test: &str, machines: u8) -> Option<Network> {
         let name = format!("{test}-{}", process::id());
-        let mut network = Network { name, machines: BTreeSet::new(), fault: fault()? };
+        let mut network =
+            Network { name, machines: BTreeSet::new(), fault_duration: fault_duration()? };
         let bridge = network.namespace(0);
         let made = run(&format!("ip netns add {bridge}"))
             .and_then(|()| run(&format!("ip -n {bridge} link add bridge type bridge")))
@@ -46,25 +47,27 @@ impl Network {
 
     fn add(&mut self, machine: u8) {
         let (bridge, name) = (self.namespace(0), self.namespace(machine));
-        must(&format!("ip netns add {name}"));
+        run_or_panic(&format!("ip netns add {name}"));
         self.machines.insert(machine);
         let port = format!("port{machine}");
-        must(&format!("ip -n {bridge} link add {port} type veth peer name eth0 netns {name}"));
-        must(&format!("ip -n {bridge} link set {port} master bridge up"));
-        must(&format!("ip -n {name} link set lo up"));
-        must(&format!("ip -n {name} link set eth0 up"));
-        self.give(machine, &[&v4(machine), &v6(machine)]);
-        must(&format!("ip netns exec {name} nft add table inet faults"));
+        run_or_panic(&format!(
+            "ip -n {bridge} link add {port} type veth peer name eth0 netns {name}"
+        ));
+        run_or_panic(&format!("ip -n {bridge} link set {port} master bridge up"));
+        run_or_panic(&format!("ip -n {name} link set lo up"));
+        run_or_panic(&format!("ip -n {name} link set eth0 up"));
+        self.set_addresses(machine, &[&v4(machine), &v6(machine)]);
+        run_or_panic(&format!("ip netns exec {name} nft add table inet faults"));
         self.heal(machine);
     }
 
     /// Replace all addresses of a machine.
-    pub(crate) fn give(&self, machine: u8, addresses: &[&str]) {
+    pub(crate) fn set_addresses(&self, machine: u8, addresses: &[&str]) {
         let name = self.namespace(machine);
-        must(&format!("ip -n {name} address flush dev eth0"));
+        run_or_panic(&format!("ip -n {name} address flush dev eth0"));
         for address in addresses {
             let (bits, flags) = if address.contains(':') { (64, " nodad") } else { (24, "") };
-            must(&format!("ip -n {name} address add {address}/{bits} dev eth0{flags}"));
+            run_or_panic(&format!("ip -n {name} address add {address}/{bits} dev eth0{flags}"));
         }
     }
 
@@ -78,15 +81,17 @@ impl Network {
     /// Apply a rule to everything that arrives at a machine.
     pub(crate) fn filter(&self, machine: u8, rule: &str) {
         let name = self.namespace(machine);
-        must(&format!("ip netns exec {name} nft add rule inet faults input iif eth0 {rule}"));
+        run_or_panic(&format!(
+            "ip netns exec {name} nft add rule inet faults input iif eth0 {rule}"
+        ));
     }
 
     /// Remove all rules of a machine.
     pub(crate) fn heal(&self, machine: u8) {
         let name = self.namespace(machine);
         let chain = "inet faults input { type filter hook input priority 0; }";
-        must(&format!("ip netns exec {name} nft add chain {chain}"));
-        must(&format!("ip netns exec {name} nft flush chain inet faults input"));
+        run_or_panic(&format!("ip netns exec {name} nft add chain {chain}"));
+        run_or_panic(&format!("ip netns exec {name} nft flush chain inet faults input"));
     }
 }
 
@@ -118,6 +123,6 @@ fn run(command: &str) -> Result<(), String> {
 }
 
 #[track_caller]
-fn must(command: &str) {
+fn run_or_panic(command: &str) {
     run(command).unwrap_or_else(|problem| panic!("{problem}"));
 }

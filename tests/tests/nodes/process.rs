@@ -13,7 +13,7 @@ use nix::unistd::Pid;
 use serde_json::Value;
 
 /// If a process does not answer for so long, the test fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The program that runs a node.
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_node");
@@ -47,7 +47,7 @@ impl Process {
         let id = &self.id;
         let told = writeln!(self.commands, "{command}");
         told.unwrap_or_else(|error| panic!("{id} has ended: {error}"));
-        let answer = self.answers.recv_timeout(PATIENCE);
+        let answer = self.answers.recv_timeout(TIMEOUT);
         answer.unwrap_or_else(|error| panic!("{id} does not answer {command:?}: {error}"))
     }
 
@@ -77,8 +77,8 @@ impl Process {
 
     /// The number of open descriptors.
     pub(crate) fn descriptors(&self) -> usize {
-        let folder = fs::read_dir(format!("/proc/{}/fd", self.child.id()));
-        folder.expect("a running process").count()
+        let directory = fs::read_dir(format!("/proc/{}/fd", self.child.id()));
+        directory.expect("a running process").count()
     }
 
     /// The resident memory in KiB.

@@ -13,29 +13,29 @@ const MACHINES: u8 = 6;
 #[test]
 fn a_cluster_finds_itself_again_after_all_nodes_were_stopped() {
     let Some(network) = Network::new("restart", MACHINES) else { return };
-    let folder = std::env::temp_dir().join(format!("plasmid-restart-{}", std::process::id()));
-    fs::create_dir_all(&folder).expect("a folder");
+    let directory = std::env::temp_dir().join(format!("plasmid-restart-{}", std::process::id()));
+    fs::create_dir_all(&directory).expect("a folder");
     let mut cluster = Cluster::new("restart");
     let start = |cluster: &mut Cluster, seeds: &[&str]| {
         for machine in 1..=MACHINES {
-            let file = format!("file={}", folder.join(machine.to_string()).display());
+            let file = format!("file={}", directory.join(machine.to_string()).display());
             let arguments = [&[SECRET, &file], seeds].concat();
             cluster.start_with(&machine.to_string(), network.command(machine), &arguments);
         }
     };
     start(&mut cluster, &[&format!("seed={}", v4(1))]);
     cluster.write();
-    cluster.wait_whole();
+    cluster.wait_converged();
     // The nodes store new addresses every second.
     cluster.write_for(Duration::from_secs(3));
 
     // Dropping the processes kills them. Only the last two machines keep their addresses.
     cluster.processes.clear();
     for machine in 1..=MACHINES - 2 {
-        network.give(machine, &[&v4(machine + 100)]);
+        network.set_addresses(machine, &[&v4(machine + 100)]);
     }
     start(&mut cluster, &[]);
     cluster.write();
-    cluster.wait_whole();
-    let _ = fs::remove_dir_all(folder);
+    cluster.wait_converged();
+    let _ = fs::remove_dir_all(directory);
 }

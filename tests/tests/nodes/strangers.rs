@@ -15,7 +15,7 @@ use plasmid_tests::craft::{prefixed, varint};
 use crate::cluster::{Cluster, SECRET};
 
 /// An attacker keeps so many connections open. Then it closes the oldest one for each new one.
-const HELD: usize = 300;
+const MAX_OPEN: usize = 300;
 
 /// The nodes write so often while a test counts their rounds.
 const WRITES: u32 = 20;
@@ -26,8 +26,8 @@ const PAUSE: Duration = Duration::from_millis(50);
 const TRIES: u32 = 4;
 
 /// An attack can make the node open so many descriptors more, and use so many KiB more.
-const MORE_DESCRIPTORS: usize = 100;
-const MORE_MEMORY: usize = 64 << 10;
+const MAX_EXTRA_DESCRIPTORS: usize = 100;
+const MAX_EXTRA_KIB: usize = 64 << 10;
 
 /// An attack: the bytes that each connection begins with, and the pause between two connections.
 struct Attack {
@@ -48,13 +48,13 @@ fn attacks(cluster: &str) -> Vec<Attack> {
     let stranger = Host::new("stranger", config).expect("a host");
     let mut stream = stranger.create_stream(Rounds::Many, Mode::PushPull).expect("a stream");
     stream.gossip();
-    let question = stream.transmit(usize::MAX).expect("a message");
+    let syn = stream.transmit(usize::MAX).expect("a message");
     vec![
         attack("silence", Vec::new(), 1),
         attack("garbage", garbage, 1),
         attack("a part of a frame", part, 10),
         // Each answer takes as much work as an answer to a member.
-        attack("a question", question, 100),
+        attack("a question", syn, 100),
     ]
 }
 
@@ -68,7 +68,7 @@ fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
             let _ = connection.write_all(&attack.bytes);
             held.push_back(connection);
         }
-        if held.len() > HELD {
+        if held.len() > MAX_OPEN {
             held.pop_front();
         }
     }
@@ -76,12 +76,12 @@ fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
 
 /// The number of rounds that the first node completes in a second, while all nodes write.
 fn rate(cluster: &mut Cluster) -> f64 {
-    let (begin, before) = (Instant::now(), cluster.processes[0].rounds());
+    let (start, before) = (Instant::now(), cluster.processes[0].rounds());
     for _ in 0..WRITES {
         cluster.write();
         thread::sleep(PAUSE);
     }
-    (cluster.processes[0].rounds() - before) as f64 / begin.elapsed().as_secs_f64()
+    (cluster.processes[0].rounds() - before) as f64 / start.elapsed().as_secs_f64()
 }
 
 fn attack(test: &str, arguments: &[&str]) {
@@ -90,7 +90,7 @@ fn attack(test: &str, arguments: &[&str]) {
         cluster.start(id, arguments);
     }
     cluster.write_large(100 << 10);
-    cluster.wait_whole();
+    cluster.wait_converged();
     let port = cluster.processes[0].port();
     let address = SocketAddr::from(([127, 0, 0, 1], port));
     let usage = |cluster: &Cluster| {
@@ -108,11 +108,11 @@ fn attack(test: &str, arguments: &[&str]) {
             let is_fast = (0..TRIES).any(|_| 2.0 * rate(&mut cluster) >= normal);
             let (name, now) = (attack.name, usage(&cluster));
             assert!(is_fast, "{name}: less than half of {normal:.0} rounds a second");
-            assert!(now.0 <= descriptors + MORE_DESCRIPTORS, "{name}: {} descriptors", now.0);
-            assert!(now.1 <= memory + MORE_MEMORY, "{name}: {} KiB, not {memory}", now.1);
+            assert!(now.0 <= descriptors + MAX_EXTRA_DESCRIPTORS, "{name}: {} descriptors", now.0);
+            assert!(now.1 <= memory + MAX_EXTRA_KIB, "{name}: {} KiB, not {memory}", now.1);
         });
     }
-    cluster.wait_whole();
+    cluster.wait_converged();
 }
 
 #[test]

@@ -5,40 +5,44 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::network::PARTS;
-use crate::node::simulation::process::{Life, Process};
-use crate::node::simulation::world::{Event, Message, SEEDS, World};
+use crate::node::simulation::cluster::{Cluster, Event, Message, SEEDS};
+use crate::node::simulation::network::PARTITIONS;
+use crate::node::simulation::process::{Process, RunState};
 
 /// A process is paused for so many milliseconds.
-const PAUSES: std::ops::Range<u64> = 1_000..12_000;
+const PAUSE_MS: std::ops::Range<u64> = 1_000..12_000;
 
-impl World {
+impl Cluster {
     /// Start the process of a node. Every second node has its state in a file.
     pub(super) fn start(&mut self, at: usize) {
-        let (count, number, rng) = (self.nodes.len(), self.number(), self.rng.fork());
+        let (count, number, rng) = (self.nodes.len(), self.next_number(), self.rng.fork());
         let before = &self.nodes[at];
         let has_file = at % 2 == 1;
         let state = if has_file { before.state.clone() } else { Rc::new(vec![0; count]) };
-        let known = if has_file { before.peers.book.all_members() } else { Vec::new() };
+        let known = if has_file { before.peers.book.member_addresses() } else { Vec::new() };
         let mut node = Process::new(number, state, self.seeds(), self.now, rng);
-        node.peers.book.remember(known);
+        node.peers.book.add_former(known);
         self.wakes.remove(&(before.wakes_at, at));
         self.nodes[at] = node;
         self.publish(at, Vec::new(), true);
     }
 
     /// End the process of a node.
-    pub(super) fn end(&mut self, at: usize, life: Life) {
-        self.nodes[at].life = life;
-        self.nodes[at].links.clear();
-        if life == Life::Off {
+    pub(super) fn end(&mut self, at: usize, run_state: RunState) {
+        self.nodes[at].run_state = run_state;
+        self.nodes[at].connections.clear();
+        if run_state == RunState::PoweredOff {
             return;
         }
         // The system closes the connections.
-        let links = self.nodes.iter().flat_map(|node| node.links.values());
-        let links: Vec<_> =
-            links.map(|opened| opened.link).filter(|link| link.callee == at).collect();
-        links.into_iter().for_each(|link| self.send(link.caller, link, Message::Closed));
+        let connections = self.nodes.iter().flat_map(|node| node.connections.values());
+        let connections: Vec<_> = connections
+            .map(|opened| opened.connection)
+            .filter(|connection| connection.server == at)
+            .collect();
+        connections
+            .into_iter()
+            .for_each(|connection| self.send(connection.client, connection, Message::Closed));
     }
 
     /// Close a node in an orderly way: it first tells the others.
@@ -46,7 +50,7 @@ impl World {
         self.nodes[at].is_stopped = true;
         self.publish(at, Vec::new(), false);
         self.nodes[at].peers.hand_over();
-        self.push(Duration::from_secs(2), at, Event::End);
+        self.schedule(Duration::from_secs(2), at, Event::End);
     }
 
     /// The process of a node does nothing for this time.
@@ -54,9 +58,9 @@ impl World {
         let node = &mut self.nodes[at];
         node.paused_until = self.now + time;
         // The thread of the node notices the pause, and forgives it.
-        node.peers.was_paused(node.paused_until - node.started_at);
-        for link in node.links.values_mut() {
-            link.deadline = link.deadline.saturating_add(time);
+        node.peers.on_resumed(node.paused_until - node.started_at);
+        for connection in node.connections.values_mut() {
+            connection.deadline = connection.deadline.saturating_add(time);
         }
     }
 
@@ -69,72 +73,74 @@ impl World {
         let seeds = self.seeds();
         for node in self.nodes.iter_mut().filter(|node| node.peers.book.seeds != seeds) {
             node.peers.book.seeds.clone_from(&seeds);
-            node.peers.look();
+            node.peers.reconsider();
         }
     }
 
     /// Draw some nodes that are running: a few, or up to `most`.
-    fn some(&mut self, most: usize) -> Vec<usize> {
+    fn pick_running(&mut self, max_nodes: usize) -> Vec<usize> {
         let mut running: Vec<usize> =
             (0..self.nodes.len()).filter(|at| self.nodes[*at].is_running()).collect();
         self.rng.shuffle(&mut running);
-        let most = if self.rng.bool() { 3 } else { most };
-        running.truncate(self.rng.usize(1..=most));
+        let max_nodes = if self.rng.bool() { 3 } else { max_nodes };
+        running.truncate(self.rng.usize(1..=max_nodes));
         running
     }
 
     /// Draw a fault, and let it begin. It hits at most so many nodes.
-    pub(super) fn strike(&mut self, most: usize) {
-        let some = self.some(most);
+    pub(super) fn inject_fault(&mut self, max_nodes: usize) {
+        let victims = self.pick_running(max_nodes);
         match self.rng.u8(..12) {
             kind @ 0..=1 => {
-                self.network.parts.fill(0);
-                some.iter().for_each(|at| self.network.parts[*at] = self.rng.usize(1..PARTS));
-                for (from, to) in (0..PARTS).flat_map(|a| (0..a).map(move |b| (a, b))) {
-                    self.network.is_cut[from][to] = kind == 0 || self.rng.bool();
-                    self.network.is_cut[to][from] = kind == 0;
+                self.network.partitions.fill(0);
+                victims
+                    .iter()
+                    .for_each(|at| self.network.partitions[*at] = self.rng.usize(1..PARTITIONS));
+                for (from, to) in (0..PARTITIONS).flat_map(|a| (0..a).map(move |b| (a, b))) {
+                    self.network.is_blocked[from][to] = kind == 0 || self.rng.bool();
+                    self.network.is_blocked[to][from] = kind == 0;
                 }
             }
             2 => self.network.loss = self.rng.u8(5..40),
-            3 => some.iter().for_each(|at| {
+            3 => victims.iter().for_each(|at| {
                 self.network.lags[*at] = Duration::from_millis(self.rng.u64(..3_000));
             }),
-            4 => some.iter().for_each(|at| self.network.has_firewall[*at] = true),
-            5..=6 => self.pause_some(&some),
+            4 => victims.iter().for_each(|at| self.network.has_firewall[*at] = true),
+            5..=6 => self.pause_each(&victims),
             7 => {
-                some.iter().for_each(|at| self.network.move_node(*at));
+                victims.iter().for_each(|at| self.network.move_node(*at));
                 self.resolve_seeds();
             }
             8 => {
-                self.network.swap(some[0], some[some.len() - 1]);
+                self.network.swap(victims[0], victims[victims.len() - 1]);
                 self.resolve_seeds();
             }
             9..=10 => {
-                for at in some {
+                for at in victims {
                     let time = Duration::from_millis(self.rng.u64(3_000..10_000));
                     if self.rng.bool() {
                         self.stop(at)
                     } else {
-                        self.end(at, Life::Ended)
+                        self.end(at, RunState::Exited)
                     }
-                    self.push(time, at, Event::Start);
+                    self.schedule(time, at, Event::Start);
                 }
             }
             _ => {
-                for at in some.into_iter().filter(|at| *at >= SEEDS).take(3) {
+                for at in victims.into_iter().filter(|at| *at >= SEEDS).take(3) {
                     match self.rng.u8(..3) {
                         0 => self.stop(at),
-                        1 => self.end(at, Life::Ended),
-                        _ => self.end(at, Life::Off),
+                        1 => self.end(at, RunState::Exited),
+                        _ => self.end(at, RunState::PoweredOff),
                     }
                 }
             }
         }
     }
 
-    pub(super) fn pause_some(&mut self, nodes: &[usize]) {
+    pub(super) fn pause_each(&mut self, nodes: &[usize]) {
         for at in nodes {
-            let time = Duration::from_millis(self.rng.u64(PAUSES));
+            let time = Duration::from_millis(self.rng.u64(PAUSE_MS));
             self.pause(*at, time);
         }
     }
@@ -143,7 +149,8 @@ impl World {
     pub(super) fn problem(&self) -> Option<String> {
         let running = || (0..self.nodes.len()).filter(|at| self.nodes[*at].is_running());
         let look = |at: usize, member: usize| {
-            let (state, newest) = (self.verdict(at, member), self.history[member].len() as u32);
+            let (state, newest) =
+                (self.member_state(at, member), self.history[member].len() as u32);
             let (knows, is_running) =
                 (self.nodes[at].state[member], self.nodes[member].is_running());
             let is_right = match state {

@@ -6,49 +6,50 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::card::{Card, Lost};
-use crate::node::peers::follow::Findings;
+use crate::node::card::{Card, LostMember};
+use crate::node::failure_detector::MemberInfo;
+use crate::node::peers::scan::ScanResult;
+use crate::node::simulation::cluster::{Cluster, id, node};
 use crate::node::simulation::state::Change;
-use crate::node::simulation::world::{World, id, node};
-use crate::node::verdict::Sight;
 
-impl World {
+impl Cluster {
     /// A node reads the cards of all members, and publishes its own one.
-    pub(super) fn follow(&mut self, at: usize) {
+    pub(super) fn scan_members(&mut self, at: usize) {
         let ids: Vec<[u8; 2]> = (0..self.nodes.len()).map(id).collect();
         let own = &mut self.nodes[at];
         let known = own.state.iter().enumerate().filter(|(_, change)| **change > 0);
-        let sights = known.map(|(member, change)| {
+        let infos = known.map(|(member, change)| {
             let change = &self.history[member][*change as usize - 1];
             let heard_at = Duration::from_millis(own.heard_at[member].into());
             let heard_at = if member == at { self.now } else { heard_at };
-            Sight {
+            MemberInfo {
                 id: &ids[member],
                 card: Cow::Borrowed(&change.card),
                 last: (change.generation, change.version),
                 silent_for: (!heard_at.is_zero()).then(|| self.now - heard_at),
-                state: change.verdict(own.verdicts[member]),
+                state: change.member_state(own.member_states[member]),
             }
         });
-        let (sights, now) = (sights.collect(), self.now - own.started_at);
-        let Findings { states, lost, is_lost } = own.peers.follow(sights, &ids[at], now);
+        let (infos, now) = (infos.collect(), self.now - own.started_at);
+        let ScanResult { states, lost, must_refute } = own.peers.scan_members(infos, &ids[at], now);
         for (member, state) in states.iter().map(|(id, state)| (node(id), *state)) {
             let generation = self.change(at, member).map_or(0, |change| change.generation);
-            self.nodes[at].verdicts[member] = (generation, state);
+            self.nodes[at].member_states[member] = (generation, state);
             if state == MemberState::Failed {
                 self.failed.insert(member);
             }
         }
-        self.publish(at, lost, is_lost);
+        self.publish(at, lost, must_refute);
     }
 
     /// Publish a new card. `again`: even if nothing has changed.
-    pub(super) fn publish(&mut self, at: usize, lost: Vec<Lost>, again: bool) {
+    pub(super) fn publish(&mut self, at: usize, lost: Vec<LostMember>, force: bool) {
         let node = &mut self.nodes[at];
-        let card = Card { addresses: node.own.addresses(), is_stopped: node.is_stopped, lost };
-        if again || node.card != card {
+        let card =
+            Card { addresses: node.own_addresses.addresses(), is_stopped: node.is_stopped, lost };
+        if force || node.card != card {
             // A card has little room.
-            let short = Rc::new(Card::read(&card.write()));
+            let short = Rc::new(Card::parse(&card.encode()));
             node.card = card;
             self.add(at, short);
         }
@@ -69,7 +70,7 @@ impl World {
         self.history[at].push(Change { generation, version, card });
         let change = self.history[at].len() as u32;
         Rc::make_mut(&mut node.state)[at] = change;
-        node.peers.wrote();
+        node.peers.on_local_write();
         self.wake(at, self.now);
         change
     }
@@ -80,8 +81,8 @@ impl World {
     }
 
     /// The verdict of a node about a member.
-    pub(super) fn verdict(&self, at: usize, member: usize) -> MemberState {
-        let verdict = self.nodes[at].verdicts[member];
-        self.change(at, member).map_or(MemberState::Alive, |change| change.verdict(verdict))
+    pub(super) fn member_state(&self, at: usize, member: usize) -> MemberState {
+        let recorded = self.nodes[at].member_states[member];
+        self.change(at, member).map_or(MemberState::Alive, |change| change.member_state(recorded))
     }
 }

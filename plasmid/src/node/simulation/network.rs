@@ -10,7 +10,7 @@ use fastrand::Rng;
 const DELAY: Duration = Duration::from_micros(200);
 
 /// The number of parts into which the network can fall.
-pub(super) const PARTS: usize = 3;
+pub(super) const PARTITIONS: usize = 3;
 
 /// All nodes listen on this port.
 pub(super) const PORT: u16 = 7527;
@@ -18,9 +18,9 @@ pub(super) const PORT: u16 = 7527;
 /// The network. It loses packets, and the systems of the two machines send them again.
 pub(super) struct Network {
     /// The part of the network to which each node belongs.
-    pub(super) parts: Vec<usize>,
+    pub(super) partitions: Vec<usize>,
     /// Whether packets from the first part reach the second one.
-    pub(super) is_cut: [[bool; PARTS]; PARTS],
+    pub(super) is_blocked: [[bool; PARTITIONS]; PARTITIONS],
     /// Nobody can open a connection to these nodes. Open ones still work.
     pub(super) has_firewall: Vec<bool>,
     /// The additional time that each packet from or to the node takes.
@@ -35,8 +35,8 @@ pub(super) struct Network {
 impl Network {
     pub(super) fn new(count: usize) -> Self {
         let mut network = Network {
-            parts: vec![0; count],
-            is_cut: Default::default(),
+            partitions: vec![0; count],
+            is_blocked: Default::default(),
             has_firewall: vec![false; count],
             lags: vec![Duration::ZERO; count],
             loss: 0,
@@ -81,18 +81,18 @@ impl Network {
     }
 
     /// Whether packets from one node can reach another.
-    pub(super) fn passes(&self, from: usize, to: usize) -> bool {
-        !self.is_cut[self.parts[from]][self.parts[to]]
+    pub(super) fn can_reach(&self, from: usize, to: usize) -> bool {
+        !self.is_blocked[self.partitions[from]][self.partitions[to]]
     }
 
     /// Whether the next packet gets lost.
-    pub(super) fn loses(&self, rng: &mut Rng) -> bool {
+    pub(super) fn drops_packet(&self, rng: &mut Rng) -> bool {
         self.loss > 0 && rng.u8(..100) < self.loss
     }
 
     /// End all faults of the network. The nodes keep their addresses.
     pub(super) fn heal(&mut self) {
-        self.is_cut = Default::default();
+        self.is_blocked = Default::default();
         self.has_firewall.fill(false);
         self.lags.fill(Duration::ZERO);
         self.loss = 0;

@@ -8,17 +8,17 @@ use fastrand::Rng;
 use plasmid_core::MemberState;
 
 use crate::node::card::Card;
-use crate::node::own::Own;
-use crate::node::peers::{LinkId, Peers};
+use crate::node::own_addresses::OwnAddresses;
+use crate::node::peers::{ConnectionId, Peers};
 use crate::node::simulation::network::PORT;
 use crate::node::simulation::state::State;
 
 /// A connection between two nodes.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Link {
-    pub(super) id: LinkId,
-    pub(super) caller: usize,
-    pub(super) callee: usize,
+pub(super) struct Connection {
+    pub(super) id: ConnectionId,
+    pub(super) client: usize,
+    pub(super) server: usize,
     /// The process that has accepted the connection.
     pub(super) process: u64,
     /// The addresses of the two ends.
@@ -27,20 +27,20 @@ pub(super) struct Link {
 
 /// A connection, as the node sees it that has opened it.
 #[derive(Debug)]
-pub(super) struct Opened {
-    pub(super) link: Link,
+pub(super) struct OpenConnection {
+    pub(super) connection: Connection,
     pub(super) deadline: Duration,
     pub(super) has_answered: bool,
 }
 
 /// The process of a node, or nothing after its end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Life {
+pub(super) enum RunState {
     Running,
     /// The process has ended. Its system refuses connections.
-    Ended,
+    Exited,
     /// The whole machine is off.
-    Off,
+    PoweredOff,
 }
 
 /// The process of one node.
@@ -48,21 +48,21 @@ pub(super) struct Process {
     /// No two processes have the same number.
     pub(super) number: u64,
     pub(super) started_at: Duration,
-    pub(super) life: Life,
+    pub(super) run_state: RunState,
     /// The process does nothing before this time.
     pub(super) paused_until: Duration,
     pub(super) peers: Peers,
-    pub(super) own: Own,
+    pub(super) own_addresses: OwnAddresses,
     /// The program has closed the node, which may come back.
     pub(super) is_stopped: bool,
     /// The card that the node has published.
     pub(super) card: Card,
     pub(super) state: State,
     /// The verdict about each member, and the generation to which it belongs.
-    pub(super) verdicts: Vec<(u64, MemberState)>,
+    pub(super) member_states: Vec<(u64, MemberState)>,
     /// The last time at which each member was known to be alive, in milliseconds. 0: never.
     pub(super) heard_at: Vec<u32>,
-    pub(super) links: BTreeMap<LinkId, Opened>,
+    pub(super) connections: BTreeMap<ConnectionId, OpenConnection>,
     pub(super) wakes_at: Duration,
     pub(super) rounds: u64,
 }
@@ -81,29 +81,29 @@ impl Process {
         Process {
             number,
             started_at: now,
-            life: Life::Running,
+            run_state: RunState::Running,
             paused_until: Duration::ZERO,
             peers,
-            own: Own::new(Some((Ipv4Addr::UNSPECIFIED, PORT).into()), None),
+            own_addresses: OwnAddresses::new(Some((Ipv4Addr::UNSPECIFIED, PORT).into()), None),
             is_stopped: false,
             card: Card::default(),
             state,
-            verdicts: vec![(0, MemberState::Alive); count],
+            member_states: vec![(0, MemberState::Alive); count],
             heard_at: vec![0; count],
-            links: BTreeMap::new(),
+            connections: BTreeMap::new(),
             wakes_at: Duration::MAX,
             rounds: 0,
         }
     }
 
     pub(super) fn is_running(&self) -> bool {
-        self.life == Life::Running
+        self.run_state == RunState::Running
     }
 
     /// The node learns its own address from a connection.
     pub(super) fn learn_address(&mut self, ip: IpAddr, now: Duration) {
-        if self.own.learn(ip) {
-            self.peers.note_change(now);
+        if self.own_addresses.learn(ip) {
+            self.peers.schedule_scan(now);
         }
     }
 }

@@ -21,7 +21,7 @@ pub(super) struct Change {
 
 impl Change {
     /// Whether the member is alive. A verdict about an earlier generation does not count.
-    pub(super) fn verdict(&self, (generation, state): (u64, MemberState)) -> MemberState {
+    pub(super) fn member_state(&self, (generation, state): (u64, MemberState)) -> MemberState {
         if generation == self.generation { state } else { MemberState::Alive }
     }
 }

@@ -7,7 +7,7 @@ const MAX_ADDRESSES: usize = 4;
 
 /// The own addresses of a node.
 #[derive(Debug)]
-pub(crate) enum Own {
+pub(crate) enum OwnAddresses {
     /// Nobody can call the node.
     None,
     /// The program has named the address, or the node listens on exactly this one.
@@ -17,22 +17,22 @@ pub(crate) enum Own {
     Learned { port: u16, ips: Vec<IpAddr> },
 }
 
-impl Own {
+impl OwnAddresses {
     pub(crate) fn new(listens_on: Option<SocketAddr>, advertised: Option<SocketAddr>) -> Self {
         match (advertised, listens_on) {
-            (Some(address), _) => Own::Fixed(address),
-            (None, None) => Own::None,
+            (Some(address), _) => OwnAddresses::Fixed(address),
+            (None, None) => OwnAddresses::None,
             (None, Some(address)) if address.ip().is_unspecified() => {
-                Own::Learned { port: address.port(), ips: Vec::new() }
+                OwnAddresses::Learned { port: address.port(), ips: Vec::new() }
             }
-            (None, Some(address)) => Own::Fixed(address),
+            (None, Some(address)) => OwnAddresses::Fixed(address),
         }
     }
 
     /// Learn from a connection: this is its address at this node's end. Returns whether the list of
     /// addresses has changed.
     pub(crate) fn learn(&mut self, ip: IpAddr) -> bool {
-        let Own::Learned { ips, .. } = self else { return false };
+        let OwnAddresses::Learned { ips, .. } = self else { return false };
         let ip = ip.to_canonical();
         if ips.contains(&ip) || ip.is_loopback() && !ips.is_empty() {
             return false;
@@ -47,9 +47,11 @@ impl Own {
     /// The addresses, the best one first.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         match self {
-            Own::None => Vec::new(),
-            Own::Fixed(address) => vec![*address],
-            Own::Learned { port, ips } => ips.iter().map(|ip| (*ip, *port).into()).collect(),
+            OwnAddresses::None => Vec::new(),
+            OwnAddresses::Fixed(address) => vec![*address],
+            OwnAddresses::Learned { port, ips } => {
+                ips.iter().map(|ip| (*ip, *port).into()).collect()
+            }
         }
     }
 }
@@ -61,8 +63,10 @@ mod tests {
     #[test]
     fn a_node_learns_its_addresses_from_its_connections() {
         let ip = |text: &str| text.parse::<IpAddr>().expect("an address");
-        let mut own = Own::new(Some("[::]:7527".parse().expect("an address")), None);
-        let texts = |own: &Own| own.addresses().iter().map(ToString::to_string).collect::<Vec<_>>();
+        let mut own = OwnAddresses::new(Some("[::]:7527".parse().expect("an address")), None);
+        let texts = |own: &OwnAddresses| {
+            own.addresses().iter().map(ToString::to_string).collect::<Vec<_>>()
+        };
         assert!(own.learn(ip("127.0.0.1")));
         assert_eq!(texts(&own), ["127.0.0.1:7527"]);
         assert!(own.learn(ip("::ffff:10.0.0.7")) && !own.learn(ip("10.0.0.7")));

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use plasmid::{Config, Error, Exchange, Host, Mode, Rounds, Stream, WaitSeen};
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn host(id: &str) -> Host {
     Host::new(id, Config::default()).expect("a host")
@@ -183,12 +183,12 @@ fn a_waiting_thread_wakes_up() {
     let (a, b) = (&host("a"), &host("b"));
     let version = a.set("k", "v").expect("room");
     let news = a.news().expect("a pipe");
-    assert_eq!(news.wait(Some(PATIENCE)), Ok(true));
+    assert_eq!(news.wait(Some(TIMEOUT)), Ok(true));
     thread::scope(|scope| {
         let waits = [None, Some(version)];
-        let waits = waits.map(|version| scope.spawn(move || a.wait_seen(version, None, PATIENCE)));
+        let waits = waits.map(|version| scope.spawn(move || a.wait_seen(version, None, TIMEOUT)));
         // A program that carries the messages learns that somebody waits.
-        assert_eq!(news.wait(Some(PATIENCE)), Ok(true));
+        assert_eq!(news.wait(Some(TIMEOUT)), Ok(true));
         let mut connection = Connection::new(a, b, Mode::PushPull);
         while !waits.iter().all(|wait| wait.is_finished()) {
             connection.gossip();
@@ -197,8 +197,8 @@ fn a_waiting_thread_wakes_up() {
             assert_eq!(wait.join().expect("no panic"), Ok(()));
         }
 
-        let wait = scope.spawn(|| a.wait_seen(None, None, PATIENCE));
-        assert_eq!(news.wait(Some(PATIENCE)), Ok(true));
+        let wait = scope.spawn(|| a.wait_seen(None, None, TIMEOUT));
+        assert_eq!(news.wait(Some(TIMEOUT)), Ok(true));
         a.close().expect("a host");
         assert_eq!(wait.join().expect("no panic"), Err(Error::Closed));
     });

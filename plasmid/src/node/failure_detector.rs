@@ -11,27 +11,27 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::MemberState;
 
-use crate::node::card::{Card, Lost};
+use crate::node::card::{Card, LostMember};
 
 /// A member counts as failed when this many nodes have lost it.
-const WITNESSES: usize = 2;
+const REQUIRED_WITNESSES: usize = 2;
 
 /// A member whose calls were not answered so often in a row is lost. If the system refuses the
 /// connection, once is enough, because only a process that has ended does that.
-const MISSES: u32 = 2;
+const REQUIRED_MISSES: u32 = 2;
 
 /// A node waits up to this time before it names a lost member. Most nodes then see that others have
 /// done so already.
-const MAX_DELAY: Duration = Duration::from_millis(200);
+const MAX_REPORT_DELAY: Duration = Duration::from_millis(200);
 
 /// If others have named the member already, the node looks again after this time.
-const LOOK_AGAIN: Duration = Duration::from_secs(1);
+const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A member can be alive although this node cannot call it: it has written something since then, or
 /// has called this node. Then the node ignores its silence for this time, and calls it again. Each
 /// further pause is four times as long, up to the last one.
-const FIRST_DOUBT: Duration = Duration::from_secs(1);
-const LAST_DOUBT: Duration = Duration::from_secs(64);
+const MIN_GRACE: Duration = Duration::from_secs(1);
+const MAX_GRACE: Duration = Duration::from_secs(64);
 
 /// A member of which nobody has heard for this time, plus a second for each member, has failed,
 /// even if no node has ever called it. News about living members takes less time.
@@ -39,7 +39,7 @@ const MAX_SILENCE: Duration = Duration::from_secs(60);
 
 /// Everything that a host knows about the life of a member.
 #[derive(Clone, Debug)]
-pub(crate) struct Sight<'a> {
+pub(crate) struct MemberInfo<'a> {
     pub(crate) id: &'a [u8],
     pub(crate) card: Cow<'a, Card>,
     /// The generation and the version of the last update that this host knows.
@@ -52,19 +52,19 @@ pub(crate) struct Sight<'a> {
 }
 
 /// The number of nodes that have lost each member.
-pub(crate) fn witnesses<'a>(members: &[Sight<'a>]) -> BTreeMap<&'a [u8], usize> {
-    let mut lines: BTreeMap<&[u8], Vec<(u64, u64)>> = BTreeMap::new();
+pub(crate) fn count_witnesses<'a>(members: &[MemberInfo<'a>]) -> BTreeMap<&'a [u8], usize> {
+    let mut reports: BTreeMap<&[u8], Vec<(u64, u64)>> = BTreeMap::new();
     for witness in members.iter().filter(|member| !member.card.is_stopped) {
         for lost in witness.card.lost.iter().filter(|lost| lost.id != witness.id) {
-            lines.entry(&lost.id).or_default().push(lost.last);
+            reports.entry(&lost.id).or_default().push(lost.last);
         }
     }
-    if lines.is_empty() {
+    if reports.is_empty() {
         return BTreeMap::new();
     }
-    let count = |member: &Sight<'a>| {
+    let count = |member: &MemberInfo<'a>| {
         // Otherwise the member was alive later, or this host has not caught up yet.
-        let valid = lines.get(member.id)?.iter().filter(|last| **last == member.last);
+        let valid = reports.get(member.id)?.iter().filter(|last| **last == member.last);
         Some((member.id, valid.count())).filter(|(_, count)| *count > 0)
     };
     members.iter().filter_map(count).collect()
@@ -72,25 +72,25 @@ pub(crate) fn witnesses<'a>(members: &[Sight<'a>]) -> BTreeMap<&'a [u8], usize> 
 
 /// Decide for each member whether it is alive. `witnesses` is the number of nodes that have lost
 /// each one, and `own` is the id of this node.
-pub(crate) fn judge(
-    members: &[Sight<'_>],
+pub(crate) fn member_states(
+    members: &[MemberInfo<'_>],
     witnesses: &BTreeMap<&[u8], usize>,
     own: &[u8],
 ) -> Vec<MemberState> {
     // The members that this node has lost itself cannot be witnesses.
     let lost = members.iter().filter(|member| member.id == own).flat_map(|own| &own.card.lost);
     let lost: BTreeSet<&[u8]> = lost.map(|lost| &*lost.id).collect();
-    let is_possible = |member: &Sight<'_>| {
+    let can_witness = |member: &MemberInfo<'_>| {
         let is_gone = matches!(member.state, MemberState::Failed | MemberState::Stopped);
         !is_gone && !member.card.is_stopped && !lost.contains(member.id)
     };
-    let possible = members.iter().filter(|member| is_possible(member)).count();
+    let possible = members.iter().filter(|member| can_witness(member)).count();
     let max_silence = MAX_SILENCE + Duration::from_secs(members.len() as u64);
-    let state = |member: &Sight<'_>| {
+    let state = |member: &MemberInfo<'_>| {
         let count = witnesses.get(member.id).copied().unwrap_or(0);
         let is_silent = member.silent_for.is_some_and(|time| time > max_silence);
         // The member itself is no witness.
-        let needed = WITNESSES.min(possible - usize::from(is_possible(member))).max(1);
+        let needed = REQUIRED_WITNESSES.min(possible - usize::from(can_witness(member))).max(1);
         match count {
             _ if member.card.is_stopped => MemberState::Stopped,
             count if count >= needed || is_silent => MemberState::Failed,
@@ -103,117 +103,124 @@ pub(crate) fn judge(
 
 /// The calls of this node that have failed.
 #[derive(Debug, Default)]
-pub(crate) struct Losses {
-    losses: BTreeMap<Vec<u8>, Loss>,
+pub(crate) struct FailureDetector {
+    suspicions: BTreeMap<Vec<u8>, Suspicion>,
 }
 
 #[derive(Debug, Default)]
-struct Loss {
+struct Suspicion {
     misses: u32,
     /// The member's newest update that this node knew when the calls began to fail. A newer one
     /// shows that the member is alive.
     last: Option<(u64, u64)>,
     /// The node names the member from this time on.
-    named_at: Duration,
-    is_named: bool,
+    report_at: Duration,
+    is_reported: bool,
     /// The member is alive, so the node does not call it before this time.
-    doubted_until: Option<Duration>,
-    doubt: Duration,
+    grace_until: Option<Duration>,
+    grace: Duration,
 }
 
-impl Loss {
+impl Suspicion {
     /// The member is alive, so only the way from this node to it can be broken.
-    fn doubt(&mut self, now: Duration) {
-        if self.doubted_until.is_none() {
-            let doubt = (4 * self.doubt).clamp(FIRST_DOUBT, LAST_DOUBT);
-            *self = Loss { doubted_until: Some(now + doubt), doubt, ..Loss::default() };
+    fn start_grace(&mut self, now: Duration) {
+        if self.grace_until.is_none() {
+            let grace = (4 * self.grace).clamp(MIN_GRACE, MAX_GRACE);
+            *self = Suspicion { grace_until: Some(now + grace), grace, ..Suspicion::default() };
         }
     }
 }
 
-impl Losses {
+impl FailureDetector {
     /// A member has answered.
-    pub(crate) fn answered(&mut self, id: &[u8]) {
-        self.losses.remove(id);
+    pub(crate) fn on_answered(&mut self, id: &[u8]) {
+        self.suspicions.remove(id);
     }
 
     /// A member has called this node.
-    pub(crate) fn heard(&mut self, id: &[u8], now: Duration) {
-        if let Some(loss) = self.losses.get_mut(id) {
-            loss.doubt(now);
+    pub(crate) fn on_alive(&mut self, id: &[u8], now: Duration) {
+        if let Some(suspicion) = self.suspicions.get_mut(id) {
+            suspicion.start_grace(now);
         }
     }
 
     /// A member that used to answer has not done so. `is_refused`: the system has refused the
     /// connection. Returns whether that is enough. Otherwise, the node must call the member again.
-    pub(crate) fn missed(
+    pub(crate) fn on_missed(
         &mut self,
         id: &[u8],
         is_refused: bool,
         now: Duration,
         rng: &mut Rng,
     ) -> bool {
-        let loss = self.losses.entry(id.to_vec()).or_default();
-        if loss.misses == 0 {
-            loss.named_at = now + MAX_DELAY.mul_f64(rng.f64());
+        let suspicion = self.suspicions.entry(id.to_vec()).or_default();
+        if suspicion.misses == 0 {
+            suspicion.report_at = now + MAX_REPORT_DELAY.mul_f64(rng.f64());
         }
-        if loss.doubted_until.is_none() {
-            loss.misses = if is_refused { MISSES } else { loss.misses.saturating_add(1) };
+        if suspicion.grace_until.is_none() {
+            suspicion.misses =
+                if is_refused { REQUIRED_MISSES } else { suspicion.misses.saturating_add(1) };
         }
-        loss.doubted_until.is_some() || loss.misses >= MISSES
+        suspicion.grace_until.is_some() || suspicion.misses >= REQUIRED_MISSES
     }
 
     /// Others cannot reach a member either, so its silence counts from now on.
-    pub(crate) fn expect(&mut self, id: &[u8]) {
-        if let Some(loss) = self.losses.get_mut(id) {
-            loss.doubted_until = None;
+    pub(crate) fn cancel_grace(&mut self, id: &[u8]) {
+        if let Some(suspicion) = self.suspicions.get_mut(id) {
+            suspicion.grace_until = None;
         }
     }
 
     /// The time at which the next member must be named, or called again.
     pub(crate) fn next_at(&self) -> Option<Duration> {
-        let named_at = |loss: &Loss| (loss.misses >= MISSES).then_some(loss.named_at);
-        let open = self.losses.values().filter(|loss| !loss.is_named);
-        open.filter_map(|loss| loss.doubted_until.or_else(|| named_at(loss))).min()
+        let report_at = |suspicion: &Suspicion| {
+            (suspicion.misses >= REQUIRED_MISSES).then_some(suspicion.report_at)
+        };
+        let open = self.suspicions.values().filter(|suspicion| !suspicion.is_reported);
+        open.filter_map(|suspicion| suspicion.grace_until.or_else(|| report_at(suspicion))).min()
     }
 
     /// The lines for the card of this node. Returns the members that the node must call again, too.
-    pub(crate) fn lines(
+    pub(crate) fn update(
         &mut self,
-        members: &[Sight<'_>],
+        members: &[MemberInfo<'_>],
         witnesses: &BTreeMap<&[u8], usize>,
         now: Duration,
-    ) -> (Vec<Lost>, Vec<Vec<u8>>) {
-        if self.losses.is_empty() {
+    ) -> (Vec<LostMember>, Vec<Vec<u8>>) {
+        if self.suspicions.is_empty() {
             return Default::default();
         }
-        let known: BTreeMap<&[u8], &Sight<'_>> =
+        let known: BTreeMap<&[u8], &MemberInfo<'_>> =
             members.iter().map(|member| (member.id, member)).collect();
-        let (mut lines, mut called) = (Vec::new(), Vec::new());
-        self.losses.retain(|id, loss| {
+        let (mut reports, mut to_probe) = (Vec::new(), Vec::new());
+        self.suspicions.retain(|id, suspicion| {
             let Some(member) = known.get(&**id).filter(|member| !member.card.is_stopped) else {
                 return false;
             };
-            let last = *loss.last.get_or_insert(member.last);
-            if loss.doubted_until.is_some_and(|end| now < end) {
+            let last = *suspicion.last.get_or_insert(member.last);
+            if suspicion.grace_until.is_some_and(|end| now < end) {
                 return true;
             }
             if last < member.last {
-                loss.doubted_until = None;
-                loss.doubt(now);
-            } else if loss.doubted_until.take().is_some() {
-                called.push(id.clone());
-            } else if !loss.is_named && loss.misses >= MISSES && loss.named_at <= now {
-                loss.is_named = witnesses.get(&**id).is_none_or(|count| *count < WITNESSES);
+                suspicion.grace_until = None;
+                suspicion.start_grace(now);
+            } else if suspicion.grace_until.take().is_some() {
+                to_probe.push(id.clone());
+            } else if !suspicion.is_reported
+                && suspicion.misses >= REQUIRED_MISSES
+                && suspicion.report_at <= now
+            {
+                suspicion.is_reported =
+                    witnesses.get(&**id).is_none_or(|count| *count < REQUIRED_WITNESSES);
                 // If others have named the member already, they can still take it back.
-                loss.named_at = now + LOOK_AGAIN;
+                suspicion.report_at = now + RECHECK_INTERVAL;
             }
-            if loss.is_named {
-                lines.push(Lost { id: id.clone(), last });
+            if suspicion.is_reported {
+                reports.push(LostMember { id: id.clone(), last });
             }
             true
         });
-        (lines, called)
+        (reports, to_probe)
     }
 }
 
@@ -221,15 +228,19 @@ impl Losses {
 mod tests {
     use super::*;
 
-    fn member<'a>(id: &'a str, lost: &[(&str, u64)]) -> Sight<'a> {
-        let lost = lost.iter().map(|(id, version)| Lost { id: (*id).into(), last: (1, *version) });
+    fn member<'a>(id: &'a str, lost: &[(&str, u64)]) -> MemberInfo<'a> {
+        let lost =
+            lost.iter().map(|(id, version)| LostMember { id: (*id).into(), last: (1, *version) });
         let card = Cow::Owned(Card { lost: lost.collect(), ..Card::default() });
         let (silent_for, state) = (None, MemberState::Alive);
-        Sight { id: id.as_bytes(), card, last: (1, 5), silent_for, state }
+        MemberInfo { id: id.as_bytes(), card, last: (1, 5), silent_for, state }
     }
 
-    fn names(members: &[Sight<'_>]) -> Vec<&'static str> {
-        judge(members, &witnesses(members), b"a").into_iter().map(MemberState::name).collect()
+    fn names(members: &[MemberInfo<'_>]) -> Vec<&'static str> {
+        member_states(members, &count_witnesses(members), b"a")
+            .into_iter()
+            .map(MemberState::name)
+            .collect()
     }
 
     #[test]
@@ -275,52 +286,56 @@ mod tests {
 
     #[test]
     fn a_node_names_a_member_after_two_misses_or_a_refusal() {
-        let (mut losses, mut rng) = (Losses::default(), Rng::with_seed(1));
+        let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let members = [member("a", &[]), member("b", &[]), member("c", &[])];
-        let lost =
-            |losses: &mut Losses, now| losses.lines(&members, &witnesses(&members), now).0.len();
-        losses.missed(b"b", false, Duration::ZERO, &mut rng);
-        assert_eq!(lost(&mut losses, MAX_DELAY), 0);
-        losses.missed(b"b", false, Duration::ZERO, &mut rng);
-        assert_eq!(lost(&mut losses, MAX_DELAY), 1);
-        losses.missed(b"c", true, MAX_DELAY, &mut rng);
-        assert_eq!(lost(&mut losses, MAX_DELAY), 1);
-        assert_eq!(lost(&mut losses, 2 * MAX_DELAY), 2);
-        losses.answered(b"b");
-        assert_eq!(lost(&mut losses, 2 * MAX_DELAY), 1);
+        let lost = |detector: &mut FailureDetector, now| {
+            detector.update(&members, &count_witnesses(&members), now).0.len()
+        };
+        detector.on_missed(b"b", false, Duration::ZERO, &mut rng);
+        assert_eq!(lost(&mut detector, MAX_REPORT_DELAY), 0);
+        detector.on_missed(b"b", false, Duration::ZERO, &mut rng);
+        assert_eq!(lost(&mut detector, MAX_REPORT_DELAY), 1);
+        detector.on_missed(b"c", true, MAX_REPORT_DELAY, &mut rng);
+        assert_eq!(lost(&mut detector, MAX_REPORT_DELAY), 1);
+        assert_eq!(lost(&mut detector, 2 * MAX_REPORT_DELAY), 2);
+        detector.on_answered(b"b");
+        assert_eq!(lost(&mut detector, 2 * MAX_REPORT_DELAY), 1);
     }
 
     #[test]
     fn a_node_waits_before_it_doubts_again_that_a_living_member_is_alive() {
-        let (mut losses, mut rng) = (Losses::default(), Rng::with_seed(1));
+        let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let mut members = [member("a", &[]), member("b", &[]), member("c", &[])];
-        losses.missed(b"c", true, Duration::ZERO, &mut rng);
-        assert_eq!(losses.lines(&members, &BTreeMap::new(), MAX_DELAY).0.len(), 1);
-        let mut now = MAX_DELAY;
-        for (version, doubt) in [(6, FIRST_DOUBT), (7, 4 * FIRST_DOUBT)] {
+        detector.on_missed(b"c", true, Duration::ZERO, &mut rng);
+        assert_eq!(detector.update(&members, &BTreeMap::new(), MAX_REPORT_DELAY).0.len(), 1);
+        let mut now = MAX_REPORT_DELAY;
+        for (version, grace) in [(6, MIN_GRACE), (7, 4 * MIN_GRACE)] {
             members[2].last = (1, version);
-            assert_eq!(losses.lines(&members, &BTreeMap::new(), now), (vec![], vec![]));
-            losses.missed(b"c", true, now, &mut rng);
-            now += doubt;
-            assert_eq!(losses.next_at(), Some(now));
-            let called = vec![b"c".to_vec()];
-            assert_eq!(losses.lines(&members, &BTreeMap::new(), now), (vec![], called));
+            assert_eq!(detector.update(&members, &BTreeMap::new(), now), (vec![], vec![]));
+            detector.on_missed(b"c", true, now, &mut rng);
+            now += grace;
+            assert_eq!(detector.next_at(), Some(now));
+            let to_probe = vec![b"c".to_vec()];
+            assert_eq!(detector.update(&members, &BTreeMap::new(), now), (vec![], to_probe));
         }
-        losses.missed(b"c", true, now, &mut rng);
-        assert_eq!(losses.lines(&members, &BTreeMap::new(), now + MAX_DELAY).0.len(), 1);
+        detector.on_missed(b"c", true, now, &mut rng);
+        assert_eq!(detector.update(&members, &BTreeMap::new(), now + MAX_REPORT_DELAY).0.len(), 1);
     }
 
     #[test]
     fn a_node_does_not_repeat_what_two_others_have_said() {
-        let (mut losses, mut rng) = (Losses::default(), Rng::with_seed(1));
+        let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let members = [
             member("a", &[("d", 5)]),
             member("b", &[("d", 5)]),
             member("c", &[]),
             member("d", &[]),
         ];
-        losses.missed(b"d", true, Duration::ZERO, &mut rng);
-        assert_eq!(losses.lines(&members, &witnesses(&members), MAX_DELAY), (vec![], vec![]));
-        assert_eq!(losses.next_at(), Some(MAX_DELAY + LOOK_AGAIN));
+        detector.on_missed(b"d", true, Duration::ZERO, &mut rng);
+        assert_eq!(
+            detector.update(&members, &count_witnesses(&members), MAX_REPORT_DELAY),
+            (vec![], vec![])
+        );
+        assert_eq!(detector.next_at(), Some(MAX_REPORT_DELAY + RECHECK_INTERVAL));
     }
 }

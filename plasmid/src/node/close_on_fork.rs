@@ -24,26 +24,26 @@ static NEXT: AtomicUsize = AtomicUsize::new(0);
 /// An open socket that children close. Drop this before the socket is closed: afterwards, the
 /// number can belong to another file.
 #[derive(Debug)]
-pub(crate) struct Inherited {
-    place: Option<usize>,
+pub(crate) struct CloseOnFork {
+    slot: Option<usize>,
 }
 
-impl Inherited {
+impl CloseOnFork {
     pub(crate) fn new(socket: &impl AsRawFd) -> Self {
         let (socket, start) = (socket.as_raw_fd(), NEXT.fetch_add(1, Ordering::Relaxed));
-        let mut places = (0..MAX_SOCKETS).map(|at| (start + at) % MAX_SOCKETS);
+        let mut slots = (0..MAX_SOCKETS).map(|at| (start + at) % MAX_SOCKETS);
         let take = |at: &usize| {
-            let place = &SOCKETS[*at];
-            place.compare_exchange(FREE, socket + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
+            let slot = &SOCKETS[*at];
+            slot.compare_exchange(FREE, socket + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
         };
-        Inherited { place: places.find(take) }
+        CloseOnFork { slot: slots.find(take) }
     }
 }
 
-impl Drop for Inherited {
+impl Drop for CloseOnFork {
     fn drop(&mut self) {
-        if let Some(place) = self.place {
-            SOCKETS[place].store(FREE, Ordering::Release);
+        if let Some(slot) = self.slot {
+            SOCKETS[slot].store(FREE, Ordering::Release);
         }
     }
 }
@@ -51,8 +51,8 @@ impl Drop for Inherited {
 /// Close the sockets of the parent's nodes. Only the child of a fork calls this. The threads that
 /// used these sockets do not exist there.
 pub(crate) fn close_all() {
-    for place in &SOCKETS {
-        let number = place.swap(FREE, Ordering::AcqRel);
+    for slot in &SOCKETS {
+        let number = slot.swap(FREE, Ordering::AcqRel);
         if number != FREE {
             let socket: RawFd = number - 1;
             // A child can do nothing about an error.

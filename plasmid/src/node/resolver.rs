@@ -13,18 +13,18 @@ use crate::node::seeds::Seed;
 
 /// The pause after the first lookup of a node that is alone. Each further pause is twice as long,
 /// up to the last one.
-const FIRST_PAUSE: Duration = Duration::from_secs(1);
-const LAST_PAUSE: Duration = Duration::from_secs(30);
+const MIN_BACKOFF: Duration = Duration::from_secs(1);
+const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
 /// The pause of a node that is in contact with its cluster.
-const PAUSE: Duration = Duration::from_secs(60);
+const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The addresses of each seed, or the reason why it has none.
-pub(crate) type Found = Vec<(Seed, Result<Vec<SocketAddr>, String>)>;
+pub(crate) type LookupResults = Vec<(Seed, Result<Vec<SocketAddr>, String>)>;
 
 /// The answer of a lookup.
 #[derive(Debug, Default)]
-pub(crate) struct Answer {
+pub(crate) struct Resolution {
     /// The addresses of all seeds.
     pub(crate) seeds: Vec<SocketAddr>,
     /// The seeds that have no address now, and the reason.
@@ -33,17 +33,17 @@ pub(crate) struct Answer {
 
 /// The lookups of a node.
 #[derive(Debug, Default)]
-pub(crate) struct Names {
+pub(crate) struct Resolver {
     seeds: Vec<Seed>,
-    running: Option<Receiver<Found>>,
-    looked_at: Option<Duration>,
+    running: Option<Receiver<LookupResults>>,
+    started_at: Option<Duration>,
     /// The number of lookups since the last new seed.
     lookups: u32,
     /// The addresses that were found last. They stay when a later lookup fails.
-    known: BTreeMap<String, Vec<SocketAddr>>,
+    cache: BTreeMap<String, Vec<SocketAddr>>,
 }
 
-impl Names {
+impl Resolver {
     /// Add seeds. They are looked up at once.
     pub(crate) fn add(&mut self, seeds: impl IntoIterator<Item = Seed>) {
         for seed in seeds {
@@ -51,28 +51,28 @@ impl Names {
                 self.seeds.push(seed);
             }
         }
-        (self.looked_at, self.lookups) = (None, 0);
+        (self.started_at, self.lookups) = (None, 0);
     }
 
     /// The time of the next lookup. `None`: there is nothing to look up.
     pub(crate) fn next_at(&self, is_alone: bool) -> Option<Duration> {
         let is_needed = !self.seeds.is_empty() && self.running.is_none();
         let pause = if is_alone {
-            LAST_PAUSE.min(FIRST_PAUSE * (1 << self.lookups.saturating_sub(1).min(5)))
+            MAX_BACKOFF.min(MIN_BACKOFF * (1 << self.lookups.saturating_sub(1).min(5)))
         } else {
-            PAUSE
+            REFRESH_INTERVAL
         };
-        is_needed.then(|| self.looked_at.map_or(Duration::ZERO, |at| at + pause))
+        is_needed.then(|| self.started_at.map_or(Duration::ZERO, |at| at + pause))
     }
 
     /// Whether every seed was looked up once.
-    pub(crate) fn has_looked(&self) -> bool {
-        self.running.is_none() && (self.seeds.is_empty() || self.looked_at.is_some())
+    pub(crate) fn has_resolved(&self) -> bool {
+        self.running.is_none() && (self.seeds.is_empty() || self.started_at.is_some())
     }
 
     /// Begin a lookup. `done` runs when the answer is there.
-    pub(crate) fn begin(&mut self, now: Duration, done: impl FnOnce() + Send + 'static) {
-        self.looked_at = Some(now);
+    pub(crate) fn start(&mut self, now: Duration, done: impl FnOnce() + Send + 'static) {
+        self.started_at = Some(now);
         self.lookups = self.lookups.saturating_add(1);
         let (seeds, (sender, receiver)) = (self.seeds.clone(), channel());
         let look_up = move || {
@@ -90,7 +90,7 @@ impl Names {
     }
 
     /// The answer of the running lookup, if it is there.
-    pub(crate) fn take(&mut self) -> Option<Answer> {
+    pub(crate) fn take(&mut self) -> Option<Resolution> {
         let found = match self.running.as_ref()?.try_recv() {
             Ok(found) => found,
             Err(TryRecvError::Empty) => return None,
@@ -100,11 +100,11 @@ impl Names {
         let mut missing = Vec::new();
         for (seed, addresses) in found {
             match addresses {
-                Ok(addresses) => drop(self.known.insert(seed.to_string(), addresses)),
+                Ok(addresses) => drop(self.cache.insert(seed.to_string(), addresses)),
                 Err(reason) => missing.push((seed, reason)),
             }
         }
-        let seeds = self.seeds.iter().filter_map(|seed| self.known.get(&seed.to_string()));
-        Some(Answer { seeds: seeds.flatten().copied().collect(), missing })
+        let seeds = self.seeds.iter().filter_map(|seed| self.cache.get(&seed.to_string()));
+        Some(Resolution { seeds: seeds.flatten().copied().collect(), missing })
     }
 }

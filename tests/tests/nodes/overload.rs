@@ -7,7 +7,7 @@ use fastrand::Rng;
 use nix::sys::signal::Signal;
 use plasmid_tests::seeds::number;
 
-use crate::cluster::{Cluster, assert_none_failed, fault};
+use crate::cluster::{Cluster, assert_none_failed, fault_duration};
 
 const NODES: usize = 50;
 /// The number of nodes that stop for one to twelve seconds, again and again.
@@ -20,21 +20,21 @@ const WAIT: Duration = Duration::from_millis(95);
 
 #[test]
 fn healthy_nodes_never_call_each_other_failed() {
-    let Some(fault) = fault() else { return };
+    let Some(fault) = fault_duration() else { return };
     let mut cluster = Cluster::new("busy");
     for number in 0..NODES {
         cluster.start(&format!("node-{number:02}"), &[]);
     }
     cluster.write();
-    cluster.wait_whole();
+    cluster.wait_converged();
 
     let (stopping, others) = cluster.processes.split_at_mut(STOPPING);
     let (slow, healthy) = others.split_at_mut(SLOW);
     let mut rng = Rng::with_seed(number("SEED", 1));
-    let begin = Instant::now();
+    let start = Instant::now();
     // Whether each of them is stopped, and until when it stays like that.
-    let mut stops = [(false, begin); STOPPING];
-    while begin.elapsed() < 3 * fault {
+    let mut stops = [(false, start); STOPPING];
+    while start.elapsed() < 3 * fault {
         slow.iter().for_each(|process| process.signal(Signal::SIGCONT));
         thread::sleep(RUN);
         slow.iter().for_each(|process| process.signal(Signal::SIGSTOP));
@@ -53,5 +53,5 @@ fn healthy_nodes_never_call_each_other_failed() {
 
     assert_none_failed(healthy);
     cluster.write();
-    cluster.wait_whole();
+    cluster.wait_converged();
 }

@@ -12,8 +12,8 @@ use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::shared::Shared;
-use crate::node::upkeep::gossip_on;
+use crate::node::control::Control;
+use crate::node::maintenance::ignore_nonfatal;
 
 /// The host's clock is set so often. New addresses are stored then, too.
 const TICK_EVERY: Duration = Duration::from_secs(1);
@@ -41,16 +41,16 @@ fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
 }
 
 /// Do the regular work that can wait for the disk, until the node is closed.
-pub(crate) fn keep(host: &Host, shared: &Shared, path: Option<&Path>) -> Result<(), Error> {
+pub(crate) fn keep(host: &Host, control: &Control, path: Option<&Path>) -> Result<(), Error> {
     let mut stored = path.map(read).unwrap_or_default();
     loop {
-        let is_closing = shared.sleep(TICK_EVERY);
-        let known = shared.known();
+        let is_closing = control.sleep(TICK_EVERY);
+        let known = control.member_addresses();
         if let Some(path) = path.filter(|_| known != stored && !known.is_empty()) {
             match write(path, &known) {
                 Ok(()) => stored = known,
                 Err(error) => {
-                    shared.add_event(format!("cannot write {}: {error}", path.display()));
+                    control.add_event(format!("cannot write {}: {error}", path.display()));
                 }
             }
         }
@@ -59,8 +59,8 @@ pub(crate) fn keep(host: &Host, shared: &Shared, path: Option<&Path>) -> Result<
         }
         if let Err(error) = host.tick() {
             // Without its file, the host still gossips.
-            shared.add_event(error.to_string());
-            gossip_on(Err(error))?;
+            control.add_event(error.to_string());
+            ignore_nonfatal(Err(error))?;
         }
     }
 }

@@ -7,18 +7,18 @@ use std::time::{Duration, Instant};
 
 use crate::error::Error;
 use crate::news::News;
-use crate::node::callers::Callers;
 use crate::node::events::{Event, Events};
-use crate::node::members::Published;
+use crate::node::members::OwnCard;
+use crate::node::refusal_log::RefusalLog;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
 /// The part of a node that its thread shares with the threads of the program.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct Control {
     /// Wakes the thread of the node.
     pub(crate) news: News,
-    pub(crate) published: Published,
+    pub(crate) own_card: OwnCard,
     state: Mutex<State>,
     changed: Condvar,
 }
@@ -29,32 +29,32 @@ struct State {
     /// A round with another host was complete.
     has_joined: bool,
     /// The node has looked everywhere for its cluster.
-    has_looked: bool,
+    is_discovery_done: bool,
     /// The error that has ended the node's thread.
     failure: Option<Error>,
     /// Seeds that the program has added, and that the thread has not taken yet.
-    joined: Vec<Seed>,
+    new_seeds: Vec<Seed>,
     /// The reason why each seed has not answered.
     problems: BTreeMap<String, String>,
-    callers: Callers,
+    refusals: RefusalLog,
     events: Events,
     /// The addresses of all members, for the file.
-    known: Vec<SocketAddr>,
+    member_addresses: Vec<SocketAddr>,
     stats: Stats,
 }
 
 impl State {
     fn all_problems(&self) -> Vec<String> {
-        let problems = self.problems.values().map(String::as_str).chain(self.callers.problems());
+        let problems = self.problems.values().map(String::as_str).chain(self.refusals.problems());
         problems.map(str::to_owned).collect()
     }
 }
 
-impl Shared {
+impl Control {
     pub(crate) fn new(news: News) -> Self {
-        Shared {
+        Control {
             news,
-            published: Published::default(),
+            own_card: OwnCard::default(),
             state: Mutex::default(),
             changed: Condvar::new(),
         }
@@ -69,7 +69,7 @@ impl Shared {
     pub(crate) fn close(&self) {
         self.state().is_closing = true;
         self.changed.notify_all();
-        self.news.ring();
+        self.news.wake();
     }
 
     pub(crate) fn is_closing(&self) -> bool {
@@ -93,18 +93,18 @@ impl Shared {
     }
 
     /// Add seeds that the program has named.
-    pub(crate) fn join(&self, seeds: Vec<Seed>) {
-        self.state().joined.extend(seeds);
-        self.news.ring();
+    pub(crate) fn add_seeds(&self, seeds: Vec<Seed>) {
+        self.state().new_seeds.extend(seeds);
+        self.news.wake();
     }
 
     /// The seeds that the program has added since the last call.
-    pub(crate) fn take_joined(&self) -> Vec<Seed> {
-        std::mem::take(&mut self.state().joined)
+    pub(crate) fn take_new_seeds(&self) -> Vec<Seed> {
+        std::mem::take(&mut self.state().new_seeds)
     }
 
     /// A round with another host is complete.
-    pub(crate) fn met(&self) {
+    pub(crate) fn note_round(&self) {
         let mut state = self.state();
         state.stats.rounds += 1;
         if !std::mem::replace(&mut state.has_joined, true) {
@@ -114,7 +114,7 @@ impl Shared {
     }
 
     /// Count the bytes that a connection has received and sent.
-    pub(crate) fn count(&self, before: (u64, u64), after: (u64, u64)) {
+    pub(crate) fn add_traffic(&self, before: (u64, u64), after: (u64, u64)) {
         let stats = &mut self.state().stats;
         stats.bytes_in += after.0 - before.0;
         stats.bytes_out += after.1 - before.1;
@@ -129,18 +129,21 @@ impl Shared {
     }
 
     /// The node has looked everywhere for its cluster.
-    pub(crate) fn note_looked(&self) {
+    pub(crate) fn note_discovery_done(&self) {
         let mut state = self.state();
-        if !std::mem::replace(&mut state.has_looked, true) {
+        if !std::mem::replace(&mut state.is_discovery_done, true) {
             drop(state);
             self.changed.notify_all();
         }
     }
 
     /// Wait until the node has looked everywhere for its cluster, but no longer than `timeout`.
-    pub(crate) fn wait_looked(&self, timeout: Duration) {
+    pub(crate) fn wait_discovery(&self, timeout: Duration) {
         let is_looking = |state: &mut State| {
-            !state.has_looked && !state.has_joined && !state.is_closing && state.failure.is_none()
+            !state.is_discovery_done
+                && !state.has_joined
+                && !state.is_closing
+                && state.failure.is_none()
         };
         drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
     }
@@ -192,9 +195,9 @@ impl Shared {
     }
 
     /// Record the reason why a host that has called this node was refused.
-    pub(crate) fn note_caller(&self, reason: plasmid_core::Error, text: String) {
+    pub(crate) fn note_refusal(&self, reason: plasmid_core::Error, text: String) {
         let mut state = self.state();
-        if let Some(text) = state.callers.refuse(reason, text) {
+        if let Some(text) = state.refusals.record(reason, text) {
             state.events.add(text);
             self.changed.notify_all();
         }
@@ -207,7 +210,7 @@ impl Shared {
     }
 
     /// Forget the problems of seeds that are not in the list any more, or have an address now.
-    pub(crate) fn keep_problems(&self, seeds: &[String]) {
+    pub(crate) fn retain_problems(&self, seeds: &[String]) {
         self.state().problems.retain(|seed, _| seeds.contains(seed));
     }
 
@@ -225,11 +228,11 @@ impl Shared {
         wait.unwrap_or_else(PoisonError::into_inner).0.events.after(after)
     }
 
-    pub(crate) fn known(&self) -> Vec<SocketAddr> {
-        self.state().known.clone()
+    pub(crate) fn member_addresses(&self) -> Vec<SocketAddr> {
+        self.state().member_addresses.clone()
     }
 
-    pub(crate) fn set_known(&self, known: Vec<SocketAddr>) {
-        self.state().known = known;
+    pub(crate) fn set_member_addresses(&self, member_addresses: Vec<SocketAddr>) {
+        self.state().member_addresses = member_addresses;
     }
 }

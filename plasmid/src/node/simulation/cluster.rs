@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::driver::ROUND_TIME;
+use crate::node::driver::ROUND_TIMEOUT;
 use crate::node::simulation::network::Network;
-use crate::node::simulation::process::{Life, Link, Opened, Process};
+use crate::node::simulation::process::{Connection, OpenConnection, Process, RunState};
 use crate::node::simulation::state::{Change, State};
 
 /// The first nodes are the seeds of all.
@@ -28,25 +28,25 @@ pub(super) enum Event {
     /// The process ends.
     End,
     /// The process with this number has tried to open a connection.
-    Connected(u64, SocketAddr, Result<Link, ErrorKind>),
+    Connected(u64, SocketAddr, Result<Connection, ErrorKind>),
     /// A message arrives from another node. If it gets lost, it comes again after this time.
-    Message(Link, Message, Duration),
+    Message(Connection, Message, Duration),
 }
 
 /// A message on a connection.
 #[derive(Clone, Debug)]
 pub(super) enum Message {
     /// The caller begins a round.
-    Call(State),
-    Answer(State),
+    Syn(State),
+    SynAck(State),
     /// The caller sends what the other end lacks.
-    Rest(State),
+    Ack(State),
     /// The other end is closed.
     Closed,
 }
 
 /// All nodes, and everything that is still to happen.
-pub(super) struct World {
+pub(super) struct Cluster {
     pub(super) now: Duration,
     pub(super) rng: Rng,
     pub(super) network: Network,
@@ -75,7 +75,7 @@ pub(super) fn node(id: &[u8]) -> usize {
     id.iter().fold(0, |number, byte| number << 8 | usize::from(*byte))
 }
 
-impl World {
+impl Cluster {
     /// Start some nodes at about the same time.
     pub(super) fn new(count: usize, seed: u64) -> Self {
         let mut rng = Rng::with_seed(seed);
@@ -83,11 +83,11 @@ impl World {
         let nothing: State = Rc::new(vec![0; count]);
         let idle = |_| {
             let mut node = Process::new(0, nothing.clone(), vec![], Duration::ZERO, Rng::new());
-            node.life = Life::Ended;
+            node.run_state = RunState::Exited;
             node
         };
         let nodes = (0..count).map(idle).collect();
-        let mut world = World {
+        let mut cluster = Cluster {
             now: Duration::ZERO,
             rng: rng.fork(),
             network,
@@ -102,23 +102,23 @@ impl World {
         };
         for at in 0..count {
             let start = Duration::from_millis(rng.u64(..100));
-            world.push(start, at, Event::Start);
+            cluster.schedule(start, at, Event::Start);
         }
-        world
+        cluster
     }
 
-    pub(super) fn number(&mut self) -> u64 {
+    pub(super) fn next_number(&mut self) -> u64 {
         self.last_number += 1;
         self.last_number
     }
 
-    pub(super) fn push(&mut self, after: Duration, node: usize, event: Event) {
-        let number = self.number();
+    pub(super) fn schedule(&mut self, after: Duration, node: usize, event: Event) {
+        let number = self.next_number();
         self.events.insert((self.now + after, number), (node, event));
     }
 
     /// Let time pass.
-    pub(super) fn pass(&mut self, time: Duration) {
+    pub(super) fn advance(&mut self, time: Duration) {
         let end = self.now + time;
         loop {
             let event = self.events.first_key_value().map(|((at, _), _)| *at);
@@ -130,27 +130,27 @@ impl World {
                 let Some((_, (at, event))) = self.events.pop_first() else { break };
                 let pause = self.nodes[at].paused_until.saturating_sub(next);
                 if self.nodes[at].is_running() && !pause.is_zero() {
-                    self.push(pause, at, event);
+                    self.schedule(pause, at, event);
                 } else {
                     self.handle(at, event);
-                    self.turn(at);
+                    self.step(at);
                 }
             } else if let Some((_, at)) = self.wakes.pop_first() {
                 self.nodes[at].wakes_at = Duration::MAX;
-                self.turn(at);
+                self.step(at);
             }
         }
         self.now = end;
     }
 
     /// Let time pass until `is_over`, but not longer than `time`. Returns whether `is_over`.
-    pub(super) fn run(&mut self, time: Duration, is_over: impl Fn(&World) -> bool) -> bool {
+    pub(super) fn run_until(&mut self, time: Duration, is_over: impl Fn(&Cluster) -> bool) -> bool {
         let end = self.now + time;
         while !is_over(self) {
             if self.now >= end {
                 return false;
             }
-            self.pass(Duration::from_millis(100));
+            self.advance(Duration::from_millis(100));
         }
         true
     }
@@ -159,32 +159,37 @@ impl World {
         let node = &mut self.nodes[at];
         match event {
             Event::Start => self.start(at),
-            Event::End => self.end(at, Life::Ended),
-            Event::Message(link, message, pause) => self.deliver(at, link, message, pause),
+            Event::End => self.end(at, RunState::Exited),
+            Event::Message(connection, message, pause) => {
+                self.deliver(at, connection, message, pause)
+            }
             _ if !node.is_running() => {}
             Event::Write => {
                 let change = self.write(at);
                 self.spreading.push((at, change, self.now, 1));
-                self.push(Duration::from_secs(1), at, Event::Write);
+                self.schedule(Duration::from_secs(1), at, Event::Write);
             }
             Event::Connected(process, ..) if process != node.number => {}
             Event::Connected(_, address, result) => {
                 let now = self.now - node.started_at;
                 match result {
-                    Ok(link) => {
-                        node.learn_address(link.ips[0], now);
-                        let deadline = self.now + ROUND_TIME;
-                        node.links.insert(link.id, Opened { link, deadline, has_answered: false });
-                        node.peers.opened(link.id, address, now);
+                    Ok(connection) => {
+                        node.learn_address(connection.ips[0], now);
+                        let deadline = self.now + ROUND_TIMEOUT;
+                        node.connections.insert(
+                            connection.id,
+                            OpenConnection { connection, deadline, has_answered: false },
+                        );
+                        node.peers.on_connected(connection.id, address, now);
                     }
-                    Err(error) => node.peers.unreachable(address, error, now),
+                    Err(error) => node.peers.on_connect_failed(address, error, now),
                 }
             }
         }
     }
 
     /// Do what the thread of a node does after each event.
-    fn turn(&mut self, at: usize) {
+    fn step(&mut self, at: usize) {
         if !self.nodes[at].is_running() {
             return;
         }
@@ -192,19 +197,21 @@ impl World {
             return self.wake(at, self.nodes[at].paused_until);
         }
         let (started_at, now) = (self.nodes[at].started_at, self.now);
-        if self.nodes[at].peers.follow_at() <= now - started_at {
-            self.follow(at);
+        if self.nodes[at].peers.scan_at() <= now - started_at {
+            self.scan_members(at);
         }
-        let late = self.nodes[at].links.values().filter(|link| link.deadline < now);
-        for id in late.map(|late| late.link.id).collect::<Vec<_>>() {
+        let late =
+            self.nodes[at].connections.values().filter(|connection| connection.deadline < now);
+        for id in late.map(|late| late.connection.id).collect::<Vec<_>>() {
             self.close(at, id, true);
         }
-        while let Some(order) = self.nodes[at].peers.next(now - started_at) {
-            self.obey(at, order);
+        while let Some(action) = self.nodes[at].peers.next_action(now - started_at) {
+            self.perform(at, action);
         }
         let node = &self.nodes[at];
-        let next = started_at.saturating_add(node.peers.next_at().min(node.peers.follow_at()));
-        let next = node.links.values().fold(next, |next, link| next.min(link.deadline));
+        let next = started_at.saturating_add(node.peers.next_at().min(node.peers.scan_at()));
+        let next =
+            node.connections.values().fold(next, |next, connection| next.min(connection.deadline));
         self.wake(at, next.max(now) + Duration::from_micros(1));
     }
 

@@ -22,19 +22,19 @@ fn start(test: &str, network: &Network) -> Cluster {
 }
 
 /// Let the machines fail by these rules while all nodes write, and then heal the network.
-fn fail(test: &str, rules: &[(u8, String)]) {
+fn recovers_from(test: &str, rules: &[(u8, String)]) {
     let Some(network) = Network::new(test, MACHINES) else { return };
     let mut cluster = start(test, &network);
-    cluster.wait_whole();
+    cluster.wait_converged();
     // All have reached their seed. That of the first node is the node itself.
-    cluster.wait(network.fault, |process| match &process.report()["problems"] {
+    cluster.wait(network.fault_duration, |process| match &process.report()["problems"] {
         Value::Array(problems) if problems.is_empty() => Ok(()),
         problems => Err(format!("has problems: {problems}")),
     });
     rules.iter().for_each(|(machine, rule)| network.filter(*machine, rule));
-    cluster.write_for(network.fault);
+    cluster.write_for(network.fault_duration);
     (1..=MACHINES).for_each(|machine| network.heal(machine));
-    cluster.wait_whole();
+    cluster.wait_converged();
 }
 
 #[test]
@@ -44,27 +44,27 @@ fn a_cluster_that_was_split_is_whole_again() {
         format!("ip saddr {{ {} }} drop", others.collect::<Vec<_>>().join(", "))
     };
     let rules = (1..=MACHINES).map(|machine| (machine, from_others(machine)));
-    fail("split", &rules.collect::<Vec<_>>());
+    recovers_from("split", &rules.collect::<Vec<_>>());
 }
 
 #[test]
 fn a_cluster_whose_packets_go_in_one_direction_only_is_whole_again() {
     // The first two machines can send, but nothing arrives at them.
-    fail("oneway", &[(1, "drop".into()), (2, "drop".into())]);
+    recovers_from("oneway", &[(1, "drop".into()), (2, "drop".into())]);
 }
 
 #[test]
 fn two_nodes_that_cannot_reach_each_other_do_not_call_each_other_failed() {
     let Some(network) = Network::new("pair", MACHINES) else { return };
     let mut cluster = start("pair", &network);
-    cluster.wait_whole();
+    cluster.wait_converged();
     network.filter(1, &format!("ip saddr {} drop", v4(2)));
-    cluster.write_for(network.fault);
+    cluster.write_for(network.fault_duration);
     // The others pass on what the two write.
     cluster.wait_values();
     assert_none_failed(&mut cluster.processes);
     network.heal(1);
-    cluster.wait_whole();
+    cluster.wait_converged();
 }
 
 #[test]
@@ -73,8 +73,8 @@ fn a_cluster_that_loses_every_fifth_packet_is_whole() {
     let rule = "numgen random mod 100 < 20 drop";
     (1..=MACHINES).for_each(|machine| network.filter(machine, rule));
     let mut cluster = start("loss", &network);
-    cluster.write_for(network.fault);
-    cluster.wait_whole();
+    cluster.write_for(network.fault_duration);
+    cluster.wait_converged();
     assert_none_failed(&mut cluster.processes);
 }
 
@@ -82,13 +82,13 @@ fn a_cluster_that_loses_every_fifth_packet_is_whole() {
 fn nodes_can_get_new_addresses_while_they_run() {
     let Some(network) = Network::new("moved", MACHINES) else { return };
     let mut cluster = start("moved", &network);
-    cluster.wait_whole();
+    cluster.wait_converged();
     // This includes the seed. Nobody knows the new addresses.
     for machine in 1..MACHINES {
-        network.give(machine, &[&v4(machine + 100)]);
+        network.set_addresses(machine, &[&v4(machine + 100)]);
     }
-    cluster.write_for(network.fault);
-    cluster.wait_whole();
+    cluster.write_for(network.fault_duration);
+    cluster.wait_converged();
     cluster.wait(Duration::from_secs(30), |process| {
         let report = process.report();
         let best = report["addresses"][0].as_str().unwrap_or_default();
@@ -106,8 +106,8 @@ fn nodes_that_nobody_can_call_take_part() {
         network.filter(machine, "ct state new drop");
     }
     let mut cluster = start("nat", &network);
-    cluster.write_for(network.fault);
-    cluster.wait_whole();
+    cluster.write_for(network.fault_duration);
+    cluster.wait_converged();
     assert_none_failed(&mut cluster.processes);
 }
 
@@ -117,11 +117,11 @@ fn a_cluster_needs_no_ipv4() {
     let mut cluster = Cluster::new("ipv6");
     let seed = format!("seed={}", v6(1));
     for machine in 1..=MACHINES {
-        network.give(machine, &[&v6(machine)]);
+        network.set_addresses(machine, &[&v6(machine)]);
         cluster.start_with(&machine.to_string(), network.command(machine), &[SECRET, &seed]);
     }
     cluster.write();
-    cluster.wait_whole();
+    cluster.wait_converged();
 }
 
 #[test]
@@ -135,6 +135,6 @@ fn a_node_reads_its_file_of_seeds_again() {
     cluster.start_with("2", network.command(2), &[SECRET, &seed]);
     cluster.write_for(Duration::from_secs(3));
     fs::write(&path, v4(1)).expect("a file");
-    cluster.wait_whole();
+    cluster.wait_converged();
     let _ = fs::remove_file(path);
 }

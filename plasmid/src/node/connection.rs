@@ -7,76 +7,76 @@ use std::time::Duration;
 use mio::net::TcpStream;
 
 use crate::error::Error;
-use crate::node::inherited::Inherited;
+use crate::node::close_on_fork::CloseOnFork;
 use crate::stream::{Exchange, Stream};
 
 /// The largest number of bytes that the node passes to a socket at once.
-const CHUNK: usize = 64 << 10;
+const MAX_WRITE_BYTES: usize = 64 << 10;
 
 /// The largest number of reads from a connection before the node looks after the others.
 const MAX_READS: usize = 16;
 
 /// One end of a connection.
 #[derive(Debug)]
-pub(crate) enum End {
+pub(crate) enum Endpoint {
     /// This node has opened the connection, and begins the rounds.
-    Calls(Stream),
+    Initiator(Stream),
     /// Another host has opened the connection.
-    Answers(Exchange),
+    Responder(Exchange),
 }
 
 /// The reason why a connection is over.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ended {
+pub(crate) enum CloseReason {
     /// The other end has closed it, or the network has failed.
-    Lost,
+    Disconnected,
     /// This host has refused a message. [`Conflict`](plasmid_core::Error::Conflict): it comes from
     /// another process with the id of this host.
     Refused(plasmid_core::Error),
     /// Nothing has arrived for too long.
-    Late,
+    TimedOut,
 }
 
-impl From<Error> for Ended {
+impl From<Error> for CloseReason {
     fn from(error: Error) -> Self {
         match error {
-            Error::Host(error) => Ended::Refused(error),
+            Error::Host(error) => CloseReason::Refused(error),
             // This host is closed or defective, which ends the thread of the node.
-            _ => Ended::Lost,
+            _ => CloseReason::Disconnected,
         }
     }
 }
 
 /// A connection to another host.
 #[derive(Debug)]
-pub(crate) struct Link {
+pub(crate) struct Connection {
     /// This must be dropped before the socket.
-    _inherited: Inherited,
+    _close_on_fork: CloseOnFork,
     socket: TcpStream,
-    end: End,
+    endpoint: Endpoint,
     /// Bytes that the socket did not take yet.
     unsent: Vec<u8>,
     /// The host has sent something after the first message of the present round.
-    has_given: bool,
+    has_sent_more: bool,
     /// If nothing arrives until this time, the connection has failed.
     pub(crate) deadline: Duration,
     bytes_in: u64,
     bytes_out: u64,
 }
 
-impl Link {
+impl Connection {
     pub(crate) const fn new(
-        inherited: Inherited,
+        close_on_fork: CloseOnFork,
         socket: TcpStream,
-        end: End,
+        endpoint: Endpoint,
         deadline: Duration,
     ) -> Self {
-        Link {
-            _inherited: inherited,
+        Connection {
+            _close_on_fork: close_on_fork,
             socket,
-            end,
+            endpoint,
             unsent: Vec::new(),
-            has_given: false,
+            has_sent_more: false,
             deadline,
             bytes_in: 0,
             bytes_out: 0,
@@ -90,8 +90,8 @@ impl Link {
 
     /// Whether the host has sent anything after the first message of its last round. If not, the
     /// peer lacked nothing but this node's own changes.
-    pub(crate) const fn has_given(&self) -> bool {
-        self.has_given
+    pub(crate) const fn has_sent_more(&self) -> bool {
+        self.has_sent_more
     }
 
     pub(crate) const fn socket(&mut self) -> &mut TcpStream {
@@ -106,54 +106,56 @@ impl Link {
     }
 
     /// Whether this node has opened the connection.
-    pub(crate) const fn is_ours(&self) -> bool {
-        matches!(self.end, End::Calls(_))
+    pub(crate) const fn is_outbound(&self) -> bool {
+        matches!(self.endpoint, Endpoint::Initiator(_))
     }
 
     /// The id of the host at the other end, after its first message.
     pub(crate) fn peer(&self) -> Option<&[u8]> {
-        match &self.end {
-            End::Calls(stream) => stream.peer(),
-            End::Answers(exchange) => exchange.peer(),
+        match &self.endpoint {
+            Endpoint::Initiator(stream) => stream.peer(),
+            Endpoint::Responder(exchange) => exchange.peer(),
         }
     }
 
     /// The number of complete rounds.
     pub(crate) const fn rounds(&self) -> u64 {
-        match &self.end {
-            End::Calls(stream) => stream.rounds(),
-            End::Answers(exchange) => exchange.rounds(),
+        match &self.endpoint {
+            Endpoint::Initiator(stream) => stream.rounds(),
+            Endpoint::Responder(exchange) => exchange.rounds(),
         }
     }
 
     /// Begin a round.
-    pub(crate) fn call(&mut self) -> Result<(), Ended> {
-        if let End::Calls(stream) = &mut self.end {
+    pub(crate) fn start_round(&mut self) -> Result<(), CloseReason> {
+        if let Endpoint::Initiator(stream) = &mut self.endpoint {
             stream.gossip();
         }
         self.write()?;
-        self.has_given = false;
+        self.has_sent_more = false;
         Ok(())
     }
 
     /// Read what has arrived, and answer it. Returns whether there may be more. A fast sender must
     /// not keep the node from its other connections.
-    pub(crate) fn read(&mut self, buffer: &mut [u8]) -> Result<bool, Ended> {
+    pub(crate) fn read(&mut self, buffer: &mut [u8]) -> Result<bool, CloseReason> {
         for _ in 0..MAX_READS {
             let len = match self.socket.read(buffer) {
-                Ok(0) => return Err(Ended::Lost),
+                Ok(0) => return Err(CloseReason::Disconnected),
                 Ok(len) => len,
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(false),
                 Err(error) if error.kind() == ErrorKind::Interrupted => continue,
-                Err(_) => return Err(Ended::Lost),
+                Err(_) => return Err(CloseReason::Disconnected),
             };
             self.bytes_in += len as u64;
-            let received = match &mut self.end {
-                End::Calls(stream) => stream.receive(&buffer[..len]),
-                End::Answers(exchange) => exchange.receive(&buffer[..len]).map_err(|error| {
-                    let is_twin = exchange.is_twin();
-                    if is_twin { plasmid_core::Error::Conflict.into() } else { error }
-                }),
+            let received = match &mut self.endpoint {
+                Endpoint::Initiator(stream) => stream.receive(&buffer[..len]),
+                Endpoint::Responder(exchange) => {
+                    exchange.receive(&buffer[..len]).map_err(|error| {
+                        let has_same_id = exchange.has_same_id();
+                        if has_same_id { plasmid_core::Error::Conflict.into() } else { error }
+                    })
+                }
             };
             received?;
             self.write()?;
@@ -162,12 +164,12 @@ impl Link {
     }
 
     /// Write everything that waits, as far as the socket takes it.
-    pub(crate) fn write(&mut self) -> Result<(), Ended> {
+    pub(crate) fn write(&mut self) -> Result<(), CloseReason> {
         loop {
             if self.unsent.is_empty() {
-                let next = match &mut self.end {
-                    End::Calls(stream) => stream.transmit(CHUNK),
-                    End::Answers(exchange) => exchange.transmit(CHUNK),
+                let next = match &mut self.endpoint {
+                    Endpoint::Initiator(stream) => stream.transmit(MAX_WRITE_BYTES),
+                    Endpoint::Responder(exchange) => exchange.transmit(MAX_WRITE_BYTES),
                 };
                 self.unsent = next?;
             }
@@ -178,11 +180,11 @@ impl Link {
                 Ok(len) => {
                     self.unsent.drain(..len);
                     self.bytes_out += len as u64;
-                    self.has_given = true;
+                    self.has_sent_more = true;
                 }
                 Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(()),
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(_) => return Err(Ended::Lost),
+                Err(_) => return Err(CloseReason::Disconnected),
             }
         }
     }

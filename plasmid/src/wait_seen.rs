@@ -7,10 +7,10 @@ use plasmid_core::{MemberState, Participant, Status};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::waits::Wait;
+use crate::waiters::Waiter;
 
 /// By default, so many other hosts must have it.
-const PEERS: usize = 3;
+const DEFAULT_PEERS: usize = 3;
 
 impl Host {
     /// Wait until other hosts have what this host holds, so that it survives the end of this
@@ -52,15 +52,15 @@ impl Host {
         peers: Option<u64>,
     ) -> Result<WaitSeen, Error> {
         self.check_open()?;
-        let wait = self.waits().begin()?;
+        let waiter = self.waiters().register()?;
         // The program's driver may wait for news. It must begin rounds at once.
         self.lock().wake();
-        Ok(WaitSeen { host: self.clone(), wait, version, peers })
+        Ok(WaitSeen { host: self.clone(), waiter, version, peers })
     }
 
     /// Whether a thread waits until other hosts have something. Then rounds must begin at once.
-    pub(crate) fn is_awaited(&self) -> bool {
-        self.waits().is_any()
+    pub(crate) fn has_waiters(&self) -> bool {
+        self.waiters().is_any()
     }
 }
 
@@ -69,7 +69,7 @@ impl Host {
 #[derive(Debug)]
 pub struct WaitSeen {
     host: Host,
-    wait: Arc<Wait>,
+    waiter: Arc<Waiter>,
     version: Option<u64>,
     peers: Option<u64>,
 }
@@ -90,9 +90,9 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
-        self.wait.waker.wait(timeout, until_signal, || {
+        self.waiter.waker.wait(timeout, until_signal, || {
             self.host.check_process()?;
-            self.wait.waker.take();
+            self.waiter.waker.take();
             // A wait that has reached its goal succeeds, even if the host was closed since then.
             let open = self.host.check_open();
             if self.is_seen()? { Ok(true) } else { open.map(|()| false) }
@@ -102,20 +102,20 @@ impl WaitSeen {
     fn is_seen(&self) -> Result<bool, Error> {
         let have = match self.version {
             Some(version) => self.host.read(|host| host.acked_by(version))? as usize,
-            None => self.host.read(|host| self.staying_holders(host))?,
+            None => self.host.read(|host| self.remaining_holders(host))?,
         };
         Ok(have >= self.needed()?)
     }
 
     /// The number of hosts that have everything, without those that have left since. These may not
     /// have passed it on.
-    fn staying_holders(&self, host: &plasmid_core::Host) -> usize {
+    fn remaining_holders(&self, host: &plasmid_core::Host) -> usize {
         let stays = |peer: Participant<'_>| {
             let is_stopped = peer.member_state() == MemberState::Stopped;
             peer.status() == Status::Present && !is_stopped
         };
         // A host that has not written anything is unknown, but it is there.
-        let holders = self.wait.holders();
+        let holders = self.waiter.holders();
         holders.iter().filter(|id| host.participant(id).is_none_or(stays)).count()
     }
 
@@ -124,7 +124,7 @@ impl WaitSeen {
     fn needed(&self) -> Result<usize, Error> {
         let needed = match self.peers {
             Some(peers) => usize::try_from(peers).unwrap_or(usize::MAX),
-            None => self.host.read(plasmid_core::Host::others_alive)?.min(PEERS),
+            None => self.host.read(plasmid_core::Host::others_alive)?.min(DEFAULT_PEERS),
         };
         Ok(needed.max(1))
     }
@@ -142,7 +142,7 @@ impl WaitSeen {
         };
         let has = |host: &plasmid_core::Host, id: &[u8]| match self.version {
             Some(version) => host.acked_version(id).is_some_and(|acked| acked >= version),
-            None => self.wait.holders().contains(id),
+            None => self.waiter.holders().contains(id),
         };
         let (known, missing) = self.host.read(|host| {
             let all = host.view().participants().into_iter();
@@ -170,6 +170,6 @@ impl WaitSeen {
 
 impl Drop for WaitSeen {
     fn drop(&mut self) {
-        self.host.waits().end(&self.wait);
+        self.host.waiters().unregister(&self.waiter);
     }
 }

@@ -18,7 +18,7 @@ use crate::error::Error;
 /// [`Host::open`]: crate::Host::open
 #[derive(Debug)]
 pub struct DurableState {
-    pub(crate) place: Place,
+    pub(crate) location: Location,
     pub(crate) durability: Durability,
     pub(crate) process: Option<Process>,
     /// Whether a host in the file keeps its id, even if the program names another one.
@@ -26,7 +26,7 @@ pub struct DurableState {
 }
 
 #[derive(Debug)]
-pub(crate) enum Place {
+pub(crate) enum Location {
     Path(PathBuf),
     Disk(Box<dyn Disk>),
 }
@@ -37,16 +37,16 @@ impl DurableState {
     ///
     /// The file can also be a [`snapshot`](crate::Host::snapshot).
     pub fn new(path: impl Into<PathBuf>) -> Self {
-        DurableState::at(Place::Path(path.into()))
+        DurableState::at(Location::Path(path.into()))
     }
 
     /// Keep the host on a disk that the program provides.
     pub fn on(disk: impl Disk + 'static) -> Self {
-        DurableState::at(Place::Disk(Box::new(disk)))
+        DurableState::at(Location::Disk(Box::new(disk)))
     }
 
-    const fn at(place: Place) -> Self {
-        DurableState { place, durability: Durability::Full, process: None, keeps_id: false }
+    const fn at(location: Location) -> Self {
+        DurableState { location, durability: Durability::Full, process: None, keeps_id: false }
     }
 
     /// Do not wait for the disk: changes are visible at once, and on the disk after the next
@@ -66,11 +66,11 @@ impl DurableState {
     }
 }
 
-impl Place {
+impl Location {
     pub(crate) fn open(self) -> Result<Box<dyn Disk>, Error> {
         match self {
-            Place::Path(path) => Ok(Box::new(FileDisk::open(&path)?)),
-            Place::Disk(disk) => Ok(disk),
+            Location::Path(path) => Ok(Box::new(FileDisk::open(&path)?)),
+            Location::Disk(disk) => Ok(disk),
         }
     }
 }

@@ -12,21 +12,21 @@ use plasmid_core::Error;
 use crate::node::listen;
 
 /// The node names another caller with the same problem after this time.
-const NAME_AFTER: Duration = Duration::from_secs(60);
+const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
 /// A problem is over if nobody has called with it for this time. A node calls its seeds more often.
-const OVER_AFTER: Duration = Duration::from_secs(120);
+const EXPIRE_AFTER: Duration = Duration::from_secs(120);
 
 /// The last callers that were refused, one for each reason.
 #[derive(Debug, Default)]
-pub(crate) struct Callers {
+pub(crate) struct RefusalLog {
     refused: Vec<(Error, Instant, String)>,
 }
 
-impl Callers {
+impl RefusalLog {
     /// Note that a caller was refused. Returns the text if people should see it now.
-    pub(crate) fn refuse(&mut self, reason: Error, text: String) -> Option<String> {
-        let is_recent = |at: &Instant| at.elapsed() < NAME_AFTER;
+    pub(crate) fn record(&mut self, reason: Error, text: String) -> Option<String> {
+        let is_recent = |at: &Instant| at.elapsed() < REPEAT_AFTER;
         if self.refused.iter().any(|(known, at, _)| *known == reason && is_recent(at)) {
             return None;
         }
@@ -37,30 +37,30 @@ impl Callers {
 
     /// The problems that are not over.
     pub(crate) fn problems(&self) -> impl Iterator<Item = &str> {
-        let present = self.refused.iter().filter(|(_, at, _)| at.elapsed() < OVER_AFTER);
+        let present = self.refused.iter().filter(|(_, at, _)| at.elapsed() < EXPIRE_AFTER);
         present.map(|(.., text)| text.as_str())
     }
 }
 
 /// The problem of a caller that was refused, and how to solve it. `called` is the address of this
 /// node that it has called. `None`: the caller is no node, or it only looks for its neighbours.
-pub(crate) fn explain(reason: Error, caller: IpAddr, called: SocketAddr) -> Option<String> {
+pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Option<String> {
     // Every node calls these addresses of its machine, also those of other clusters.
-    if listen::neighbours().any(|neighbour| neighbour == called) {
+    if listen::local_ports().any(|port| port == local) {
         return None;
     }
-    let place = place(caller);
+    let location = location(remote);
     Some(match reason {
         Error::Foreign => format!(
-            "a node {place} has called, but it belongs to another cluster: if it should join, give \
+            "a node {location} has called, but it belongs to another cluster: if it should join, give \
              it the cluster name of this node"
         ),
         Error::Unsealed => format!(
-            "a node {place} has called, but it has no secret: if it should join, give it the \
+            "a node {location} has called, but it has no secret: if it should join, give it the \
              secret of this node"
         ),
         Error::UnknownSecret => format!(
-            "a node {place} has called, but with a secret that this node does not have: if it \
+            "a node {location} has called, but with a secret that this node does not have: if it \
              should join, give both the same secret"
         ),
         _ => return None,
@@ -69,13 +69,13 @@ pub(crate) fn explain(reason: Error, caller: IpAddr, called: SocketAddr) -> Opti
 
 /// The problem that another process has the id of this node. The address of the process may be
 /// unknown.
-pub(crate) fn explain_twin(id: &[u8], twin: Option<IpAddr>) -> String {
-    let place = twin.map(|twin| format!(" {}", place(twin))).unwrap_or_default();
+pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> String {
+    let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
     let id = id.escape_ascii();
-    format!("another process{place} has the id {id}, too: give each node an id of its own")
+    format!("another process{location} has the id {id}, too: give each node an id of its own")
 }
 
-fn place(ip: IpAddr) -> String {
+fn location(ip: IpAddr) -> String {
     if ip.is_loopback() { "on this machine".to_owned() } else { format!("at {ip}") }
 }
 
@@ -85,22 +85,22 @@ mod tests {
 
     #[test]
     fn strangers_cannot_fill_the_log() {
-        let mut callers = Callers::default();
-        let named = |callers: &mut Callers, reason| {
-            (0..100).filter_map(|_| callers.refuse(reason, "text".into())).count()
+        let mut log = RefusalLog::default();
+        let logged = |log: &mut RefusalLog, reason| {
+            (0..100).filter_map(|_| log.record(reason, "text".into())).count()
         };
-        assert_eq!(named(&mut callers, Error::Foreign), 1);
-        assert_eq!(named(&mut callers, Error::Unsealed), 1);
-        assert_eq!(callers.problems().count(), 2);
+        assert_eq!(logged(&mut log, Error::Foreign), 1);
+        assert_eq!(logged(&mut log, Error::Unsealed), 1);
+        assert_eq!(log.problems().count(), 2);
     }
 
     #[test]
     fn neighbours_of_other_clusters_are_no_problem() {
-        let call = |called: &str| {
-            let caller = "127.0.0.1".parse().expect("an address");
-            explain(Error::Foreign, caller, called.parse().expect("an address"))
+        let explain_for = |local: &str| {
+            let remote = "127.0.0.1".parse().expect("an address");
+            explain(Error::Foreign, remote, local.parse().expect("an address"))
         };
-        assert_eq!(call("127.0.0.1:7530"), None);
-        assert!(call("127.0.0.1:80").is_some() && call("10.0.0.7:7530").is_some());
+        assert_eq!(explain_for("127.0.0.1:7530"), None);
+        assert!(explain_for("127.0.0.1:80").is_some() && explain_for("10.0.0.7:7530").is_some());
     }
 }

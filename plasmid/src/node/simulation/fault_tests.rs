@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::node::simulation::calm::complete_world;
+use crate::node::simulation::basic_tests::converged_cluster;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -15,27 +15,27 @@ fn with_seeds(count: u64, test: impl Fn(u64)) {
 
 /// Let some random faults happen, each of which hits at most so many nodes. Afterwards, every node
 /// must see all running ones as alive, and all others as failed or stopped.
-fn survive(count: usize, most: usize, faults: usize, seed: u64) {
-    let mut world = complete_world(count, seed);
+fn survive(count: usize, max_nodes: usize, faults: usize, seed: u64) {
+    let mut cluster = converged_cluster(count, seed);
     for _ in 0..faults {
-        world.strike(most);
-        let time = Duration::from_millis(world.rng.u64(..30_000));
-        world.pass(time);
-        if world.rng.bool() {
-            world.network.heal();
+        cluster.inject_fault(max_nodes);
+        let time = Duration::from_millis(cluster.rng.u64(..30_000));
+        cluster.advance(time);
+        if cluster.rng.bool() {
+            cluster.network.heal();
         }
     }
-    world.network.heal();
+    cluster.network.heal();
     // After this time, all pauses are over, and all nodes have started again.
-    world.pass(12 * SECOND);
+    cluster.advance(12 * SECOND);
     // A member of which nobody has heard counts as failed after a minute, and a second for each
     // member.
     let time = Duration::from_secs(90 + count as u64);
-    let is_whole = world.run(time, |world| world.problem().is_none());
-    assert!(is_whole, "{count} nodes, SEED={seed}: {:?}", world.problem());
+    let has_converged = cluster.run_until(time, |cluster| cluster.problem().is_none());
+    assert!(has_converged, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
     for _ in 0..10 {
-        world.pass(SECOND);
-        assert_eq!(world.problem(), None, "{count} nodes, SEED={seed}");
+        cluster.advance(SECOND);
+        assert_eq!(cluster.problem(), None, "{count} nodes, SEED={seed}");
     }
 }
 
@@ -67,20 +67,20 @@ fn a_thousand_nodes_survive_all_faults() {
 #[test]
 fn nobody_calls_a_healthy_node_failed_while_others_pause_and_the_network_is_slow() {
     with_seeds(5, |seed| {
-        let mut world = complete_world(30, seed);
+        let mut cluster = converged_cluster(30, seed);
         let sick = 20..30;
-        world.failed.clear();
+        cluster.failed.clear();
         for _ in 0..10 {
             for at in 0..30 {
-                world.network.lags[at] = Duration::from_millis(world.rng.u64(..400));
+                cluster.network.lags[at] = Duration::from_millis(cluster.rng.u64(..400));
             }
             // One node cannot reach anybody in time, so it believes that all others have ended.
-            world.network.lags[29] = 4 * SECOND;
-            let some: Vec<usize> = sick.clone().filter(|_| world.rng.bool()).collect();
-            world.pause_some(&some);
-            world.pass(10 * SECOND);
+            cluster.network.lags[29] = 4 * SECOND;
+            let victims: Vec<usize> = sick.clone().filter(|_| cluster.rng.bool()).collect();
+            cluster.pause_each(&victims);
+            cluster.advance(10 * SECOND);
         }
-        let healthy: Vec<&usize> = world.failed.iter().filter(|at| !sick.contains(at)).collect();
+        let healthy: Vec<&usize> = cluster.failed.iter().filter(|at| !sick.contains(at)).collect();
         assert!(healthy.is_empty(), "SEED={seed}: {healthy:?}");
     });
 }

@@ -1,0 +1,111 @@
+//! Nodes on a network that works, or loses some packets.
+
+use std::time::Duration;
+
+use plasmid_core::MemberState;
+
+use crate::node::simulation::cluster::{Cluster, Event};
+use crate::node::simulation::process::RunState;
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// A world whose nodes have found each other.
+pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
+    let mut cluster = Cluster::new(count, seed);
+    cluster.advance(SECOND);
+    let has_converged = cluster.run_until(10 * SECOND, |cluster| cluster.problem().is_none());
+    assert!(has_converged, "{count} nodes have not found each other: {:?}", cluster.problem());
+    cluster.advance(10 * SECOND);
+    cluster
+}
+
+fn has_converged(cluster: &Cluster) -> bool {
+    cluster.problem().is_none()
+}
+
+fn rounds(cluster: &Cluster) -> u64 {
+    cluster.nodes.iter().map(|node| node.rounds).sum()
+}
+
+#[test]
+fn quiet_nodes_begin_about_one_round_a_second() {
+    for count in [2, 10, 100] {
+        let mut cluster = converged_cluster(count, 1);
+        let before = rounds(&cluster);
+        cluster.advance(60 * SECOND);
+        let rounds = (rounds(&cluster) - before) as f64 / 60.0 / count as f64;
+        assert!((0.7..1.3).contains(&rounds), "{count} nodes: {rounds} rounds a second");
+    }
+}
+
+#[test]
+fn a_change_is_known_everywhere_within_two_seconds() {
+    for count in [2, 10, 100] {
+        let mut cluster = converged_cluster(count, 2);
+        for _ in 0..20 {
+            let writer = cluster.rng.usize(..count);
+            cluster.write(writer);
+            assert!(
+                cluster.run_until(2 * SECOND, has_converged),
+                "{count} nodes: {:?}",
+                cluster.problem()
+            );
+            cluster.advance(SECOND);
+        }
+    }
+}
+
+#[test]
+fn changes_spread_fast_although_the_calls_are_limited() {
+    let mut cluster = converged_cluster(50, 3);
+    for at in 0..50 {
+        let start = Duration::from_millis(cluster.rng.u64(..1000));
+        cluster.schedule(start, at, Event::Write);
+    }
+    cluster.advance(2 * SECOND);
+    let before = rounds(&cluster);
+    cluster.advance(4 * SECOND);
+    let rounds = (rounds(&cluster) - before) as f64 / 4.0 / 50.0;
+    assert!(rounds < 51.0, "{rounds} rounds a second");
+    cluster.medians.sort_unstable();
+    let median = cluster.medians[cluster.medians.len() / 2];
+    assert!(median < Duration::from_millis(50), "{median:?}");
+}
+
+#[test]
+fn lost_packets_only_delay_changes() {
+    let mut cluster = converged_cluster(20, 4);
+    cluster.network.loss = 20;
+    for _ in 0..10 {
+        let writer = cluster.rng.usize(..20);
+        cluster.write(writer);
+        assert!(cluster.run_until(30 * SECOND, has_converged), "{:?}", cluster.problem());
+    }
+}
+
+#[test]
+fn all_nodes_notice_the_end_of_a_process_within_a_second() {
+    for (count, seed) in (0..20).map(|seed| (12, seed)).chain([(50, 1), (100, 1)]) {
+        let mut cluster = converged_cluster(count, seed);
+        cluster.end(count - 1, RunState::Exited);
+        let has_failed =
+            |cluster: &Cluster, at| cluster.member_state(at, count - 1) == MemberState::Failed;
+        let is_known =
+            cluster.run_until(SECOND, |cluster| (0..count - 1).all(|at| has_failed(cluster, at)));
+        assert!(is_known, "{count} nodes, seed {seed}");
+    }
+}
+
+#[test]
+fn most_changes_reach_all_nodes_at_once() {
+    for count in [20, 50, 100] {
+        let (mut cluster, mut late) = (converged_cluster(count, 2), 0);
+        for _ in 0..50 {
+            let writer = cluster.rng.usize(..count);
+            cluster.write(writer);
+            late += u32::from(!cluster.run_until(SECOND / 5, has_converged));
+            cluster.advance(SECOND);
+        }
+        assert!(late < 25, "{count} nodes: {late} of 50 changes were late");
+    }
+}
