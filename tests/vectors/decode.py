@@ -92,13 +92,13 @@ def shared_short_id(cluster, key):
 
 
 def version_and_tie(key, time, shared_value):
-    """The version of a shared key, and the number that decides between equal versions."""
+    """Return the version of a shared write, and its tie, which orders equal versions."""
     digest = siphash24(siphash24(0, MASK, key), MASK, shared_value)
     return time << 18 | digest & 0x3FFFF, digest >> 18 & 0x3FFF
 
 
 class Reader:
-    """Reads bytes from the front, and checks how many are left."""
+    """Consumes bytes from the front. Raises Malformed at the end of the input."""
 
     def __init__(self, data):
         self.rest = data
@@ -129,7 +129,7 @@ class Reader:
         require(version < EVICTED, "a version is 2^60 or more")
         return version
 
-    def reached(self):
+    def version_or_evicted(self):
         version = self.varint()
         require(version <= EVICTED, "a version is above 2^60")
         return version
@@ -158,7 +158,7 @@ def hex64(value):
 
 
 def decode(data):
-    """The fields of a message, as in messages.json."""
+    """Decode a message into the format of messages.json."""
     require(len(data) > 4, "the message is truncated")
     body, crc = data[:-4], data[-4:]
     require(body[0] == 1, "the wire version is not 1")
@@ -191,11 +191,11 @@ def decode(data):
 
 
 def decode_sections(reader):
-    """The known sections by their tags, and the unknown ones."""
+    """Return the known sections by tag, and a list of the skipped ones."""
     sections, skipped = {}, []
     last = -1
-    # Lines about copies are in the range of the digest, if there is one.
-    circle = circle_of_digest = (0, MASK)
+    # Catch-up and fragment lines must be within the range of the digest, if there is one.
+    whole_ring = digest_span = (0, MASK)
     while reader.rest:
         tag, content = reader.varint(), reader.bytes()
         require(tag > last, "the tags do not ascend")
@@ -212,15 +212,15 @@ def decode_sections(reader):
         elif tag == WANT:
             sections[tag] = decode_want(body)
         elif tag == DIGEST:
-            sections[tag], circle_of_digest = decode_digest(body)
+            sections[tag], digest_span = decode_digest(body)
         elif tag == SKETCH:
             sections[tag] = decode_sketch(body)
         elif tag == CATCH_UP:
-            sections[tag] = decode_lines(body, circle_of_digest, Reader.catch_up)
+            sections[tag] = decode_lines(body, digest_span, Reader.catch_up)
         elif tag == FRAGMENTS:
-            sections[tag] = decode_lines(body, circle_of_digest, fragment)
+            sections[tag] = decode_lines(body, digest_span, fragment_line)
         elif tag == HEARD:
-            sections[tag] = decode_lines(body, circle, heard)
+            sections[tag] = decode_lines(body, whole_ring, heard)
         elif tag == ACKED:
             sections[tag] = acked(body)
         elif tag == REFUSED:
@@ -234,7 +234,7 @@ def decode_sections(reader):
 
 
 def check_kind(kind, tags):
-    """Which sections a message of that kind has."""
+    """Check that this combination of sections is valid for this kind of message."""
     allowed = {
         "Syn": {PULL, DELTA, DIGEST, SKETCH, CATCH_UP, FRAGMENTS},
         "SynAck": {DELTA, MORE, WANT, DIGEST, SKETCH, CATCH_UP, FRAGMENTS},
@@ -244,14 +244,14 @@ def check_kind(kind, tags):
     require(tags - everywhere <= allowed[kind], "a section does not fit the kind of message")
     requests = len(tags & {WANT, DIGEST, SKETCH})
     require(requests <= 1, "there is more than one of want, digest and sketch")
-    require(requests or kind != "Syn", "a Syn describes nothing")
+    require(requests or kind != "Syn", "a Syn has no digest or sketch")
     require(not {PULL, DELTA} <= tags, "a pull sends updates")
-    require(requests or not tags & {CATCH_UP, FRAGMENTS}, "these lines need a request")
+    require(requests or not tags & {CATCH_UP, FRAGMENTS}, "catch-up or fragments stand alone")
 
 
-def decode_lines(reader, circle, read):
-    """Lines that `read` reads after each short id. They ascend from the start of the range."""
-    (first, last), lines, previous = circle, [], -1
+def decode_lines(reader, span, read):
+    """Decode lines sorted by short id within `span`. `read` decodes the fields after each id."""
+    (first, last), lines, previous = span, [], -1
     while reader.rest or not lines:
         short = reader.u64()
         distance = (short - first) & MASK
@@ -280,35 +280,39 @@ def acked(reader):
     }
 
 
-def fragment(reader):
+def fragment_line(reader):
     version, length = reader.version(), reader.varint()
     require(version and length, "a fragment line has version 0 or length 0")
     return {"version": version, "length": length}
 
 
 def decode_digest(reader):
-    """The digest, and the first and the last short id that it covers."""
-    kind, circle = reader.byte(), (0, MASK)
-    require(kind in (0, 1), "a digest begins with 0 or 1")
+    """Return the digest, and the first and the last short id that it covers."""
+    kind, span = reader.byte(), (0, MASK)
+    require(kind in (0, 1), "a digest does not start with 0 or 1")
     if kind:
-        circle = reader.u64(), reader.u64()
-        require((circle[1] - circle[0]) & MASK != MASK, "the whole circle is written as a range")
+        span = reader.u64(), reader.u64()
+        require((span[1] - span[0]) & MASK != MASK, "the whole ring is written as a range")
     lines, generation = [], 0
-    for distance in gaps(reader, (circle[1] - circle[0]) & MASK):
+    for distance in gaps(reader, (span[1] - span[0]) & MASK):
         generation ^= reader.varint()
-        short = hex64((circle[0] + distance) & MASK)
-        line = {"short_id": short, "generation": generation, "max_version": reader.reached()}
+        short = hex64((span[0] + distance) & MASK)
+        line = {
+            "short_id": short,
+            "generation": generation,
+            "max_version": reader.version_or_evicted(),
+        }
         lines.append(line)
-    covered = [hex64(circle[0]), hex64(circle[1])] if kind else None
-    return {"range": covered, "lines": lines}, circle
+    covered = [hex64(span[0]), hex64(span[1])] if kind else None
+    return {"range": covered, "lines": lines}, span
 
 
 def gaps(reader, last):
-    """The distance of each line from the start. A line begins with the gap from the one before."""
+    """Yield each line's offset in the range. A line starts with the gap to the previous one."""
     at, is_first = 0, True
     while reader.rest:
         gap = reader.varint()
-        require(gap or is_first, "a participant is named twice")
+        require(gap or is_first, "a participant is listed twice")
         at, is_first = at + gap * STEP, False
         require(at <= last, "a line is out of range")
         yield at
@@ -318,7 +322,7 @@ def decode_want(reader):
     lines = []
     for short in gaps(reader, MASK):
         lines.append({"short_id": hex64(short), "from": reader.version()})
-    require(lines, "a want of nobody")
+    require(lines, "a want is empty")
     return lines
 
 
@@ -330,12 +334,12 @@ def decode_sketch(reader):
         cells.append(cell)
     size = len(cells)
     is_size = size == 1 or (size % 4 == 0 and size // 4 in ROW_LENGTHS)
-    require(is_size, "no sketch has so many cells")
-    return {"size": size, "cells": filled(cells)}
+    require(is_size, "a sketch has an invalid number of cells")
+    return {"size": size, "cells": sparse_cells(cells)}
 
 
-def filled(cells):
-    """The cells that are not empty, by their position."""
+def sparse_cells(cells):
+    """Return the non-empty cells in hex, keyed by their index."""
     return {
         str(at): f"{total:016x}{places:016x}{checks:08x}"
         for at, (total, places, checks) in enumerate(cells)
@@ -343,8 +347,8 @@ def filled(cells):
     }
 
 
-def unfilled(size, cells):
-    """All cells again."""
+def dense_cells(size, cells):
+    """Return the full list of cells. This is the inverse of `sparse_cells`."""
     words = (cells.get(str(at), "0" * 40) for at in range(size))
     return [(int(word[:16], 16), int(word[16:32], 16), int(word[32:], 16)) for word in words]
 
@@ -356,13 +360,13 @@ def mixed(value):
 
 
 def plus(a, b, factor=1):
-    """The cell `a`, and `factor` times `b`."""
+    """Return the cell `a + factor * b`."""
     moduli = (1 << 64, P, C)
     return tuple((x + factor * y) % modulus for x, y, modulus in zip(a, b, moduli, strict=True))
 
 
 class Salt:
-    """How a cluster places its numbers in the cells of a sketch."""
+    """A cluster's hash functions, which map generations and versions to cells of a sketch."""
 
     def __init__(self, cluster):
         factor, offset, self.mix = (
@@ -374,7 +378,7 @@ class Salt:
         return (self.factor * (short // 8 + is_generation) + self.offset) % P
 
     def owner(self, place):
-        """The short id whose number has that place, and whether it is the generation."""
+        """Invert `place`: return the short id, and whether the place holds its generation."""
         number = (place - self.offset) * pow(self.factor, -1, P) % P
         return number // 2 * STEP, number % 2 == 1
 
@@ -382,7 +386,7 @@ class Salt:
         return mixed(mixed(place ^ self.mix) ^ self.mix) % (C - 1) + 1
 
     def cells(self, place, size):
-        """The cells to which the number at that place is added."""
+        """Return the indices of the cells to which the number at this place is added."""
         if size == 1:
             return [0]
         row, spread = size // 4, mixed(place ^ self.mix).to_bytes(8, "big")
@@ -403,22 +407,22 @@ class Salt:
                 self.add(cells, self.place(short, False), copy["max_version"])
         return cells
 
-    def alone(self, cells, at):
-        """The number that is alone in that cell, and its place. `None`: there is none."""
+    def decode_pure_cell(self, cells, at):
+        """Return (value, place) if cell `at` contains exactly one number, and otherwise None."""
         total, places, checks = cells[at]
         value = total - (total >> 63 << 64)
         if value % P == 0:
             return None
         place = places * pow(value, -1, P) % P
-        is_sound = value * self.check(place) % C == checks
-        return (value, place) if is_sound and at in self.cells(place, len(cells)) else None
+        is_valid = value * self.check(place) % C == checks
+        return (value, place) if is_valid and at in self.cells(place, len(cells)) else None
 
     def peel(self, cells):
-        """The numbers that can be read from a difference, and whether these are all."""
+        """Decode the difference of two sketches. Return the result, and whether it is complete."""
         cells, found = list(cells), {}
         for _ in cells:
-            alone = filter(None, (self.alone(cells, at) for at in range(len(cells))))
-            value, place = next(alone, (0, 0))
+            pure = filter(None, (self.decode_pure_cell(cells, at) for at in range(len(cells))))
+            value, place = next(pure, (0, 0))
             if not value:
                 break
             self.add(cells, place, -value)
@@ -433,7 +437,7 @@ class Salt:
 
 
 def fold(cells, size):
-    """The same sketch with fewer cells."""
+    """Shrink a sketch to `size` cells by adding cells together."""
     folded, long, row = [(0, 0, 0)] * size, len(cells) // 4, size // 4
     for at, cell in enumerate(cells if row else cells[:long]):
         into = at // long * row + at % long % row if row else 0
@@ -450,7 +454,7 @@ def decode_delta(reader):
 
 def decode_participant_delta(reader):
     participant, generation, after = reader.id().hex(), reader.varint(), reader.version()
-    entries, to, parts = Reader(reader.bytes()), reader.reached(), reader.byte()
+    entries, to, parts = Reader(reader.bytes()), reader.version_or_evicted(), reader.byte()
     require(parts < 32, "a part is unknown")
     is_shared = parts & 16 != 0
     gc_version = reader.version() if parts & 1 else 0
@@ -461,22 +465,24 @@ def decode_participant_delta(reader):
     piece = decode_piece(reader) if parts & 8 else None
     entries = decode_entries(entries, after, to)
     if is_shared:
-        require(generation == after == gc_version == 0 and not keep, "a part of a participant")
+        require(
+            generation == after == gc_version == 0 and not keep, "a shared key has extra fields"
+        )
         is_written = len(entries) == 1 and not piece and entries[0]["version"] == to == horizon
         is_piece = not entries and piece and to == 0
-        require(is_written or is_piece, "a shared key without one entry or a piece")
+        require(is_written or is_piece, "a shared key without one entry or a fragment")
         entries = [decode_shared_entry(entry) for entry in entries]
     if after == 0 and to in (0, EVICTED) and not parts:
         require(not entries, "a participant without updates has entries")
     else:
-        require(after < to or (after == to and (keep or piece)), "there is no news")
+        require(after < to or (after == to and (keep or piece)), "a delta is empty")
         require(to < EVICTED, "an evicted participant has parts or a `from`")
     require(gc_version <= horizon, "the gc_version is above the horizon")
     require(to <= horizon or after == to, "`to` is above the horizon")
     require(not keep or keep["compacted_to"] <= gc_version, "a keep list above the gc_version")
-    require(not piece or to < piece["version"] <= horizon, "a piece that does not follow")
+    require(not piece or to < piece["version"] <= horizon, "a fragment is out of range")
     if entries and entries[-1].get("kind") == "Leave":
-        require(not parts and entries[-1]["version"] == to, "a Leave is not the end")
+        require(not parts and entries[-1]["version"] == to, "a Leave has parts or is below `to`")
     return {
         "id": participant,
         "is_shared": is_shared,
@@ -492,7 +498,7 @@ def decode_participant_delta(reader):
 
 
 def decode_shared_entry(entry):
-    """What a shared key holds. It is the value of the key "="."""
+    """Decode a SharedValue, which is sent as a Set entry with the key "="."""
     require(entry["kind"] == "Set" and entry["key"] == b"=".hex(), "not the entry of a shared key")
     reader = Reader(bytes.fromhex(entry["value"]))
     has_value, end, writer = reader.byte(), reader.varint(), reader.id().hex()
@@ -573,17 +579,17 @@ def key(data):
 
 
 def unseal(secret, data):
-    """The message in a sealed one. This needs the package `cryptography`."""
+    """Decrypt a sealed message. This needs the package `cryptography`."""
     from cryptography.hazmat.primitives.ciphers.aead import AESGCMSIV
 
     cipher = AESGCMSIV(secret)
     head, nonce, rest = data[:5], data[5:17], data[17:]
-    require(head == b"\2" + cipher.encrypt(bytes(12), b"", None)[:4], "another secret")
+    require(head == b"\2" + cipher.encrypt(bytes(12), b"", None)[:4], "the secret is unknown")
     return cipher.decrypt(nonce, rest, head)
 
 
 def frames(data):
-    """The frames on a stream. The first one is the hello of the end that wrote them."""
+    """Split a stream into frames. The first frame is the sender's hello."""
     reader, found = Reader(data), []
     while reader.rest:
         length = reader.varint()
@@ -607,7 +613,7 @@ def is_answered(message):
 
 
 def is_refused_on_a_stream(vector):
-    """Whether the bytes are not the hello of an end and its messages in one round."""
+    """Whether the receiver must refuse the bytes. Valid input is a hello, then one round."""
     try:
         hello, *found = frames(bytes.fromhex(vector["hex"]))
     except Malformed:
@@ -617,8 +623,8 @@ def is_refused_on_a_stream(vector):
     first, *others = map(decode, found)
     if first["kind"] != ("SynAck" if vector["to"] == "initiator" else "Syn"):
         return True
-    # An Ack comes only if the end has asked for something. After a pull, the responder never does.
-    # After a SynAck, the initiator asks only for what was left out.
+    # An Ack is valid only if the receiver has requested updates. After a pull, the responder never
+    # does. After a SynAck, the initiator requests only the updates that were left out.
     asked = not first["pull"] if first["kind"] == "Syn" else first["more"] is not None
     for message in others:
         if message["kind"] != "Ack" or not asked:
@@ -648,7 +654,7 @@ def check_shared_key(vector):
     salt, sketch = Salt(cluster), vector["sketch"]
     cells = [(0, 0, 0)] * sketch["size"]
     salt.add(cells, salt.place(short, False), version)
-    assert filled(cells) == sketch["cells"], vector["name"]
+    assert sparse_cells(cells) == sketch["cells"], vector["name"]
 
 
 def salt_of(vector):
@@ -669,7 +675,7 @@ def check_sketches(vector):
     largest = salt.sketch(4 * LONGEST_ROW, vector["copies"])
     for sketch in vector["sketches"]:
         cells = salt.sketch(sketch["size"], vector["copies"])
-        assert filled(cells) == sketch["cells"], vector["name"]
+        assert sparse_cells(cells) == sketch["cells"], vector["name"]
         assert fold(largest, sketch["size"]) == cells, vector["name"]
 
 
@@ -678,7 +684,7 @@ def check_difference(vector):
     sides = []
     for side in (vector["mine"], vector["theirs"]):
         check_ids(cluster, side["copies"])
-        sides.append(unfilled(vector["size"], side["cells"]))
+        sides.append(dense_cells(vector["size"], side["cells"]))
         assert salt.sketch(vector["size"], side["copies"]) == sides[-1], vector["name"]
     mine, theirs = sides
     found = salt.peel([plus(*both, -1) for both in zip(theirs, mine, strict=True)])
@@ -686,12 +692,12 @@ def check_difference(vector):
 
 
 def check_conversation(vector):
-    """The hosts take turns. A round ends with the first message that needs no answer."""
-    previous, is_answer_due, has_begun = None, False, set()
+    """Check the order of messages. A round ends with the first one that needs no answer."""
+    previous, is_answer_due, has_started = None, False, set()
     for turn in vector["turns"]:
         found = frames(bytes.fromhex(turn["hex"]))
-        if turn["from"] not in has_begun:
-            has_begun.add(turn["from"])
+        if turn["from"] not in has_started:
+            has_started.add(turn["from"])
             assert found.pop(0) == b"\0", vector["name"]
         (message,) = map(decode, found)
         expected = "Syn" if not is_answer_due else "SynAck" if previous == "Syn" else "Ack"
@@ -701,8 +707,8 @@ def check_conversation(vector):
 
 
 def check():
-    folder = pathlib.Path(__file__).parent
-    load = {name: json.loads((folder / f"{name}.json").read_text("utf-8")) for name in FILES}
+    directory = pathlib.Path(__file__).parent
+    load = {name: json.loads((directory / f"{name}.json").read_text("utf-8")) for name in FILES}
     for vector in load["messages"]:
         message = decode(bytes.fromhex(vector["hex"]))
         assert message == vector["message"], vector["name"]

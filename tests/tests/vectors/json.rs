@@ -1,5 +1,5 @@
-//! Decoded messages as JSON: bytes and hashes in hex, numbers as numbers, and `null` for everything
-//! that is not there.
+//! Conversion of decoded messages to JSON. Bytes and hashes are in hex, and absent fields are
+//! `null`.
 
 use plasmid_core::Host;
 use plasmid_core::wire::{
@@ -10,12 +10,11 @@ use plasmid_tests::craft;
 use plasmid_tests::dump::{Copy, Dump};
 use serde_json::{Value, json};
 
-/// Bytes in hex.
 pub(crate) fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// A short id, a cluster hash or a nonce: sixteen digits.
+/// Formats a short id, a cluster hash or a nonce as sixteen hex digits.
 pub(crate) fn u64_hex(value: u64) -> String {
     format!("{value:016x}")
 }
@@ -24,7 +23,7 @@ fn list<T>(items: impl Iterator<Item = T>, item: impl Fn(T) -> Value) -> Value {
     Value::Array(items.map(item).collect())
 }
 
-/// Every field of a message.
+/// Converts every field of a message.
 pub(crate) fn message(message: &Message<'_>) -> Value {
     let Message { sender, acked, .. } = message;
     let acked = acked.map(|Acked { generation, version, checksum, horizon }| {
@@ -37,7 +36,7 @@ pub(crate) fn message(message: &Message<'_>) -> Value {
         .map(|refused| json!({ "writer": hex(refused.writer), "ahead": refused.ahead_ms }));
     let sketch = message.sketch.map(|sketch| {
         let cells: Vec<Cell> = sketch.cells().collect();
-        json!({ "size": sketch.size(), "cells": filled(&cells) })
+        json!({ "size": sketch.size(), "cells": sparse_cells(&cells) })
     });
     json!({
         "kind": format!("{:?}", message.kind),
@@ -107,11 +106,12 @@ fn heard_line(line: HeardLine) -> Value {
     })
 }
 
-/// The cells that are not empty, by their position.
-pub(crate) fn filled(cells: &[Cell]) -> Value {
-    let filled = cells.iter().enumerate().filter(|(_, cell)| **cell != Cell::default());
-    let filled = filled.map(|(at, cell)| (at.to_string(), Value::from(hex(&craft::cell(cell)))));
-    Value::Object(filled.collect())
+/// Returns the non-empty cells of a sketch, keyed by their index.
+pub(crate) fn sparse_cells(cells: &[Cell]) -> Value {
+    let sparse_cells = cells.iter().enumerate().filter(|(_, cell)| **cell != Cell::default());
+    let sparse_cells =
+        sparse_cells.map(|(at, cell)| (at.to_string(), Value::from(hex(&craft::cell(cell)))));
+    Value::Object(sparse_cells.collect())
 }
 
 fn participant_delta(delta: ParticipantDelta<'_>) -> Value {
@@ -183,8 +183,8 @@ fn entry(entry: Entry<'_>) -> Value {
     }
 }
 
-/// What a host holds beside its own map, and how many updates it has skipped.
-pub(crate) fn others(host: &Host) -> Value {
+/// Returns a host's copies of other participants, its shared map, and its count of skipped updates.
+pub(crate) fn received_state(host: &Host) -> Value {
     let copy = |(id, copy): (&Vec<u8>, &Copy)| {
         let updates = copy.updates.iter().map(|(version, key, value)| {
             let value = value.as_ref().map(|value| hex(value));

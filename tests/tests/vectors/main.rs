@@ -1,10 +1,10 @@
 //! Golden vectors: bytes that every implementation of the wire format must read, write and refuse
-//! in the same way. With `UPDATE=1`, the tests write `vectors/*.json` again, from hosts and from
-//! messages that are written by hand. Every difference is a change of the wire format.
+//! in the same way. With `UPDATE=1`, the tests regenerate `vectors/*.json`, from real hosts and
+//! from hand-written messages. A change of any vector's bytes is a change of the wire format.
 
-mod changing;
 mod hosts;
 mod json;
+mod lifecycle;
 mod refused;
 mod refused_parts;
 mod refused_requests;
@@ -12,9 +12,9 @@ mod requests;
 mod sealed;
 mod shared;
 mod sketches;
-mod sound;
 mod states;
 mod streams;
+mod valid;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -26,17 +26,17 @@ use plasmid_core::{Config, Error, Host, Status};
 use plasmid_tests::dump::Dump;
 use serde_json::{Value, json};
 
-fn folder() -> PathBuf {
+fn directory() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("vectors")
 }
 
 /// A test holds this lock while it reads or writes the files.
 static FILES: Mutex<()> = Mutex::new(());
 
-/// The vectors in that file. They must be equal to those that are made now.
-fn golden(file: &str, made: impl FnOnce() -> Vec<Value>) -> Vec<Value> {
-    let path = folder().join(file);
-    let text = serde_json::to_string_pretty(&made()).expect("plain values") + "\n";
+/// Asserts that the file contains exactly the vectors that `generate` returns, and returns them.
+fn golden(file: &str, generate: impl FnOnce() -> Vec<Value>) -> Vec<Value> {
+    let path = directory().join(file);
+    let text = serde_json::to_string_pretty(&generate()).expect("plain values") + "\n";
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
     if env::var_os("UPDATE").is_some() {
         fs::write(&path, &text).expect("a writable file");
@@ -55,7 +55,7 @@ fn bytes(vector: &Value, field: &str) -> Vec<u8> {
     plasmid_tests::words::hex(text(vector, field)).expect("hex")
 }
 
-/// A host that has one key and knows nobody.
+/// Creates a host that has one key and no copies of other participants.
 fn receiver(cluster: &str) -> Host {
     let config = Config { cluster: cluster.into(), ..Config::default() };
     let mut host = hosts::host_with(b"receiver", 77, config);
@@ -74,17 +74,17 @@ fn error_name(error: Error) -> &'static str {
 }
 
 #[test]
-fn sound_messages_are_read_and_written_back() {
-    for vector in golden("messages.json", sound::vectors) {
+fn valid_messages_are_read_and_written_back() {
+    for vector in golden("messages.json", valid::vectors) {
         let (name, bytes) = (text(&vector, "name"), bytes(&vector, "hex"));
-        let message = Message::decode(&bytes).expect("a sound message");
+        let message = Message::decode(&bytes).expect("a valid message");
         assert_eq!(json::message(&message), vector["message"], "{name}");
         assert_eq!(message.encode(), bytes, "{name}");
         let mut host = receiver(text(&vector, "cluster_name"));
-        host.receive(&bytes, 4096).expect("a sound message");
+        host.receive(&bytes, 4096).expect("a valid message");
         assert_eq!(host.get(b"k"), Some(&b"v"[..]), "no message changes the host's own map");
-        assert_eq!(json::others(&host), vector["after"], "{name}");
-        // The host knew nobody. So it applies every participant delta that begins at 0.
+        assert_eq!(json::received_state(&host), vector["after"], "{name}");
+        // The host had no copies, so it must apply every participant delta that starts at 0.
         let deltas = message.delta.iter().flat_map(|delta| delta.participants());
         let deltas = deltas.filter(|delta| !delta.is_shared);
         for delta in deltas.filter(|delta| delta.from == 0 && delta.to > 0) {
@@ -120,12 +120,12 @@ fn an_empty_message_is_refused() {
 fn every_rule_of_the_decoder_has_a_vector() {
     let vectors = refused::vectors();
     let has = |rule: &str| vectors.iter().any(|vector| vector["rule"] == rule);
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/src/wire");
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("../core/src/wire");
     let mut rules = 0;
-    for source in sources(&folder) {
+    for source in sources(&directory) {
         let named =
             source.split("Malformed(").skip(1).filter(|after| after.trim_start().starts_with('"'));
-        // `require(condition, "the rule")`, but not the definition of that function.
+        // Match calls of `require(condition, "the rule")`, but not the function's definition.
         let required = source.split("require(").skip(1).filter(|after| !after.starts_with("holds"));
         for after in named.chain(required) {
             let rule = after.split('"').nth(1).expect("a rule in quotes");
@@ -136,9 +136,9 @@ fn every_rule_of_the_decoder_has_a_vector() {
     assert!(rules >= 40, "only {rules} rules were found in the sources");
 }
 
-/// The text of every file in a folder.
-fn sources(folder: &Path) -> Vec<String> {
-    let entries = fs::read_dir(folder).expect("the sources of the wire format");
+/// Returns the contents of all files below a directory.
+fn sources(directory: &Path) -> Vec<String> {
+    let entries = fs::read_dir(directory).expect("the sources of the wire format");
     let paths = entries.map(|entry| entry.expect("an entry").path());
     paths
         .flat_map(|path| match path.is_dir() {
@@ -150,7 +150,7 @@ fn sources(folder: &Path) -> Vec<String> {
 
 #[test]
 fn hashes_are_the_same_everywhere() {
-    for vector in golden("hashes.json", sound::hashes) {
+    for vector in golden("hashes.json", valid::hashes) {
         let cluster = wire::cluster_hash(&bytes(&vector, "cluster_name"));
         assert_eq!(json::u64_hex(cluster), text(&vector, "cluster"));
         let short = wire::short_id(cluster, &bytes(&vector, "id"));
@@ -182,7 +182,7 @@ fn hosts_seal_and_open_these_messages() {
 fn streams_contain_these_bytes() {
     for vector in golden("streams.json", streams::vectors) {
         if vector["error"].is_null() {
-            streams::check_sound(&vector);
+            streams::check_valid(&vector);
         } else {
             streams::check_refused(&vector);
         }
@@ -192,16 +192,16 @@ fn streams_contain_these_bytes() {
 #[test]
 fn an_independent_decoder_agrees() {
     let expected = [
-        golden("messages.json", sound::vectors).len(),
+        golden("messages.json", valid::vectors).len(),
         golden("refused.json", refused::vectors).len(),
-        golden("hashes.json", sound::hashes).len(),
+        golden("hashes.json", valid::hashes).len(),
         golden("shared.json", shared::keys).len(),
         golden("streams.json", streams::vectors).len(),
         golden("sketches.json", sketches::vectors).len(),
         golden("differences.json", sketches::differences).len(),
     ];
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
-    let output = Command::new("python3").arg(folder().join("decode.py")).output();
+    let output = Command::new("python3").arg(directory().join("decode.py")).output();
     drop(lock);
     let output = output.expect("python3 is needed for this test");
     let [printed, errors] =

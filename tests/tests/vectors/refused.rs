@@ -1,5 +1,6 @@
-//! Messages that break one rule each. `rule` is the text of this library. Another implementation
-//! may use other words, or find another rule first, but it must refuse the message.
+//! Messages that break one rule each. The field `rule` is this library's error text. Another
+//! implementation may use other words, or detect another violation first, but it must refuse the
+//! message.
 
 use plasmid_core::wire::{self, Message};
 use plasmid_core::{Config, Error};
@@ -31,17 +32,17 @@ impl List {
         }));
     }
 
-    /// A Syn with this digest.
+    /// Adds a Syn with this digest.
     fn digest(&mut self, name: &str, meaning: &str, body: &[u8]) {
         self.add(name, meaning, &craft(SYN).section(tag::DIGEST, body).finish());
     }
 
-    /// An Ack with this delta.
+    /// Adds an Ack with this delta.
     pub(crate) fn delta(&mut self, name: &str, meaning: &str, body: &[u8]) {
         self.add(name, meaning, &craft(ACK).section(tag::DELTA, body).finish());
     }
 
-    /// An Ack with these entries of p, from 0 to 9.
+    /// Adds an Ack with these entries of the participant `p`, covering the versions 0 to 9.
     pub(crate) fn entries(&mut self, name: &str, meaning: &str, entries: &[u8]) {
         self.delta(name, meaning, &updates(b"p", 1, 0, 9, entries));
     }
@@ -51,11 +52,11 @@ pub(crate) fn craft(kind: u8) -> Craft {
     Craft::new(kind, wire::cluster_hash(b""))
 }
 
-fn sound_syn() -> Vec<u8> {
+fn valid_syn() -> Vec<u8> {
     craft(SYN).section(tag::DIGEST, &digest(&[(112, 1, 5)])).finish()
 }
 
-pub(crate) fn sound_delta() -> Vec<u8> {
+pub(crate) fn valid_delta() -> Vec<u8> {
     updates(b"p", 1, 0, 1, &set(1, b"k", b"v"))
 }
 
@@ -77,28 +78,28 @@ fn frame(list: &mut List) {
     list.add("one_byte", "Only a wire version.", &[1]);
     list.add("too_short_for_a_checksum", "Three bytes.", &[1, 1, 0]);
     list.add("only_a_checksum", "Four bytes cannot be both version and checksum.", &[1, 0, 0, 0]);
-    let mut syn = sound_syn();
+    let mut syn = valid_syn();
     syn[0] = 3;
     plasmid_tests::checksum::mend(&mut syn);
     list.add("wire_version_3", "Another version of the format.", &syn);
-    let mut syn = sound_syn();
+    let mut syn = valid_syn();
     syn[30] ^= 1;
     list.add("flipped_bit", "A single bit is wrong, so the checksum is too.", &syn);
-    let mut syn = sound_syn();
+    let mut syn = valid_syn();
     *syn.last_mut().expect("a byte") ^= 0x80;
     list.add("flipped_bit_in_the_checksum", "The checksum itself is damaged.", &syn);
-    let mut syn = sound_syn();
+    let mut syn = valid_syn();
     let last = syn.len() - 4;
     syn[last..].reverse();
     list.add("checksum_backwards", "The least significant byte comes first.", &syn);
-    let syn = sound_syn();
-    list.add("cut_by_one", "The last byte is missing.", &syn[..syn.len() - 1]);
+    let syn = valid_syn();
+    list.add("truncated_by_one", "The last byte is missing.", &syn[..syn.len() - 1]);
     list.add("one_byte_more", "There is a byte after the checksum.", &[&syn[..], &[0]].concat());
     let foreign = Craft::new(SYN, wire::cluster_hash(b"elsewhere")).section(tag::DIGEST, &[0]);
-    list.add("foreign", "A sound message of the cluster elsewhere.", &foreign.finish());
+    list.add("foreign", "A valid message of the cluster `elsewhere`.", &foreign.finish());
     let blue = Config { cluster: b"blue".to_vec(), ..Config::default() };
     let foreign = initiate(&mut host_with(b"a", 1, blue));
-    list.add("foreign_by_a_host", "A sound message of a host of the cluster blue.", &foreign);
+    list.add("foreign_by_a_host", "A valid message of a host of the cluster `blue`.", &foreign);
 }
 
 fn header(list: &mut List) {
@@ -121,12 +122,12 @@ fn header(list: &mut List) {
     let meaning = "A number has at most nine bytes.";
     list.add("generation_of_2_to_the_63", meaning, &rest(head().then(&nine)));
     let seven = head().then(b"\x01x\x01").then(&[0; 7]);
-    list.add("nonce_cut", "Seven of eight bytes.", &seven.finish());
+    list.add("nonce_truncated", "Seven of eight bytes.", &seven.finish());
 }
 
 fn sections(list: &mut List) {
     let digest = || craft(SYN).section(tag::DIGEST, &[0]);
-    let meaning = "22 before 20.";
+    let meaning = "Tag 22 precedes tag 20.";
     let message = digest().section(22, b"").section(20, b"");
     list.add("sections_not_ascending", meaning, &message.finish());
     let twice = digest().section(tag::DIGEST, &[0]);
@@ -144,9 +145,9 @@ fn sections(list: &mut List) {
     let meaning = "After the sections, there is a tag without a length.";
     list.add("trailing_byte", meaning, &digest().then(&[20]).finish());
     let message = craft(SYN).then(&[0x87, 0]).then(&prefixed(&[0]));
-    list.add("tag_not_shortest", "Tag 7 as 8700.", &message.finish());
+    list.add("tag_not_shortest", "Tag 7 encoded as 8700.", &message.finish());
     let many = (11..=42).fold(digest(), |craft, half| craft.section(half * 2, b""));
-    list.add("thirty_three_sections", "There are at most 32.", &many.finish());
+    list.add("thirty_three_sections", "A message has at most 32 sections.", &many.finish());
     let pull = craft(SYN).section(tag::PULL, &[0]).section(tag::DIGEST, &[0]);
     list.add("pull_not_empty", "The section pull has no body.", &pull.finish());
 }
@@ -157,44 +158,48 @@ fn digests(list: &mut List) {
         [digest_of_range(first, last, &[]), lines.concat()].concat()
     };
     list.digest("digest_without_scope", "The body is empty.", b"");
-    list.digest("digest_of_scope_2", "A digest begins with 0 or 1.", &[2]);
-    list.digest("digest_range_cut", "Fifteen of sixteen bytes.", &range(16, 47, &[])[..16]);
+    list.digest("digest_of_scope_2", "A digest starts with 0 or 1.", &[2]);
+    list.digest("digest_range_truncated", "Fifteen of sixteen bytes.", &range(16, 47, &[])[..16]);
     let whole = digest_of_range(0, u64::MAX, &[(112, 1, 1)]);
-    list.digest("digest_range_of_everything", "This must be written as 0.", &whole);
+    list.digest("digest_range_of_everything", "A full range must use scope 0.", &whole);
     let whole = digest_of_range(80, 79, &[(112, 1, 1)]);
-    let meaning = "The range is the whole circle, which must be written as 0.";
+    let meaning = "The range is the whole ring, which must use scope 0.";
     list.digest("digest_range_around_everything", meaning, &whole);
     let lines = [digest_line(7, 1, 1), digest_line(0, 0, 2)];
-    list.digest("digest_names_one_twice", "Only the first gap can be 0.", &complete(&lines));
+    list.digest("digest_lists_one_twice", "Only the first gap can be 0.", &complete(&lines));
     let lines = [digest_line(0, 1, 1), digest_line(0, 0, 2)];
     let meaning = "The first gap is 0, so the second cannot be.";
-    list.digest("digest_names_the_first_twice", meaning, &complete(&lines));
+    list.digest("digest_lists_the_first_twice", meaning, &complete(&lines));
     let lines = [digest_line(5, 1, 1)];
     let meaning = "160 is not in the range from 80 to 159.";
     list.digest("digest_line_above_range", meaning, &range(80, 159, &lines));
     let lines = [digest_line(4, 1, 1), digest_line(7, 1, 1)];
-    let meaning = "The range passes the end of the circle, and the second line is after the range.";
+    let meaning = "The range passes the end of the ring, and the second line is after the range.";
     let around = range(u64::MAX - 15, 159, &lines);
     list.digest("digest_line_above_range_around_the_end", meaning, &around);
-    let meaning = "A gap of 2^60 goes around the whole circle.";
+    let meaning = "A gap of 2^60 goes around the whole ring.";
     list.digest("digest_gap_of_2_to_the_60", meaning, &complete(&[digest_line(1 << 60, 1, 1)]));
     let most = (1 << 63) - 1;
     let gaps = [1, most, most, 2].map(|gap| digest_line(gap, 1, 1));
-    let meaning = "The sum of the gaps is too large, even if 64 bits cannot hold it.";
+    let meaning = "The sum of the gaps overflows 64 bits.";
     list.digest("digest_gaps_of_2_to_the_64", meaning, &complete(&gaps));
     let cut = complete(&[digest_line(7, 1, 1)]);
-    list.digest("digest_line_cut", "The line has no version.", &cut[..cut.len() - 1]);
+    list.digest("digest_line_truncated", "The line has no version.", &cut[..cut.len() - 1]);
     let version = complete(&[digest_line(7, 1, (1 << 60) + 1)]);
-    list.digest("digest_version_above_2_to_the_60", "2^60 is the greatest number.", &version);
+    list.digest("digest_version_above_2_to_the_60", "2^60 is the maximum.", &version);
     let form = [0, 7, 1, 0x80, 0];
-    list.digest("digest_version_not_shortest", "Version 0 as 8000.", &form);
-    list.digest("digest_gap_not_shortest", "Gap 7 as 8700.", &[0, 0x87, 0, 1, 1]);
-    list.digest("digest_generation_not_shortest", "Generation 1 as 8100.", &[0, 7, 0x81, 0, 1]);
+    list.digest("digest_version_not_shortest", "Version 0 encoded as 8000.", &form);
+    list.digest("digest_gap_not_shortest", "Gap 7 encoded as 8700.", &[0, 0x87, 0, 1, 1]);
+    list.digest(
+        "digest_generation_not_shortest",
+        "Generation 1 encoded as 8100.",
+        &[0, 7, 0x81, 0, 1],
+    );
 }
 
 fn deltas(list: &mut List) {
     let one = set(1, b"k", b"v");
-    list.delta("delta_of_nobody", "A delta has at least one participant.", b"");
+    list.delta("delta_empty", "A delta has at least one participant.", b"");
     list.delta("delta_of_empty_id", "An id has at least one byte.", &updates(b"", 1, 0, 1, &one));
     let long = updates(&[b'p'; 129], 1, 0, 1, &one);
     list.delta("delta_of_long_id", "An id has at most 128 bytes.", &long);
@@ -203,37 +208,37 @@ fn deltas(list: &mut List) {
     let meaning = "From 0 to 0 means that there are no updates.";
     list.delta("delta_from_0_to_0_with_entries", meaning, &updates(b"p", 1, 0, 0, &one));
     let version = updates(b"p", 1, 1 << 60, 1 << 60, b"");
-    list.delta("delta_from_2_to_the_60", "A version is below 2^60.", &version);
+    list.delta("delta_from_2_to_the_60", "A version must be below 2^60.", &version);
     let version = updates(b"p", 1, 0, (1 << 60) + 1, b"");
-    list.delta("delta_to_above_2_to_the_60", "2^60 is the greatest number.", &version);
-    let cut = sound_delta();
-    list.delta("delta_cut", "The last byte is missing.", &cut[..cut.len() - 1]);
-    let more = [sound_delta(), vec![0]].concat();
+    list.delta("delta_to_above_2_to_the_60", "2^60 is the maximum.", &version);
+    let cut = valid_delta();
+    list.delta("delta_truncated", "The last byte is missing.", &cut[..cut.len() - 1]);
+    let more = [valid_delta(), vec![0]].concat();
     list.delta("delta_trailing_byte", "There is a byte after the last participant.", &more);
 }
 
 fn entries(list: &mut List) {
-    list.entries("entry_of_version_0", "Versions begin with 1.", &set(0, b"k", b"v"));
+    list.entries("entry_of_version_0", "Versions start with 1.", &set(0, b"k", b"v"));
     for kind in [0, 8, 0x81] {
         let name = format!("entry_of_kind_{kind}");
         let meaning = "The kinds are 1 to 7, in one byte.";
         list.entries(&name, meaning, &entry(1, kind, &prefixed(b"k")));
     }
-    list.entries("entry_without_key", "A key is not empty.", &set(1, b"", b"v"));
+    list.entries("entry_without_key", "A key must not be empty.", &set(1, b"", b"v"));
     list.entries("entry_with_empty_body", "The length of the key is missing.", &entry(1, 1, b""));
     let meaning = "The key is longer than the body.";
     list.entries("entry_key_beyond_its_body", meaning, &entry(1, 1, b"\x05abc"));
     let two = [set(2, b"k", b"v"), set(1, b"l", b"v")].concat();
-    list.entries("entries_not_ascending", "2 before 1.", &two);
+    list.entries("entries_not_ascending", "Version 2 precedes version 1.", &two);
     let two = [set(1, b"k", b"v"), set(1, b"l", b"v")].concat();
     list.entries("entries_of_one_version", "Version 1 twice.", &two);
     list.entries("entry_above_to", "Version 10, but `to` is 9.", &set(10, b"k", b"v"));
     let below = updates(b"p", 1, 3, 9, &set(3, b"k", b"v"));
-    list.delta("entry_at_from", "The entries are above `from`.", &below);
+    list.delta("entry_at_from", "Entries must be above `from`.", &below);
     let cut = set(1, b"k", b"value");
-    list.entries("entry_cut", "The last byte is missing.", &cut[..cut.len() - 1]);
+    list.entries("entry_truncated", "The last byte is missing.", &cut[..cut.len() - 1]);
     let more = [set(1, b"k", b"v"), vec![2]].concat();
     list.entries("entries_trailing_byte", "A version without an entry.", &more);
     let form = [&[0x81, 0, 1][..], &prefixed(&prefixed(b"k"))].concat();
-    list.entries("entry_version_not_shortest", "Version 1 as 8100.", &form);
+    list.entries("entry_version_not_shortest", "Version 1 encoded as 8100.", &form);
 }

@@ -1,4 +1,4 @@
-//! Sound messages with sketches and wants.
+//! Valid messages with sketches and wants.
 
 use plasmid_core::wire::{self, Cell, Message};
 use plasmid_core::{Config, Digests, Host};
@@ -6,8 +6,8 @@ use plasmid_tests::craft::{
     Craft, catch_up_line, digest, fragment_line, more, set, sketch, tag, updates, want,
 };
 
-use super::hosts::{answer, answer_in, host, host_with, initiate, meet, set_all};
-use super::sound::List;
+use super::hosts::{answer, answer_within, host, host_with, initiate, run_round, set_all};
+use super::valid::List;
 
 /// The options of a host that sends sketches wherever it can.
 pub(crate) fn sketches() -> Config {
@@ -34,47 +34,48 @@ fn a_round(list: &mut List) {
     let meaning = "b has read the sketch. It sends its update, and wants everything from a.";
     list.add("syn_ack_with_a_want", meaning, &syn_ack);
     list.add("ack_to_a_want", "The two updates of a.", &answer(&mut a, &syn_ack));
-    meet(&mut a, &mut b);
-    expect_nothing(&mut b, wire::cluster_hash(b""));
+    run_round(&mut a, &mut b);
+    shrink_sketch(&mut b, wire::cluster_hash(b""));
     let syn = initiate(&mut b);
     let meaning = "If hardly anything differs, a sketch has one cell.";
     list.add("syn_with_one_cell", meaning, &syn);
     set_all(&mut a, &[(b"size", b"9")]);
     let meaning = "b lacks one update. The single cell shows which one.";
     list.add("syn_ack_to_one_cell", meaning, &answer(&mut a, &syn));
-    a.evict(b"b").expect("it is known");
+    a.evict(b"b").expect("a known participant");
     let meaning = "The evicted participant adds its generation and 2^60.";
     list.add("syn_with_a_sketch_after_an_eviction", meaning, &initiate(&mut a));
 }
 
-/// Let the host have many rounds in which nothing differs. Its next sketch has one cell.
-pub(crate) fn expect_nothing(host: &mut Host, cluster: u64) {
+/// Simulates many in-sync rounds, so that the host's next sketch has a single cell.
+pub(crate) fn shrink_sketch(host: &mut Host, cluster: u64) {
     let in_sync = Craft::new(2, cluster).finish();
     for _ in 0..60 {
-        host.receive(&in_sync, 0).expect("a sound message");
+        host.receive(&in_sync, 0).expect("a valid message");
     }
 }
 
-/// Two hosts that know `count` other participants together. Each of them knows half.
-pub(crate) fn strangers(config: &Config, count: u8) -> (Host, Host) {
+/// Creates two hosts that each have copies of a different half of `count` other participants. The
+/// first host's next sketch has a single cell.
+pub(crate) fn disjoint_hosts(config: &Config, count: u8) -> (Host, Host) {
     let mut hosts = [(b"a", 1), (b"b", 2)].map(|(id, nonce)| host_with(id, nonce, config.clone()));
     for number in 0..count {
         let mut other = host(&[b'p', number], 3);
         set_all(&mut other, &[(b"k", &[number])]);
-        meet(&mut hosts[usize::from(number % 2)], &mut other);
+        run_round(&mut hosts[usize::from(number % 2)], &mut other);
     }
     let [mut a, b] = hosts;
-    expect_nothing(&mut a, wire::cluster_hash(b""));
+    shrink_sketch(&mut a, wire::cluster_hash(b""));
     (a, b)
 }
 
 fn a_sketch_that_is_too_small(list: &mut List) {
-    let (mut a, mut b) = strangers(&sketches(), 6);
+    let (mut a, mut b) = disjoint_hosts(&sketches(), 6);
     let syn = initiate(&mut a);
-    let meaning = "One cell, but many numbers differ. Nobody can read it.";
+    let meaning = "One cell, but many numbers differ. The peer cannot decode it.";
     list.add("syn_with_a_sketch_that_is_too_small", meaning, &syn);
     let syn_ack = answer(&mut b, &syn);
-    let meaning = "b describes itself in 32 cells.";
+    let meaning = "b answers with its own sketch of 32 cells.";
     list.add("syn_ack_with_a_sketch", meaning, &syn_ack);
     let ack = answer(&mut a, &syn_ack);
     let meaning = "a has read the sketch. It sends what b lacks, and wants what it lacks itself.";
@@ -83,9 +84,9 @@ fn a_sketch_that_is_too_small(list: &mut List) {
 }
 
 fn a_digest_after_a_sketch(list: &mut List) {
-    let (mut a, mut b) = strangers(&Config::default(), 16);
+    let (mut a, mut b) = disjoint_hosts(&Config::default(), 16);
     let syn = initiate(&mut a);
-    assert!(Message::decode(&syn).expect("a sound message").sketch.is_some());
+    assert!(Message::decode(&syn).expect("a valid message").sketch.is_some());
     let meaning = "b could not read a sketch. A digest is smaller than a sketch of 32 cells.";
     list.add("syn_ack_with_a_digest", meaning, &answer(&mut b, &syn));
 }
@@ -94,21 +95,21 @@ fn unfinished_copies(list: &mut List) {
     let manual = Config { auto_compact: false, ..sketches() };
     let (mut a, mut b) = (host_with(b"a", 1, manual), host_with(b"b", 2, sketches()));
     set_all(&mut a, &[(b"k", b"v"), (b"gone", b"v")]);
-    meet(&mut b, &mut a);
-    a.delete(b"gone").expect("it is there");
+    run_round(&mut b, &mut a);
+    a.delete(b"gone").expect("the key exists");
     a.compact(None).expect("there is something to remove");
     set_all(&mut a, &[(b"large", &[7; 600]), (b"larger", &[8; 600])]);
     let syn = loop {
         let syn = initiate(&mut b);
-        if Message::decode(&syn).expect("a sound message").fragments.is_some() {
+        if Message::decode(&syn).expect("a valid message").fragments.is_some() {
             break syn;
         }
-        let syn_ack = answer_in(&mut a, &syn, 512);
-        b.receive(&syn_ack, 0).expect("a sound message");
+        let syn_ack = answer_within(&mut a, &syn, 512);
+        b.receive(&syn_ack, 0).expect("a valid message");
     };
-    let meaning = "Beside the sketch, b says that it holds a part of an update of a.";
-    list.add("syn_with_a_sketch_and_a_fragment", meaning, &syn);
-    let meaning = "b wants the rest of the update, and says how much it holds.";
+    let meaning = "Beside the sketch, b reports that it holds a part of an update of a.";
+    list.add("syn_with_a_sketch_and_a_fragment_line", meaning, &syn);
+    let meaning = "b wants the rest of the update, and reports how much it holds.";
     let syn = initiate(&mut a);
     list.add("syn_ack_that_wants_the_rest", meaning, &answer(&mut b, &syn));
 }
@@ -144,6 +145,7 @@ pub(crate) fn by_hand(list: &mut List) {
         .section(tag::DELTA, &updates(b"p", 1, 0, 1, &set(1, b"k", b"v")))
         .section(tag::MORE, &more(7, Some(last)))
         .section(tag::DIGEST, &digest(&[(144, 1, 5)]));
-    let meaning = "On a stream, an Ack can ask for the rest, and name where its own rest begins.";
+    let meaning =
+        "On a stream, an Ack can request more updates, and report where it was truncated.";
     list.add("ack_on_a_stream", meaning, &message.finish());
 }

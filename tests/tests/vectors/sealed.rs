@@ -1,4 +1,4 @@
-//! Sealed messages, the messages in them, and sealed messages that a host refuses.
+//! Sealed messages with their plaintext, and sealed messages that a host must refuse.
 
 use plasmid_core::{Config, Host, Secret};
 use serde_json::{Value, json};
@@ -15,13 +15,13 @@ fn host(id: &[u8], secret: &[u8]) -> Host {
     host_with(id, 1, Config { secrets, ..Config::default() })
 }
 
-/// The message in a sealed one.
+/// Returns the plaintext of a sealed message.
 fn opened(host: &Host, sealed: &[u8]) -> Vec<u8> {
     let mut terms = host.view().datagram_terms(0).expect("there is no answer");
     terms.unpack(sealed).expect("the host has the secret").into_owned()
 }
 
-/// A message that a host with the first secret refuses.
+/// Returns a vector that a host with [`SECRET`] must refuse.
 fn refused(name: &str, bytes: &[u8], error: &str) -> Value {
     json!({ "name": name, "secret": hex(&SECRET), "hex": hex(bytes), "error": error })
 }
@@ -30,13 +30,13 @@ fn refused(name: &str, bytes: &[u8], error: &str) -> Value {
 pub(crate) fn vectors() -> Vec<Value> {
     let (mut a, mut b) = (host(b"a", &SECRET), host(b"b", &SECRET));
     a.set(b"color", b"red").expect("a small value");
-    let syn = b.initiate(1200).expect("a good budget");
+    let syn = b.initiate(1200).expect("a valid budget");
     let answer = a.receive(&syn, 1200).expect("a sealed Syn").message.expect("an answer");
     let sealed = |name: &str, secret: &[u8], bytes: &[u8]| {
         let message = hex(&opened(&host(b"reader", secret), bytes));
         json!({ "name": name, "secret": hex(secret), "hex": hex(bytes), "message": message })
     };
-    let other = host(b"b", &OTHER).initiate(1200).expect("a good budget");
+    let other = host(b"b", &OTHER).initiate(1200).expect("a valid budget");
     let changed = |at: usize| {
         let mut changed = syn.clone();
         changed[at] ^= 1;
@@ -57,7 +57,7 @@ pub(crate) fn vectors() -> Vec<Value> {
     ]
 }
 
-/// A host with this secret opens the message, or refuses it.
+/// Checks that a host with the vector's secret opens or refuses the message, as the vector expects.
 pub(crate) fn check(vector: &Value) {
     let (name, bytes) = (text(vector, "name"), bytes(vector, "hex"));
     let secret = super::bytes(vector, "secret");

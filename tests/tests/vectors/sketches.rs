@@ -1,6 +1,6 @@
-//! Sketches: which cells the copies of a host make, and what the cells of two hosts show. The
-//! vectors are computed here as plainly as possible. Hosts must send the same cells, and read the
-//! same differences.
+//! Vectors for sketches: the cells for a set of copies, and the differences that can be decoded
+//! from two sketches. A naive oracle computes the vectors. Real hosts must send the same cells, and
+//! decode the same differences.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,43 +10,44 @@ use plasmid_tests::craft::{Craft, EVICTED, set, sketch, tag, updates};
 use plasmid_tests::sketches::{Ahead, Copy, MAX_CELLS, Salt, fold};
 use serde_json::{Value, json};
 
-use super::hosts::{answer_in, initiate};
-use super::json::{filled, hex, u64_hex};
-use super::requests::{expect_nothing, sketches};
+use super::hosts::{answer_within, initiate};
+use super::json::{hex, sparse_cells, u64_hex};
+use super::requests::{shrink_sketch, sketches};
 use super::{bytes, text};
 
 const BUDGET: usize = 1 << 18;
 
 /// A copy: the id, the generation, and the version that it has reached.
-type Held = (Vec<u8>, u64, u64);
+type CopyState = (Vec<u8>, u64, u64);
 
-/// The map of the host that is tested.
+/// The id, generation and version of the host under test.
 const OWN: (&[u8], u64, u64) = (b"me", 5, 2);
 
-fn held(id: &[u8], generation: u64, version: u64) -> Held {
+fn held(id: &[u8], generation: u64, version: u64) -> CopyState {
     (id.to_vec(), generation, version)
 }
 
-fn own() -> Held {
+fn own() -> CopyState {
     held(OWN.0, OWN.1, OWN.2)
 }
 
-/// Makes `count` participants, all in one generation and at one version.
-fn some(count: u8, version: u64) -> Vec<Held> {
+/// Returns `count` copies with the same generation and version.
+fn uniform(count: u8, version: u64) -> Vec<CopyState> {
     numbered(0..count, version)
 }
 
-fn numbered(numbers: impl Iterator<Item = u8>, version: u64) -> Vec<Held> {
+fn numbered(numbers: impl Iterator<Item = u8>, version: u64) -> Vec<CopyState> {
     numbers.map(|number| held(&[b'p', number], 3, version)).collect()
 }
 
-fn copies(cluster: u64, held: &[Held]) -> Vec<Copy> {
-    let copy =
-        |(id, generation, version): &Held| (wire::short_id(cluster, id), *generation, *version);
+fn copies(cluster: u64, held: &[CopyState]) -> Vec<Copy> {
+    let copy = |(id, generation, version): &CopyState| {
+        (wire::short_id(cluster, id), *generation, *version)
+    };
     held.iter().map(copy).collect()
 }
 
-fn as_json(cluster: u64, held: &[Held]) -> Value {
+fn as_json(cluster: u64, held: &[CopyState]) -> Value {
     let copies = held.iter().map(|(id, generation, version)| {
         json!({
             "id": hex(id),
@@ -65,13 +66,13 @@ pub(crate) fn vectors() -> Vec<Value> {
     let others = [held(b"first", 0, 1), held(b"restarted", 9, 0), held(&[0xff; 128], 1, 300)];
     let mut all = vec![own()];
     all.extend(edges.into_iter().chain(others));
-    let mut many = some(40, 17);
+    let mut many = uniform(40, 17);
     many.push(own());
     let empty = [held(OWN.0, OWN.1, 0)];
     vec![
         sketch_of("nothing", "The host has written nothing.", "", &ALL[..3], &empty),
         sketch_of("one_host", "Its own map, at version 2 of generation 5.", "", &ALL, &[own()]),
-        sketch_of("other_cluster", "The same in other cells.", "blue", &ALL, &[own()]),
+        sketch_of("other_cluster", "Another cluster uses other cells.", "blue", &ALL, &[own()]),
         sketch_of(
             "all_sorts",
             "The greatest numbers, an evicted participant, and one at version 0 (adds nothing).",
@@ -88,14 +89,14 @@ fn sketch_of(
     meaning: &str,
     cluster_name: &str,
     sizes: &[usize],
-    held: &[Held],
+    held: &[CopyState],
 ) -> Value {
     let cluster = wire::cluster_hash(cluster_name.as_bytes());
     let (salt, copies) = (Salt::new(cluster), copies(cluster, held));
     let sketches = sizes.iter().map(|size| {
         let cells = salt.cells(*size, &copies);
         assert_eq!(cells, fold(&salt.cells(MAX_CELLS, &copies), *size), "{name}");
-        json!({ "size": size, "cells": filled(&cells) })
+        json!({ "size": size, "cells": sparse_cells(&cells) })
     });
     json!({
         "name": name,
@@ -109,16 +110,17 @@ fn sketch_of(
 
 /// The vectors in `differences.json`.
 pub(crate) fn differences() -> Vec<Value> {
-    let with = |mut all: Vec<Held>, more: &[Held]| {
+    let with = |mut all: Vec<CopyState>, more: &[CopyState]| {
         all.extend_from_slice(more);
         all
     };
-    let shared = || some(6, 9);
+    let shared = || uniform(6, 9);
     let most = 1 << 62;
     let mut list = Vec::new();
-    let mut add = |name: &str, meaning: &str, size: usize, mine: Vec<Held>, theirs: Vec<Held>| {
-        list.push(difference_of(name, meaning, size, &mine, &theirs));
-    };
+    let mut add =
+        |name: &str, meaning: &str, size: usize, mine: Vec<CopyState>, theirs: Vec<CopyState>| {
+            list.push(difference_of(name, meaning, size, &mine, &theirs));
+        };
     add("none", "All cells are equal.", 1, shared(), shared());
     let one = with(shared(), &[held(b"y", 3, 8)]);
     let meaning = "One cell is enough for one number.";
@@ -136,22 +138,28 @@ pub(crate) fn differences() -> Vec<Value> {
     let theirs =
         with(shared(), &[held(b"a", most, EVICTED - 1), held(b"c", 1, 1), held(b"e", 6, EVICTED)]);
     add("greatest", "The greatest differences that are possible.", 32, mine, theirs);
-    let mine = with(some(10, 9), &[held(b"y", 3, 8), held(b"z", 3, 5), held(b"e", 1, EVICTED)]);
-    let meaning = "Ten are ahead, and the peer does not know three others.";
-    add("some", meaning, 48, mine, some(10, 11));
+    let mine = with(uniform(10, 9), &[held(b"y", 3, 8), held(b"z", 3, 5), held(b"e", 1, EVICTED)]);
+    let meaning = "The peer is ahead for ten participants, and lacks three others.";
+    add("some", meaning, 48, mine, uniform(10, 11));
     let meaning = "23 numbers differ, and some of them can be read in 32 cells.";
-    add("a_part", meaning, 32, some(23, 9), with(some(11, 4), &some(23, 12)[11..]));
-    // The last two fall into the same cells.
+    add("a_part", meaning, 32, uniform(23, 9), with(uniform(11, 4), &uniform(23, 12)[11..]));
+    // The participants 161 and 197 hash to the same four cells.
     let most_of_them = || (4..22).chain([161, 197]);
     let meaning = "Two numbers are in the same four cells. All others can be read.";
     add("nearly_all", meaning, 32, numbered(most_of_them(), 9), numbered(most_of_them(), 10));
     let meaning = "Far more numbers than cells: nothing can be read.";
-    add("too_many", meaning, 8, some(30, 4), some(30, 9));
-    add("sixty", "60 numbers in 128 cells.", 128, some(60, 4), some(60, 9));
+    add("too_many", meaning, 8, uniform(30, 4), uniform(30, 9));
+    add("sixty", "60 numbers in 128 cells.", 128, uniform(60, 4), uniform(60, 9));
     list
 }
 
-fn difference_of(name: &str, meaning: &str, size: usize, mine: &[Held], theirs: &[Held]) -> Value {
+fn difference_of(
+    name: &str,
+    meaning: &str,
+    size: usize,
+    mine: &[CopyState],
+    theirs: &[CopyState],
+) -> Value {
     let cluster = wire::cluster_hash(b"");
     let salt = Salt::new(cluster);
     let cells = [mine, theirs].map(|held| salt.cells(size, &copies(cluster, held)));
@@ -165,8 +173,8 @@ fn difference_of(name: &str, meaning: &str, size: usize, mine: &[Held], theirs: 
         "cluster_name": "",
         "cluster": u64_hex(cluster),
         "size": size,
-        "mine": { "copies": as_json(cluster, mine), "cells": filled(&cells[0]) },
-        "theirs": { "copies": as_json(cluster, theirs), "cells": filled(&cells[1]) },
+        "mine": { "copies": as_json(cluster, mine), "cells": sparse_cells(&cells[0]) },
+        "theirs": { "copies": as_json(cluster, theirs), "cells": sparse_cells(&cells[1]) },
         "differences": ahead.collect::<Vec<_>>(),
         "is_complete": is_complete,
     })
@@ -176,7 +184,7 @@ fn number(value: &Value) -> u64 {
     value.as_u64().expect("a number")
 }
 
-fn held_in(copies: &Value) -> Vec<Held> {
+fn held_in(copies: &Value) -> Vec<CopyState> {
     let copies = copies.as_array().expect("copies").iter();
     let copies = copies
         .map(|copy| (bytes(copy, "id"), number(&copy["generation"]), number(&copy["max_version"])));
@@ -195,8 +203,8 @@ fn cells(size: usize, list: &Value) -> Vec<Cell> {
     cells
 }
 
-/// A host that holds exactly these copies.
-fn host(cluster_name: &str, held: &[Held]) -> Host {
+/// Creates a host that holds exactly these copies.
+fn host(cluster_name: &str, held: &[CopyState]) -> Host {
     let (id, generation, version) = OWN;
     let cluster = wire::cluster_hash(cluster_name.as_bytes());
     let config = Config { cluster: cluster_name.into(), ..sketches() };
@@ -207,7 +215,7 @@ fn host(cluster_name: &str, held: &[Held]) -> Host {
     }
     let mut send = |delta: Vec<u8>| {
         let message = Craft::new(3, cluster).section(tag::DELTA, &delta).finish();
-        host.receive(&message, 0).expect("a sound message");
+        host.receive(&message, 0).expect("a valid message");
     };
     for (id, generation, to) in held.iter().filter(|(id, ..)| id != OWN.0) {
         match *to {
@@ -224,12 +232,12 @@ fn host(cluster_name: &str, held: &[Held]) -> Host {
     host
 }
 
-/// The sketches that the host sends, by their sizes: larger ones if it cannot read those of a peer,
-/// and smaller ones if nothing differs.
+/// Makes the host send sketches of several sizes, and returns them by size. Undecodable sketches
+/// from a peer provoke larger ones, and in-sync rounds provoke the smallest.
 fn sent(host: &mut Host, cluster: u64) -> BTreeMap<usize, Vec<Cell>> {
     let mut sent = BTreeMap::new();
     let mut note = |message: &[u8]| {
-        let message = Message::decode(message).expect("a sound message");
+        let message = Message::decode(message).expect("a valid message");
         let cells: Vec<Cell> = message.sketch.iter().flat_map(|sketch| sketch.cells()).collect();
         sent.insert(cells.len(), cells.clone());
         cells
@@ -238,21 +246,22 @@ fn sent(host: &mut Host, cluster: u64) -> BTreeMap<usize, Vec<Cell>> {
     let noise = Cell { sum: 1, places: 1, checks: 1 };
     let mut ask = |cells: &[Cell]| {
         let syn = Craft::new(1, cluster).section(tag::SKETCH, &sketch(cells)).finish();
-        note(&answer_in(host, &syn, BUDGET))
+        note(&answer_within(host, &syn, BUDGET))
     };
     for size in [8, 24] {
         ask(&vec![noise; size]);
     }
-    // If all 768 cells differed, the answer would be a digest. So most of them differ.
+    // Corrupt only 600 of the 768 cells. If all of them differed, the host would answer with a
+    // digest.
     let mut most = ask(&[noise; 192]);
     most[..600].fill(noise);
     ask(&most);
-    expect_nothing(host, cluster);
+    shrink_sketch(host, cluster);
     note(&initiate(host));
     sent
 }
 
-/// Hosts send the cells of the vector.
+/// Checks that a real host sends the cells of the vector.
 pub(crate) fn check(vector: &Value) {
     let name = text(vector, "name");
     let cluster = wire::cluster_hash(text(vector, "cluster_name").as_bytes());
@@ -270,7 +279,7 @@ pub(crate) fn check(vector: &Value) {
     }
 }
 
-/// Hosts answer according to the differences of the vector.
+/// Checks that a real host sends and requests the updates that the vector's differences imply.
 pub(crate) fn check_difference(vector: &Value) {
     let name = text(vector, "name");
     let cluster = wire::cluster_hash(b"");
@@ -279,8 +288,8 @@ pub(crate) fn check_difference(vector: &Value) {
     let size = number(&vector["size"]) as usize;
     let sketch = sketch(&cells(size, &vector["theirs"]["cells"]));
     let syn = Craft::new(1, cluster).section(tag::SKETCH, &sketch).finish();
-    let answer = answer_in(&mut host, &syn, BUDGET);
-    let answer = Message::decode(&answer).expect("a sound message");
+    let answer = answer_within(&mut host, &syn, BUDGET);
+    let answer = Message::decode(&answer).expect("a valid message");
 
     let mine: BTreeMap<u64, (u64, u64)> = copies(cluster, &mine)
         .into_iter()
@@ -309,7 +318,7 @@ pub(crate) fn check_difference(vector: &Value) {
     let deltas = answer.delta.iter().flat_map(|delta| delta.participants());
     let deltas = deltas.map(|delta| (wire::short_id(cluster, delta.id), delta.from));
     assert_eq!(deltas.collect::<BTreeSet<_>>(), sent, "{name}");
-    // A few differences may stay hidden until the next round.
+    // If nearly all differences were decoded, the host leaves the rest for the next round.
     if vector["is_complete"] == true || name == "nearly_all" {
         let lines = answer.want.iter().flat_map(|want| want.lines());
         let lines = lines.map(|line| (line.short, line.from));

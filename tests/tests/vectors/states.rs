@@ -1,6 +1,6 @@
-//! Files and snapshots that earlier versions wrote. Later versions read them for ever.
+//! Golden state files and snapshots. Every later version must be able to read them.
 //!
-//! As long as a format is not released, `UPDATE=1` can write its file again.
+//! `UPDATE=1` regenerates them. Do this only for a format that has not been released.
 
 use std::fs;
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use plasmid::{Config, DurableState, Host, Status};
 use plasmid_tests::disk::SimDisk;
 
-use super::folder;
+use super::directory;
 use super::hosts::process;
 
 fn open(disk: &SimDisk, nonce: u64) -> Host {
@@ -16,50 +16,50 @@ fn open(disk: &SimDisk, nonce: u64) -> Host {
     Host::open("a", Config::default(), state).expect("the file opens")
 }
 
-fn meet(a: &Host, b: &Host) {
+fn run_round(a: &Host, b: &Host) {
     let mut message = Some(a.initiate(4096).expect("a valid budget"));
     for host in [b, a].into_iter().cycle() {
         let Some(bytes) = message else { return };
-        message = host.receive(&bytes, 4096).expect("a sound message").message;
+        message = host.receive(&bytes, 4096).expect("a valid message").message;
     }
 }
 
-/// The file and the snapshot of a host in whose life everything has happened that a file can
-/// contain.
+/// Returns the file and the snapshot of a host that has set, expired and deleted keys, stored a
+/// copy, evicted a peer, left and renewed.
 fn states() -> [Vec<u8>; 2] {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
-    let tick = |seconds| host.tick_at(Duration::from_secs(seconds)).expect("a sound disk");
+    let tick = |seconds| host.tick_at(Duration::from_secs(seconds)).expect("a working disk");
     tick(1_000);
-    host.set("color", "red").expect("room");
-    host.set_expiring("lease", "mine", Duration::from_secs(5)).expect("room");
-    host.delete("color").expect("room");
+    host.set("color", "red").expect("within the limits");
+    host.set_expiring("lease", "mine", Duration::from_secs(5)).expect("within the limits");
+    host.delete("color").expect("within the limits");
     let peer: Host = super::hosts::host(b"b", 50).into();
-    peer.set("shape", "round").expect("room");
-    meet(&host, &peer);
+    peer.set("shape", "round").expect("within the limits");
+    run_round(&host, &peer);
     // The host stores its copies of other participants every five seconds.
     tick(1_006);
-    peer.set("shape", "square").expect("room");
-    meet(&host, &peer);
-    host.evict("b").expect("it is known");
-    host.leave().expect("room");
-    host.change(|host| host.renew()).expect("a sound disk").expect("a generation");
-    host.set("last", "1").expect("room");
+    peer.set("shape", "square").expect("within the limits");
+    run_round(&host, &peer);
+    host.evict("b").expect("a known participant");
+    host.leave().expect("within the limits");
+    host.change(|host| host.renew()).expect("a working disk").expect("a generation");
+    host.set("last", "1").expect("within the limits");
     let snapshot = host.snapshot().expect("a host");
     [disk.contents().expect("a file"), snapshot]
 }
 
 #[test]
 fn every_format_is_read() {
-    let made = ["format_2", "snapshot_1"].into_iter().zip(states());
-    for (name, bytes) in made {
-        let path = folder().join("states").join(name);
+    let generated = ["format_2", "snapshot_1"].into_iter().zip(states());
+    for (name, bytes) in generated {
+        let path = directory().join("states").join(name);
         if std::env::var_os("UPDATE").is_some() {
             fs::write(&path, &bytes).expect("a writable file");
         }
         assert!(fs::read(&path).expect("a state") == bytes, "{name} is written differently now");
     }
-    let files = fs::read_dir(folder().join("states")).expect("the states");
+    let files = fs::read_dir(directory().join("states")).expect("the states");
     let files: Vec<_> = files.map(|file| file.expect("a file").path()).collect();
     assert!(files.len() >= 2);
     for path in files {

@@ -1,4 +1,4 @@
-//! Messages on a byte stream: whole rounds of two hosts, and bytes that an end must refuse.
+//! Byte streams: complete rounds between two hosts, and input that a receiver must refuse.
 
 use plasmid_core::wire::{self, Kind, Message};
 use plasmid_core::{Config, Digests, Error, Exchange, Host, Mode, Rounds, Stream};
@@ -9,13 +9,14 @@ use serde_json::{Value, json};
 
 use super::hosts::host_with;
 use super::json::hex;
-use super::requests::{sketches, strangers};
+use super::requests::{disjoint_hosts, sketches};
 use super::{bytes, error_name, text};
 
 /// The hello of an end that does not accept compressed messages.
 const HELLO: &[u8] = &[0];
 
-/// The two hosts of every vector, and how they describe what they hold. Each has one update.
+/// Creates the two hosts of every vector, each with one update. The arguments select their option
+/// `digests`.
 fn hosts([a, b]: [&str; 2]) -> (Host, Host) {
     let config = |digests| {
         let digests = match digests {
@@ -37,15 +38,15 @@ pub(crate) fn vectors() -> Vec<Value> {
     let mut list = vec![
         conversation("pull", ["smallest"; 2], "Only a receives updates."),
         conversation("push-pull", ["smallest"; 2], both),
-        conversation("push-pull", ["sketch"; 2], "The same with sketches."),
+        conversation("push-pull", ["sketch"; 2], "Both hosts use sketches."),
         conversation("push-pull", ["sketch", "plain"], "Every host reads sketches and digests."),
     ];
     list.extend(refused());
     list
 }
 
-/// What two hosts write in three rounds, turn by turn. In the second round, nothing differs. In the
-/// third one, the initiator has a new value.
+/// Records the bytes of three rounds, turn by turn. The hosts are in sync in the second round.
+/// Before the third, the initiator writes a new value.
 fn conversation(mode: &str, digests: [&str; 2], meaning: &str) -> Value {
     let (mut a, mut b) = hosts(digests);
     let mut stream = a.create_stream(Rounds::Many, mode_of(mode));
@@ -56,9 +57,9 @@ fn conversation(mode: &str, digests: [&str; 2], meaning: &str) -> Value {
         stream.gossip();
         while stream.rounds() < round || exchange.rounds() < round {
             let out = stream.transmit(&mut a, usize::MAX);
-            exchange.receive(&mut b, &out).expect("in turn");
+            exchange.receive(&mut b, &out).expect("valid input");
             let back = exchange.transmit(usize::MAX);
-            stream.receive(&mut a, &back).expect("in turn");
+            stream.receive(&mut a, &back).expect("valid input");
             let turn = |from: &str, bytes: &[u8]| json!({ "from": from, "hex": hex(bytes) });
             turns.extend([turn("initiator", &out), turn("responder", &back)]);
         }
@@ -82,28 +83,28 @@ fn mode_of(name: &str) -> Mode {
     if name == "pull" { Mode::Pull } else { Mode::PushPull }
 }
 
-/// The same hosts write the same bytes again, and receive them one by one.
-pub(crate) fn check_sound(vector: &Value) {
+/// Replays a conversation: new hosts must send the same bytes, and accept them one byte at a time.
+pub(crate) fn check_valid(vector: &Value) {
     let (mut a, mut b) = hosts(["initiator", "responder"].map(|end| text(vector, end)));
     let mut stream = a.create_stream(Rounds::Many, mode_of(text(vector, "mode")));
     let mut exchange = b.exchange(Rounds::Many);
     for turn in vector["turns"].as_array().expect("turns") {
         let bytes = bytes(turn, "hex");
         if text(turn, "from") == "initiator" {
-            let mut made = stream.transmit(&mut a, usize::MAX);
-            if made.is_empty() {
+            let mut sent = stream.transmit(&mut a, usize::MAX);
+            if sent.is_empty() {
                 write_before(stream.rounds() + 1, &mut a);
                 stream.gossip();
-                made = stream.transmit(&mut a, usize::MAX);
+                sent = stream.transmit(&mut a, usize::MAX);
             }
-            assert_eq!(hex(&made), text(turn, "hex"));
+            assert_eq!(hex(&sent), text(turn, "hex"));
             for byte in bytes {
-                exchange.receive(&mut b, &[byte]).expect("in turn");
+                exchange.receive(&mut b, &[byte]).expect("valid input");
             }
         } else {
             assert_eq!(hex(&exchange.transmit(usize::MAX)), text(turn, "hex"));
             for byte in bytes {
-                stream.receive(&mut a, &[byte]).expect("in turn");
+                stream.receive(&mut a, &[byte]).expect("valid input");
             }
         }
     }
@@ -146,30 +147,31 @@ fn refused() -> Vec<Value> {
     };
     let (responder, initiator) = ("responder", "initiator");
     add("length_without_end", "A length has at most nine bytes.", responder, vec![0xff; 9]);
-    add("length_not_shortest", "0 as 8000.", responder, vec![0x80, 0]);
-    add("no_hello", "The first frame has one byte.", responder, prefixed(&syn));
-    add("empty_hello", "The first frame has one byte.", responder, vec![0]);
+    add("length_not_shortest", "0 encoded as 8000.", responder, vec![0x80, 0]);
+    add("no_hello", "The first frame must be a hello of one byte.", responder, prefixed(&syn));
+    add("empty_hello", "The first frame must be a hello of one byte.", responder, vec![0]);
     add("no_message", "This frame is not a message.", responder, after_hello(&[b"what"]));
     add("empty_frame", "There is no empty message.", responder, after_hello(&[b""]));
-    let meaning = "The responder's hello says that it does not accept this.";
+    let meaning = "The responder has not enabled compression.";
     add("compressed", meaning, responder, after_hello(&[&compressed]));
-    add("foreign", "A sound Syn of another cluster.", responder, after_hello(&[&foreign]));
-    add("begins_with_syn_ack", "A round begins with a Syn.", responder, after_hello(&[&syn_ack]));
-    let meaning = "The responder wants something, so an Ack must come.";
+    add("foreign", "A valid Syn of another cluster.", responder, after_hello(&[&foreign]));
+    add("starts_with_syn_ack", "A round starts with a Syn.", responder, after_hello(&[&syn_ack]));
+    let meaning = "The responder wants something, so an Ack must follow.";
     add("syn_for_ack", meaning, responder, after_hello(&[&syn, &syn]));
     let meaning = "The responder wants nothing, so the round is over.";
     add("ack_after_pull", meaning, responder, after_hello(&[&pull, &ack]));
-    add("syn_for_syn_ack", "A SynAck must come.", initiator, after_hello(&[&syn]));
-    add("ack_for_syn_ack", "A SynAck must come.", initiator, after_hello(&[&ack]));
+    add("syn_for_syn_ack", "A SynAck must follow.", initiator, after_hello(&[&syn]));
+    add("ack_for_syn_ack", "A SynAck must follow.", initiator, after_hello(&[&ack]));
     let meaning = "The SynAck asked for nothing, so the round is over.";
     add("syn_ack_twice", meaning, initiator, after_hello(&[&syn_ack, &syn_ack]));
     add("ack_for_nothing", meaning, initiator, after_hello(&[&syn_ack, &ack]));
     let meaning = "The initiator has sent what was wanted, and wants nothing itself.";
     add("ack_after_a_want", meaning, initiator, after_hello(&[&wants, &ack]));
     let rest = craft(2).section(tag::MORE, &more(1, Some(16))).finish();
-    let meaning = "The SynAck was cut, so the initiator asks for the rest. An Ack must come.";
+    let meaning =
+        "The SynAck was truncated, so the initiator asks for the rest. An Ack must follow.";
     add("syn_ack_for_the_rest", meaning, initiator, after_hello(&[&rest, &syn_ack]));
-    let meaning = "The first Ack is complete, so nothing more can come.";
+    let meaning = "The second Ack is not truncated, so it ends the round.";
     add("ack_after_the_rest", meaning, initiator, after_hello(&[&rest, &cut, &ack, &ack]));
     list
 }
@@ -180,8 +182,8 @@ enum End {
     Responder(Exchange),
 }
 
-/// An end in its first round receives these bytes, `step` at a time, and transmits everything that
-/// it can. An initiator has sent its Syn before.
+/// Feeds `bytes` in chunks of `step` to a new initiator or responder (`to`), and discards its
+/// output. An initiator sends its Syn first.
 fn feed(to: &str, bytes: &[u8], step: usize) -> Result<(), Error> {
     let (mut a, mut b) = hosts(["smallest"; 2]);
     let mut end = if to == "initiator" {
@@ -214,43 +216,44 @@ pub(crate) fn check_refused(vector: &Value) {
     }
 }
 
-/// Each end begins with its hello. After that, each turn is one message.
+/// Each end starts with its hello. After that, each turn is one message.
 #[test]
 fn a_turn_is_one_message() {
     for vector in vectors().iter().filter(|vector| vector["error"].is_null()) {
-        let mut has_begun = [false; 2];
+        let mut has_started = [false; 2];
         for turn in vector["turns"].as_array().expect("turns") {
             let bytes = bytes(turn, "hex");
             let mut frames = frames(&bytes);
             let is_responder = text(turn, "from") == "responder";
-            if !std::mem::replace(&mut has_begun[usize::from(is_responder)], true) {
+            if !std::mem::replace(&mut has_started[usize::from(is_responder)], true) {
                 assert_eq!(frames.remove(0), HELLO);
             }
             assert_eq!(frames.len(), 1);
             let first = if is_responder { Kind::SynAck } else { Kind::Syn };
-            let kind = Message::decode(frames[0]).expect("a sound message").kind;
+            let kind = Message::decode(frames[0]).expect("a valid message").kind;
             assert!([first, Kind::Ack].contains(&kind));
         }
     }
 }
 
-/// In a pull, the initiator sends no updates. So it never says that it leaves some out, even if a
-/// sketch could not be read. Otherwise the responder would describe everything that it holds.
+/// In a pull, the initiator sends no updates. So it must never send the section `more` either, even
+/// after an undecodable sketch. Otherwise the responder would describe its whole state to get the
+/// announced updates.
 #[test]
 fn a_pull_offers_nothing() {
-    let (mut a, mut b) = strangers(&sketches(), 100);
+    let (mut a, mut b) = disjoint_hosts(&sketches(), 100);
     let mut stream = a.create_stream(Rounds::One, Mode::Pull);
     let mut exchange = b.exchange(Rounds::One);
     let mut turns = 0;
     while !stream.is_finished() {
         let out = stream.transmit(&mut a, usize::MAX);
         for frame in frames(&out).into_iter().filter(|frame| *frame != HELLO) {
-            let message = Message::decode(frame).expect("a sound message");
+            let message = Message::decode(frame).expect("a valid message");
             assert!(message.delta.is_none() && message.more.is_none());
             turns += 1;
         }
-        exchange.receive(&mut b, &out).expect("in turn");
-        stream.receive(&mut a, &exchange.transmit(usize::MAX)).expect("in turn");
+        exchange.receive(&mut b, &out).expect("valid input");
+        stream.receive(&mut a, &exchange.transmit(usize::MAX)).expect("valid input");
     }
     assert!(turns > 1, "the first sketch was too small");
     assert_eq!((a.view().participants().len(), b.view().participants().len()), (101, 51));

@@ -1,5 +1,4 @@
-//! Sound messages about deletes, compactions and evictions, about copies that catch up, and with
-//! updates in pieces.
+//! Valid messages with deletes, compactions, evictions, catch-ups, fragments and liveness data.
 
 use std::time::Duration;
 
@@ -10,35 +9,35 @@ use plasmid_tests::craft::{
     evict, fragment_line, heard_line, keep_list, leave, set, tag, updates, varint,
 };
 
-use super::hosts::{BUDGET, answer, answer_in, host, host_with, initiate, meet, set_all};
-use super::sound::List;
+use super::hosts::{BUDGET, answer, answer_within, host, host_with, initiate, run_round, set_all};
+use super::valid::List;
 
-/// The smallest budget.
-const SMALL: usize = 512;
+/// The minimum budget.
+const MIN_BUDGET: usize = 512;
 
 pub(crate) fn by_hosts(list: &mut List) {
     entries(list);
     evictions(list);
     catching_up(list);
     keep_lists_in_parts(list);
-    pieces(list);
+    fragments(list);
     evidence(list);
 }
 
-/// The SynAck of `from` to a Syn of `to`.
+/// Returns the SynAck with which `from` answers a Syn of `to`.
 fn syn_ack(from: &mut Host, to: &mut Host, budget: usize) -> Vec<u8> {
     let syn = to.initiate(budget).expect("a valid budget");
-    answer_in(from, &syn, budget)
+    answer_within(from, &syn, budget)
 }
 
-/// The same, and `to` receives it.
+/// Like [`syn_ack`], but also delivers the SynAck to `to`.
 fn send(from: &mut Host, to: &mut Host, budget: usize) -> Vec<u8> {
     let message = syn_ack(from, to, budget);
-    to.receive(&message, 0).expect("a sound message");
+    to.receive(&message, 0).expect("a valid message");
     message
 }
 
-/// The options of a host that compacts only when it is told to.
+/// The options of a host without automatic compaction.
 fn manual() -> Config {
     Config { auto_compact: false, ..Config::default() }
 }
@@ -46,7 +45,7 @@ fn manual() -> Config {
 fn entries(list: &mut List) {
     let (mut a, mut b) = (host_with(b"a", 1, manual()), host(b"b", 2));
     set_all(&mut a, &[(b"color", b"red"), (b"size", b"9")]);
-    a.delete(b"color").expect("it is there");
+    a.delete(b"color").expect("the key exists");
     list.add("delete", "a has deleted a key: a tombstone.", &send(&mut a, &mut b, BUDGET));
     let mut both = Batch::new();
     both.set(b"shape", b"round").set(b"weight", b"").delete(b"size");
@@ -54,14 +53,14 @@ fn entries(list: &mut List) {
     let meaning = "Two keys were set and one was deleted, all with one version.";
     list.add("batch", meaning, &send(&mut a, &mut b, BUDGET));
     a.compact(None).expect("there is something to remove");
-    let meaning = "Only the entry that says so. b removes the same entries as a.";
+    let meaning = "A compaction is sent as one Compact entry. b removes the same entries as a.";
     list.add("compact", meaning, &send(&mut a, &mut b, BUDGET));
     let mut c = host(b"c", 3);
     let meaning = "c has no copy of a. A compacted map is never sent without a keep list.";
     list.add("compacted_from_the_start", meaning, &send(&mut a, &mut c, BUDGET));
     let old = initiate(&mut a);
-    a.leave().expect("it is present");
-    list.add("leave", "Nothing else is left of the map.", &send(&mut a, &mut b, BUDGET));
+    a.leave().expect("the host has not left");
+    list.add("leave", "a has left. Only the Leave is sent.", &send(&mut a, &mut b, BUDGET));
     let meaning = "b lists a at the version at which it left.";
     list.add("syn_after_a_leave", meaning, &initiate(&mut b));
     let meaning = "An old Syn of a is answered like any other.";
@@ -73,8 +72,8 @@ fn evictions(list: &mut List) {
     set_all(&mut b, &[(b"k", b"v")]);
     send(&mut b, &mut a, BUDGET);
     send(&mut b, &mut c, BUDGET);
-    a.evict(b"b").expect("it is known");
-    let meaning = "The entry of a, and the eviction of b, which a forwards.";
+    a.evict(b"b").expect("a known participant");
+    let meaning = "a has evicted b. It sends its Evict entry, and marks b as evicted.";
     list.add("evict", meaning, &syn_ack(&mut a, &mut c, BUDGET));
     list.add("syn_after_an_eviction", "b is listed at 2^60.", &initiate(&mut a));
     let meaning = "b learns that it was evicted. It continues in a newer generation.";
@@ -94,19 +93,19 @@ fn catching_up(list: &mut List) {
     for number in 0..20 {
         a.set(&key(number), b"v").expect("a small value");
     }
-    meet(&mut a, &mut b);
+    run_round(&mut a, &mut b);
     for number in 0..15 {
-        a.delete(&key(number)).expect("it is there");
+        a.delete(&key(number)).expect("the key exists");
     }
     a.compact(None).expect("there is something to remove");
     a.set(&key(17), b"late").expect("a small value");
     let meaning =
-        "b missed deletes and a compaction. The keep list names the entries that a holds.";
+        "b missed deletes and a compaction. The keep list contains the entries that a holds.";
     list.add("keep_list", meaning, &syn_ack(&mut a, &mut b, BUDGET));
 }
 
-/// The budget is small, and the gaps of the keep list take two bytes each. So neither the list nor
-/// the updates fit.
+/// Adds a catch-up that needs several messages. The budget is small, and each gap of the keep list
+/// uses two bytes, so neither the list nor the updates fit into one message.
 fn keep_lists_in_parts(list: &mut List) {
     let newest = Config { state: LocalState { history: false }, ..manual() };
     let (mut a, mut b) = (host_with(b"a", 1, newest), host(b"b", 2));
@@ -114,47 +113,51 @@ fn keep_lists_in_parts(list: &mut List) {
         a.set(&[number], b"").expect("a small value");
         (0..130).try_for_each(|_| a.set(b"counter", b"").map(drop)).expect("a small value");
     }
-    meet(&mut a, &mut b);
-    a.delete(&[139]).expect("it is there");
+    run_round(&mut a, &mut b);
+    a.delete(&[139]).expect("the key exists");
     a.compact(None).expect("there is something to remove");
     for number in 0..12u8 {
         a.set(&[b'n', number], &[number; 60]).expect("a small value");
     }
     let meaning = "Updates are left out, so the horizon is above `to`.";
-    list.add("keep_list_in_part", meaning, &send(&mut a, &mut b, SMALL));
-    let syn = b.initiate(SMALL).expect("a valid budget");
+    list.add("keep_list_in_part", meaning, &send(&mut a, &mut b, MIN_BUDGET));
+    let syn = b.initiate(MIN_BUDGET).expect("a valid budget");
     assert!(is_catching_up(&syn));
-    let meaning = "b is catching up with a, and says how far it has come.";
+    let meaning = "b is catching up with a, and reports its progress.";
     list.add("syn_while_catching_up", meaning, &syn);
-    let meaning = "The keep list continues where b is.";
-    list.add("keep_list_continues", meaning, &send(&mut a, &mut b, SMALL));
-    while is_catching_up(&b.initiate(SMALL).expect("a valid budget")) {
-        send(&mut a, &mut b, SMALL);
+    let meaning = "The keep list continues at the position that b reported.";
+    list.add("keep_list_continues", meaning, &send(&mut a, &mut b, MIN_BUDGET));
+    while is_catching_up(&b.initiate(MIN_BUDGET).expect("a valid budget")) {
+        send(&mut a, &mut b, MIN_BUDGET);
     }
-    let copy = b.participant(b"a").expect("it is known");
+    let copy = b.participant(b"a").expect("a known participant");
     assert!(copy.get(&[139]).is_some(), "suspects stay until the horizon is reached");
     let mut c = host(b"c", 3);
     let meaning = "b has caught up, but has not reached the horizon. It forwards the horizon too.";
-    list.add("horizon_above_max_version", meaning, &syn_ack(&mut b, &mut c, SMALL));
+    list.add("horizon_above_max_version", meaning, &syn_ack(&mut b, &mut c, MIN_BUDGET));
 }
 
 fn is_catching_up(message: &[u8]) -> bool {
-    Message::decode(message).expect("a sound message").catch_up.is_some()
+    Message::decode(message).expect("a valid message").catch_up.is_some()
 }
 
-fn pieces(list: &mut List) {
+fn fragments(list: &mut List) {
     let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
     set_all(&mut a, &[(b"small", b"1"), (b"large", &[7; 1000])]);
-    send(&mut a, &mut b, SMALL);
-    let meaning = "The next update fits into no message of 512 bytes. This is its first piece.";
-    list.add("first_piece", meaning, &send(&mut a, &mut b, SMALL));
-    let syn = b.initiate(SMALL).expect("a valid budget");
-    list.add("syn_with_a_fragment", "b says how much of the update it holds.", &syn);
-    list.add("next_piece", "It begins where the fragment ends.", &send(&mut a, &mut b, SMALL));
-    while b.participant(b"a").expect("it is known").max_version() < 2 {
-        send(&mut a, &mut b, SMALL);
+    send(&mut a, &mut b, MIN_BUDGET);
+    let meaning = "The next update fits into no message of 512 bytes. This is its first fragment.";
+    list.add("first_fragment", meaning, &send(&mut a, &mut b, MIN_BUDGET));
+    let syn = b.initiate(MIN_BUDGET).expect("a valid budget");
+    list.add("syn_with_a_fragment_line", "b reports how many bytes it has received.", &syn);
+    list.add(
+        "next_fragment",
+        "It starts at the offset that b reported.",
+        &send(&mut a, &mut b, MIN_BUDGET),
+    );
+    while b.participant(b"a").expect("a known participant").max_version() < 2 {
+        send(&mut a, &mut b, MIN_BUDGET);
     }
-    let copy = b.participant(b"a").expect("it is known");
+    let copy = b.participant(b"a").expect("a known participant");
     assert_eq!(copy.get(b"large"), Some(&[7; 1000][..]));
 }
 
@@ -165,11 +168,11 @@ fn evidence(list: &mut List) {
     for host in [&mut a, &mut b] {
         host.tick(Duration::from_millis(1_700_000_000_000));
     }
-    meet(&mut a, &mut b);
+    run_round(&mut a, &mut b);
     a.tick(Duration::from_millis(1_700_000_001_500));
     let meaning = "a is alive. b was alive at version 1, at most 3 seconds ago.";
     list.add("heard", meaning, &initiate(&mut a));
-    let meaning = "Nothing differs. a says that it holds version 1 of b.";
+    let meaning = "The hosts are in sync. a acknowledges version 1 of b.";
     list.add("acked", meaning, &syn_ack(&mut a, &mut b, BUDGET));
 }
 
@@ -196,7 +199,7 @@ pub(crate) fn by_hand(list: &mut List) {
         updates(b"s", 7, 0, 3, &leave(3)),
     ];
     let meaning = "p was evicted, q has a generation without updates, and r and s have left.";
-    list.add("standings", meaning, &ack(&parts));
+    list.add("statuses", meaning, &ack(&parts));
 
     let entries = [
         compact(2, 1),
@@ -219,8 +222,8 @@ pub(crate) fn by_hand(list: &mut List) {
 
     let alone = ParticipantDelta::new(b"p", 7, 0, 0).horizon(3);
     let alone = alone.piece(3, 9, 0, &set(3, b"k", b"v")[..4]);
-    let meaning = "A piece of the first update. It makes the participant known.";
-    list.add("piece_alone", meaning, &ack(&[alone.finish()]));
+    let meaning = "A fragment of the first update. It makes the participant known.";
+    list.add("fragment_alone", meaning, &ack(&[alone.finish()]));
 
     let (first, other) = (u64::MAX - 15, 64);
     let of = [(first, 7, 5), (48, (1 << 63) - 1, EVICTED), (other, (1 << 63) - 1, 9)];
@@ -234,6 +237,6 @@ pub(crate) fn by_hand(list: &mut List) {
         .section(tag::HEARD, &heard.concat())
         .section(tag::ACKED, &[acked(0, 0, 1), varint(greatest)].concat());
     let meaning =
-        "The lines about copies follow the range around the circle. Those of heard do not.";
+        "Catch-up and fragment lines are sorted from the start of the range, heard lines from 0.";
     list.add("every_line", meaning, &syn.finish());
 }

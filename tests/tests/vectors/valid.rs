@@ -1,13 +1,13 @@
-//! Messages that every implementation must read. Hosts make most of them.
+//! Valid messages, which every implementation must accept. Real hosts generate most of them.
 
 use plasmid_core::wire::{self, Message};
 use plasmid_core::{Config, Digests, Host, LocalState, Mode, Process, Rounds};
 use plasmid_tests::craft::{Craft, digest, frames, set, tag, updates};
 use serde_json::{Value, json};
 
-use super::hosts::{answer, host, host_with, initiate, meet, set_all};
-use super::json::{hex, message, others, u64_hex};
-use super::{changing, receiver, requests, shared};
+use super::hosts::{answer, host, host_with, initiate, run_round, set_all};
+use super::json::{hex, message, received_state, u64_hex};
+use super::{lifecycle, receiver, requests, shared};
 
 /// The vectors in `messages.json`.
 pub(crate) struct List(Vec<Value>);
@@ -27,7 +27,7 @@ impl List {
             "cluster_name": cluster_name,
             "hex": hex(bytes),
             "message": message(&decoded),
-            "after": others(&host),
+            "after": received_state(&host),
         }));
     }
 }
@@ -40,8 +40,8 @@ pub(crate) fn vectors() -> Vec<Value> {
     extremes(&mut list);
     generations(&mut list);
     by_hand(&mut list);
-    changing::by_hosts(&mut list);
-    changing::by_hand(&mut list);
+    lifecycle::by_hosts(&mut list);
+    lifecycle::by_hand(&mut list);
     requests::by_hosts(&mut list);
     requests::by_hand(&mut list);
     shared::by_hosts(&mut list);
@@ -62,7 +62,7 @@ fn rounds(list: &mut List) {
     list.add("syn_ack", meaning, &syn_ack);
     let ack = answer(&mut a, &syn_ack);
     list.add("ack", "The three updates of a, with the replaced value.", &ack);
-    b.receive(&ack, 0).expect("a sound message");
+    b.receive(&ack, 0).expect("a valid message");
     let syn_ack = answer(&mut a, &initiate(&mut b));
     list.add("syn_ack_in_sync", "Nothing differs, but every Syn is answered.", &syn_ack);
     a.set(b"size", b"large").expect("a small value");
@@ -93,19 +93,19 @@ fn ranges(list: &mut List) {
     for number in 0..80u8 {
         let mut other = host(&[b'p', number], 2);
         other.set(b"k", &[number]).expect("a small value");
-        meet(&mut hub, &mut other);
+        run_round(&mut hub, &mut other);
     }
     let is_wrapped = |bytes: &[u8]| {
-        let digest = Message::decode(bytes).expect("a sound message").digest;
+        let digest = Message::decode(bytes).expect("a valid message").digest;
         digest.and_then(|digest| digest.range()).is_some_and(|(first, last)| first > last)
     };
     let mut find = |should_wrap: bool| {
         let mut syns = std::iter::repeat_with(|| hub.initiate(512).expect("a valid budget"));
-        syns.find(|syn| is_wrapped(syn) == should_wrap).expect("it comes up")
+        syns.find(|syn| is_wrapped(syn) == should_wrap).expect("the iterator is endless")
     };
     let meaning = "81 participants do not fit into 512 bytes, so the digest covers a range.";
     list.add("syn_with_a_range", meaning, &find(false));
-    let meaning = "The same with a range that passes the end of the circle.";
+    let meaning = "The digest covers a range that wraps around the ring of short ids.";
     list.add("syn_with_a_range_around_the_end", meaning, &find(true));
 }
 
@@ -121,7 +121,7 @@ fn extremes(list: &mut List) {
     }
     set_all(&mut b, &[(&[0; 200], &[1; 300]), (b"empty", b"")]);
     let meaning =
-        "Without history, there are gaps between the versions. Some lengths take two bytes.";
+        "Without history, there are gaps between the versions. Some lengths use two bytes.";
     list.add("syn_ack_with_gaps_and_long_lengths", meaning, &answer(&mut b, &syn));
     let mut c = host_with(b"c", 3, Config { cluster: b"blue".to_vec(), ..Config::default() });
     c.set(b"k", b"v").expect("a small value");
@@ -132,7 +132,7 @@ fn extremes(list: &mut List) {
 fn generations(list: &mut List) {
     let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
     a.set(b"k", b"old").expect("a small value");
-    meet(&mut a, &mut b);
+    run_round(&mut a, &mut b);
     let newer = Process { generation: 2, nonce: 3, seed: 1 };
     let mut a = Host::new(b"a", newer, Config::default()).expect("a valid id");
     let syn = initiate(&mut b);
@@ -154,7 +154,7 @@ fn by_hand(list: &mut List) {
     let greatest = (1 << 60) - 1;
     let delta = updates(b"p", 7, greatest - 1, greatest, &set(greatest, b"k", b"v"));
     let message = craft(3).section(tag::DELTA, &delta).finish();
-    let meaning = "The greatest version. The receiver lacks what comes before, so it skips this.";
+    let meaning = "The greatest version. The receiver lacks earlier updates, so it skips this one.";
     list.add("greatest_version", meaning, &message);
 
     let delta = updates(b"p", 7, 0, 9, &[set(5, b"k", b"v"), set(8, b"l", b"")].concat());
@@ -165,17 +165,17 @@ fn by_hand(list: &mut List) {
     let first = updates(b"q", 7, 0, 1, &set(1, b"k", b"v"));
     let parts = [first, updates(b"p", 1, 0, 0, b""), updates(b"q", 7, 1, 2, &set(2, b"l", b"w"))];
     let message = craft(3).section(tag::DELTA, &parts.concat()).finish();
-    let meaning = "A participant can come twice, and participants come in any order.";
+    let meaning = "A participant can appear twice, and participants can be in any order.";
     list.add("a_participant_comes_twice", meaning, &message);
 
     let message = craft(1).section(tag::DIGEST, &[0]).finish();
-    list.add("empty_digest", "The digest covers everything and lists nobody.", &message);
+    list.add("empty_digest", "The digest covers all short ids and has no lines.", &message);
     list.add("empty_ack", "An Ack needs no section.", &craft(3).finish());
 
     let message = (11..=41).fold(craft(1).section(tag::DIGEST, &[0]), |message, half| {
         message.section(half * 2, &vec![half as u8; half as usize % 4])
     });
-    list.add("thirty_two_sections", "The most sections of a message.", &message.finish());
+    list.add("thirty_two_sections", "The maximum number of sections.", &message.finish());
 }
 
 /// The vectors in `hashes.json`: cluster hashes and short ids.
