@@ -1,42 +1,42 @@
 'use strict'
-// Checks the arguments of calls.
+// Argument validation. Each check returns the valid argument, or throws.
 
 const { isSharedArrayBuffer, isUint8Array } = require('node:util').types
-const { invalid } = require('./errors.js')
+const { argumentError } = require('./errors.js')
 
 /**
- * Check the type of an argument, as `typeof` says it.
+ * Check that `typeof given` is `type`.
  * @param {string} name
  * @param {unknown} given
  * @param {'boolean' | 'function' | 'string'} type
  * @returns {any}
  */
-function typed(name, given, type) {
+function checkType(name, given, type) {
   if (typeof given === type) return given
   throw wrongType(name, `a ${type}`, given)
 }
 
 /**
- * Check that an argument is bytes. Shared memory is copied, because another thread could change it
- * after the addon has validated it.
+ * Check that an argument is a `Uint8Array`. A view of a `SharedArrayBuffer` is copied, because
+ * another thread could change the bytes after the addon has validated them.
  * @param {string} name
  * @param {unknown} given
  * @returns {Uint8Array}
  */
-function bytes(name, given) {
+function checkBytes(name, given) {
   if (!isUint8Array(given)) throw wrongType(name, 'a Uint8Array', given)
   return isSharedArrayBuffer(given.buffer) ? Buffer.from(given) : given
 }
 
 /**
- * Check a list of strings.
+ * Check that an argument is an array of strings.
  * @param {string} name
  * @param {unknown} given
  * @returns {any[]}
  */
-function strings(name, given) {
+function checkStrings(name, given) {
   if (!Array.isArray(given)) throw wrongType(name, 'an array of strings', given)
-  return Array.from(given, (item) => typed(`an item of ${name}`, item, 'string'))
+  return Array.from(given, (item) => checkType(`an item of ${name}`, item, 'string'))
 }
 
 /**
@@ -48,34 +48,35 @@ function checkSecrets(given) {
   if (!Array.isArray(given)) throw wrongType('secrets', 'an array of strings', given)
   const name = 'an item of secrets'
   return Array.from(given, (item) =>
-    isUint8Array(item) ? bytes(name, item) : typed(name, item, 'string'),
+    isUint8Array(item) ? checkBytes(name, item) : checkType(name, item, 'string'),
   )
 }
 
 /**
- * Check that options are an object. Otherwise `get(key, id)` would silently ignore the id.
+ * Check that an options argument is an object. Otherwise a mistake such as `get(key, id)` would
+ * silently ignore the id.
  * @template T
  * @param {T} given
  */
 function checkOptions(given) {
-  if (kind(given) === 'object') return given
+  if (typeName(given) === 'object') return given
   throw wrongType('options', 'an object', given)
 }
 
 /**
- * Check a non-negative integer.
+ * Check that an optional argument is a non-negative integer that fits in 64 bits.
  * @param {string} name
  * @param {unknown} given
  * @returns {number | bigint | undefined}
  */
-function whole(name, given) {
+function checkInteger(name, given) {
   if (given === undefined) return undefined
   if (typeof given !== 'number' && typeof given !== 'bigint') {
     throw wrongType(name, 'a number', given)
   }
-  const isWhole = typeof given === 'bigint' ? given < 1n << 64n : Number.isSafeInteger(given)
-  if (isWhole && given >= 0) return given
-  throw invalid(RangeError, `${name} must be a non-negative integer, not ${given}`)
+  const isInteger = typeof given === 'bigint' ? given < 1n << 64n : Number.isSafeInteger(given)
+  if (isInteger && given >= 0) return given
+  throw argumentError(RangeError, `${name} must be a non-negative integer, not ${given}`)
 }
 
 /**
@@ -93,25 +94,25 @@ function checkSignal(given) {
  * @param {unknown} given
  */
 function wrongType(name, type, given) {
-  return invalid(TypeError, `${name} must be ${type}, not ${kind(given)}`)
+  return argumentError(TypeError, `${name} must be ${type}, not ${typeName(given)}`)
 }
 
 /**
- * The type of an argument, as errors name it.
+ * Describe the type of an argument for an error message.
  * @param {unknown} given
  */
-function kind(given) {
+function typeName(given) {
   if (given === null) return 'null'
   if (Array.isArray(given)) return 'an array'
   return ArrayBuffer.isView(given) ? given.constructor.name : typeof given
 }
 
-exports.bytes = bytes
+exports.checkBytes = checkBytes
+exports.checkInteger = checkInteger
 exports.checkOptions = checkOptions
 exports.checkSecrets = checkSecrets
 exports.checkSignal = checkSignal
-exports.kind = kind
-exports.strings = strings
-exports.typed = typed
-exports.whole = whole
+exports.checkStrings = checkStrings
+exports.checkType = checkType
+exports.typeName = typeName
 exports.wrongType = wrongType

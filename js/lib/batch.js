@@ -1,21 +1,21 @@
 'use strict'
 
 const { isPromise, isUint8Array } = require('node:util').types
-const { typed } = require('./arguments.js')
-const { encode, word } = require('./encoding.js')
-const { invalid } = require('./errors.js')
+const { checkType } = require('./arguments.js')
+const { encode, encodeName } = require('./encoding.js')
+const { argumentError } = require('./errors.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 
 /**
- * Collects the changes that a function makes in `Host.batch`.
+ * The writes of one atomic batch. `Host.batch` passes this object to its callback.
  * @template {import('./encoding.js').Encoding} [E='utf8']
  */
 class Batch {
   #encoding
-  /** Keys, each followed by its value. @type {any[]} */
+  /** Alternating keys and values. An `undefined` value deletes its key. @type {any[]} */
   #writes = []
-  #isOver = false
+  #isClosed = false
 
   /** @param {import('./encoding.js').Encoding} encoding */
   constructor(encoding) {
@@ -28,7 +28,7 @@ class Batch {
    * @param {import('./encoding.js').Input<E>} value
    */
   set(key, value) {
-    this.#add(word(key), encode(value, this.#encoding))
+    this.#add(encodeName(key), encode(value, this.#encoding))
     return this
   }
 
@@ -37,20 +37,20 @@ class Batch {
    * @param {Word} key
    */
   delete(key) {
-    this.#add(word(key), undefined)
+    this.#add(encodeName(key), undefined)
     return this
   }
 
   /** @param {(string | Uint8Array | undefined)[]} write */
   #add(...write) {
-    if (this.#isOver)
-      throw invalid(TypeError, 'a batch cannot change after its function has returned')
-    // The program can reuse a buffer for its next write.
+    if (this.#isClosed)
+      throw argumentError(TypeError, 'a batch cannot change after its function has returned')
+    // Copy buffers, because the caller may reuse them for the next write.
     this.#writes.push(...write.map((part) => (isUint8Array(part) ? Buffer.from(part) : part)))
   }
 
   /**
-   * The changes that `work` makes, for the addon.
+   * Call `work` with a new batch, and return its writes in the addon's format.
    * @param {(batch: Batch<any>) => void} work
    * @param {import('./encoding.js').Encoding} encoding
    * @returns {any[]}
@@ -58,11 +58,14 @@ class Batch {
   static collect(work, encoding) {
     const batch = new Batch(encoding)
     /** @type {unknown} */
-    const result = typed('the argument of batch', work, 'function')(batch)
+    const result = checkType('the argument of batch', work, 'function')(batch)
     if (isPromise(result)) {
-      throw invalid(TypeError, 'the function for a batch cannot be async: wait before the batch')
+      throw argumentError(
+        TypeError,
+        'the function for a batch cannot be async: wait before the batch',
+      )
     }
-    batch.#isOver = true
+    batch.#isClosed = true
     return batch.#writes
   }
 }

@@ -1,10 +1,10 @@
 'use strict'
 
 const { setImmediate } = require('node:timers/promises')
-const { bytes, checkSignal } = require('./arguments.js')
-const { decode, optional } = require('./encoding.js')
+const { checkBytes, checkSignal } = require('./arguments.js')
+const { decode, encodeOptionalName } = require('./encoding.js')
 const { throwIfAborted } = require('./errors.js')
-const { native, unpack } = require('./native.js')
+const { native, toBuffer } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./handle.js').Handle} Handle */
@@ -17,24 +17,27 @@ const { native, unpack } = require('./native.js')
  * @typedef {import('./encoding.js').Value<E>} Value
  */
 
-/** The most changes in memory for a reader. Each of them can have a value of a megabyte. */
-const PAGE = 64
+/**
+ * The number of changes that an iterator reads at a time. It is small because each change can hold
+ * a 1 MiB value.
+ */
+const PAGE_SIZE = 64
 
 /**
- * Something that has changed.
+ * An item of the change feed. Its `kind` is one of:
  *
  * - `set`: a key has a new value.
  * - `delete`: a key was deleted.
- * - `join`: the host has learnt about the participant, or the participant has come back.
- * - `leave`, `evict`: the participant is gone, and so are all its keys.
- * - `replace`: forget all keys of the participant. Those that it has now follow as `set`.
+ * - `join`: the participant is new to this host, or has rejoined.
+ * - `leave`, `evict`: the participant has left or was evicted. All its keys are removed.
+ * - `replace`: discard all keys of the participant. Its current keys follow as `set` changes.
  * - `suspect`: another host cannot reach the participant.
  * - `fail`: several hosts cannot reach the participant. Its process has probably ended.
  * - `stop`: the participant was stopped on purpose. It can come back.
- * - `recover`: the participant is alive again, or it has never failed.
+ * - `recover`: a suspect, failed or stopped participant is known to be alive again.
  * - `conflict`: another process writes, or wrote, under the id of this host.
- * - `reset`: forget everything. All that the host holds follows. This happens if the host cannot
- *   continue from the cursor.
+ * - `reset`: the host cannot resume from the cursor. Discard all state. The host's full state
+ *   follows.
  *
  * @template {Encoding} [E='utf8']
  * @typedef {Origin<E> & (KeySet<E> | KeyDeleted<E> | ParticipantChanged)} Change
@@ -66,47 +69,47 @@ const PAGE = 64
  */
 
 /**
- * Selects changes.
+ * The filters and the start position for reading changes.
  * @typedef {object} ChangesOptions
- * @property {import('./encoding.js').Word} [prefix] Only keys that begin with this. Changes of
- *   participants are always included.
- * @property {import('./encoding.js').Word} [participant] Only this participant, and the shared
- *   keys that it has written last.
- * @property {Uint8Array} [cursor] Continue here. Without a cursor, the changes begin with
- *   everything that the host holds.
+ * @property {import('./encoding.js').Word} [prefix] Report only keys with this prefix. Changes
+ *   without a key, such as `join`, are still reported.
+ * @property {import('./encoding.js').Word} [participant] Report only changes of this participant,
+ *   and of shared keys whose last writer it is.
+ * @property {Uint8Array} [cursor] The position to resume from. Without a cursor, the feed starts
+ *   with the host's full state.
  * @property {AbortSignal} [signal] Ends the loop with an `AbortError`.
  */
 
 /**
- * Check the options that select changes.
+ * Validate the cursor and the filters, and convert them for the addon.
  * @param {ChangesOptions} options
  * @returns {ChangesOptions}
  */
-function select({ cursor, prefix, participant }) {
+function checkSelection({ cursor, prefix, participant }) {
   return {
-    cursor: cursor === undefined ? undefined : bytes('cursor', cursor),
-    prefix: optional(prefix),
-    participant: optional(participant),
+    cursor: cursor === undefined ? undefined : checkBytes('cursor', cursor),
+    prefix: encodeOptionalName(prefix),
+    participant: encodeOptionalName(participant),
   }
 }
 
 /**
- * Read some changes. Returns them, and the cursor after them.
+ * Read one page of changes. Returns the changes and the cursor of the next page.
  * @param {Handle} handle
- * @param {ChangesOptions} selection The result of `select`.
+ * @param {ChangesOptions} selection The result of `checkSelection`.
  * @param {number | bigint | undefined} limit
  * @returns {{ changes: any[], cursor: Buffer }}
  */
-function read({ host, encoding }, { cursor, prefix, participant }, limit) {
+function readPage({ host, encoding }, { cursor, prefix, participant }, limit) {
   const page = native.changes(host, cursor, limit, prefix, participant)
   for (const change of page.changes) {
     if (change.kind === 'set') change.value = decode(change.value, encoding)
   }
-  return { changes: page.changes, cursor: unpack(page.cursor) }
+  return { changes: page.changes, cursor: toBuffer(page.cursor) }
 }
 
 /**
- * The changes of a host, as an async generator for `for await`. `Host.changes` makes it.
+ * An async iterator over the changes of a host, returned by `Host.changes`.
  * @template {Encoding} [E='utf8']
  */
 class Changes {
@@ -121,13 +124,13 @@ class Changes {
    */
   constructor(handle, options) {
     this.#handle = handle
-    this.#selection = select(options)
+    this.#selection = checkSelection(options)
     this.#changes = this.#follow(checkSignal(options.signal))
   }
 
   /**
-   * The position from which `changes({ cursor })` continues this loop. The new loop can repeat the
-   * last changes of this one, but it misses none.
+   * The current position. Pass it to `changes({ cursor })` to resume. The new iterator may repeat
+   * the last changes of this one, but misses none.
    */
   get cursor() {
     return this.#selection.cursor
@@ -140,15 +143,16 @@ class Changes {
   async *#follow(signal) {
     while (!this.#isStopped) {
       throwIfAborted(signal)
-      // Ask before reading: the thread of a node can make a last change and close in between.
+      // Check before reading. In the opposite order, a node's thread could write and close between
+      // the read and the check, and that last change would be lost.
       const isOpen = native.isOpen(this.#handle.host)
-      const { changes, cursor } = read(this.#handle, this.#selection, PAGE)
+      const { changes, cursor } = readPage(this.#handle, this.#selection, PAGE_SIZE)
       for (const change of changes) {
         yield change
         throwIfAborted(signal)
       }
       this.#selection.cursor = cursor
-      // Let the rest of the program run between two pages.
+      // Yield to the event loop between pages.
       if (changes.length > 0) await setImmediate()
       else if (isOpen) await this.#handle.news.wait(signal)
       else return
@@ -164,7 +168,7 @@ class Changes {
     return this.#changes.next()
   }
 
-  /** End the loop, also while it waits. */
+  /** Stop the iterator, even if it is waiting for a change. */
   return() {
     this.#stop()
     return this.#changes.return(undefined)
@@ -186,5 +190,5 @@ class Changes {
 }
 
 exports.Changes = Changes
-exports.read = read
-exports.select = select
+exports.checkSelection = checkSelection
+exports.readPage = readPage

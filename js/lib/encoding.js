@@ -2,8 +2,8 @@
 // Converts ids, keys and values between the types of JavaScript and the bytes that a host stores.
 
 const { isUint8Array } = require('node:util').types
-const { bytes, kind, wrongType } = require('./arguments.js')
-const { invalid } = require('./errors.js')
+const { checkBytes, typeName, wrongType } = require('./arguments.js')
+const { argumentError } = require('./errors.js')
 
 /**
  * An id or a key: text, bytes, or a number, which is stored as text.
@@ -11,46 +11,47 @@ const { invalid } = require('./errors.js')
  */
 
 /**
- * The ways to store and read values: as text (other bytes are read as a `Buffer`), as bytes, or as
- * JSON.
+ * The representation of values in JavaScript: strings, buffers, or any JSON value. Bytes that are
+ * not valid UTF-8 are always returned as a `Buffer`.
  * @typedef {'utf8' | 'buffer' | 'json'} Encoding
  */
 
 /**
- * An id or a key, as a host with this encoding returns it. In a string, each byte that is not UTF-8
- * is a lone surrogate from U+DC80 to U+DCFF. All methods accept such a string again.
+ * The type of the ids and keys that a host with encoding `E` returns. In a string, each byte that
+ * is not valid UTF-8 is escaped as a lone surrogate from U+DC80 to U+DCFF. All methods convert
+ * these escapes back to the original bytes.
  * @template {Encoding} E
  * @typedef {E extends 'buffer' ? Buffer : string} Name
  */
 
 /**
- * A value, as a host with this encoding returns it. With `'utf8'`, bytes that are not UTF-8 are a
- * `Buffer`.
+ * The type of the values that a host with encoding `E` returns. With `'utf8'`, a value that is not
+ * valid UTF-8 is a `Buffer`.
  * @template {Encoding} E
  * @typedef {E extends 'json' ? any : E extends 'buffer' ? Buffer : string | Buffer} Value
  */
 
 /**
- * A value, as a host with this encoding accepts it.
+ * The type of the values that a host with encoding `E` accepts.
  * @template {Encoding} E
  * @typedef {E extends 'json' ? {} | null : Word | boolean} Input
  */
 
 /**
- * Return the text or the bytes of an id or a key.
+ * Convert an id or a key to the string or bytes that the addon takes.
  * @param {unknown} given
  * @param {string} name
  * @returns {string | Uint8Array}
  */
-function word(given, name = 'an id or a key') {
+function encodeName(given, name = 'an id or a key') {
   if (typeof given === 'string') return given.isWellFormed() ? given : unescapeBytes(name, given)
-  if (isUint8Array(given)) return bytes(name, given)
+  if (isUint8Array(given)) return checkBytes(name, given)
   if (typeof given === 'number' || typeof given === 'bigint') return String(given)
   throw wrongType(name, 'a string, a Uint8Array or a number', given)
 }
 
 /**
- * Return the bytes of a `Name` that contains lone surrogates.
+ * Encode `text` as UTF-8, replacing each surrogate escape (see `Name`) with its original byte.
  * @param {string} name
  * @param {string} text
  */
@@ -59,28 +60,28 @@ function unescapeBytes(name, text) {
     if (character.isWellFormed()) return Buffer.from(character)
     const byte = character.charCodeAt(0) - 0xdc00
     if (byte >= 0x80 && byte <= 0xff) return Buffer.of(byte)
-    throw invalid(RangeError, `${name} has a lone surrogate: call toWellFormed() on it`)
+    throw argumentError(RangeError, `${name} has a lone surrogate: call toWellFormed() on it`)
   })
   return Buffer.concat(parts)
 }
 
 /**
- * As `word`, for an argument that can be left out.
+ * Like `encodeName`, but passes `undefined` through.
  * @param {unknown} given
  * @returns {string | Uint8Array | undefined}
  */
-function optional(given) {
-  return given === undefined ? undefined : word(given)
+function encodeOptionalName(given) {
+  return given === undefined ? undefined : encodeName(given)
 }
 
 /**
- * Return the text or the bytes that stand for a value.
+ * Convert a value to the string or bytes that the host stores.
  * @param {unknown} given
  * @param {Encoding} encoding
  * @returns {string | Uint8Array}
  */
 function encode(given, encoding) {
-  if (isUint8Array(given)) return bytes('a value', given)
+  if (isUint8Array(given)) return checkBytes('a value', given)
   if (encoding === 'json') {
     const text = JSON.stringify(given)
     if (text !== undefined) return text
@@ -89,15 +90,15 @@ function encode(given, encoding) {
   } else if (['number', 'bigint', 'boolean'].includes(typeof given)) {
     return String(given)
   }
-  let cure = "use the encoding 'json' for objects"
-  if (given === undefined) cure = 'to delete a key, call delete(key)'
-  else if (encoding === 'json') cure = 'JSON has no such values'
-  throw invalid(TypeError, `${kind(given)} cannot be a value: ${cure}`)
+  let hint = "use the encoding 'json' for objects"
+  if (given === undefined) hint = 'to delete a key, call delete(key)'
+  else if (encoding === 'json') hint = 'JSON cannot represent it'
+  throw argumentError(TypeError, `${typeName(given)} cannot be a value: ${hint}`)
 }
 
 /**
- * Return the value that the text or the bytes stand for. Other hosts can write text that is not
- * JSON, so such text stays as it is.
+ * Convert a stored value to a JavaScript value. With `'json'`, invalid JSON is returned as a string
+ * instead of throwing, because peers can write any text.
  * @param {string | Buffer | undefined | null} stored
  * @param {Encoding} encoding
  * @returns {any}
@@ -112,13 +113,13 @@ function decode(stored, encoding) {
 }
 
 /**
- * An update of a key. Without a value, the key was deleted.
+ * An update of a key. `value` is `undefined` for a delete.
  * @template {Encoding} [E='utf8']
  * @typedef {{ version: number, key: Name<E>, value?: Value<E> }} Update
  */
 
 /**
- * Decode the values of updates.
+ * Decode the value of each update in place.
  * @param {any[]} updates
  * @param {Encoding} encoding
  * @returns {any[]}
@@ -129,19 +130,22 @@ function decodeAll(updates, encoding) {
 }
 
 /**
- * Check that something is one of the encodings.
+ * Check the option `encoding`, which defaults to `'utf8'`.
  * @param {unknown} given
  * @returns {Encoding}
  */
 function checkEncoding(given) {
   if (given === undefined) return 'utf8'
   if (given === 'utf8' || given === 'buffer' || given === 'json') return given
-  throw invalid(RangeError, `encoding must be 'utf8', 'buffer' or 'json', not ${String(given)}`)
+  throw argumentError(
+    RangeError,
+    `encoding must be 'utf8', 'buffer' or 'json', not ${String(given)}`,
+  )
 }
 
 exports.checkEncoding = checkEncoding
 exports.decode = decode
 exports.decodeAll = decodeAll
 exports.encode = encode
-exports.optional = optional
-exports.word = word
+exports.encodeName = encodeName
+exports.encodeOptionalName = encodeOptionalName

@@ -11,11 +11,11 @@ const { isNativeError } = require('node:util').types
 /** @typedef {`ERR_PLASMID_${Reason}`} ErrorCode */
 
 /**
- * The error of a call that has failed. Nothing has changed then, unless the code is
- * `ERR_PLASMID_STORE`: the host never writes again, and nobody knows whether its last change is on
- * the disk. Open the file again to continue.
+ * The error thrown by a failed call. The call has changed nothing, unless the code is
+ * `ERR_PLASMID_STORE`. In that case the last change may or may not be on disk, and the host refuses
+ * all further writes. Reopen the file to continue.
  *
- * Wrong arguments cause a `TypeError` or a `RangeError` instead.
+ * Invalid arguments cause a `TypeError` or a `RangeError` instead.
  */
 class PlasmidError extends Error {
   /**
@@ -29,17 +29,17 @@ class PlasmidError extends Error {
     /** The kind of error. The README of this package explains all codes. */
     this.code = code
     if (limit) {
-      /** The limit that was crossed, such as `keyBytes`. */
+      /** The name of the violated limit, such as `keyBytes`. */
       this.limit = limit
-      /** The nearest value that the limit allows. */
+      /** The allowed value that is closest to the refused one: usually the maximum. */
       this.max = Number(max)
     }
     if (needed) {
-      /** The smallest possible budget, in bytes. */
+      /** The minimum budget for the call, in bytes. */
       this.needed = Number(needed)
     }
     if (errno) {
-      /** The number of the system's error. It is negative, as in the errors of Node.js. */
+      /** The operating system's error number. It is negative, as in Node.js errors. */
       this.errno = -Number(errno)
     }
   }
@@ -51,33 +51,33 @@ class PlasmidError extends Error {
  * @param {unknown} error
  * @returns {unknown}
  */
-function explained(error) {
-  // Jest runs programs with an `Error` of their own, so `instanceof` would not work.
+function convertError(error) {
+  // Jest runs tests in a VM context with its own `Error` class, so `instanceof` would fail.
   if (!isNativeError(error)) return error
-  // Spell a limit as its option is spelled: `keyBytes` for `key_bytes`.
+  // Convert limit names to camel case, to match the options: `key_bytes` becomes `keyBytes`.
   const text = error.message.startsWith('LIMIT ')
     ? error.message.replace(/_(\w)/g, (_, letter) => letter.toUpperCase())
     : error.message
   const parts = /^([A-Z_]+)((?: \w+=\S+)*)\n([^]*)$/.exec(text)
   if (!parts) return error
   const [, code, pairs, message] = parts
-  if (code === 'INVALID_ARGUMENT') return invalid(RangeError, message)
+  if (code === 'INVALID_ARGUMENT') return argumentError(RangeError, message)
   const details = Object.fromEntries(pairs.split(' ').map((pair) => pair.split('=')))
   return new PlasmidError(/** @type {ErrorCode} */ (`ERR_PLASMID_${code}`), message, details)
 }
 
 /**
- * The error for a wrong argument, with the code that Node.js uses.
+ * Create the error for an invalid argument, with the standard Node.js error code.
  * @param {typeof TypeError | typeof RangeError} Class
  * @param {string} message
  */
-function invalid(Class, message) {
+function argumentError(Class, message) {
   const code = Class === TypeError ? 'ERR_INVALID_ARG_TYPE' : 'ERR_OUT_OF_RANGE'
   return Object.assign(new Class(message), { code })
 }
 
 /**
- * Throw the error that Node.js throws for an aborted signal.
+ * Throw a Node.js-style `AbortError` if `signal` is aborted.
  * @param {AbortSignal | undefined} signal
  */
 function throwIfAborted(signal) {
@@ -87,6 +87,6 @@ function throwIfAborted(signal) {
 }
 
 exports.PlasmidError = PlasmidError
-exports.explained = explained
-exports.invalid = invalid
+exports.argumentError = argumentError
+exports.convertError = convertError
 exports.throwIfAborted = throwIfAborted

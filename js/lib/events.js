@@ -1,21 +1,25 @@
 'use strict'
 
 const { Changes } = require('./changes.js')
-const { native, unpack } = require('./native.js')
+const { native, toBuffer } = require('./native.js')
 
 /**
- * Emit `change` for each change of a host, while the program listens.
+ * Make `host` emit a `change` event for each change, as long as the event has listeners.
  * @param {import('node:events').EventEmitter<any>} host
  * @param {import('./handle.js').Handle} handle
- * @returns {() => void} Adds the listeners of this module again, after `removeAllListeners()`.
+ * @returns {() => void} A function that reinstalls this module's own listeners after
+ *   `removeAllListeners()`.
  */
 function emitChanges(host, handle) {
-  /** The loop that emits. It runs only while the host has listeners. @type {Changes | undefined} */
+  /**
+   * The source of the events. It exists only while there are listeners.
+   * @type {Changes | undefined}
+   */
   let running
   let isEmitting = false
 
   async function start() {
-    const changes = new Changes(handle, { cursor: unpack(native.latestCursor(handle.host)) })
+    const changes = new Changes(handle, { cursor: toBuffer(native.latestCursor(handle.host)) })
     running = changes
     for await (const change of changes) {
       if (running === changes) emit(change)
@@ -28,7 +32,7 @@ function emitChanges(host, handle) {
     try {
       host.emit('change', change)
     } catch (error) {
-      // As with all events, this ends the process, unless the program handles it.
+      // Rethrow as an uncaught exception, as for any event listener, without stopping the loop.
       process.nextTick(() => {
         throw error
       })
@@ -38,7 +42,8 @@ function emitChanges(host, handle) {
   }
 
   function stopIfUnused() {
-    // A listener from `once` can add itself again. It must not miss the next changes then.
+    // Keep running during `emit`: a `once` listener may register itself again, and a restarted
+    // iterator would skip the pending changes.
     if (isEmitting || host.listenerCount('change') > 0) return
     running?.return()
     running = undefined

@@ -2,12 +2,15 @@
 
 const { News } = require('./news.js')
 
-/** A host inside the addon. A `Host` shares it with its shared map, its promises and its loops. */
+/**
+ * A reference to a host in the addon, used by a `Host`, its `shared` map, its `promises` and its
+ * change iterators.
+ */
 class Handle {
   news = new News()
 
   /**
-   * @param {unknown} host The value that the functions of the addon take.
+   * @param {unknown} host The opaque value that identifies the host in calls to the addon.
    * @param {import('./encoding.js').Encoding} encoding
    */
   constructor(host, encoding) {
@@ -15,18 +18,21 @@ class Handle {
     this.encoding = encoding
   }
 
-  /** Return `host` for a call that can change it. The readers look for changes after that call. */
+  /**
+   * Return `host` for a synchronous call that may change it, and schedule waiting readers to check
+   * for changes after that call.
+   */
   forChange() {
     this.news.wake()
     return this.host
   }
 
   /**
-   * Wait for a change that another thread makes. The readers look for changes afterwards.
+   * Wrap the promise of an asynchronous write, so that waiting readers wake when it settles.
    * @template T
    * @param {Promise<T>} change
    */
-  changeLater(change) {
+  wakeAfter(change) {
     return change.finally(() => this.news.wake())
   }
 }

@@ -1,14 +1,20 @@
 'use strict'
 
 const { randomUUID } = require('node:crypto')
-const { bytes, checkOptions, checkSecrets, typed, whole } = require('./arguments.js')
+const {
+  checkBytes,
+  checkInteger,
+  checkOptions,
+  checkSecrets,
+  checkType,
+} = require('./arguments.js')
 const { Batch } = require('./batch.js')
-const { Changes, read, select } = require('./changes.js')
-const { encode, word } = require('./encoding.js')
+const { Changes, checkSelection, readPage } = require('./changes.js')
+const { encode, encodeName } = require('./encoding.js')
 const { emitChanges } = require('./events.js')
 const { Handle } = require('./handle.js')
 const { Maps } = require('./maps.js')
-const { native, unpack } = require('./native.js')
+const { native, toBuffer } = require('./native.js')
 const { openHost, restoreHost } = require('./options.js')
 const { HostPromises } = require('./promises.js')
 const { SharedMap } = require('./shared.js')
@@ -19,8 +25,8 @@ const { waitUntil } = require('./wait.js')
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
 
-/** The budget of a datagram that every network transports. */
-const DATAGRAM = 1200
+/** The default message size limit, in bytes. It fits in a datagram on any network. */
+const DEFAULT_BUDGET = 1200
 
 /**
  * One participant's map, and copies of the maps of all others.
@@ -28,12 +34,12 @@ const DATAGRAM = 1200
  * A host owns one map, which only it can write. It receives the maps of the other participants from
  * its peers. Every host can write the map `shared`.
  *
- * A `Node` gossips by itself. Any other host needs a program that connects it to its peers, with
- * `createStream` and `exchange`, or with `initiate` and `receive`.
+ * A `Node` gossips by itself. With a plain `Host`, your program provides the transport: use
+ * `createStream` and `exchange` for streams, or `initiate` and `receive` for datagrams.
  *
- * The event `change` comes with each `Change`, from the moment when the program begins to listen.
- * Events come a little after their changes, so the last ones can follow `close`. `changes()` begins
- * with everything that the host holds.
+ * The host emits a `change` event for each `Change` that happens after a listener is added. Events
+ * are asynchronous, so the last ones can arrive after `close`. To receive the existing state too,
+ * use `changes()`.
  * @template {Encoding} [E='utf8']
  * @extends {Maps<E>}
  */
@@ -50,7 +56,7 @@ class Host extends Maps {
    * @param {import('./options.js').HostOptions<E>} [options] Unknown options are ignored.
    */
   constructor(id = randomUUID(), options = {}) {
-    // `Node` and `restore` pass a host that is open already.
+    // `Node` and `restore` pass the handle of an open host in place of the id.
     const handle = id instanceof Handle ? id : openHost(id, checkOptions(options))
     super(handle)
     this.#handle = handle
@@ -60,23 +66,24 @@ class Host extends Maps {
   }
 
   /**
-   * As for every `EventEmitter`.
+   * Remove listeners, like `EventEmitter.removeAllListeners`.
    * @param {[event?: string | symbol]} events
    */
   removeAllListeners(...events) {
     super.removeAllListeners(...events)
-    // The host's own listeners are gone too. They notice when the program listens again.
+    // Without an argument, that call also removes the internal listeners that start and stop
+    // `change` events. Reinstall them.
     if (events.length === 0) this.#watchListeners()
     return this
   }
 
   /**
-   * Make a host from a `snapshot`. It has the id, the map and the copies of the earlier host, and
-   * starts a new generation.
+   * Create a host from a `snapshot`. It has the id, the map and the copies of the original host,
+   * and starts a new generation.
    * @template {Encoding} [E='utf8']
    * @param {Uint8Array} snapshot
-   * @param {import('./options.js').HostOptions<E>} [options] Those of a new host. The state is in
-   *   memory.
+   * @param {import('./options.js').HostOptions<E>} [options] The same as for the constructor,
+   *   except that `state` cannot be a `DurableState`.
    * @returns {Host<E>}
    */
   static restore(snapshot, options = {}) {
@@ -89,8 +96,8 @@ class Host extends Maps {
   }
 
   /**
-   * Set a key of the host's own map. Returns the version of this change. Versions begin at 1. Each
-   * change takes the next one, and so does each compaction.
+   * Set a key of the host's own map. Returns the version of this change. Versions start at 1, and
+   * increase by one with each change and each compaction.
    * @param {Word} key
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
@@ -101,8 +108,13 @@ class Host extends Maps {
     const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
     return ttl === undefined
-      ? native.set(this.#handle.forChange(), word(key), text)
-      : native.setExpiring(this.#handle.forChange(), word(key), text, whole('ttl', ttl))
+      ? native.set(this.#handle.forChange(), encodeName(key), text)
+      : native.setExpiring(
+          this.#handle.forChange(),
+          encodeName(key),
+          text,
+          checkInteger('ttl', ttl),
+        )
   }
 
   /**
@@ -111,12 +123,12 @@ class Host extends Maps {
    * @returns {number}
    */
   delete(key) {
-    return native.delete(this.#handle.forChange(), word(key))
+    return native.delete(this.#handle.forChange(), encodeName(key))
   }
 
   /**
-   * Make several changes that become visible at once: `host.batch((batch) => batch.set('a', 1))`.
-   * Returns their version. If `work` throws, nothing changes.
+   * Apply several writes atomically: `host.batch((batch) => batch.set('a', 1))`. Returns the
+   * version of the batch. If `work` throws, nothing changes.
    * @param {(batch: Batch<E>) => void} work
    * @returns {number}
    */
@@ -127,25 +139,25 @@ class Host extends Maps {
   /**
    * Run the periodic work: keys with a `ttl` expire, and silent participants are evicted. Call this
    * about once a second. A node does it by itself.
-   * @param {number} [now] Milliseconds since 1970, for tests.
+   * @param {number} [now] The current time in milliseconds since 1970, for tests.
    */
   tick(now) {
-    native.tick(this.#handle.forChange(), whole('now', now))
+    native.tick(this.#handle.forChange(), checkInteger('now', now))
   }
 
   /**
-   * Remove the replaced values and the deleted keys of the host's own map, up to that version. By
-   * default, hosts do this by themselves.
+   * Remove replaced values and tombstones from the host's own map, up to version `upTo` if given.
+   * By default, hosts compact automatically.
    * @param {number} [upTo]
    * @returns {number}
    */
   compact(upTo) {
-    return native.compact(this.#handle.forChange(), whole('upTo', upTo))
+    return native.compact(this.#handle.forChange(), checkInteger('upTo', upTo))
   }
 
   /**
-   * Leave for good: all hosts delete this participant's map. Returns the version of this change.
-   * On a node, call `close` next, which waits until other nodes know.
+   * Leave the cluster: all hosts delete this participant's map. Returns the version of this change.
+   * On a node, call `close` next, which waits until other nodes have received the change.
    * @returns {number}
    */
   leave() {
@@ -153,8 +165,8 @@ class Host extends Maps {
   }
 
   /**
-   * Come back after `leave` or after an eviction, or write again after a conflict with another
-   * process. The host starts a new generation, which this returns.
+   * Start a new generation, and return it. Use this to rejoin after `leave` or an eviction, or to
+   * resume writing after a conflict with another process that used the same id.
    * @returns {bigint}
    */
   renew() {
@@ -162,77 +174,81 @@ class Host extends Maps {
   }
 
   /**
-   * Remove another participant that will not come back, at all hosts.
+   * Remove another participant from all hosts. Use this if it is permanently gone.
    * @param {Word} participant
    * @returns {number}
    */
   evict(participant) {
-    return native.evict(this.#handle.forChange(), word(participant))
+    return native.evict(this.#handle.forChange(), encodeName(participant))
   }
 
   /**
-   * Begin a round: returns a message for a random peer.
+   * Start a round. Returns the first message, which you should send to a random peer.
    * @param {number} [budget] The maximum size of the message. Default: 1,200 bytes, which fit into
    *   a datagram on every network.
    * @returns {Buffer}
    */
-  initiate(budget = DATAGRAM) {
-    return unpack(native.initiate(this.#handle.host, whole('budget', budget)))
+  initiate(budget = DEFAULT_BUDGET) {
+    return toBuffer(native.initiate(this.#handle.host, checkInteger('budget', budget)))
   }
 
   /**
-   * Receive a message. Returns the answer for its sender. If it is empty, the round is over. If its
-   * property `again` is true, the peer has more: call `initiate` at once. An empty message does
-   * nothing.
+   * Handle a message from a peer. Returns the answer to send back, or an empty buffer if the round
+   * is over. If the result's `again` property is true, the peer has more updates: call `initiate`
+   * immediately. An empty `message` is ignored.
    * @param {Uint8Array} message
    * @param {number} [budget] The maximum size of the answer.
    * @returns {Buffer & { again: boolean }}
    */
-  receive(message, budget = DATAGRAM) {
-    const given = bytes('message', message)
-    const answer = native.receive(this.#handle.forChange(), given, whole('budget', budget))
-    // The answer is in a list if the peer has more.
+  receive(message, budget = DEFAULT_BUDGET) {
+    const given = checkBytes('message', message)
+    const answer = native.receive(this.#handle.forChange(), given, checkInteger('budget', budget))
+    // The addon signals `again` by wrapping the answer in an array.
     const again = Array.isArray(answer)
-    return Object.assign(unpack(again ? answer[0] : answer), { again })
+    return Object.assign(toBuffer(again ? answer[0] : answer), { again })
   }
 
   /**
-   * The responder's end of a connection: `pipeline(socket, host.exchange(), socket)`. Each
-   * connection needs its own. It answers any number of rounds, and ends when its input ends.
+   * Create the responder's stream for one connection: `pipeline(socket, host.exchange(), socket)`.
+   * By default, the stream answers any number of rounds, and ends when its input ends.
    * @param {object} [options]
-   * @param {boolean} [options.end] Whether it ends after one round. Default: `false`.
+   * @param {boolean} [options.end] Whether the stream ends after one round. Default: `false`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
-   * @param {number} [options.highWaterMark] As for every stream of Node.js.
+   * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   exchange(options = {}) {
     const { end = false } = checkOptions(options)
-    const exchange = native.exchange(this.#handle.host, typed('end', end, 'boolean'))
+    const exchange = native.exchange(this.#handle.host, checkType('end', end, 'boolean'))
     return new Exchange(exchange, this.#handle.news, options)
   }
 
   /**
-   * The initiator's end of a connection: `pipeline(socket, stream, socket)`. Each connection needs
-   * its own. A stream with `end: true` fails with `ERR_STREAM_PREMATURE_CLOSE` if the connection
-   * ends before the round is complete.
+   * Create the initiator's stream for one connection: `pipeline(socket, stream, socket)`. A stream
+   * with `end: true` fails with `ERR_STREAM_PREMATURE_CLOSE` if the connection ends before the
+   * round is complete.
    * @param {object} [options]
-   * @param {boolean} [options.end] Whether the stream makes one round and ends. Otherwise, each
-   *   call of `gossip()` begins a round. Default: `true`.
+   * @param {boolean} [options.end] Whether the stream runs one round and ends. Otherwise, each call
+   *   to `gossip()` starts a round. Default: `true`.
    * @param {'pull' | 'push-pull'} [options.mode] Whether only this host receives updates, or both
    *   hosts. Default: `'pull'`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
-   * @param {number} [options.highWaterMark] As for every stream of Node.js.
+   * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   createStream(options = {}) {
     const { end = true, mode = 'pull' } = checkOptions(options)
-    const isOneRound = typed('end', end, 'boolean')
-    const stream = native.createStream(this.#handle.host, isOneRound, typed('mode', mode, 'string'))
+    const isOneRound = checkType('end', end, 'boolean')
+    const stream = native.createStream(
+      this.#handle.host,
+      isOneRound,
+      checkType('mode', mode, 'string'),
+    )
     return new GossipStream(stream, this.#handle.news, isOneRound, options)
   }
 
   /**
-   * Follow the changes of all maps: `for await (const change of host.changes())`. This begins with
-   * everything that the host holds, and ends when the host is closed. A slow reader costs no
-   * memory: if a key changes several times, the reader only gets the newest value.
+   * Iterate over the changes of all maps: `for await (const change of host.changes())`. The
+   * iterator starts with the host's full state, and ends when the host is closed. Nothing is queued
+   * for a slow reader: if a key changes several times, the reader gets only the newest value.
    * @param {ChangesOptions} [options]
    * @returns {Changes<E>}
    */
@@ -248,24 +264,24 @@ class Host extends Maps {
    */
   readChanges(options = {}) {
     const { limit = 1024 } = checkOptions(options)
-    return read(this.#handle, select(options), whole('limit', limit))
+    return readPage(this.#handle, checkSelection(options), checkInteger('limit', limit))
   }
 
   /**
-   * Wait until other hosts have what this host holds, so that it survives the end of this process.
-   * The host must gossip meanwhile.
+   * Wait until peers have received this host's state, so that the state outlives this process. The
+   * host must keep gossiping during the wait.
    * @param {object} [options]
-   * @param {number} [options.version] They have the host's own map up to this version. Default:
-   *   they have everything that this host held when the call began.
-   * @param {number} [options.peers] The number of hosts that must have it. Default: three, or all
-   *   if there are fewer.
-   * @param {number} [options.timeout] Milliseconds. Default: wait for ever.
+   * @param {number} [options.version] Wait only for the host's own map, up to this version.
+   *   Default: wait for the host's full state at the time of the call.
+   * @param {number} [options.peers] The number of peers to wait for. Default: three, or all if
+   *   there are fewer.
+   * @param {number} [options.timeout] In milliseconds. Default: no timeout.
    * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}
    */
   async waitSeen(options = {}) {
     const { version, peers } = checkOptions(options)
-    const goal = [whole('version', version), whole('peers', peers)]
+    const goal = [checkInteger('version', version), checkInteger('peers', peers)]
     const wait = native.beginWaitSeen(this.#handle.host, ...goal)
     try {
       await waitUntil((isLast) => native.isSeen(wait, isLast), options)
@@ -275,16 +291,16 @@ class Host extends Maps {
   }
 
   /**
-   * The whole host as bytes, for programs with a store of their own. `Host.restore` takes them.
+   * Serialize the host's state for `Host.restore`. Use this to keep the state in your own storage.
    * @returns {Buffer}
    */
   snapshot() {
-    return unpack(native.snapshot(this.#handle.host))
+    return toBuffer(native.snapshot(this.#handle.host))
   }
 
   /**
-   * Replace the secrets of the host while it runs. Call this three times on every host, with
-   * `[old, new]`, `[new, old]` and `[new]`.
+   * Replace the secrets of a running host. To rotate a secret, set `[old, new]` on all hosts, then
+   * `[new, old]` on all hosts, and finally `[new]`.
    * @param {(string | Uint8Array)[]} secrets
    */
   setSecrets(secrets) {
@@ -292,18 +308,18 @@ class Host extends Maps {
   }
 
   /**
-   * `set`, `delete`, `batch`, `tick`, `close`, and `shared.set` and `shared.delete` as promises.
-   * Use them if the host has a file: the disk can take milliseconds, and the process does other
-   * things meanwhile. Keys are written in the order of the calls. A synchronous write, `waitSeen`
-   * and `close` first wait for the pending writes.
+   * Asynchronous versions of `set`, `delete`, `batch`, `tick`, `close`, `shared.set` and
+   * `shared.delete`. Use them if the host has a file, so that the event loop is not blocked for
+   * milliseconds by each disk write. Writes are applied in call order. A synchronous write,
+   * `waitSeen` and `close` first wait for the pending writes.
    */
   get promises() {
     return this.#promises
   }
 
   /**
-   * Close the host. Its file then contains everything, and another host can open it. From now on,
-   * only reading works.
+   * Close the host. If it has a file, this saves the full state and unlocks the file. A closed host
+   * is read-only.
    * @returns {void}
    */
   close() {

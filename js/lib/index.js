@@ -37,8 +37,8 @@ const { Exchange, GossipStream } = require('./streams.js')
  */
 
 /**
- * Make a new secret for a cluster: 64 hexadecimal digits. Make one secret, and give it to all
- * hosts, for example in an environment variable.
+ * Generate a random cluster secret: 64 hexadecimal digits. Give the same secret to all hosts, for
+ * example in an environment variable.
  * @returns {string}
  */
 function newSecret() {
@@ -56,5 +56,5 @@ exports.Node = Node
 exports.PlasmidError = PlasmidError
 exports.SharedMap = SharedMap
 exports.newSecret = newSecret
-// The name in the first version of this package.
+// An alias for compatibility with plasmid 0.0.0.
 exports.State = LocalState

@@ -2,9 +2,15 @@
 
 const { EventEmitter } = require('node:events')
 const { inspect } = require('node:util')
-const { checkOptions, typed, whole } = require('./arguments.js')
-const { checkEncoding, decode, decodeAll, optional, word } = require('./encoding.js')
-const { native, unpack } = require('./native.js')
+const { checkInteger, checkOptions, checkType } = require('./arguments.js')
+const {
+  checkEncoding,
+  decode,
+  decodeAll,
+  encodeName,
+  encodeOptionalName,
+} = require('./encoding.js')
+const { native, toBuffer } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 /** @typedef {import('./encoding.js').Encoding} Encoding */
@@ -22,7 +28,7 @@ const { native, unpack } = require('./native.js')
  */
 
 /**
- * The events of a host. The last two come from Node.js.
+ * The events of a host. `newListener` and `removeListener` are inherited from `EventEmitter`.
  * @template {Encoding} E
  * @typedef {object} Events
  * @property {[import('./changes.js').Change<E>]} change
@@ -31,8 +37,8 @@ const { native, unpack } = require('./native.js')
  */
 
 /**
- * Everything that a host holds: its own map, and copies of the maps of all others. These methods of
- * `Host` read it. They also work after `close`.
+ * The base class of `Host`, with the methods that read its own map and its copies of other
+ * participants' maps. These methods also work after `close`.
  * @template {Encoding} [E='utf8']
  * @extends {EventEmitter<Events<E>>}
  */
@@ -61,26 +67,26 @@ class Maps extends EventEmitter {
   }
 
   /**
-   * The newest value of a key. `undefined`: there is no such key.
+   * The newest value of a key, or `undefined` if the key does not exist.
    * @template {Encoding} [F=E]
    * @param {Word} key
    * @param {object} [options]
    * @param {Word} [options.participant] The owner of the key. Default: the host itself.
-   * @param {F} [options.encoding] Default: that of the host.
+   * @param {F} [options.encoding] Default: the host's encoding.
    * @returns {Value<F> | undefined}
    */
   get(key, options = {}) {
     const { participant, encoding } = checkOptions(options)
     const form = encoding === undefined ? this.#handle.encoding : checkEncoding(encoding)
-    const name = word(key)
+    const name = encodeName(key)
     if (form === 'buffer') {
-      const bytes = native.getRaw(this.#handle.host, name, optional(participant))
-      return /** @type {any} */ (bytes === null ? undefined : unpack(bytes))
+      const bytes = native.getRaw(this.#handle.host, name, encodeOptionalName(participant))
+      return /** @type {any} */ (bytes === null ? undefined : toBuffer(bytes))
     }
     const value =
       participant === undefined
         ? native.get(this.#handle.host, name)
-        : native.getFrom(this.#handle.host, word(participant), name)
+        : native.getFrom(this.#handle.host, encodeName(participant), name)
     return decode(value, form)
   }
 
@@ -91,19 +97,19 @@ class Maps extends EventEmitter {
    */
   getFromAll(key) {
     /** @type {any[]} */
-    const all = native.getFromAll(this.#handle.host, word(key))
+    const all = native.getFromAll(this.#handle.host, encodeName(key))
     return new Map(all.map(([id, value]) => [id, decode(value, this.#handle.encoding)]))
   }
 
   /**
-   * All values of a key that are stored, the newest first.
+   * All stored updates of a key, newest first.
    * @param {Word} key
    * @param {Word} [participant] Default: the host itself.
    * @returns {Update<E>[]}
    */
   history(key, participant) {
     return decodeAll(
-      native.history(this.#handle.host, word(key), optional(participant)),
+      native.history(this.#handle.host, encodeName(key), encodeOptionalName(participant)),
       this.#handle.encoding,
     )
   }
@@ -116,62 +122,63 @@ class Maps extends EventEmitter {
    */
   entries(participant) {
     const rows = decodeAll(
-      native.entries(this.#handle.host, optional(participant)),
+      native.entries(this.#handle.host, encodeOptionalName(participant)),
       this.#handle.encoding,
     )
     return rows.map(({ key, value }) => [key, value])
   }
 
   /**
-   * All updates of a participant (by default, of the host itself) that are stored, by version.
+   * All stored updates of a participant (by default, the host itself), sorted by version.
    * @param {Word} [participant]
    * @returns {Update<E>[]}
    */
   updates(participant) {
     return decodeAll(
-      native.updates(this.#handle.host, optional(participant)),
+      native.updates(this.#handle.host, encodeOptionalName(participant)),
       this.#handle.encoding,
     )
   }
 
   /**
-   * The ids of the participants, sorted. The host itself is one of them.
+   * The sorted ids of all participants with this status, including the host itself.
    * @param {'present' | 'left' | 'evicted' | 'all'} [status]
    * @returns {Name<E>[]}
    */
   participants(status = 'present') {
     return native.participants(
       this.#handle.host,
-      status === 'all' ? undefined : typed('status', status, 'string'),
+      status === 'all' ? undefined : checkType('status', status, 'string'),
     )
   }
 
   /**
-   * Whether a participant is there. `undefined`: the host does not know it.
+   * The status of a participant, or `undefined` if the participant is unknown.
    * @param {Word} participant
    * @returns {'present' | 'left' | 'evicted' | undefined}
    */
   status(participant) {
-    return native.status(this.#handle.host, word(participant)) ?? undefined
+    return native.status(this.#handle.host, encodeName(participant)) ?? undefined
   }
 
   /**
-   * The version that the host's copy of a participant (by default, of itself) has reached. 0: the
-   * host does not know it.
+   * The newest version that this host has of a participant (by default, the host itself), or 0 if
+   * the participant is unknown.
    * @param {Word} [participant]
    * @returns {number}
    */
   maxVersion(participant) {
-    return native.maxVersion(this.#handle.host, optional(participant))
+    return native.maxVersion(this.#handle.host, encodeOptionalName(participant))
   }
 
   /**
-   * The version up to which the map of a participant has no replaced values and no deleted keys.
+   * The version up to which a participant's map is compacted: free of replaced values and
+   * tombstones.
    * @param {Word} [participant]
    * @returns {number | undefined}
    */
   gcVersion(participant) {
-    return native.gcVersion(this.#handle.host, optional(participant)) ?? undefined
+    return native.gcVersion(this.#handle.host, encodeOptionalName(participant)) ?? undefined
   }
 
   /**
@@ -180,7 +187,7 @@ class Maps extends EventEmitter {
    * @returns {bigint | undefined}
    */
   generationOf(participant) {
-    return native.generation(this.#handle.host, word(participant)) ?? undefined
+    return native.generation(this.#handle.host, encodeName(participant)) ?? undefined
   }
 
   /**
@@ -189,7 +196,7 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   lastHeard(participant) {
-    return native.lastHeard(this.#handle.host, word(participant)) ?? undefined
+    return native.lastHeard(this.#handle.host, encodeName(participant)) ?? undefined
   }
 
   /**
@@ -198,16 +205,16 @@ class Maps extends EventEmitter {
    * @returns {number | undefined}
    */
   staleness(participant) {
-    return native.staleness(this.#handle.host, word(participant)) ?? undefined
+    return native.staleness(this.#handle.host, encodeName(participant)) ?? undefined
   }
 
   /**
-   * The version of this host's own map that `peer` holds, as the peer has said.
+   * The version of this host's own map that `peer` has acknowledged.
    * @param {Word} peer
    * @returns {number | undefined}
    */
   ackedVersion(peer) {
-    return native.ackedVersion(this.#handle.host, word(peer)) ?? undefined
+    return native.ackedVersion(this.#handle.host, encodeName(peer)) ?? undefined
   }
 
   /**
@@ -216,11 +223,11 @@ class Maps extends EventEmitter {
    * @returns {number}
    */
   ackedBy(version) {
-    return native.ackedBy(this.#handle.host, whole('version', version) ?? 0)
+    return native.ackedBy(this.#handle.host, checkInteger('version', version) ?? 0)
   }
 
   /**
-   * The number of messages that brought news of another process under this host's id.
+   * The number of received messages that revealed another process using this host's id.
    * @returns {number}
    */
   get conflicts() {
@@ -236,7 +243,8 @@ class Maps extends EventEmitter {
   }
 
   /**
-   * The number of departed participants that the host has forgotten: there were too many.
+   * The number of departed participants that the host has forgotten to stay within the limit
+   * `departed`.
    * @returns {number}
    */
   get forgotten() {
@@ -244,7 +252,8 @@ class Maps extends EventEmitter {
   }
 
   /**
-   * The budget that the last answer would have needed for its largest update. 0: none waits.
+   * The budget, in bytes, needed to send the largest update that was too large for the last answer.
+   * It is 0 if there was no such update.
    * @returns {number}
    */
   get roomNeeded() {

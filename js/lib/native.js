@@ -2,7 +2,7 @@
 // Loads the addon. The package contains it, so nothing is compiled during the installation.
 
 const { isPromise } = require('node:util').types
-const { PlasmidError, explained } = require('./errors.js')
+const { PlasmidError, convertError } = require('./errors.js')
 
 /** @returns {any} */
 function load() {
@@ -14,7 +14,7 @@ function load() {
       error.code === 'ERR_DLOPEN_DISABLED'
         ? 'Start Node.js without --no-addons, and with --allow-addons if it checks permissions.'
         : 'Build the package on this platform: run "make js" in the repository of plasmid, ' +
-          'and install the file that "npm pack" makes in js/.'
+          'and install the file that "npm pack" creates in js/.'
     const reason = error.message.split('\n')[0]
     const message = `plasmid cannot load its addon on ${platform} (${reason}). ${fix}`
     throw new PlasmidError('ERR_PLASMID_PLATFORM', message)
@@ -22,18 +22,18 @@ function load() {
 }
 
 /**
- * Wrap a function of the addon, so that it throws a `PlasmidError`.
+ * Wrap an addon function so that its exceptions and rejections become `PlasmidError`s.
  * @param {(...words: any[]) => any} inner
  * @returns {any}
  */
-function explain(inner) {
+function withErrorConversion(inner) {
   /** @param {unknown} error */
   const fail = (error) => {
-    throw explained(error)
+    throw convertError(error)
   }
-  return (/** @type {any[]} */ ...words) => {
+  return (/** @type {any[]} */ ...args) => {
     try {
-      const result = inner(...words)
+      const result = inner(...args)
       return typeof result === 'object' && isPromise(result) ? result.catch(fail) : result
     } catch (error) {
       return fail(error)
@@ -43,17 +43,17 @@ function explain(inner) {
 
 /** @type {Record<string, any>} */
 const native = {}
-for (const [name, inner] of Object.entries(load())) native[name] = explain(inner)
+for (const [name, inner] of Object.entries(load())) native[name] = withErrorConversion(inner)
 
 /**
- * Make a `Buffer` of the bytes that the addon returns. Short ones arrive as a string, with a
- * character for each byte, because this is faster.
+ * Convert bytes returned by the addon to a `Buffer`. Short results arrive as Latin-1 strings, which
+ * Node-API creates faster than buffers.
  * @param {string | Buffer} packed
  * @returns {Buffer}
  */
-function unpack(packed) {
+function toBuffer(packed) {
   return typeof packed === 'string' ? Buffer.from(packed, 'latin1') : packed
 }
 
 exports.native = native
-exports.unpack = unpack
+exports.toBuffer = toBuffer

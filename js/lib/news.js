@@ -6,8 +6,8 @@ const { native } = require('./native.js')
 /**
  * Wakes the readers that wait for the next change of a host.
  *
- * A plain host changes only when JavaScript calls it, so these calls wake the readers. The host of
- * a node also changes in the node's thread, which then writes to a pipe.
+ * A plain host changes only during calls from JavaScript, so those calls wake the readers directly.
+ * A node's host also changes in the node's thread, which signals the change through a pipe.
  */
 class News {
   /** @type {Set<(value?: unknown) => void>} */
@@ -46,7 +46,7 @@ class News {
     signal?.removeEventListener('abort', wake)
   }
 
-  /** Let all readers look for changes. They do so in a microtask, never during this call. */
+  /** Wake all waiting readers. They resume in a microtask, never during this call. */
   wake() {
     if (this.#readers.size === 0) return
     for (const resolve of this.#readers) resolve()

@@ -1,7 +1,7 @@
 'use strict'
 
-const { checkOptions, checkSecrets, strings, typed } = require('./arguments.js')
-const { checkEncoding, optional, word } = require('./encoding.js')
+const { checkOptions, checkSecrets, checkStrings, checkType } = require('./arguments.js')
+const { checkEncoding, encodeName, encodeOptionalName } = require('./encoding.js')
 const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
 const { native } = require('./native.js')
@@ -15,17 +15,17 @@ const { waitUntil } = require('./wait.js')
  * @property {Word} [id] The id of this node, unique in the cluster. Default: the one in the file at
  *   `path`, or the name of the machine and the port, as in `'web-1:7527'`.
  * @property {string[]} [seeds] Where to look for the cluster, besides this machine: addresses
- *   (`'10.0.0.7:7527'`), names of which all addresses count (`'plasmid.default.svc'`), or files
- *   that list them (`'file:/etc/plasmid/seeds'`). The default port is 7527.
- * @property {string} [listen] The address on which the node listens, such as `'0.0.0.0'`. Default:
- *   all addresses of the machine if there are secrets, and otherwise only this machine can connect.
- *   `''`: the node only calls others.
- * @property {string} [advertise] The address at which others can call the node, if it cannot know
- *   that itself.
- * @property {string} [path] A file that keeps the state of the node, so that it continues after a
- *   restart.
+ *   (`'10.0.0.7:7527'`), DNS names (`'plasmid.default.svc'`; every resolved address is used), or
+ *   files that list seeds (`'file:/etc/plasmid/seeds'`). The default port is 7527.
+ * @property {string} [listen] The address to listen on, such as `'0.0.0.0'`. Default: all
+ *   interfaces if there are secrets, and otherwise only loopback. With `''`, the node makes only
+ *   outbound connections.
+ * @property {string} [advertise] The address that peers should connect to, if the node cannot
+ *   detect it, for example behind NAT.
+ * @property {string} [path] A file that stores the node's state across restarts.
  * @property {boolean} [history] Whether to keep replaced values too. Default: `false`.
- * @property {boolean} [relaxed] As for `DurableState`.
+ * @property {boolean} [relaxed] Whether writes return without waiting for the disk. See
+ *   `DurableState`.
  */
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
@@ -35,7 +35,7 @@ const { waitUntil } = require('./wait.js')
  */
 
 /**
- * A host of the cluster.
+ * A cluster member, as returned by `Node.members`.
  * @template {Encoding} [E='utf8']
  * @typedef {object} Member
  * @property {import('./encoding.js').Name<E>} id
@@ -43,18 +43,18 @@ const { waitUntil } = require('./wait.js')
  * @property {string} [address]
  */
 
-/** How often a node is asked for new warnings, in milliseconds. */
-const WARN_EVERY = 1000
+/** The interval at which a node is polled for new warnings. */
+const WARNING_POLL_MS = 1000
 
 /**
- * The addon's handles of the open nodes, each with that of its host.
+ * Maps the addon handle of each open node to the addon handle of its host.
  * @type {Map<unknown, unknown>}
  */
-const open = new Map()
+const openNodes = new Map()
 
-/** Close all nodes, because the process ends. */
+/** Close all nodes synchronously. This runs when the process exits. */
 function closeAll() {
-  for (const [node, host] of open) native.nodeEnd(node, host)
+  for (const [node, host] of openNodes) native.nodeEnd(node, host)
 }
 
 /**
@@ -63,17 +63,17 @@ function closeAll() {
  *     const node = new Node('shop')
  *     node.set('load', 17)                       // only this node writes this key
  *     node.shared.set('flags/sale', 'on')        // every node may write this one
- *     for await (const change of node.changes()) // what this node and all others write
+ *     for await (const change of node.changes()) // the writes of all nodes
  *       console.log(change)
  *
- * Processes with the same cluster name find each other on one machine. For several machines, name
- * one of them in `seeds`, and give all nodes the same secret.
+ * Processes with the same cluster name find each other on one machine. For several machines, list
+ * at least one in `seeds`, and give all nodes the same secret.
  *
- * The node gossips in a thread of its own, even while JavaScript is busy. It does not keep the
- * process running, but a loop over its changes and a listener for `change` do. When the process
- * exits, the node closes. If a signal kills the process, the others see the node as failed.
+ * The node gossips in its own thread, even while JavaScript is busy. It does not keep the process
+ * running, but a loop over its changes or a `change` listener does. When the process exits, the
+ * node closes. If a signal kills the process, peers see the node as failed.
  *
- * Problems are warnings of the process (`process.on('warning')`).
+ * The node reports problems as process warnings (`process.on('warning')`).
  * @template {Encoding} [E='utf8']
  * @extends {Host<E>}
  */
@@ -81,7 +81,7 @@ class Node extends Host {
   /** @type {any} */
   #node
   #handle
-  #watch
+  #warningTimer
   #lastEvent = 0
 
   /**
@@ -90,15 +90,15 @@ class Node extends Host {
    */
   constructor(cluster, options = {}) {
     const encoding = checkEncoding(checkOptions(options).encoding)
-    refuseOptions('a node', options, { state: 'pass path, if it needs a file' })
+    refuseOptions('a node', options, { state: 'pass path to store its state in a file' })
     const { id, seeds = [], listen, advertise, path, secrets = [] } = options
     for (const [name, value] of Object.entries({ listen, advertise, path })) {
-      if (value !== undefined) typed(name, value, 'string')
+      if (value !== undefined) checkType(name, value, 'string')
     }
-    const network = { seeds: strings('seeds', seeds), listen, advertise, path }
+    const network = { seeds: checkStrings('seeds', seeds), listen, advertise, path }
     const node = native.startNode(
-      word(cluster, 'the name of the cluster'),
-      optional(id),
+      encodeName(cluster, 'the name of the cluster'),
+      encodeOptionalName(id),
       checkSecrets(secrets),
       network,
       options,
@@ -113,13 +113,13 @@ class Node extends Host {
     super(/** @type {any} */ (handle))
     this.#handle = handle
     this.#node = node
-    if (open.size === 0) process.on('exit', closeAll)
-    open.set(node, handle.host)
+    if (openNodes.size === 0) process.on('exit', closeAll)
+    openNodes.set(node, handle.host)
     this.promises.close = () => this.close()
-    this.#watch = setInterval(() => this.#warn(), WARN_EVERY).unref()
+    this.#warningTimer = setInterval(() => this.#warn(), WARNING_POLL_MS).unref()
   }
 
-  /** Show the new events of the node as warnings. */
+  /** Emit the node's new events as process warnings. */
   #warn() {
     for (const { number, text } of native.nodeEvents(this.#node, this.#lastEvent)) {
       this.#lastEvent = number
@@ -128,7 +128,7 @@ class Node extends Host {
   }
 
   /**
-   * The address at which others can call this node, as in `'10.0.0.7:7527'`.
+   * The address that peers connect to, such as `'10.0.0.7:7527'`.
    * @returns {string | undefined}
    */
   get address() {
@@ -144,17 +144,18 @@ class Node extends Host {
   }
 
   /**
-   * Look for the cluster at these addresses too. They are as in the option `seeds`.
+   * Add seeds to a running node. The addresses have the same format as in the option `seeds`.
    * @param {string[]} addresses
    */
   join(...addresses) {
-    native.nodeJoin(this.#node, strings('addresses', addresses))
+    native.nodeJoin(this.#node, checkStrings('addresses', addresses))
   }
 
   /**
-   * Wait until this node has everything that another one had. A new node has no keys of others yet.
+   * Wait until this node has received the full state of one peer. Before that, reads can miss keys
+   * that exist in the cluster.
    * @param {object} [options]
-   * @param {number} [options.timeout] Milliseconds. Default: wait for ever.
+   * @param {number} [options.timeout] In milliseconds. Default: no timeout.
    * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}
    */
@@ -163,25 +164,25 @@ class Node extends Host {
   }
 
   /**
-   * Close the node. First it hands over everything that it holds to three other nodes, or to all
-   * if there are fewer. This takes at most two seconds. A node without a `path` leaves the cluster.
+   * Close the node. It first sends its state to three peers, or to all if there are fewer. This
+   * takes at most two seconds. A node without a `path` also leaves the cluster.
    * @returns {Promise<void>}
    */
   async close() {
     try {
       await native.nodeClose(this.#node, this.#handle.host)
     } finally {
-      open.delete(this.#node)
-      if (open.size === 0) process.off('exit', closeAll)
+      openNodes.delete(this.#node)
+      if (openNodes.size === 0) process.off('exit', closeAll)
       this.#handle.news.closePipe()
       this.#warn()
-      clearInterval(this.#watch)
+      clearInterval(this.#warningTimer)
     }
   }
 
   /**
-   * Numbers for monitoring: the open connections (`peers`), and since the start the complete
-   * `rounds` and the bytes.
+   * Statistics for monitoring. `peers` is the number of open connections. The completed `rounds`
+   * and the byte counts are totals since the node started.
    * @returns {{ peers: number, rounds: number, bytesIn: number, bytesOut: number }}
    */
   stats() {
@@ -189,8 +190,7 @@ class Node extends Host {
   }
 
   /**
-   * Everything that helps to find a problem: addresses, numbers, members, problems, and the last
-   * events.
+   * A diagnostic report: addresses, statistics, members, current problems and recent events.
    * @returns {Record<string, any>}
    */
   report() {

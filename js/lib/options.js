@@ -1,9 +1,9 @@
 'use strict'
 // The options of hosts and nodes.
 
-const { bytes, checkSecrets, wrongType } = require('./arguments.js')
-const { checkEncoding, word } = require('./encoding.js')
-const { invalid } = require('./errors.js')
+const { checkBytes, checkSecrets, wrongType } = require('./arguments.js')
+const { checkEncoding, encodeName } = require('./encoding.js')
+const { argumentError } = require('./errors.js')
 const { Handle } = require('./handle.js')
 const { native } = require('./native.js')
 const { DurableState, LocalState } = require('./state.js')
@@ -12,41 +12,45 @@ const { DurableState, LocalState } = require('./state.js')
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 
 /**
- * The options that hosts and nodes have. All times are in milliseconds, and 0 turns a feature off.
- * Give all hosts of a cluster the same limits.
+ * The options common to hosts and nodes. All durations are in milliseconds, and a duration of 0
+ * turns its feature off. Give all hosts of a cluster the same limits.
  *
  * @template {Encoding} [E='utf8']
  * @typedef {object} CommonOptions
  * @property {E} [encoding] How values are stored and read. With `'buffer'`, ids and keys are
  *   buffers too. Default: `'utf8'`.
- * @property {(string | Uint8Array)[]} [secrets] The secrets that the hosts of the cluster share, as
- *   `newSecret()` returns them. The host seals its messages with the first one, and accepts all of
- *   them.
- * @property {boolean} [acceptUnsealed] Whether a host with secrets also accepts messages that are
- *   not sealed, while a running cluster begins to use secrets.
+ * @property {(string | Uint8Array)[]} [secrets] The cluster's secrets, from `newSecret()`. The host
+ *   seals (encrypts and authenticates) its messages with the first secret, and accepts messages
+ *   sealed with any of them.
+ * @property {boolean} [acceptUnsealed] Whether a host with secrets also accepts unsealed messages.
+ *   Use this while you introduce secrets to a running cluster.
  * @property {'depth' | 'breadth'} [ordering] Which updates go first when a message cannot hold all:
  *   those of the participant with the most pending updates, or the oldest one of every participant.
  * @property {boolean} [compression] Whether large messages on streams are compressed.
- * @property {boolean} [padDatagrams] Whether an answer has at most three times the bytes of the
- *   datagram, so that nobody can use the host to flood others.
- * @property {boolean} [autoCompact] Whether the host removes its tombstones and replaced values by
- *   itself.
- * @property {number} [tombstoneAge] The age at which it removes tombstones. Default: an hour.
- * @property {number} [evictAfter] The host evicts participants that nobody has heard of for this
- *   long. Default: an hour for a node, and never for other hosts.
- * @property {number} [generationAhead] The host refuses generations that are further ahead of its
- *   clock. Default: a year.
- * @property {number} [keyBytes] Default: 1,024.
- * @property {number} [valueBytes] Default: 1 MiB.
- * @property {number} [messageBytes] Default: 16 MiB.
- * @property {number} [participants] Default: 65,536.
- * @property {number} [keysPerParticipant] Default: 131,072.
- * @property {number} [participantBytes] Default: 256 MiB.
- * @property {number} [stateBytes] Default: 1 GiB.
- * @property {number} [fragmentBytes] Default: 64 MiB of updates that arrive in pieces.
- * @property {number} [departed] Default: 16,384 participants that left or were evicted.
- * @property {number} [sharedKeys] Default: 65,536 shared keys without a `ttl`.
- * @property {number} [changeRecords] Default: 65,536 changes that are remembered for readers.
+ * @property {boolean} [padDatagrams] Whether datagrams are padded and each answer is limited to
+ *   three times the size of its request. This prevents amplification attacks.
+ * @property {boolean} [autoCompact] Whether the host removes its tombstones and replaced values
+ *   automatically.
+ * @property {number} [tombstoneAge] The age at which the host removes tombstones. Default: an hour.
+ * @property {number} [evictAfter] The host evicts participants that have been silent for this long.
+ *   Default: an hour for a node, and never for other hosts.
+ * @property {number} [generationAhead] The host refuses generations (which are timestamps) more
+ *   than this far ahead of its clock. Default: a year.
+ * @property {number} [keyBytes] The maximum size of a key. Default: 1,024.
+ * @property {number} [valueBytes] The maximum size of a value. Default: 1 MiB.
+ * @property {number} [messageBytes] The maximum size of a message. Default: 16 MiB.
+ * @property {number} [participants] The maximum number of participants. Default: 65,536.
+ * @property {number} [keysPerParticipant] The maximum number of keys in a map. Default: 131,072.
+ * @property {number} [participantBytes] The memory limit for one participant. Default: 256 MiB.
+ * @property {number} [stateBytes] The memory limit for the whole state. Default: 1 GiB.
+ * @property {number} [fragmentBytes] The memory limit for reassembling fragmented updates. Default:
+ *   64 MiB.
+ * @property {number} [departed] The maximum number of participants to remember after they have left
+ *   or were evicted. Default: 16,384.
+ * @property {number} [sharedKeys] The maximum number of shared keys without a `ttl`. Default:
+ *   65,536.
+ * @property {number} [changeRecords] The maximum number of changes to remember for readers of the
+ *   change feed. Default: 65,536.
  */
 
 /**
@@ -54,9 +58,9 @@ const { DurableState, LocalState } = require('./state.js')
  * @property {Word} [cluster] The name of the cluster. A host refuses messages from other clusters.
  * @property {LocalState | DurableState} [state] Where the host keeps its state. Default:
  *   `new LocalState({ history })`.
- * @property {boolean} [history] As for `LocalState`. It counts only without the option `state`.
- * @property {'smallest' | 'plain' | 'sketch'} [digests] For tests: how the host describes what it
- *   holds.
+ * @property {boolean} [history] See `LocalState`. Ignored if `state` is given.
+ * @property {'smallest' | 'plain' | 'sketch'} [digests] For tests: whether the host sends plain
+ *   digests, sketches, or whichever is smaller.
  * @property {number | bigint} [seed] For tests: the seed of every random choice.
  * @property {number | bigint} [nonce] For tests: the number that tells two processes with the same
  *   id apart.
@@ -69,27 +73,27 @@ const { DurableState, LocalState } = require('./state.js')
  */
 
 /**
- * Make a host in the addon, or open its file.
+ * Create a host in the addon, opening its file if it has one.
  * @param {Word} id
  * @param {HostOptions<Encoding>} options
  */
 function openHost(id, options) {
   const path = options.state instanceof DurableState ? options.state.path : undefined
-  const host = native.openHost(word(id), path, ...settings(options))
+  const host = native.openHost(encodeName(id), path, ...nativeArguments(options))
   return new Handle(host, checkEncoding(options.encoding))
 }
 
 /**
- * Make a host in the addon from a snapshot.
+ * Create a host in the addon from a snapshot.
  * @param {Uint8Array} snapshot
  * @param {HostOptions<Encoding>} options
  */
 function restoreHost(snapshot, options) {
   if (!(options.state instanceof DurableState)) {
-    const host = native.restoreHost(bytes('snapshot', snapshot), ...settings(options))
+    const host = native.restoreHost(checkBytes('snapshot', snapshot), ...nativeArguments(options))
     return new Handle(host, checkEncoding(options.encoding))
   }
-  throw invalid(
+  throw argumentError(
     TypeError,
     'a restored host is in memory: to have a file, write the snapshot to it, and open it with ' +
       'new Host(id, { state: new DurableState(path) })',
@@ -97,32 +101,33 @@ function restoreHost(snapshot, options) {
 }
 
 /**
- * The options in the form of the addon.
+ * Convert the options to the trailing arguments of `native.openHost` and `native.restoreHost`.
  * @param {HostOptions<Encoding>} options
  * @returns {any[]}
  */
-function settings(options) {
+function nativeArguments(options) {
   refuseOptions('a host', options, { path: 'pass state: new DurableState(path)' })
   const { cluster = '', secrets = [], state = new LocalState(options) } = options
   if (!(state instanceof LocalState || state instanceof DurableState)) {
     throw wrongType('state', 'a LocalState or a DurableState', state)
   }
   const isText = checkEncoding(options.encoding) !== 'buffer'
-  const name = word(cluster, 'cluster')
+  const name = encodeName(cluster, 'cluster')
   return [name, checkSecrets(secrets), isText, { ...options, ...state }]
 }
 
 /**
- * Refuse the unknown options that are dangerous to ignore: the state would not be stored, or the
- * messages would not be sealed.
+ * Throw if `options` contains an unsupported option that is dangerous to ignore, because the host
+ * would silently run without a file or without a secret.
  * @param {string} subject
  * @param {object} options
- * @param {Record<string, string>} fixes The refused options besides `secret`, each with its fix.
+ * @param {Record<string, string>} fixes Maps each unsupported option to a hint for the error
+ *   message. `secret` is always refused.
  */
 function refuseOptions(subject, options, fixes) {
   for (const [name, fix] of Object.entries({ ...fixes, secret: 'pass secrets: [secret]' })) {
     if (Reflect.get(options, name) !== undefined)
-      throw invalid(TypeError, `${subject} has no option ${name}: ${fix}`)
+      throw argumentError(TypeError, `${subject} has no option ${name}: ${fix}`)
   }
 }
 

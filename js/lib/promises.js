@@ -1,14 +1,14 @@
 'use strict'
 
-const { checkOptions, whole } = require('./arguments.js')
+const { checkInteger, checkOptions } = require('./arguments.js')
 const { Batch } = require('./batch.js')
-const { encode, word } = require('./encoding.js')
+const { encode, encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 
 /**
- * The writing methods of the shared map, as promises: `host.promises.shared`.
+ * Asynchronous writes to the shared map: `host.promises.shared`.
  * @template {import('./encoding.js').Encoding} [E='utf8']
  */
 class SharedPromises {
@@ -28,8 +28,13 @@ class SharedPromises {
   async set(key, value, options = {}) {
     const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
-    const written = native.sharedSetLater(this.#handle.host, word(key), text, whole('ttl', ttl))
-    return BigInt(await this.#handle.changeLater(written))
+    const written = native.sharedSetLater(
+      this.#handle.host,
+      encodeName(key),
+      text,
+      checkInteger('ttl', ttl),
+    )
+    return BigInt(await this.#handle.wakeAfter(written))
   }
 
   /**
@@ -37,14 +42,14 @@ class SharedPromises {
    * @returns {Promise<bigint | undefined>}
    */
   async delete(key) {
-    const deleted = native.sharedDeleteLater(this.#handle.host, word(key))
-    const version = await this.#handle.changeLater(deleted)
+    const deleted = native.sharedDeleteLater(this.#handle.host, encodeName(key))
+    const version = await this.#handle.wakeAfter(deleted)
     return version === null ? undefined : BigInt(version)
   }
 }
 
 /**
- * The writing methods of a host, as promises: `host.promises`.
+ * Asynchronous versions of the methods that change a host: `host.promises`.
  * @template {import('./encoding.js').Encoding} [E='utf8']
  */
 class HostPromises {
@@ -64,8 +69,8 @@ class HostPromises {
   async set(key, value, options = {}) {
     const { ttl } = checkOptions(options)
     const text = encode(value, this.#handle.encoding)
-    return this.#handle.changeLater(
-      native.setLater(this.#handle.host, word(key), text, whole('ttl', ttl)),
+    return this.#handle.wakeAfter(
+      native.setLater(this.#handle.host, encodeName(key), text, checkInteger('ttl', ttl)),
     )
   }
 
@@ -74,7 +79,7 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async delete(key) {
-    return this.#handle.changeLater(native.deleteLater(this.#handle.host, word(key)))
+    return this.#handle.wakeAfter(native.deleteLater(this.#handle.host, encodeName(key)))
   }
 
   /**
@@ -82,12 +87,12 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async batch(work) {
-    return this.#handle.changeLater(
+    return this.#handle.wakeAfter(
       native.commitLater(this.#handle.host, Batch.collect(work, this.#handle.encoding)),
     )
   }
 
-  /** The same for the map that every host can write. @returns {SharedPromises<E>} */
+  /** Asynchronous writes to the shared map. @returns {SharedPromises<E>} */
   get shared() {
     return new SharedPromises(this.#handle)
   }
@@ -97,12 +102,12 @@ class HostPromises {
    * @returns {Promise<void>}
    */
   async tick(now) {
-    return this.#handle.changeLater(native.tickLater(this.#handle.host, whole('now', now)))
+    return this.#handle.wakeAfter(native.tickLater(this.#handle.host, checkInteger('now', now)))
   }
 
   /** @returns {Promise<void>} */
   async close() {
-    return this.#handle.changeLater(native.closeLater(this.#handle.host))
+    return this.#handle.wakeAfter(native.closeLater(this.#handle.host))
   }
 }
 

@@ -1,7 +1,7 @@
 'use strict'
 
-const { checkOptions, whole } = require('./arguments.js')
-const { checkEncoding, decode, decodeAll, encode, word } = require('./encoding.js')
+const { checkInteger, checkOptions } = require('./arguments.js')
+const { checkEncoding, decode, decodeAll, encode, encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -22,8 +22,8 @@ const { native } = require('./native.js')
  * If two hosts write the same key at the same time, one of the two values wins everywhere. There
  * are no locks, and there is no compare-and-set.
  *
- * A host that starts without a file knows no shared key until it has gossiped. So do not write
- * defaults at the start: they would replace the values of the other hosts.
+ * A host that starts without a file has no shared keys until it has gossiped. Do not write defaults
+ * at startup: they would overwrite the cluster's current values.
  * @template {Encoding} [E='utf8']
  */
 class SharedMap {
@@ -39,7 +39,7 @@ class SharedMap {
    * @param {Word} key
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
-   * @param {number} [options.ttl] The value ends after this many milliseconds at every host, also
+   * @param {number} [options.ttl] The value expires on all hosts after this many milliseconds, even
    *   if this process has crashed.
    * @returns {bigint}
    */
@@ -47,32 +47,35 @@ class SharedMap {
     const { ttl } = checkOptions(options)
     return native.sharedSet(
       this.#handle.forChange(),
-      word(key),
+      encodeName(key),
       encode(value, this.#handle.encoding),
-      whole('ttl', ttl),
+      checkInteger('ttl', ttl),
     )
   }
 
   /**
-   * The value of a key. `undefined`: it has none.
+   * The value of a key, or `undefined` if the key does not exist.
    * @template {Encoding} [F=E]
    * @param {Word} key
    * @param {object} [options]
-   * @param {F} [options.encoding] Default: that of the host.
+   * @param {F} [options.encoding] Default: the host's encoding.
    * @returns {Value<F> | undefined}
    */
   get(key, options = {}) {
     const encoding = checkEncoding(checkOptions(options).encoding ?? this.#handle.encoding)
-    return decode(native.sharedGet(this.#handle.host, word(key), encoding !== 'buffer'), encoding)
+    return decode(
+      native.sharedGet(this.#handle.host, encodeName(key), encoding !== 'buffer'),
+      encoding,
+    )
   }
 
   /**
-   * Delete a key. Returns the version of this write. `undefined`: the key had no value.
+   * Delete a key. Returns the version of this write, or `undefined` if the key did not exist.
    * @param {Word} key
    * @returns {bigint | undefined}
    */
   delete(key) {
-    return native.sharedDelete(this.#handle.forChange(), word(key)) ?? undefined
+    return native.sharedDelete(this.#handle.forChange(), encodeName(key)) ?? undefined
   }
 
   /**
@@ -80,7 +83,7 @@ class SharedMap {
    * @param {Word} key
    */
   has(key) {
-    return native.sharedGet(this.#handle.host, word(key), true) !== null
+    return native.sharedGet(this.#handle.host, encodeName(key), true) !== null
   }
 
   /**
@@ -92,7 +95,7 @@ class SharedMap {
   }
 
   /**
-   * The keys with their values and versions, sorted by key, as they are at this moment.
+   * A snapshot of the keys with their values and versions, sorted by key.
    * @returns {{ version: bigint, key: Name<E>, value: Value<E> }[]}
    */
   updates() {
@@ -100,19 +103,19 @@ class SharedMap {
   }
 
   /**
-   * The keys with their values, sorted by key, as they are at this moment.
+   * A snapshot of the keys with their values, sorted by key.
    * @returns {[Name<E>, Value<E>][]}
    */
   entries() {
     return this.updates().map(({ key, value }) => [key, value])
   }
 
-  /** The keys, sorted, as they are at this moment. */
+  /** A snapshot of the keys, sorted. */
   keys() {
     return this.entries().map(([key]) => key)
   }
 
-  /** The values, sorted by key, as they are at this moment. */
+  /** A snapshot of the values, sorted by key. */
   values() {
     return this.entries().map(([, value]) => value)
   }
@@ -131,7 +134,7 @@ class SharedMap {
   }
 
   /**
-   * The last of these refusals, as a text that says what to do.
+   * A description of the last refused write to the shared map, with a suggested fix.
    * @returns {string | undefined}
    */
   get lastRefusal() {

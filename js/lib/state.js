@@ -1,8 +1,8 @@
 'use strict'
 
-const { checkOptions, typed } = require('./arguments.js')
+const { checkOptions, checkType } = require('./arguments.js')
 
-/** The state of a host that lives in memory: the option `state` of a host. */
+/** Keeps a host's state in memory. Pass it as the option `state`. */
 class LocalState {
   /**
    * @param {object} [options]
@@ -16,24 +16,23 @@ class LocalState {
 }
 
 /**
- * The state of a host that keeps it in a file, and continues after a restart: the option `state` of
- * a host.
+ * Keeps a host's state in a file, so that it survives restarts. Pass it as the option `state`.
  *
- * A write returns when the disk has stored it, which takes milliseconds. `host.promises` has the
- * same methods as promises, so that the program can do other things meanwhile.
+ * A write blocks until it is on disk, which takes milliseconds. Use `host.promises` to write
+ * without blocking the event loop.
  */
 class DurableState {
   /**
    * @param {string} path The file. Only one host can have it open.
    * @param {object} [options]
    * @param {boolean} [options.history] As for `LocalState`.
-   * @param {boolean} [options.relaxed] Whether writes do not wait for the disk. A power cut can
-   *   then lose the changes since the last `tick`. Default: `false`.
+   * @param {boolean} [options.relaxed] Whether writes return without waiting for the disk. A power
+   *   failure can then lose the changes since the last `tick`. Default: `false`.
    */
   constructor(path, options = {}) {
     const { history = true, relaxed = false } = checkOptions(options)
     /** @type {string} */
-    this.path = typed('path', path, 'string')
+    this.path = checkType('path', path, 'string')
     this.history = history
     this.relaxed = relaxed
   }

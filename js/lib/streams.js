@@ -1,13 +1,13 @@
 'use strict'
-// The two ends of a connection, as streams of Node.js. A stream that is read sends the messages of
-// its host. A stream that is written to receives the messages of the peer.
+// The two ends of a connection, as Node.js streams. The readable side produces the host's messages,
+// and the writable side consumes the peer's messages.
 
 const { Transform, addAbortSignal } = require('node:stream')
-const { bytes } = require('./arguments.js')
-const { native, unpack } = require('./native.js')
+const { checkBytes } = require('./arguments.js')
+const { native, toBuffer } = require('./native.js')
 
-/** The most bytes that a reader gets at a time. */
-const CHUNK = 65_536
+/** The maximum size of an output chunk. */
+const MAX_CHUNK_BYTES = 65_536
 
 /**
  * @typedef {object} StreamOptions
@@ -17,24 +17,24 @@ const CHUNK = 65_536
 
 /** The base class of both ends of a connection. */
 class End extends Transform {
-  /** The addon's handle of this end. */
+  /** The addon's handle of this stream. */
   #end
   #news
   /**
-   * The values of the two getters, once the handle is freed.
+   * The last values of `rounds` and `finished`, saved when the handle is freed.
    * @type {{ rounds: number, finished: boolean } | undefined}
    */
   #final
-  /** Whether the reader has room for more. */
-  #isWanted = false
+  /** Whether the consumer wants more output. This is false under backpressure. */
+  #wantsOutput = false
   #isSending = false
   /** Whether the output has ended. */
-  #isOver = false
+  #hasOutputEnded = false
   /**
    * The callback of `_flush`, while it waits for the end of the output.
    * @type {(() => void) | undefined}
    */
-  #done
+  #flushCallback
 
   /**
    * @param {unknown} end
@@ -45,7 +45,8 @@ class End extends Transform {
     super({ highWaterMark })
     this.#end = end
     this.#news = news
-    // A signal that is aborted already destroys the stream at once, which needs the handle.
+    // Attach the signal last: if it is already aborted, `_destroy` runs immediately and needs
+    // `#end`.
     if (signal) addAbortSignal(signal, this)
   }
 
@@ -67,7 +68,7 @@ class End extends Transform {
   }
 
   _read() {
-    this.#isWanted = true
+    this.#wantsOutput = true
     this.#send()
   }
 
@@ -79,7 +80,7 @@ class End extends Transform {
   _write(chunk, _encoding, done) {
     this.#news.wake()
     try {
-      native.endReceive(this.#end, bytes('chunk', chunk))
+      native.endReceive(this.#end, checkBytes('chunk', chunk))
     } catch (error) {
       return done(error)
     }
@@ -88,11 +89,11 @@ class End extends Transform {
   }
 
   /**
-   * The input has ended. So the output ends too, after the rest of it.
+   * Called when the input ends. Sends the remaining output, then ends the readable side.
    * @param {(error?: Error) => void} done
    */
   _flush(done) {
-    this.#done = done
+    this.#flushCallback = done
     this.#send()
   }
 
@@ -107,8 +108,8 @@ class End extends Transform {
   }
 
   #send() {
-    // `push` runs listeners, which can call this stream again. The chunk of a nested `push` would
-    // reach the other listeners first.
+    // Prevent reentrancy. `push` runs `data` listeners, which may call back into this stream. A
+    // nested `push` would deliver chunks out of order to the remaining listeners.
     if (this.#isSending) return
     this.#isSending = true
     try {
@@ -119,40 +120,40 @@ class End extends Transform {
   }
 
   #pushWhileWanted() {
-    while (this.#isWanted && !this.destroyed) {
+    while (this.#wantsOutput && !this.destroyed) {
       let chunk
       try {
-        chunk = unpack(native.endTransmit(this.#end, CHUNK))
+        chunk = toBuffer(native.endTransmit(this.#end, MAX_CHUNK_BYTES))
       } catch (error) {
         this.destroy(/** @type {Error} */ (error))
         return
       }
       if (chunk.length > 0) {
-        // `_read` can set the flag during `push`.
-        this.#isWanted = false
-        if (this.push(chunk)) this.#isWanted = true
-      } else if (this.finished || this.#done) {
-        this.#isWanted = false
-        this.#isOver = true
+        // Clear the flag first, because `push` may call `_read`, which sets it again.
+        this.#wantsOutput = false
+        if (this.push(chunk)) this.#wantsOutput = true
+      } else if (this.finished || this.#flushCallback) {
+        this.#wantsOutput = false
+        this.#hasOutputEnded = true
         this.push(null)
       } else {
         return
       }
     }
-    if (this.#isOver) {
-      this.#done?.()
-      this.#done = undefined
+    if (this.#hasOutputEnded) {
+      this.#flushCallback?.()
+      this.#flushCallback = undefined
     }
   }
 }
 
 /**
- * The responder's end of a connection: it reads the messages of the peer, and returns the answers.
- * `Host.exchange` makes it.
+ * The responder's end of a connection, returned by `Host.exchange`. It transforms the peer's
+ * messages into answers.
  */
 class Exchange extends End {}
 
-/** The initiator's end of a connection. `Host.createStream` makes it. */
+/** The initiator's end of a connection, returned by `Host.createStream`. */
 class GossipStream extends End {
   #isOneRound
 
@@ -168,8 +169,8 @@ class GossipStream extends End {
   }
 
   /**
-   * Begin a round. If one is under way, the next one follows it. This does nothing if the stream
-   * has `end: true`, or is destroyed.
+   * Start a round, after the current one if a round is in progress. This does nothing if the stream
+   * has `end: true` or is destroyed.
    */
   gossip() {
     this._gossip()
@@ -179,7 +180,7 @@ class GossipStream extends End {
   _flush(done) {
     super._flush(() => {
       if (this.finished || !this.#isOneRound) return done()
-      const error = new Error('the connection has ended before the round was complete')
+      const error = new Error('the connection ended before the round was complete')
       done(Object.assign(error, { code: 'ERR_STREAM_PREMATURE_CLOSE' }))
     })
   }
