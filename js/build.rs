@@ -1,13 +1,13 @@
-//! Keeps the library in memory until the process ends.
+//! Sets the addon's linker flags.
 //!
-//! Node.js unloads a library when the last worker thread that has loaded it ends. But the threads
-//! and the finalisers of the library can still run then.
+//! On Linux, `nodelete` keeps the addon loaded until the process exits. Otherwise Node.js unloads
+//! it when the last `Worker` that uses it ends, while its threads and finalisers can still run.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     match std::env::var("CARGO_CFG_TARGET_OS").as_deref() {
         Ok("linux") => println!("cargo:rustc-cdylib-link-arg=-Wl,-z,nodelete"),
-        // Node.js has the functions of Node-API, so they are missing when the library is linked.
+        // The Node-API symbols are in the `node` executable, so they are resolved at load time.
         Ok("macos") => println!("cargo:rustc-cdylib-link-arg=-Wl,-undefined,dynamic_lookup"),
         _ => {}
     }

@@ -1,4 +1,4 @@
-//! The changes of a host, and the news that there are some.
+//! The change feed, and the pipe that signals new changes.
 
 use std::os::fd::{AsFd, IntoRawFd};
 
@@ -7,13 +7,13 @@ use napi::bindgen_prelude::{BigInt, BufferSlice};
 use napi_derive::napi;
 use plasmid::{Error, Filter, News};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::slot::Slot;
 use crate::value::{Bytes, Data, Name, Number, Raw, Version, version};
 
-/// Something that has changed. The JavaScript code describes the fields.
+/// An item of the change feed. `../lib/changes.js` documents the fields.
 #[napi(object, object_from_js = false)]
 pub struct Change {
     pub kind: &'static str,
@@ -59,7 +59,7 @@ pub fn changes(
     Ok(Page { changes: page.iter().map(change).collect(), cursor: Raw(page.cursor) })
 }
 
-/// The cursor after everything that the host holds now.
+/// Returns a cursor at the end of the change feed, from which only future changes are read.
 #[napi(catch_unwind)]
 pub fn latest_cursor(host: Handle<Host>) -> Result<Raw> {
     // No participant has an empty id, so this selects nothing.
@@ -67,37 +67,37 @@ pub fn latest_cursor(host: Handle<Host>) -> Result<Raw> {
     Ok(Raw(read(&host, None, usize::MAX, nothing)?.cursor))
 }
 
-/// Read until there are changes, or no more of them. The filter can leave nothing of a page
-/// although more changes follow.
+/// Returns the next non-empty page of changes, or an empty page at the end of the feed. Skips pages
+/// in which no change matches the filter.
 fn read(
     host: &Host,
     cursor: Option<&[u8]>,
     limit: usize,
     filter: Filter<'_>,
 ) -> Result<plasmid::Changes> {
-    let mut page = host.host.changes(cursor, limit, filter).map_err(refused)?;
+    let mut page = host.host.changes(cursor, limit, filter).map_err(js_error)?;
     while page.is_empty() && page.more {
-        page = host.host.changes(Some(&page.cursor), limit, filter).map_err(refused)?;
+        page = host.host.changes(Some(&page.cursor), limit, filter).map_err(js_error)?;
     }
     Ok(page)
 }
 
-/// Tells JavaScript when there is something to read.
+/// A pipe that wakes the event loop when the host has new changes.
 #[napi(object, object_from_js = false)]
-pub struct Feed {
-    /// Is readable when there is news. JavaScript closes it.
+pub struct NewsPipe {
+    /// A duplicate of the pipe's read end. JavaScript owns it and must close it.
     pub descriptor: i32,
     pub news: Handle<Slot<News>>,
 }
 
 #[napi(catch_unwind)]
-pub fn news(host: Handle<Host>) -> Result<Feed> {
-    let news = host.host.news().map_err(refused)?;
-    let copy = news.as_fd().try_clone_to_owned().map_err(|_| refused(Error::Descriptors))?;
-    Ok(Feed { descriptor: copy.into_raw_fd(), news: Handle::new(Slot::new(news)) })
+pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
+    let news = host.host.news().map_err(js_error)?;
+    let copy = news.as_fd().try_clone_to_owned().map_err(|_| js_error(Error::Descriptors))?;
+    Ok(NewsPipe { descriptor: copy.into_raw_fd(), news: Handle::new(Slot::new(news)) })
 }
 
-/// Close the addon's own descriptors of the pipe.
+/// Closes the addon's own descriptors of the pipe.
 #[napi(catch_unwind)]
 pub fn free_news(news: Handle<Slot<News>>) {
     news.free();

@@ -1,17 +1,17 @@
-//! Errors on their way to JavaScript, which makes a `PlasmidError` of each (`../lib/errors.js`).
+//! Error encoding. `../lib/errors.js` decodes each error into a `PlasmidError`.
 
 use plasmid::{Error, FileError, core};
 
-/// The error that JavaScript gets. The first line of its text is the code, with the properties of
-/// the error. The other lines are the text for people.
-pub(crate) fn refused(error: impl Into<Error>) -> napi::Error {
+/// Converts an error for JavaScript. The first line of the message holds the error code and any
+/// `name=value` properties. The remaining lines are the human-readable text.
+pub(crate) fn js_error(error: impl Into<Error>) -> napi::Error {
     let error = error.into();
     napi::Error::from_reason(format!("{}\n{error}", code(&error)))
 }
 
 fn code(error: &Error) -> String {
     let code = match error {
-        Error::Host(refusal) => return refusal_code(*refusal),
+        Error::Host(refusal) => return core_error_code(*refusal),
         Error::File { error: FileError::Io { code: Some(errno), .. }, .. } => {
             return format!("STORE errno={errno}");
         }
@@ -31,7 +31,7 @@ fn code(error: &Error) -> String {
     code.to_owned()
 }
 
-fn refusal_code(error: core::Error) -> String {
+fn core_error_code(error: core::Error) -> String {
     let code = match error {
         core::Error::Limit { limit, max, .. } => {
             return format!("LIMIT limit={} max={max}", limit.name());

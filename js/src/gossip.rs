@@ -1,4 +1,4 @@
-//! The functions that talk to peers, and the counters of what a host has noticed.
+//! Datagram rounds, waiting for acknowledgements, and message counters.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use napi::bindgen_prelude::{BufferSlice, Either};
 use napi_derive::napi;
 use plasmid::WaitSeen;
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::slot::Slot;
@@ -15,26 +15,27 @@ use crate::value::{Count, Number, Raw};
 
 #[napi(catch_unwind)]
 pub fn initiate(host: Handle<Host>, budget: Number) -> Result<Raw> {
-    host.host.initiate(budget.size()).map(Raw).map_err(refused)
+    host.host.initiate(budget.size()).map(Raw).map_err(js_error)
 }
 
-/// Receive a message. Returns the answer. It is in a list if the peer has more.
+/// Handles a message and returns the answer, wrapped in an array if the peer has more updates.
 pub(crate) fn receive(
     host: Handle<Host>,
     message: BufferSlice<'_>,
     budget: Number,
 ) -> Result<Either<Raw, Vec<Raw>>> {
     if message.is_empty() {
-        // So a loop can pass on each answer, also the last one.
-        host.host.check_open().map_err(refused)?;
+        // The last answer of a round is empty. Accepting it lets callers forward every answer.
+        host.host.check_open().map_err(js_error)?;
         return Ok(Either::A(Raw(Vec::new())));
     }
-    let answer = host.host.receive(&message, budget.size()).map_err(refused)?;
+    let answer = host.host.receive(&message, budget.size()).map_err(js_error)?;
     let message = Raw(answer.message.unwrap_or_default());
     Ok(if answer.again { Either::B(vec![message]) } else { Either::A(message) })
 }
 
-/// Begin to wait until `peers` other hosts have everything, or this host's own map up to `version`.
+/// Starts a wait for `peers` hosts to receive this host's own map up to `version`, or its full
+/// state if `version` is `None`. Poll the wait with [`is_seen`].
 #[napi(catch_unwind)]
 pub fn begin_wait_seen(
     host: Handle<Host>,
@@ -42,11 +43,12 @@ pub fn begin_wait_seen(
     peers: Option<Number>,
 ) -> Result<Handle<Slot<WaitSeen>>> {
     let (version, peers) = (version.map(|number| number.0), peers.map(|number| number.0));
-    let wait = host.flush().begin_wait_seen(version, peers).map_err(refused)?;
+    let wait = host.flush().begin_wait_seen(version, peers).map_err(js_error)?;
     Ok(Handle::new(Slot::new(wait)))
 }
 
-/// Whether the wait is over. The last check fails with the reason instead of returning `false`.
+/// Returns whether enough peers have the state. If `is_last`, returns a timeout error instead of
+/// `false`.
 #[napi(catch_unwind)]
 pub fn is_seen(wait: Handle<Slot<WaitSeen>>, is_last: bool) -> Result<bool> {
     wait.with(|wait| match wait.wait_or_signal(Some(Duration::ZERO))? {
@@ -81,7 +83,7 @@ pub fn counters(host: Handle<Host>) -> Result<Counters> {
 
 /// The number of messages that a host has refused, by reason.
 #[napi(object, object_from_js = false)]
-pub struct Refused {
+pub struct RefusedMessages {
     pub malformed: Count,
     pub foreign: Count,
     pub too_large: Count,
@@ -90,9 +92,9 @@ pub struct Refused {
 }
 
 #[napi(catch_unwind)]
-pub fn refused_messages(host: Handle<Host>) -> Result<Refused> {
+pub fn refused_messages(host: Handle<Host>) -> Result<RefusedMessages> {
     let refused = host.read(|host| host.refused_messages())?;
-    Ok(Refused {
+    Ok(RefusedMessages {
         malformed: Count(refused.malformed),
         foreign: Count(refused.foreign),
         too_large: Count(refused.too_large),

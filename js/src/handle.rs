@@ -1,8 +1,7 @@
-//! Hosts, nodes and streams that JavaScript holds.
+//! Opaque handles through which JavaScript owns hosts, nodes and streams.
 //!
-//! Each is an external value of Node-API, which JavaScript passes to the functions of this crate.
-//! The classes of napi-rs would look nicer, but each call of a method takes 0.4 µs longer. This is
-//! as long as the rest of a short call.
+//! A handle is a Node-API external value that JavaScript passes to this crate's functions. napi-rs
+//! classes would add 0.4 µs to each call, which doubles the time of a short call.
 
 #![allow(unsafe_code, reason = "napi-rs requires it for conversions")]
 
@@ -15,14 +14,14 @@ use std::sync::Arc;
 use napi::bindgen_prelude::{FromNapiValue, Result, ToNapiValue, sys};
 use napi::{Error, check_status};
 
-/// A value that JavaScript holds. It is dropped when JavaScript does not need it any more.
+/// A reference-counted Rust value. JavaScript's reference is released by garbage collection.
 pub struct Handle<T: 'static>(Arc<T>);
 
 /// The memory behind an external value.
 #[repr(C)]
-struct Held<T: 'static> {
-    /// This comes first, so that it can be read before the type is known.
-    kind: TypeId,
+struct External<T: 'static> {
+    /// The id of `T`. It is the first field, so it can be read without knowing `T`.
+    type_id: TypeId,
     value: Arc<T>,
 }
 
@@ -42,31 +41,31 @@ impl<T> Deref for Handle<T> {
 
 impl<T> ToNapiValue for Handle<T> {
     unsafe fn to_napi_value(env: sys::napi_env, Handle(value): Self) -> Result<sys::napi_value> {
-        let held = Box::into_raw(Box::new(Held { kind: TypeId::of::<T>(), value }));
+        let pointer = Box::into_raw(Box::new(External { type_id: TypeId::of::<T>(), value }));
         let mut external = ptr::null_mut();
         // SAFETY: napi-rs passes a valid environment. Node-API calls `release` once.
         check_status!(unsafe {
             let release = Some(release::<T> as _);
-            sys::napi_create_external(env, held.cast(), release, ptr::null_mut(), &mut external)
+            sys::napi_create_external(env, pointer.cast(), release, ptr::null_mut(), &mut external)
         })?;
         Ok(external)
     }
 }
 
-extern "C" fn release<T: 'static>(_: sys::napi_env, held: *mut c_void, _: *mut c_void) {
-    // SAFETY: `to_napi_value` has made this pointer, and nobody uses it any more.
-    drop(unsafe { Box::from_raw(held.cast::<Held<T>>()) });
+extern "C" fn release<T: 'static>(_: sys::napi_env, pointer: *mut c_void, _: *mut c_void) {
+    // SAFETY: the pointer comes from `Box::into_raw` in `to_napi_value`, and is no longer in use.
+    drop(unsafe { Box::from_raw(pointer.cast::<External<T>>()) });
 }
 
 impl<T> FromNapiValue for Handle<T> {
     unsafe fn from_napi_value(env: sys::napi_env, value: sys::napi_value) -> Result<Self> {
-        let mut held = ptr::null_mut();
+        let mut pointer = ptr::null_mut();
         // SAFETY: napi-rs passes a valid environment and value. The JavaScript code passes only
         // external values of this crate, and all of them begin with a `TypeId`.
         unsafe {
-            check_status!(sys::napi_get_value_external(env, value, &mut held))?;
-            if *held.cast::<TypeId>() == TypeId::of::<T>() {
-                return Ok(Handle((*held.cast::<Held<T>>()).value.clone()));
+            check_status!(sys::napi_get_value_external(env, value, &mut pointer))?;
+            if *pointer.cast::<TypeId>() == TypeId::of::<T>() {
+                return Ok(Handle((*pointer.cast::<External<T>>()).value.clone()));
             }
         }
         Err(Error::from_reason("INTERNAL\na function got the wrong handle"))

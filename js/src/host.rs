@@ -1,4 +1,4 @@
-//! How a program makes and closes a host. The other functions are in [`write`](crate::write),
+//! Opening and closing a host. The other host functions are in [`write`](crate::write),
 //! [`read`](crate::read), [`gossip`](crate::gossip) and [`shared`](crate::shared).
 
 use napi::Result;
@@ -6,13 +6,13 @@ use napi::bindgen_prelude::Object;
 use napi_derive::napi;
 use plasmid::{Config, DurableState, core};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::options;
 use crate::queue::Queue;
 use crate::value::{Bytes, Data, Name, Raw};
 
-/// A host, or the host of a node.
+/// A host (standalone or part of a node) with its JavaScript-specific state.
 pub struct Host {
     pub(crate) host: plasmid::Host,
     /// Whether ids, keys and values go to JavaScript as strings.
@@ -25,7 +25,7 @@ impl Host {
         Host { host, is_text, queue: Queue::default() }
     }
 
-    /// Make the writes of all pending promises, and return the host.
+    /// Applies all queued asynchronous writes, and returns the host.
     pub(crate) fn flush(&self) -> &plasmid::Host {
         self.queue.flush(&self.host);
         &self.host
@@ -40,18 +40,18 @@ impl Host {
     }
 
     pub(crate) fn read<R>(&self, work: impl FnOnce(&core::Host) -> R) -> Result<R> {
-        self.host.read(work).map_err(refused)
+        self.host.read(work).map_err(js_error)
     }
 
     pub(crate) fn change<R>(
         &self,
         work: impl FnOnce(&mut core::Host) -> std::result::Result<R, core::Error>,
     ) -> Result<R> {
-        self.flush().change(work).map_err(refused)?.map_err(refused)
+        self.flush().change(work).map_err(js_error)?.map_err(js_error)
     }
 }
 
-/// Make a host in memory, or open the file at `path`.
+/// Creates a host in memory, or opens the file at `path`.
 #[napi(catch_unwind)]
 pub fn open_host(
     id: Bytes,
@@ -62,13 +62,13 @@ pub fn open_host(
     given: Object<'_>,
 ) -> Result<Handle<Host>> {
     let options = options::read(config(&cluster, &secrets)?, &given)?;
-    let process = options.process().map_err(refused)?;
+    let process = options.process().map_err(js_error)?;
     let host = match path {
-        None => core::Host::new(&id, process, options.config).map_err(refused)?.into(),
+        None => core::Host::new(&id, process, options.config).map_err(js_error)?.into(),
         Some(path) => {
             let state = DurableState::new(path).with_process(process);
             let state = if options.is_relaxed { state.relaxed() } else { state };
-            plasmid::Host::open(&*id, options.config, state).map_err(refused)?
+            plasmid::Host::open(&*id, options.config, state).map_err(js_error)?
         }
     };
     Ok(Handle::new(Host::new(host, is_text)))
@@ -83,8 +83,8 @@ pub fn restore_host(
     given: Object<'_>,
 ) -> Result<Handle<Host>> {
     let options = options::read(config(&cluster, &secrets)?, &given)?;
-    let process = options.process().map_err(refused)?;
-    let host = core::Host::restore(&snapshot, process, options.config).map_err(refused)?.into();
+    let process = options.process().map_err(js_error)?;
+    let host = core::Host::restore(&snapshot, process, options.config).map_err(js_error)?.into();
     Ok(Handle::new(Host::new(host, is_text)))
 }
 
@@ -95,7 +95,7 @@ fn config(cluster: &Bytes, secrets: &[Bytes]) -> Result<Config> {
 
 #[napi(catch_unwind)]
 pub fn close(host: Handle<Host>) -> Result<()> {
-    host.flush().close().map_err(refused)
+    host.flush().close().map_err(js_error)
 }
 
 #[napi(catch_unwind)]
@@ -105,15 +105,15 @@ pub fn is_open(host: Handle<Host>) -> bool {
 
 #[napi(catch_unwind)]
 pub fn snapshot(host: Handle<Host>) -> Result<Raw> {
-    host.host.snapshot().map(Raw).map_err(refused)
+    host.host.snapshot().map(Raw).map_err(js_error)
 }
 
 #[napi(catch_unwind)]
 pub fn set_secrets(host: Handle<Host>, secrets: Vec<Bytes>) -> Result<()> {
-    host.host.set_secrets(options::secrets(&secrets)?).map_err(refused)
+    host.host.set_secrets(options::secrets(&secrets)?).map_err(js_error)
 }
 
 #[napi(catch_unwind)]
 pub fn new_secret() -> Result<String> {
-    plasmid::new_secret().map_err(refused)
+    plasmid::new_secret().map_err(js_error)
 }

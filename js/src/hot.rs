@@ -1,7 +1,8 @@
-//! The functions that programs call most often.
+//! Raw Node-API entry points for the most frequent calls.
 //!
-//! For each call, napi-rs keeps a list of borrowed arguments, which takes a fifth of the time of a
-//! short call. These functions do without it, because no JavaScript runs while they borrow.
+//! The wrappers that napi-rs generates track borrowed arguments, which costs a fifth of a short
+//! call. These entry points skip the tracking. That is safe because no JavaScript runs while they
+//! borrow.
 
 #![allow(unsafe_code, reason = "Node-API calls these functions")]
 
@@ -13,7 +14,7 @@ use napi::{JsError, check_status};
 use napi_derive::napi;
 use plasmid::Error;
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::{gossip, read, write};
 
 #[napi(module_exports)]
@@ -27,14 +28,14 @@ pub fn export(mut exports: Object<'_>, env: Env) -> Result<()> {
 
 type Callback = unsafe extern "C" fn(sys::napi_env, sys::napi_callback_info) -> sys::napi_value;
 
-/// Define a function for JavaScript that converts its arguments and calls another function.
+/// Defines the Node-API callback `$name`, which converts its arguments and calls `$function`.
 macro_rules! hot {
     ($name:ident = $function:path, $($argument:ident),+) => {
         unsafe extern "C" fn $name(
             env: sys::napi_env,
             info: sys::napi_callback_info,
         ) -> sys::napi_value {
-            // SAFETY: Node-API passes a valid environment, and `call` valid arguments.
+            // SAFETY: Node-API passes a valid `env` and `info`, and `call` passes valid arguments.
             unsafe {
                 call(env, info, |[$($argument),+]| {
                     $function($(FromNapiValue::from_napi_value(env, $argument)?),+)
@@ -49,11 +50,11 @@ hot!(get_raw = read::get_raw, host, key, participant);
 hot!(set = write::set, host, key, value);
 hot!(receive = gossip::receive, host, message, budget);
 
-/// Call `work` with the arguments of JavaScript. An error or a panic becomes an exception.
+/// Calls `work` with the JavaScript arguments. An error or a panic becomes an exception.
 ///
 /// # Safety
 ///
-/// Node-API must have passed the environment and the information.
+/// `env` and `info` must be the values that Node-API passed to the current callback.
 unsafe fn call<const N: usize, R: ToNapiValue>(
     env: sys::napi_env,
     info: sys::napi_callback_info,
@@ -61,7 +62,8 @@ unsafe fn call<const N: usize, R: ToNapiValue>(
 ) -> sys::napi_value {
     let (mut given, mut count) = ([ptr::null_mut(); N], N);
     let run = || {
-        // SAFETY: the caller promises it. Node-API fills in `undefined` for missing arguments.
+        // SAFETY: the caller guarantees that `env` and `info` are valid. Node-API fills in
+        // `undefined` for missing arguments.
         unsafe {
             let (this, data) = (ptr::null_mut(), ptr::null_mut());
             check_status!(sys::napi_get_cb_info(
@@ -76,8 +78,8 @@ unsafe fn call<const N: usize, R: ToNapiValue>(
         }
     };
     let result = catch_unwind(AssertUnwindSafe(run));
-    result.unwrap_or_else(|_| Err(refused(Error::Panicked))).unwrap_or_else(|error| {
-        // SAFETY: the caller promises it.
+    result.unwrap_or_else(|_| Err(js_error(Error::Panicked))).unwrap_or_else(|error| {
+        // SAFETY: the caller guarantees that `env` is valid.
         unsafe { JsError::from(error).throw_into(env) };
         ptr::null_mut()
     })

@@ -1,11 +1,11 @@
-//! The addon of the npm package `plasmid`: the functions that the code in `../lib/` calls.
+//! The native addon of the npm package `plasmid`.
 //!
-//! This crate converts arguments, results and errors. The JavaScript code is the interface for
-//! programs: it has the classes and their documentation, and checks arguments. The protocol and the
-//! network are in the crate `plasmid`.
+//! This crate only converts arguments, results and errors. The public classes, their documentation
+//! and argument validation are in `../lib/`. The protocol and the networking are in the crate
+//! `plasmid`.
 //!
-//! Some functions borrow the bytes of a `Uint8Array`. Those bytes cannot change meanwhile, because
-//! `../lib/arguments.js` copies shared memory first.
+//! Some functions borrow the bytes of a `Uint8Array`. No other thread can change those bytes,
+//! because `../lib/arguments.js` first copies any view of a `SharedArrayBuffer`.
 
 #![deny(unsafe_code)]
 #![expect(unreachable_pub, reason = "napi-rs accepts only public items")]

@@ -1,4 +1,4 @@
-//! The functions of a node. Its host has all the functions of a host.
+//! Node-specific functions. For reads and writes, JavaScript uses the host from [`node_host`].
 
 use std::time::Duration;
 
@@ -7,14 +7,14 @@ use napi::bindgen_prelude::{Env, Object};
 use napi_derive::napi;
 use plasmid::{DurableState, Node, NodeOptions};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options;
 use crate::promise;
 use crate::value::{Bytes, Count, Name, Number};
 
-/// Where a node looks for the others, and where they find it.
+/// The node options that are strings: addresses and the path of the state file.
 #[napi(object, object_to_js = false)]
 pub struct Network {
     pub seeds: Option<Vec<String>>,
@@ -23,7 +23,7 @@ pub struct Network {
     pub path: Option<String>,
 }
 
-/// Start a node. It also closes when its worker thread ends.
+/// Starts a node. If the calling `Worker` ends, the handle is dropped, which closes the node.
 #[napi(catch_unwind)]
 pub fn start_node(
     cluster: Bytes,
@@ -44,7 +44,7 @@ pub fn start_node(
         state: file.map(|file| if options.is_relaxed { file.relaxed() } else { file }),
         config: options.config,
     };
-    Node::start(&*cluster, options).map(Handle::new).map_err(refused)
+    Node::start(&*cluster, options).map(Handle::new).map_err(js_error)
 }
 
 #[napi(catch_unwind)]
@@ -57,7 +57,7 @@ pub fn node_address(node: Handle<Node>) -> Option<String> {
     node.addresses().first().map(ToString::to_string)
 }
 
-/// A host of the cluster.
+/// A cluster member, as returned by [`node_members`].
 #[napi(object, object_from_js = false)]
 pub struct Member {
     pub id: Name,
@@ -72,40 +72,40 @@ pub fn node_members(node: Handle<Node>, host: Handle<Host>) -> Result<Vec<Member
         state: member.state.name(),
         address: member.addresses.first().map(ToString::to_string),
     };
-    Ok(node.members().map_err(refused)?.into_iter().map(member).collect())
+    Ok(node.members().map_err(js_error)?.into_iter().map(member).collect())
 }
 
 #[napi(catch_unwind)]
 pub fn node_join(node: Handle<Node>, addresses: Vec<String>) -> Result<()> {
-    node.join(&addresses).map_err(refused)
+    node.join(&addresses).map_err(js_error)
 }
 
-/// Whether the node has joined. The last check fails with the reason instead of returning `false`.
+/// Returns whether the node has joined. If `is_last`, returns a timeout error instead of `false`.
 #[napi(catch_unwind)]
 pub fn node_has_joined(node: Handle<Node>, is_last: bool) -> Result<bool> {
     match node.wait_joined(Duration::ZERO) {
         Err(plasmid::Error::TimedOut(_)) if !is_last => Ok(false),
-        result => result.map(|()| true).map_err(refused),
+        result => result.map(|()| true).map_err(js_error),
     }
 }
 
 #[napi(catch_unwind)]
 pub fn node_close(env: &Env, node: Handle<Node>, host: Handle<Host>) -> Result<Object<'_>> {
-    promise::wait(env, move || {
+    promise::spawn(env, move || {
         host.flush();
         node.close()
     })
 }
 
-/// Close the node while the process ends, because Node.js waits for no promise then.
+/// Closes the node synchronously. Used at process exit, when Node.js no longer waits for promises.
 #[napi(catch_unwind)]
 pub fn node_end(node: Handle<Node>, host: Handle<Host>) {
     host.flush();
-    // Nobody is left to receive an error.
+    // The process is exiting or the constructor has already failed, so an error is of no use.
     let _ = node.close();
 }
 
-/// Numbers for monitoring.
+/// A node's statistics, for monitoring.
 #[napi(object, object_from_js = false)]
 pub struct Stats {
     pub peers: Count,
@@ -125,10 +125,10 @@ pub fn node_stats(node: Handle<Node>) -> Stats {
     }
 }
 
-/// The report as JSON.
+/// Returns the node's diagnostic report as JSON.
 #[napi(catch_unwind)]
 pub fn node_report(node: Handle<Node>) -> Result<String> {
-    node.report().map_err(refused)
+    node.report().map_err(js_error)
 }
 
 /// A message for the operator: usually a problem, and how to solve it.
@@ -138,7 +138,7 @@ pub struct Event {
     pub text: String,
 }
 
-/// The events after the one with this number.
+/// Returns the events whose sequence number is greater than `after`.
 #[napi(catch_unwind)]
 pub fn node_events(node: Handle<Node>, after: Number) -> Vec<Event> {
     let events = node.events(after.0, Duration::ZERO);

@@ -4,10 +4,11 @@ use napi::bindgen_prelude::{BigInt, Either4, Object};
 use napi::{Error, Result, Status};
 use plasmid::{Config, Mode, Options, Rounds, Secret};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::value::Bytes;
 
-/// Read the options that are numbers, switches or words. Unknown ones are ignored, as Node.js does.
+/// Applies the numeric, boolean and enumerated options in `given` to `config`. Ignores unknown
+/// options, as Node.js APIs do.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -16,7 +17,7 @@ use crate::value::Bytes;
 pub(crate) fn read(config: Config, given: &Object<'_>) -> Result<Options> {
     let mut options = Options { config, ..Options::default() };
     for name in Object::keys(given)? {
-        let Some((known, words)) = find(&name) else { continue };
+        let Some((library_name, words)) = find(&name) else { continue };
         let number = match given.get::<Either4<bool, String, f64, BigInt>>(&name) {
             Ok(None) => continue,
             Ok(Some(Either4::A(is_on))) if !words.is_empty() => u64::from(is_on),
@@ -29,27 +30,27 @@ pub(crate) fn read(config: Config, given: &Object<'_>) -> Result<Options> {
             }
             _ => return Err(invalid(&format!("{name} must be {}", choices(words)))),
         };
-        options.set(&known, number).map_err(|error| invalid(&error.to_string()))?;
+        options.set(&library_name, number).map_err(|error| invalid(&error.to_string()))?;
     }
     Ok(options)
 }
 
-/// The name of an option in the library, and its words. JavaScript writes `evictAfter` for
-/// `evict_after_ms`.
+/// Maps a JavaScript option name to the library's name: `evictAfter` to `evict_after_ms`. Also
+/// returns the option's allowed strings, which are empty for a numeric option.
 fn find(name: &str) -> Option<(String, &'static [&'static str])> {
-    let mut known = String::new();
+    let mut library_name = String::new();
     for letter in name.chars() {
         if letter.is_ascii_uppercase() {
-            known.push('_');
+            library_name.push('_');
         }
-        known.push(letter.to_ascii_lowercase());
+        library_name.push(letter.to_ascii_lowercase());
     }
-    let names = [known.clone(), known + "_ms"];
+    let names = [library_name.clone(), library_name + "_ms"];
     names.into_iter().find_map(|name| Options::words(&name).map(|words| (name, words)))
 }
 
 pub(crate) fn secrets(given: &[Bytes]) -> Result<Vec<Secret>> {
-    given.iter().map(|secret| Secret::new(&**secret).map_err(refused)).collect()
+    given.iter().map(|secret| Secret::new(&**secret).map_err(js_error)).collect()
 }
 
 pub(crate) const fn rounds(one_round: bool) -> Rounds {
@@ -60,13 +61,13 @@ pub(crate) fn mode(name: &str) -> Result<Mode> {
     Ok([Mode::Pull, Mode::PushPull][position("mode", &["pull", "push-pull"], name)?])
 }
 
-/// The position of the word that a program has chosen.
+/// Returns the index of `chosen` in `words`, or an error that lists the valid choices.
 pub(crate) fn position(option: &str, words: &[&str], chosen: &str) -> Result<usize> {
     let found = words.iter().position(|word| *word == chosen);
     found.ok_or_else(|| invalid(&format!("{option} must be {}, not '{chosen}'", choices(words))))
 }
 
-/// The possible values of an option, for an error.
+/// Describes the valid values of an option for an error message.
 fn choices(words: &[&str]) -> String {
     match words {
         [] => "a non-negative integer".to_owned(),
@@ -75,7 +76,7 @@ fn choices(words: &[&str]) -> String {
     }
 }
 
-/// The error for an argument that is not possible.
+/// Creates an invalid-argument error, which becomes a `RangeError` in JavaScript.
 fn invalid(text: &str) -> Error {
     Error::new(Status::InvalidArg, format!("INVALID_ARGUMENT\n{text}"))
 }

@@ -1,15 +1,15 @@
-//! Work that ends later, as a promise.
+//! Background work whose result settles a JavaScript promise.
 
 use std::thread;
 
 use napi::bindgen_prelude::{Env, Object, ToNapiValue, TypeName};
 use napi::{Error, Task};
 
-use crate::error::refused;
+use crate::error::js_error;
 
 type Work<R> = Box<dyn FnOnce() -> Result<R, plasmid::Error> + Send>;
 
-/// Short work, such as a write to the disk. It runs in a thread of Node's own pool.
+/// A short task, such as a disk write, that runs on the libuv thread pool.
 pub struct Job<R>(Option<Work<R>>);
 
 impl<R> Job<R> {
@@ -23,10 +23,12 @@ impl<R: ToNapiValue + TypeName + Send + 'static> Task for Job<R> {
     type JsValue = R;
 
     fn compute(&mut self) -> napi::Result<R> {
-        // Node runs a task once.
-        let work =
-            self.0.take().ok_or_else(|| Error::from_reason("INTERNAL\nthis task has run"))?;
-        caught(work)
+        // Node.js runs each task only once, so this error is unreachable.
+        let work = self
+            .0
+            .take()
+            .ok_or_else(|| Error::from_reason("INTERNAL\nthis task has already run"))?;
+        catch_panic(work)
     }
 
     fn resolve(&mut self, _: Env, output: R) -> napi::Result<R> {
@@ -34,23 +36,25 @@ impl<R: ToNapiValue + TypeName + Send + 'static> Task for Job<R> {
     }
 }
 
-/// Work that can wait for other processes. It has a thread of its own, because the pool has only
-/// four, and the rest of the program needs them.
-pub(crate) fn wait(
+/// Runs `work` on a new thread and returns a promise for its result.
+///
+/// This is for work that waits for peers. The libuv pool has only four threads, and the rest of the
+/// program needs them.
+pub(crate) fn spawn(
     env: &Env,
     work: impl FnOnce() -> Result<(), plasmid::Error> + Send + 'static,
 ) -> napi::Result<Object<'_>> {
     let (deferred, promise) = env.create_deferred()?;
-    let run = move || match caught(work) {
+    let run = move || match catch_panic(work) {
         Ok(()) => deferred.resolve(|_| Ok(())),
         Err(error) => deferred.reject(error),
     };
-    thread::Builder::new().spawn(run).map_err(|_| refused(plasmid::Error::Threads))?;
+    thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
     Ok(promise)
 }
 
-/// A panic becomes an error.
-fn caught<R>(work: impl FnOnce() -> Result<R, plasmid::Error>) -> napi::Result<R> {
+/// Runs `work` and converts a panic to an error.
+fn catch_panic<R>(work: impl FnOnce() -> Result<R, plasmid::Error>) -> napi::Result<R> {
     let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work));
-    result.unwrap_or(Err(plasmid::Error::Panicked)).map_err(refused)
+    result.unwrap_or(Err(plasmid::Error::Panicked)).map_err(js_error)
 }

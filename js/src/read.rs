@@ -7,13 +7,13 @@ use napi::bindgen_prelude::BigInt;
 use napi_derive::napi;
 use plasmid::{Participant, Status, Update};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::position;
 use crate::value::{Bytes, Count, Data, Name, Number, Raw, Version, version};
 
-/// An update of a participant. Without a value, the key was deleted.
+/// An update, converted for JavaScript. `value` is `None` for a delete.
 #[napi(object, object_from_js = false)]
 pub struct Row {
     pub version: Version,
@@ -22,9 +22,9 @@ pub struct Row {
 }
 
 impl Host {
-    /// Read something about a participant, or about the host itself. `None`: the host does not know
-    /// it.
-    fn about<R>(
+    /// Calls `work` with a participant (by default, the host's own). Returns `None` if the
+    /// participant is unknown.
+    fn with_participant<R>(
         &self,
         participant: Option<Bytes>,
         work: impl FnOnce(Participant<'_>) -> R,
@@ -52,7 +52,7 @@ pub fn id(host: Handle<Host>) -> Result<Name> {
     host.read(|inner| host.name(inner.id()))
 }
 
-/// The newest value of a key, as text. Bytes that are not UTF-8 are a `Buffer`.
+/// Returns the newest value of a key as a string, or as a `Buffer` if it is not valid UTF-8.
 pub(crate) fn get(host: Handle<Host>, key: Bytes) -> Result<Option<Data>> {
     let value = host.read(|host| host.get(&key).map(Bytes::from))?;
     Ok(value.map(|bytes| Data { bytes, is_text: true }))
@@ -64,7 +64,7 @@ pub fn get_from(host: Handle<Host>, participant: Bytes, key: Bytes) -> Result<Op
     Ok(value.map(|bytes| Data { bytes, is_text: true }))
 }
 
-/// The newest value of a key, as bytes.
+/// Returns the newest value of a key as bytes.
 pub(crate) fn get_raw(
     host: Handle<Host>,
     key: Bytes,
@@ -74,35 +74,35 @@ pub(crate) fn get_raw(
         None => host.host.get(&*key),
         Some(id) => host.host.get_from(&*id, &*key),
     };
-    Ok(value.map_err(refused)?.map(Raw))
+    Ok(value.map_err(js_error)?.map(Raw))
 }
 
-/// The participants that have this key, each with its value.
+/// Returns the id and the value of each participant that has `key`.
 #[napi(catch_unwind)]
 pub fn get_from_all(host: Handle<Host>, key: Bytes) -> Result<Vec<(Name, Data)>> {
-    let all = host.host.get_from_all(&*key).map_err(refused)?;
+    let all = host.host.get_from_all(&*key).map_err(js_error)?;
     Ok(all.iter().map(|(id, value)| (host.name(id), host.data(value))).collect())
 }
 
 #[napi(catch_unwind)]
 pub fn history(host: Handle<Host>, key: Bytes, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.about(participant, |one| host.rows(one.history(&key)))?;
+    let rows = host.with_participant(participant, |one| host.rows(one.history(&key)))?;
     Ok(rows.unwrap_or_default())
 }
 
 #[napi(catch_unwind)]
 pub fn entries(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.about(participant, |one| host.rows(one.entries()))?;
+    let rows = host.with_participant(participant, |one| host.rows(one.entries()))?;
     Ok(rows.unwrap_or_default())
 }
 
 #[napi(catch_unwind)]
 pub fn updates(host: Handle<Host>, participant: Option<Bytes>) -> Result<Vec<Row>> {
-    let rows = host.about(participant, |one| host.rows(one.updates()))?;
+    let rows = host.with_participant(participant, |one| host.rows(one.updates()))?;
     Ok(rows.unwrap_or_default())
 }
 
-/// The ids of the participants with this status. `None`: of all.
+/// Returns the ids of the participants with `status`, or all ids if `status` is `None`.
 #[napi(catch_unwind)]
 pub fn participants(host: Handle<Host>, status: Option<String>) -> Result<Vec<Name>> {
     let all = [Status::Present, Status::Left, Status::Evicted];
@@ -117,32 +117,32 @@ pub fn participants(host: Handle<Host>, status: Option<String>) -> Result<Vec<Na
 
 #[napi(catch_unwind)]
 pub fn status(host: Handle<Host>, participant: Option<Bytes>) -> Result<Option<&'static str>> {
-    host.about(participant, |one| one.status().name())
+    host.with_participant(participant, |one| one.status().name())
 }
 
 #[napi(catch_unwind)]
 pub fn max_version(host: Handle<Host>, participant: Option<Bytes>) -> Result<Count> {
-    Ok(Count(host.about(participant, |one| one.max_version())?.unwrap_or(0)))
+    Ok(Count(host.with_participant(participant, |one| one.max_version())?.unwrap_or(0)))
 }
 
 #[napi(catch_unwind)]
 pub fn gc_version(host: Handle<Host>, participant: Option<Bytes>) -> Result<Option<Count>> {
-    host.about(participant, |one| Count(one.gc_version()))
+    host.with_participant(participant, |one| Count(one.gc_version()))
 }
 
 #[napi(catch_unwind)]
 pub fn generation(host: Handle<Host>, participant: Option<Bytes>) -> Result<Option<BigInt>> {
-    host.about(participant, |one| one.generation().into())
+    host.with_participant(participant, |one| one.generation().into())
 }
 
 #[napi(catch_unwind)]
 pub fn last_heard(host: Handle<Host>, participant: Option<Bytes>) -> Result<Option<Count>> {
-    Ok(host.about(participant, |one| one.last_heard().map(in_millis))?.flatten())
+    Ok(host.with_participant(participant, |one| one.last_heard().map(in_millis))?.flatten())
 }
 
 #[napi(catch_unwind)]
 pub fn staleness(host: Handle<Host>, participant: Option<Bytes>) -> Result<Option<Count>> {
-    Ok(host.about(participant, |one| one.staleness().map(in_millis))?.flatten())
+    Ok(host.with_participant(participant, |one| one.staleness().map(in_millis))?.flatten())
 }
 
 #[napi(catch_unwind)]

@@ -26,7 +26,7 @@ pub fn shared_delete(host: Handle<Host>, key: Bytes) -> Result<Option<BigInt>> {
     Ok(host.change(|host| host.delete_shared(&key))?.map(BigInt::from))
 }
 
-// The same as promises. A thread of the pool waits for the disk.
+// The `_later` functions return promises, and wait for the disk on the libuv thread pool.
 
 #[napi(catch_unwind)]
 pub fn shared_set_later(

@@ -1,13 +1,13 @@
 //! A value that JavaScript frees explicitly.
 //!
-//! The garbage collector does not see the memory and the descriptors behind a handle. So it can
-//! keep them for a long time.
+//! The garbage collector is unaware of the memory and file descriptors behind a handle, so it might
+//! not release them for a long time.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use plasmid::Error;
 
-use crate::error::refused;
+use crate::error::js_error;
 
 /// Holds a value until [`Slot::free`] drops it.
 pub struct Slot<T>(Mutex<Option<T>>);
@@ -17,16 +17,16 @@ impl<T> Slot<T> {
         Slot(Mutex::new(Some(value)))
     }
 
-    /// Use the value. This fails if the value was freed.
+    /// Calls `work` with the value. Fails if the value was freed.
     pub(crate) fn with<R>(&self, work: impl FnOnce(&mut T) -> Result<R, Error>) -> napi::Result<R> {
-        self.lock().as_mut().ok_or(Error::Closed).and_then(work).map_err(refused)
+        self.lock().as_mut().ok_or(Error::Closed).and_then(work).map_err(js_error)
     }
 
     pub(crate) fn free(&self) {
         self.lock().take();
     }
 
-    /// Only one JavaScript thread uses a slot, so this never waits.
+    /// Locks the slot. This never blocks, because only one JavaScript thread uses a slot.
     fn lock(&self) -> MutexGuard<'_, Option<T>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,10 +1,10 @@
-//! The two ends of a connection. JavaScript makes real streams of them.
+//! The two ends of a connection. `../lib/streams.js` wraps them in Node.js streams.
 
 use napi::Result;
 use napi::bindgen_prelude::BufferSlice;
 use napi_derive::napi;
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options::{mode, rounds};
@@ -23,17 +23,17 @@ pub fn create_stream(
     one_round: bool,
     name: String,
 ) -> Result<Handle<Slot<End>>> {
-    let stream = host.host.create_stream(rounds(one_round), mode(&name)?).map_err(refused)?;
+    let stream = host.host.create_stream(rounds(one_round), mode(&name)?).map_err(js_error)?;
     Ok(Handle::new(Slot::new(End::Initiator(stream))))
 }
 
 #[napi(catch_unwind)]
 pub fn exchange(host: Handle<Host>, one_round: bool) -> Result<Handle<Slot<End>>> {
-    let exchange = host.host.exchange(rounds(one_round)).map_err(refused)?;
+    let exchange = host.host.exchange(rounds(one_round)).map_err(js_error)?;
     Ok(Handle::new(Slot::new(End::Responder(exchange))))
 }
 
-/// Ask for a round. Only the initiator can.
+/// Requests a new round. Does nothing on the responder's end.
 #[napi(catch_unwind)]
 pub fn end_gossip(end: Handle<Slot<End>>) -> Result<()> {
     end.with(|end| {
@@ -52,7 +52,7 @@ pub fn end_receive(end: Handle<Slot<End>>, bytes: BufferSlice<'_>) -> Result<()>
     })
 }
 
-/// The next bytes for the peer, at most `max`. Empty: there are none now.
+/// Returns up to `max` bytes to send to the peer. The result is empty if no output is pending.
 #[napi(catch_unwind)]
 pub fn end_transmit(end: Handle<Slot<End>>, max: u32) -> Result<Raw> {
     end.with(|end| match end {

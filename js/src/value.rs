@@ -1,4 +1,4 @@
-//! The values that go from JavaScript to Rust and back.
+//! Conversions between JavaScript values and Rust values.
 
 #![allow(unsafe_code, reason = "napi-rs requires it for conversions")]
 
@@ -8,17 +8,18 @@ use napi::bindgen_prelude::{
     BigInt, BufferSlice, Either, Env, FromNapiValue, Result, ToNapiValue, TypeName, ValueType, sys,
 };
 
-/// A longer string needs memory of its own.
-const SHORT: usize = 48;
+/// The number of bytes that [`Bytes`] can store without a heap allocation.
+const INLINE_CAPACITY: usize = 48;
 
-/// `Buffer.from` is faster than Node-API up to this size.
-const PACKED: usize = 4096;
+/// The maximum length of a [`Raw`] that is passed as a Latin-1 string. Up to this length,
+/// `Buffer.from` in JavaScript is faster than creating the buffer with Node-API.
+const MAX_LATIN1_LEN: usize = 4096;
 
 /// An id, a key or a value. In JavaScript, it is a string (as UTF-8) or a `Uint8Array`.
 pub enum Bytes {
-    /// The bytes, and their number.
-    Short([u8; SHORT], usize),
-    Long(Vec<u8>),
+    /// An inline buffer, and the number of bytes in use.
+    Inline([u8; INLINE_CAPACITY], usize),
+    Heap(Vec<u8>),
 }
 
 impl Deref for Bytes {
@@ -26,40 +27,41 @@ impl Deref for Bytes {
 
     fn deref(&self) -> &[u8] {
         match self {
-            Bytes::Short(bytes, len) => &bytes[..*len],
-            Bytes::Long(bytes) => bytes,
+            Bytes::Inline(bytes, len) => &bytes[..*len],
+            Bytes::Heap(bytes) => bytes,
         }
     }
 }
 
 impl From<&[u8]> for Bytes {
     fn from(bytes: &[u8]) -> Self {
-        let mut short = [0; SHORT];
+        let mut short = [0; INLINE_CAPACITY];
         match short.get_mut(..bytes.len()) {
             Some(start) => {
                 start.copy_from_slice(bytes);
-                Bytes::Short(short, bytes.len())
+                Bytes::Inline(short, bytes.len())
             }
-            None => Bytes::Long(bytes.to_vec()),
+            None => Bytes::Heap(bytes.to_vec()),
         }
     }
 }
 
 impl FromNapiValue for Bytes {
     unsafe fn from_napi_value(env: sys::napi_env, value: sys::napi_value) -> Result<Self> {
-        let (mut bytes, mut len) = ([0; SHORT], 0);
-        // SAFETY: napi-rs passes a valid environment and value. Node-API writes at most `SHORT`
-        // bytes.
+        let (mut bytes, mut len) = ([0; INLINE_CAPACITY], 0);
+        // SAFETY: napi-rs passes a valid environment and value. Node-API writes at most
+        // `INLINE_CAPACITY` bytes.
         unsafe {
             let text = bytes.as_mut_ptr().cast();
-            if sys::napi_get_value_string_utf8(env, value, text, SHORT, &mut len) != 0 {
-                return Ok(Bytes::Long(BufferSlice::from_napi_value(env, value)?.to_vec()));
+            if sys::napi_get_value_string_utf8(env, value, text, INLINE_CAPACITY, &mut len) != 0 {
+                return Ok(Bytes::Heap(BufferSlice::from_napi_value(env, value)?.to_vec()));
             }
-            // Node-API leaves out characters that have no place: up to four bytes, and a zero byte.
-            if len + 4 < SHORT {
-                return Ok(Bytes::Short(bytes, len));
+            // Node-API silently truncates at a character boundary. The string is known to be
+            // complete only if another character (up to 4 bytes) and the NUL would have fit.
+            if len + 4 < INLINE_CAPACITY {
+                return Ok(Bytes::Inline(bytes, len));
             }
-            String::from_napi_value(env, value).map(|text| Bytes::Long(text.into_bytes()))
+            String::from_napi_value(env, value).map(|text| Bytes::Heap(text.into_bytes()))
         }
     }
 }
@@ -86,13 +88,13 @@ impl FromNapiValue for Number {
 }
 
 impl Number {
-    /// The number as a size.
+    /// Converts the number to a `usize`, saturating on overflow.
     pub(crate) fn size(&self) -> usize {
         usize::try_from(self.0).unwrap_or(usize::MAX)
     }
 }
 
-/// A number for JavaScript: a `number`, or a `bigint` if a `number` would lose its last digits.
+/// An integer result: a `number`, or a `bigint` above `Number.MAX_SAFE_INTEGER`.
 pub struct Count(pub(crate) u64);
 
 impl TypeName for Count {
@@ -128,7 +130,7 @@ pub(crate) fn version(number: u64, is_shared: bool) -> Version {
     if is_shared { Either::B(number.into()) } else { Either::A(Count(number)) }
 }
 
-/// A value for JavaScript: a string if the program wants text and the bytes are UTF-8, and
+/// A value for JavaScript: a string if `is_text` is set and the bytes are valid UTF-8, and
 /// otherwise a `Buffer`.
 pub struct Data {
     pub(crate) bytes: Bytes,
@@ -148,8 +150,9 @@ impl ToNapiValue for Data {
     }
 }
 
-/// An id or a key for JavaScript. If the program wants text, it is always a string, so that a peer
-/// cannot make `key.startsWith` throw. Bytes that are not UTF-8 become surrogates, as in Python.
+/// An id or a key for JavaScript. With `is_text`, it is always a string, so that a peer cannot
+/// break calls such as `key.startsWith` by sending invalid UTF-8. Invalid bytes become lone
+/// surrogates, as with Python's `surrogateescape`.
 pub struct Name(pub(crate) Data);
 
 impl ToNapiValue for Name {
@@ -168,16 +171,16 @@ impl ToNapiValue for Name {
     }
 }
 
-/// Bytes for JavaScript, such as a message. Short ones are a string with a character for each byte,
-/// of which JavaScript makes a `Buffer` (`unpack` in `../lib/native.js`). This takes a third of the
-/// time.
+/// A binary result, such as a message. A short result is passed as a Latin-1 string, which
+/// `toBuffer` in `../lib/native.js` converts. That is three times as fast as creating the `Buffer`
+/// with Node-API.
 pub struct Raw(pub(crate) Vec<u8>);
 
 impl ToNapiValue for Raw {
     unsafe fn to_napi_value(env: sys::napi_env, Raw(bytes): Self) -> Result<sys::napi_value> {
         // SAFETY: napi-rs passes a valid environment.
         unsafe {
-            if bytes.len() > PACKED {
+            if bytes.len() > MAX_LATIN1_LEN {
                 return buffer(env, &bytes);
             }
             let env = Env::from_raw(env);
@@ -186,11 +189,11 @@ impl ToNapiValue for Raw {
     }
 }
 
-/// Make a `Buffer`.
+/// Copies `bytes` into a new `Buffer`.
 ///
 /// # Safety
 ///
-/// The environment must be valid.
+/// `env` must be valid.
 unsafe fn buffer(env: sys::napi_env, bytes: &[u8]) -> Result<sys::napi_value> {
     let copy = BufferSlice::copy_from(&Env::from_raw(env), bytes)?;
     // SAFETY: the environment is valid.

@@ -1,4 +1,4 @@
-//! The functions that write under the id of a host.
+//! Functions that change a host: writes to its own map, membership changes and ticks.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use napi::bindgen_prelude::{AsyncTask, BigInt};
 use napi_derive::napi;
 use plasmid::{Batch, core};
 
-use crate::error::refused;
+use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::promise::Job;
@@ -53,11 +53,10 @@ pub fn evict(host: Handle<Host>, participant: Bytes) -> napi::Result<Count> {
 
 #[napi(catch_unwind)]
 pub fn tick(host: Handle<Host>, now: Option<Number>) -> napi::Result<()> {
-    tick_at(host.flush(), now.map(millis)).map_err(refused)
+    tick_at(host.flush(), now.map(millis)).map_err(js_error)
 }
 
-/// Make several changes at once: keys, each followed by its value. Without a value, the key is
-/// deleted.
+/// Applies a batch atomically. `writes` alternates keys and values. A `None` value deletes its key.
 #[napi(catch_unwind)]
 pub fn commit(host: Handle<Host>, writes: Vec<Option<Bytes>>) -> napi::Result<Count> {
     let batch = batch(&writes);
@@ -76,7 +75,7 @@ fn batch(writes: &[Option<Bytes>]) -> Batch {
     batch
 }
 
-// The same as promises. A thread of the pool waits for the disk.
+// The `_later` functions return promises, and wait for the disk on the libuv thread pool.
 
 /// Resolves to the version of a write, or to `null` if the write has changed nothing.
 pub type WritePromise = AsyncTask<Job<Option<Count>>>;
@@ -110,7 +109,7 @@ pub fn commit_later(host: Handle<Host>, writes: Vec<Option<Bytes>>) -> WriteProm
 pub fn tick_later(host: Handle<Host>, now: Option<Number>) -> AsyncTask<Job<()>> {
     let was_open = host.host.check_open().is_ok();
     AsyncTask::new(Job::new(move || match tick_at(host.flush(), now.map(millis)) {
-        // A later call of `close` has overtaken this tick, and has stored everything.
+        // `close` was called after this tick but ran first. It saved the state, so report success.
         Err(plasmid::Error::Closed) if was_open => Ok(()),
         result => result,
     }))
@@ -121,14 +120,15 @@ pub fn close_later(host: Handle<Host>) -> AsyncTask<Job<()>> {
     AsyncTask::new(Job::new(move || host.flush().close()))
 }
 
-/// Queue a write. The promise resolves to its version.
+/// Queues a write, and returns a promise for its version.
 pub(crate) fn write_later<R: Into<Option<u64>>>(
     host: Handle<Host>,
     write: impl FnOnce(&mut core::Host) -> Result<R, core::Error> + Send + 'static,
 ) -> WritePromise {
     let outcome = host.queue.push(Box::new(|host| write(host).map(Into::into)));
     AsyncTask::new(Job::new(move || {
-        // Another thread may have made this write already. Then later writes must not delay it.
+        // Flush only if no other task has applied this write yet. A needless flush would make the
+        // promise wait for later writes.
         let outcome = outcome.try_recv().or_else(|_| {
             host.flush();
             outcome.try_recv()
@@ -141,7 +141,6 @@ fn tick_at(host: &plasmid::Host, now: Option<Duration>) -> Result<(), plasmid::E
     now.map_or_else(|| host.tick(), |now| host.tick_at(now))
 }
 
-/// A time in milliseconds.
 pub(crate) fn millis(ms: Number) -> Duration {
     Duration::from_millis(ms.0)
 }
