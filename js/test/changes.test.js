@@ -1,5 +1,5 @@
 'use strict'
-// Programs follow the changes of a host in a loop, or with a listener.
+// Tests of the change feed, through iterators and through `change` events.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -16,7 +16,7 @@ function hostWith(keys) {
   return host
 }
 
-test('a loop begins with everything, goes on with news, and ends with the host', async () => {
+test('a loop yields the full state, then new changes, and ends on close', async () => {
   const host = hostWith(200)
   const seen = []
   for await (const { kind, key } of host.changes()) {
@@ -42,7 +42,7 @@ test('a loop continues from the cursor of an earlier one', async () => {
     seen.add(key)
     if (key === 'last') break
   }
-  // The first change is the host itself, which has no key.
+  // 201 keys, plus `undefined` for the host's own `join` change.
   assert.equal(seen.size, 202)
 })
 
@@ -68,7 +68,7 @@ test('a slow reader gets the newest values only', async () => {
   assert.ok((await changes.next()).done)
 })
 
-test('a loop ends while it waits, by return and by a signal', async () => {
+test('return and an abort signal both end a waiting loop', async () => {
   const host = hostWith(0)
   const { cursor } = host.readChanges()
   const changes = host.changes({ cursor })
@@ -107,7 +107,7 @@ test('loops and listeners open no files', async () => {
   assert.equal(openFiles(), before)
 })
 
-test('a listener gets the changes from the moment when it listens', async () => {
+test('a listener gets only the changes made after it was added', async () => {
   const host = hostWith(1)
   setImmediate(() => host.set('a', 'x'))
   const [{ kind, participant, key, value, version, shared }] = await once(host, 'change')
@@ -123,7 +123,7 @@ test('a listener gets the changes from the moment when it listens', async () => 
   assert.deepEqual([change.key, change.shared], ['b', true])
 })
 
-test('a listener that throws is an error of the process, and gets the next changes', async () => {
+test('a listener that throws causes an uncaught exception and stays subscribed', async () => {
   const output = await run((plasmid) => {
     const host = new plasmid.Host()
     process.on('uncaughtException', ({ message }) => {
@@ -156,7 +156,7 @@ test('the last change arrives before the process ends', async () => {
   assert.equal(output, 'last')
 })
 
-test('a listener from once that adds itself again misses no change', async () => {
+test('a once listener that adds itself again misses no change', async () => {
   const host = hostWith(1)
   const keys = []
   host.once('change', function listener({ key }) {

@@ -10,17 +10,17 @@ const { join } = require('node:path')
 const { setTimeout: sleep } = require('node:timers/promises')
 const { once } = require('node:events')
 
-/** Wait until `condition` returns something, and return it. */
+/** Poll `condition` until it returns a truthy value, and return that value. */
 async function until(condition) {
   for (let tries = 0; tries < 6000; tries += 1) {
     const result = condition()
     if (result) return result
     await sleep(5)
   }
-  throw new Error(`this has not happened in 30 s: ${condition}`)
+  throw new Error(`still false after 30 s: ${condition}`)
 }
 
-/** One round between two hosts, in memory. */
+/** Run one round between two hosts, in memory. */
 function gossip(initiator, responder) {
   let [message, from, to] = [initiator.initiate(), initiator, responder]
   while (message.length > 0) [message, from, to] = [to.receive(message), to, from]
@@ -39,26 +39,26 @@ async function listen(t, server = createServer(), connectTo = connect) {
   return (options) => connectTo({ port: server.address().port, host: '127.0.0.1', ...options })
 }
 
-/** Make a folder for a test. */
-function folder(t) {
+/** Create a temporary directory that is removed after the test. */
+function tempDir(t) {
   const path = mkdtempSync(join(tmpdir(), 'plasmid-'))
   t.after(() => rmSync(path, { recursive: true, force: true }))
   return path
 }
 
-/** The text of a program that calls a function with the package and an argument. */
+/** Return the source code of a program that calls `work(plasmid, argument)`. */
 function programOf(work, argument = null) {
   const path = JSON.stringify(require.resolve('../lib/index.js'))
   return `(${work})(require(${path}), ${JSON.stringify(argument)})`
 }
 
 /**
- * Run a function in a process of its own, and wait until this process ends by itself. The function
- * gets the package and an argument. Returns what it has printed.
+ * Run `work(plasmid, argument)` in a child process, and return its stdout. Fails unless the process
+ * exits with status 0 and an empty stderr.
  */
 async function run(work, { argument, flags = [] } = {}) {
-  const words = [...flags, '-e', programOf(work, argument)]
-  const child = spawn(process.execPath, words, { timeout: 120_000 })
+  const args = [...flags, '-e', programOf(work, argument)]
+  const child = spawn(process.execPath, args, { timeout: 120_000 })
   const [output, errors] = [child.stdout, child.stderr].map((stream) => stream.toArray())
   const [code, signal] = await once(child, 'close')
   const problem = Buffer.concat(await errors).toString()
@@ -68,7 +68,7 @@ async function run(work, { argument, flags = [] } = {}) {
     .trim()
 }
 
-/** A cluster name that no other test uses, also not on the same machine at the same time. */
+/** Return a cluster name with the process id, so that concurrent test runs stay separate. */
 const clusterName = (name) => `test-${name}-${process.pid}`
 
-module.exports = { clusterName, folder, gossip, listen, programOf, run, until }
+module.exports = { clusterName, tempDir, gossip, listen, programOf, run, until }

@@ -1,6 +1,6 @@
 'use strict'
-// What a host does in JavaScript: encodings, errors, batches and promises. The recordings show that
-// hosts do the same in all languages.
+// Tests of the JavaScript-specific parts of `Host`: encodings, errors, batches and promises.
+// `recordings.test.js` covers the behaviour that all languages share.
 
 const assert = require('node:assert/strict')
 const { constants } = require('node:os')
@@ -8,7 +8,7 @@ const { join } = require('node:path')
 const { test } = require('node:test')
 const { inspect } = require('node:util')
 const plasmid = require('../lib/index.js')
-const { clusterName, folder, gossip } = require('./helpers.js')
+const { clusterName, gossip, tempDir } = require('./helpers.js')
 
 const { DurableState, Host } = plasmid
 const BYTES = Buffer.from([0xff, 0x00])
@@ -31,7 +31,7 @@ test('a value is a string if it is UTF-8, and otherwise a buffer', () => {
   assert.equal(host.get('missing'), undefined)
 })
 
-test('ids and keys are strings for all bytes, and name the same bytes again', () => {
+test('ids and keys with invalid UTF-8 round-trip as strings', () => {
   const name = Buffer.concat([Buffer.from('💀ü'), Buffer.of(0x80, 0xf0, 0x9f)])
   const [host, peer] = [new Host(), new Host(name)]
   peer.set(name, 'value')
@@ -56,7 +56,7 @@ test('with the encoding buffer, everything is a buffer', () => {
   assert.equal(host.get('key', { encoding: 'utf8' }), 'value')
 })
 
-test('with the encoding json, values are what they were', () => {
+test('with the encoding json, values round-trip', () => {
   const host = new Host('id', { encoding: 'json' })
   const values = { object: { a: [1, null] }, text: '17', number: 1.5, none: null, flag: true }
   for (const [key, value] of Object.entries(values)) host.set(key, value)
@@ -71,7 +71,7 @@ test('with the encoding json, values are what they were', () => {
   assert.deepEqual(host.get('bytes'), BYTES)
 })
 
-/** A call that must fail, and the error. */
+/** Maps each expected error message to an invalid call that causes it. */
 const mistakes = {
   'an id or a key must be a string, a Uint8Array or a number, not object': (host) => host.get({}),
   'an id or a key must be a string, a Uint8Array or a number, not null': () => new Host(null),
@@ -102,7 +102,7 @@ const mistakes = {
   'signal must be an AbortSignal, not object': (host) =>
     host.changes({ signal: new AbortController() }),
   'a host has no option secret: pass secrets: [secret]': () => new Host(1, { secret: 'x' }),
-  // These would be in memory, and lose everything.
+  // If the next three were accepted, the host would silently run without a file.
   'path must be a string, not undefined': () => new DurableState(),
   'a host has no option path: pass state: new DurableState(path)': () =>
     new Host(1, { path: 'file' }),
@@ -128,7 +128,7 @@ for (const [message, call] of Object.entries(mistakes)) {
   })
 }
 
-test('an error has a code, and says which limit was crossed', () => {
+test('an error has a code, and names the exceeded limit', () => {
   const host = new Host(1, { keyBytes: 10 })
   assert.throws(
     () => host.set('a long key', 'x') && host.set('a longer key', 'x'),
@@ -194,8 +194,8 @@ test('the addon never gets memory that another thread can change', (t) => {
   )
 })
 
-test('promises write to a file, and the next host has everything', async (t) => {
-  const path = join(folder(t), 'state')
+test('promises write to a file, and the writes survive a reopen', async (t) => {
+  const path = join(tempDir(t), 'state')
   const open = () => new Host('id', { state: new DurableState(path) })
   const host = open()
   assert.throws(open, { code: 'ERR_PLASMID_IN_USE' })
@@ -221,7 +221,7 @@ test('promises write to a file, and the next host has everything', async (t) => 
   next.close()
 })
 
-test('a snapshot makes the same host again', () => {
+test('restore recreates a host from its snapshot', () => {
   const [host, peer] = [new Host('a'), new Host('b')]
   host.set('key', 'value')
   peer.set('key', 'of the peer')
@@ -261,8 +261,8 @@ test('every host can write the shared map', () => {
   assert.equal(p.shared.size, 1)
 })
 
-test('promises write in the order of the calls, and one failure spoils no other', async (t) => {
-  const state = new DurableState(join(folder(t), 'state'))
+test('promises write in call order, and a failed write does not affect the rest', async (t) => {
+  const state = new DurableState(join(tempDir(t), 'state'))
   const host = new Host('id', { state, autoCompact: false })
   const versions = Array.from({ length: 2000 }, (_, at) => at + 1)
   const refused = assert.rejects(host.promises.set('', 'x'), { code: 'ERR_PLASMID_LIMIT' })
@@ -279,7 +279,7 @@ test('close waits for the writes of pending promises', async (t) => {
     (path) => new plasmid.Node(clusterName('pending'), { path }),
   ]) {
     for (const close of ['close', Symbol.asyncDispose]) {
-      const path = join(folder(t), 'state')
+      const path = join(tempDir(t), 'state')
       const host = open(path)
       const writes = Array.from({ length: 100 }, (_, key) => host.promises.set(key, 'x'))
       await host[close]()

@@ -1,16 +1,16 @@
 'use strict'
-// A process can run for months: connections and rounds leave nothing in memory. `make test` makes a
-// tenth of them, and `make test-deep` all.
+// Memory leak tests for connections and rounds. `make test` runs a tenth of the iterations, and
+// `make test-deep` runs all of them.
 
 const assert = require('node:assert/strict')
 const { test } = require('node:test')
 const { run } = require('./helpers.js')
 
-const PART = process.env.DEEP ? 1 : 0.1
+const SCALE = process.env.DEEP ? 1 : 0.1
 
 /**
- * Check that memory stays flat while a process does something so many times. `prepare` returns a
- * function that does it once.
+ * Check that resident memory stays flat while a child process repeats an operation. `prepare`
+ * returns the function that performs one iteration.
  */
 async function checkMemory(t, prepare, times) {
   const program = `async (plasmid, times) => {
@@ -19,7 +19,7 @@ async function checkMemory(t, prepare, times) {
       const samples = []
       for (let time = 0; time < times; time += 1) {
         await work(time)
-        // Garbage that piles up would move the result by 2 MB from run to run.
+        // Collect before sampling. Otherwise the result varies by 2 MB between runs.
         if (time % (times / 100) === 0) {
           gc()
           samples.push(process.memoryUsage.rss())
@@ -28,19 +28,19 @@ async function checkMemory(t, prepare, times) {
       // V8 returns memory in the background, so a single sample can be too high.
       return Math.min(...samples.slice(-10))
     }
-    // The first ones fill the caches.
+    // The first pass is a warm-up that fills the caches.
     const before = await repeat(times)
     console.log((await repeat(times)) - before)
     process.exit()
   }`
-  // Otherwise V8 takes 30 MB more before it looks for garbage.
+  // Limit V8's young generation, which would otherwise grow by 30 MB.
   const flags = ['--expose-gc', '--max-semi-space-size=1']
-  const growth = Number.parseInt(await run(program, { argument: times * PART, flags }))
-  t.diagnostic(`resident memory has grown by ${growth} bytes in ${times * PART} repetitions`)
+  const growth = Number.parseInt(await run(program, { argument: times * SCALE, flags }))
+  t.diagnostic(`resident memory has grown by ${growth} bytes in ${times * SCALE} repetitions`)
   assert.ok(growth < 2_000_000)
 }
 
-test('10,000 connections leave nothing in memory', (t) =>
+test('10,000 connections leak no memory', (t) =>
   checkMemory(
     t,
     async (plasmid) => {
@@ -60,7 +60,7 @@ test('10,000 connections leave nothing in memory', (t) =>
     10_000,
   ))
 
-test('1,000,000 rounds leave nothing in memory', (t) =>
+test('1,000,000 rounds leak no memory', (t) =>
   checkMemory(
     t,
     (plasmid) => {

@@ -1,5 +1,5 @@
 'use strict'
-// Nodes find each other, and the process gets what they need to say.
+// Tests of `Node`: discovery, shutdown, waiting and warnings.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -7,9 +7,9 @@ const { join } = require('node:path')
 const { Readable } = require('node:stream')
 const { test } = require('node:test')
 const { Host, Node, newSecret } = require('../lib/index.js')
-const { clusterName, folder, until } = require('./helpers.js')
+const { clusterName, tempDir, until } = require('./helpers.js')
 
-// Node.js would print the warnings.
+// Remove the default listener, which prints warnings to stderr.
 process.removeAllListeners('warning')
 
 /** Start a node that closes after the test. */
@@ -19,7 +19,7 @@ function start(t, cluster, options) {
   return node
 }
 
-/** Start two nodes that know each other. */
+/** Start two nodes, and wait until each lists the other as a member. */
 async function startPair(t, cluster) {
   const pair = ['a', 'b'].map((id) => start(t, cluster, { id }))
   await until(() => pair.every((node) => node.members().length === 2))
@@ -60,14 +60,14 @@ test('a node hands over its shared keys when it closes', async (t) => {
   await a.close()
 })
 
-test('the promise close of a node hands over too', async (t) => {
+test('promises.close also makes a node leave the cluster', async (t) => {
   const [a, b] = await startPair(t, 'promises')
   await a.promises.close()
   assert.equal(b.status('a'), 'left')
 })
 
 test('a node continues from its file', async (t) => {
-  const options = { path: join(folder(t), 'state'), id: 'a' }
+  const options = { path: join(tempDir(t), 'state'), id: 'a' }
   const first = start(t, 'file', options)
   first.set('key', 'value')
   await first.promises.set('other', 'value')
@@ -77,7 +77,7 @@ test('a node continues from its file', async (t) => {
   assert.equal(second.get('other'), 'value')
 })
 
-test('a node with another secret is a stranger, and a warning says so', async (t) => {
+test('a node with another secret is refused with a warning', async (t) => {
   let warning
   process.once('warning', (first) => (warning = first))
   const node = start(t, 'secret', { id: 'a', secrets: [newSecret()], listen: '127.0.0.1' })
@@ -90,7 +90,7 @@ test('a node with another secret is a stranger, and a warning says so', async (t
   assert.deepEqual(stranger.participants(), ['b'])
 })
 
-test('a node that cannot start says why', (t) => {
+test('a node that cannot start reports the reason', (t) => {
   const { address } = start(t, 'used')
   assert.throws(() => new Node(clusterName('used'), { listen: address }), {
     code: 'ERR_PLASMID_ADDRESS',
@@ -119,7 +119,7 @@ for (const [wait, message] of [
   ['waitJoined', /no other node was found/],
   ['waitSeen', /knows 0 other hosts/],
 ]) {
-  test(`${wait} ends with a timeout, with a signal, and with its node`, async (t) => {
+  test(`${wait} rejects on timeout, on abort, and when the node closes`, async (t) => {
     const node = start(t, wait)
     await assert.rejects(node[wait]({ timeout: 10 }), { code: 'ERR_PLASMID_TIMED_OUT', message })
     for (const signal of [AbortSignal.abort(), AbortSignal.timeout(10)]) {
@@ -129,9 +129,9 @@ for (const [wait, message] of [
   })
 }
 
-test('a node with a file leaves for good with leave and close', async (t) => {
+test('a node with a file leaves permanently with leave and close', async (t) => {
   const other = start(t, 'leave')
-  const node = start(t, 'leave', { id: 'a', path: join(folder(t), 'state') })
+  const node = start(t, 'leave', { id: 'a', path: join(tempDir(t), 'state') })
   await node.waitJoined()
   node.leave()
   await node.close()

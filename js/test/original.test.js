@@ -1,6 +1,6 @@
 'use strict'
-// The first version of this package had the same purpose. The examples of its README still run, and
-// hosts do what its tests expected.
+// Compatibility with plasmid 0.0.0: the examples from its README, and the behaviour that its tests
+// checked.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -11,7 +11,7 @@ const { setImmediate: nextTurn } = require('node:timers/promises')
 const plasmid = require('../lib/index.js')
 const { listen, until } = require('./helpers.js')
 
-/** A connection with TLS can begin with a secret that both ends know, in place of a certificate. */
+/** TLS options with a pre-shared key, so that the test needs no certificate. */
 const TLS = {
   ciphers: 'PSK',
   maxVersion: 'TLSv1.2',
@@ -20,7 +20,7 @@ const TLS = {
 }
 const PSK = { psk: Buffer.alloc(32, 7), identity: 'test' }
 
-/** Connect the initiator's stream to the other host. */
+/** Each transport returns a function that connects an initiator's stream to the host `q`. */
 const transports = {
   'a pipe': async (t, q) => (ps) => ps.pipe(q.exchange()).pipe(ps),
   TCP: async (t, q) => {
@@ -82,8 +82,8 @@ test('versions begin at 0 and grow by one, and the newest value of a key comes f
 const VALUE_BYTES = 1000
 
 /**
- * A host with copies of the participants 1, 2 and so on, which have these numbers of updates. Each
- * value names its owner and its version: `<2.1>` is the first update of participant 2.
+ * Create a host in which the copy of participant `n` has `versions[n - 1]` updates. Each value
+ * contains its owner and its version: `<2.1>` is the first update of participant 2.
  */
 function hostWithCopies(versions, options) {
   const host = new plasmid.Host(undefined, { digests: 'plain', padDatagrams: false, ...options })
@@ -97,36 +97,36 @@ function hostWithCopies(versions, options) {
   return host
 }
 
-/** The updates in the bytes of the answer to a peer's digest, if there is room for `count`. */
-function answered(host, peer, count = 50) {
+/** List the updates that `host` sends in answer to `peer`, with a budget for `count` updates. */
+function updatesInAnswer(host, peer, count = 50) {
   const answer = host.receive(peer.initiate(), count * VALUE_BYTES + 400)
   return Array.from(answer.toString().matchAll(/<(\d\.\d)> {9}/g), ([, update]) => update)
 }
 
-test('a digest names the greatest version of each participant that its host knows', () => {
+test('a digest contains the newest version of each known participant', () => {
   const [host, peer] = [hostWithCopies([4, 4, 4]), hostWithCopies([3, 2, 4])]
-  assert.deepEqual(answered(host, peer).sort(), ['1.4', '2.3', '2.4'])
+  assert.deepEqual(updatesInAnswer(host, peer).sort(), ['1.4', '2.3', '2.4'])
 })
 
 test('a host answers with the updates that the peer lacks, and with no others', () => {
   const [host, peer] = [hostWithCopies([2, 2, 1]), hostWithCopies([1])]
-  assert.deepEqual(answered(host, peer).sort(), ['1.2', '2.1', '2.2', '3.1'])
+  assert.deepEqual(updatesInAnswer(host, peer).sort(), ['1.2', '2.1', '2.2', '3.1'])
 })
 
 test('with the ordering breadth, the oldest pending update of each participant goes first', () => {
   const [host, peer] = [hostWithCopies([3, 3, 1], { ordering: 'breadth' }), hostWithCopies([1])]
-  assert.deepEqual(answered(host, peer, 3).sort(), ['1.2', '2.1', '3.1'])
-  assert.deepEqual(answered(host, peer, 5).sort(), ['1.2', '1.3', '2.1', '2.2', '3.1'])
+  assert.deepEqual(updatesInAnswer(host, peer, 3).sort(), ['1.2', '2.1', '3.1'])
+  assert.deepEqual(updatesInAnswer(host, peer, 5).sort(), ['1.2', '1.3', '2.1', '2.2', '3.1'])
 })
 
 test('with the ordering depth, the participant with the most pending updates goes first', () => {
   for (const ordering of ['depth', undefined]) {
     const [host, peer] = [hostWithCopies([4, 3, 1], { ordering }), hostWithCopies([2])]
-    assert.deepEqual(answered(host, peer, 3), ['2.1', '2.2', '2.3'])
+    assert.deepEqual(updatesInAnswer(host, peer, 3), ['2.1', '2.2', '2.3'])
   }
 })
 
-test('four hosts in a ring have everything after three rounds', async () => {
+test('four hosts in a ring converge after three rounds', async () => {
   const hosts = [1, 2, 3, 4].map((id) => new plasmid.Host(id))
   const streams = hosts.map((host, at) => {
     const stream = host.createStream({ end: false })
@@ -159,7 +159,7 @@ test('four hosts in a ring have everything after three rounds', async () => {
   }
 })
 
-test('numbers are numbers again with the encoding json', () => {
+test('numbers round-trip with the encoding json', () => {
   const host = new plasmid.Host(1, { encoding: 'json' })
   host.set('a', 17)
   assert.equal(host.get('a'), 17)

@@ -1,30 +1,30 @@
 'use strict'
-// Users install the package that `npm pack` makes. Nothing is compiled, and the types are right.
+// Installs the tarball from `npm pack` as a user would, and checks its loading and its types.
 
 const assert = require('node:assert/strict')
 const { execFileSync } = require('node:child_process')
 const { copyFileSync, readFileSync, readdirSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { test } = require('node:test')
-const { folder } = require('./helpers.js')
+const { tempDir } = require('./helpers.js')
 
 const ROOT = join(__dirname, '..')
 
-/** Run a program. Returns its output, which includes all warnings. */
-function call(cwd, program, ...words) {
+/** Run a program. Returns its combined stdout and stderr. */
+function call(cwd, program, ...args) {
   const command = '"$0" "$@" 2>&1'
   try {
-    return execFileSync('sh', ['-c', command, program, ...words], { cwd, encoding: 'utf8' })
+    return execFileSync('sh', ['-c', command, program, ...args], { cwd, encoding: 'utf8' })
   } catch ({ stdout }) {
-    throw new Error(`${program} ${words.join(' ')}:\n${stdout}`)
+    throw new Error(`${program} ${args.join(' ')}:\n${stdout}`)
   }
 }
 
-/** Run one of the tools for development. */
-const tool = (cwd, name, ...words) => call(cwd, join(ROOT, 'node_modules/.bin', name), ...words)
+/** Run a tool from `devDependencies`. */
+const tool = (cwd, name, ...args) => call(cwd, join(ROOT, 'node_modules/.bin', name), ...args)
 
 test('the package can be installed, and is complete', async (t) => {
-  const user = folder(t)
+  const user = tempDir(t)
   call(ROOT, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', user)
   const [file] = readdirSync(user)
 
@@ -42,7 +42,7 @@ test('the package can be installed, and is complete', async (t) => {
     for (const name of ['use.cjs', 'use.mjs']) assert.equal(call(user, 'node', name), '1\n')
   })
 
-  /** Check the types of some files. */
+  /** Type-check `files` with `tsc`. */
   function check(files) {
     const compilerOptions = {
       module: 'nodenext',

@@ -1,5 +1,5 @@
 'use strict'
-// The example page.mjs, in a real browser: Chromium from the PATH, or from the variable CHROMIUM.
+// Tests `examples/page.mjs` in Chromium, which is found through $CHROMIUM or $PATH.
 
 const assert = require('node:assert/strict')
 const { spawn } = require('node:child_process')
@@ -14,9 +14,10 @@ const { chromium } = require('playwright-core')
 const { Node } = require('../lib/index.js')
 
 const PROGRAM = join(__dirname, '../../examples/page.mjs')
-const folders = (process.env.PATH ?? '').split(':')
+const directories = (process.env.PATH ?? '').split(':')
 const executablePath =
-  process.env.CHROMIUM ?? folders.map((folder) => join(folder, 'chromium')).find(existsSync)
+  process.env.CHROMIUM ??
+  directories.map((directory) => join(directory, 'chromium')).find(existsSync)
 const options = {
   skip: !executablePath && 'SKIPPED: install chromium, or set CHROMIUM to its path',
   timeout: 120_000,
@@ -28,7 +29,7 @@ before(async () => {
 })
 after(() => browser?.close())
 
-/** Start a process that serves its page, and open the page. */
+/** Start the example server, and open its page in the browser. */
 async function open(t, cluster) {
   const server = spawn(process.execPath, [PROGRAM, cluster], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -41,7 +42,7 @@ async function open(t, cluster) {
   return { server, address, page }
 }
 
-/** The member or the key on a page that has these texts. */
+/** Locate the member or shared key whose element contains all of `texts`. */
 function item(page, ...texts) {
   const items = page.locator('#members section, #shared-keys li')
   return texts.reduce((items, hasText) => items.filter({ hasText }), items)
@@ -84,39 +85,39 @@ test('a page shows which members are alive', options, async (t) => {
   await item(a.page, b.address, 'failed').waitFor()
 })
 
-test('a page that was disconnected continues where it was', options, async (t) => {
+test('a page that was disconnected resumes from its cursor', options, async (t) => {
   const cluster = randomUUID()
   const { address, page } = await open(t, cluster)
   const node = new Node(cluster)
   t.after(() => node.close())
 
-  // Between the browser and the process, there is a server that the test can close.
-  const relay = createServer(({ url, headers }, response) => {
+  // A proxy between the browser and the server lets the test break the connection.
+  const proxy = createServer(({ url, headers }, response) => {
     get(address + url, { headers }, (answer) => {
       answer.pipe(response.writeHead(answer.statusCode, answer.headers))
     })
   })
-  const listen = (port) => once(relay.listen(port, '127.0.0.1'), 'listening')
-  const cut = () => relay.close().closeAllConnections()
-  t.after(cut)
+  const listen = (port) => once(proxy.listen(port, '127.0.0.1'), 'listening')
+  const disconnect = () => proxy.close().closeAllConnections()
+  t.after(disconnect)
   await listen(0)
-  const { port } = relay.address()
+  const { port } = proxy.address()
   await page.goto(`http://localhost:${port}`)
   node.shared.set('first', 1)
   await item(page, 'first').waitFor()
 
-  cut()
+  disconnect()
   await page.getByText('Disconnected').waitFor()
   node.shared.delete('first')
   node.shared.set('second', 2)
   await node.waitSeen()
   await listen(port)
   await item(page, 'second').waitFor()
-  // Only a reader that continues hears of the delete.
+  // The page receives this delete only if it resumed from its cursor.
   await item(page, 'first').waitFor(gone)
 })
 
-test('everything that others write stays text', options, async (t) => {
+test('HTML in ids, keys and values is displayed as text', options, async (t) => {
   const cluster = randomUUID()
   const { page } = await open(t, cluster)
   const html = '<img src=x onerror="document.body.remove()">'
@@ -142,7 +143,7 @@ test('other sites can neither read nor write', options, async (t) => {
     await assert.rejects(site.evaluate(send, [address + path, method]), /Failed to fetch/)
   }
 
-  // A site can give its own name to this address.
+  // DNS rebinding: an attacker's domain can resolve to this address, so `Host` must be checked.
   const [response] = await once(get(address, { headers: { host: 'example.com' } }), 'response')
   assert.equal(response.statusCode, 403)
 })

@@ -1,6 +1,6 @@
 'use strict'
-// Processes and worker threads end by themselves, whatever they have open. `exit.test.js` shows
-// that their nodes leave the cluster.
+// Tests of loading the package, and of how processes and worker threads exit with open hosts,
+// streams and nodes. `exit.test.js` checks that the nodes leave the cluster.
 
 const assert = require('node:assert/strict')
 const { execFileSync } = require('node:child_process')
@@ -12,7 +12,7 @@ const { test } = require('node:test')
 const { createContext, runInContext } = require('node:vm')
 const { Worker } = require('node:worker_threads')
 const { DurableState, Host, Node } = require('../lib/index.js')
-const { clusterName, folder, programOf, run, until } = require('./helpers.js')
+const { clusterName, programOf, run, tempDir, until } = require('./helpers.js')
 
 test('a process ends by itself with open streams and a listener', async () => {
   const output = await run(async (plasmid) => {
@@ -26,8 +26,8 @@ test('a process ends by itself with open streams and a listener', async () => {
   assert.equal(output, 'key value')
 })
 
-test('a process ends by itself with an open file, which has everything', async (t) => {
-  const path = join(folder(t), 'state')
+test('a process ends by itself with an open file, and loses no writes', async (t) => {
+  const path = join(tempDir(t), 'state')
   await run(
     async (plasmid, path) => {
       const host = new plasmid.Host(1, { state: new plasmid.DurableState(path) })
@@ -61,7 +61,7 @@ test('a loop over the changes of a node keeps the process running', async (t) =>
   assert.equal(await output, 'value')
 })
 
-/** A worker thread that uses everything. It ends by itself, unless it waits for ever. */
+/** Start a worker that uses hosts, streams and a node. If `waits`, it runs until terminated. */
 function startWorker(number, waits) {
   const work = (plasmid, { cluster, waits }) => {
     const { parentPort } = require('node:worker_threads')
@@ -83,7 +83,7 @@ function startWorker(number, waits) {
   return new Worker(programOf(work, { cluster, waits }), { eval: true })
 }
 
-test('worker threads end, and the process goes on', async () => {
+test('worker threads end, and the process survives', async () => {
   const threads = [1, 2, 3].map((number) => startWorker(number, false))
   const ends = Promise.all(threads.map((thread) => once(thread, 'exit')))
   const values = await Promise.all(threads.map((thread) => once(thread, 'message')))
@@ -91,7 +91,7 @@ test('worker threads end, and the process goes on', async () => {
   assert.deepEqual(await ends, Array(3).fill([0]))
 })
 
-test('worker threads can be terminated while they wait, and the process goes on', async () => {
+test('worker threads can be terminated while they wait, and the process survives', async () => {
   const threads = [4, 5, 6].map((number) => startWorker(number, true))
   await Promise.all(threads.map((thread) => once(thread, 'message')))
   await Promise.all(threads.map((thread) => thread.terminate()))
@@ -106,8 +106,8 @@ test('import and require give the same classes', async () => {
   assert.equal(imported.default, required)
 })
 
-test('without a file for the platform, the error says how to get one', (t) => {
-  const copy = join(folder(t), 'lib')
+test('without an addon for the platform, the error explains how to build one', (t) => {
+  const copy = join(tempDir(t), 'lib')
   cpSync(join(__dirname, '../lib'), copy, { recursive: true })
   assert.throws(() => require(copy), {
     name: 'PlasmidError',
@@ -128,7 +128,7 @@ test('with permissions, the package needs --allow-addons, and the error says so'
   assert.equal(await run(work, { flags: [...flags, '--allow-addons'] }), 'a')
 })
 
-test('errors are right where Jest runs programs, in a context of its own', () => {
+test('errors are converted in a separate VM context, as under Jest', () => {
   const context = createContext({ Buffer, process })
   const lib = join(__dirname, '../lib')
   const load = (name) => {
@@ -152,7 +152,7 @@ test('a process ends when the last listener of its node is removed', () =>
   ))
 
 test('a worker thread that is terminated while it waits releases its file', async (t) => {
-  const [cluster, path] = [clusterName('release'), join(folder(t), 'state')]
+  const [cluster, path] = [clusterName('release'), join(tempDir(t), 'state')]
   const work = (plasmid, { cluster, path }) => {
     const node = new plasmid.Node(cluster, { path })
     node.set('key', 'value')
@@ -181,7 +181,7 @@ test('the workers of node:cluster share a flag', async (t) => {
     console.log(node.shared.get('flag'))
     cluster.worker.disconnect()
   }
-  const path = join(folder(t), 'server.js')
+  const path = join(tempDir(t), 'server.js')
   writeFileSync(path, programOf(work, clusterName('workers')))
   assert.equal(String(execFileSync(process.execPath, [path], { timeout: 60_000 })), 'on\n')
 })

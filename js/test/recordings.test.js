@@ -6,17 +6,20 @@ const assert = require('node:assert/strict')
 const { readFileSync, readdirSync } = require('node:fs')
 const { join } = require('node:path')
 const { test } = require('node:test')
-const { folder } = require('./helpers.js')
+const { tempDir } = require('./helpers.js')
 const { replay } = require('./replay/driver.js')
 
-const FOLDER = process.env.RECORDINGS ?? join(__dirname, '../../target/recordings')
-const read = (name) => readFileSync(join(FOLDER, name), 'utf8')
+const DIRECTORY = process.env.RECORDINGS ?? join(__dirname, '../../target/recordings')
+const read = (name) => readFileSync(join(DIRECTORY, name), 'utf8')
 
-for (const name of readdirSync(FOLDER)) test(name, (t) => replay(read(name), folder(t)))
+for (const name of readdirSync(DIRECTORY)) test(name, (t) => replay(read(name), tempDir(t)))
 
 test('a replay fails at an unknown verb', (t) => {
   const recording = read('two_hosts.txt').replace('@1 set', '@1 put')
-  assert.throws(() => replay(recording, folder(t)), { message: /^line 3:/, actual: /unknown verb/ })
+  assert.throws(() => replay(recording, tempDir(t)), {
+    message: /^line 3:/,
+    actual: /unknown verb/,
+  })
 })
 
 test('a replay fails if any single byte of a result is changed', (t) => {
@@ -25,7 +28,9 @@ test('a replay fails if any single byte of a result is changed', (t) => {
     for (let at = line.indexOf(' = ') + 3; at < line.length; at += 1) {
       const changed = line.slice(0, at) + (line[at] === '0' ? '1' : '0') + line.slice(at + 1)
       const recording = lines.with(number, changed).join('\n')
-      assert.throws(() => replay(recording, folder(t)), { message: RegExp(`^line ${number + 1}:`) })
+      assert.throws(() => replay(recording, tempDir(t)), {
+        message: RegExp(`^line ${number + 1}:`),
+      })
     }
   }
 })

@@ -1,5 +1,6 @@
 'use strict'
-// The two ends of a connection are streams like all others, and no peer can end the process.
+// Tests that gossip streams behave like standard Node.js streams, and that a peer cannot crash the
+// process.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -17,13 +18,13 @@ const serve = (t, host) =>
     createServer((socket) => pipeline(socket, host.exchange(), socket).catch(() => {})),
   )
 
-test('both ends are real streams', () => {
+test('both ends are Node.js streams', () => {
   const host = new Host()
   assert.ok(host.exchange() instanceof Transform)
   assert.ok(host.createStream() instanceof Duplex)
 })
 
-test('a pipeline ends when the round is complete, and both hosts have everything', async (t) => {
+test('a pipeline ends when the round is complete, and the hosts are in sync', async (t) => {
   const [p, q] = [new Host(), new Host()]
   const big = 'x'.repeat(1_000_000)
   for (const host of [p, q]) host.set('key', big)
@@ -68,7 +69,7 @@ test('a signal destroys both kinds of streams', async () => {
   }
 })
 
-test('garbage on a socket is an error of its stream, and other connections go on', async (t) => {
+test('garbage on a socket fails only the stream of that connection', async (t) => {
   const [p, q] = [new Host(), new Host()]
   const errors = []
   const server = createServer((socket) => {
@@ -92,7 +93,7 @@ test('garbage on a socket is an error of its stream, and other connections go on
   assert.equal(p.get('key', { participant: q.id }), 'value')
 })
 
-test('garbage is an error of the initiator too', async () => {
+test('garbage also fails the stream of an initiator', async () => {
   const stream = new Host().createStream()
   stream.write(Buffer.alloc(100))
   const [error] = await once(stream, 'error')
@@ -122,7 +123,7 @@ test('a paused reader costs no memory, and gets everything later', async (t) => 
       large.set(key, 'x'.repeat(1_000_000))
     }
 
-    /** Connect to a host, and do something before the answers are read. */
+    /** Run a round with `host`, but read none of its answers until `wait` has resolved. */
     async function connectTo(host, wait) {
       const server = createServer((socket) => socket.pipe(host.exchange()).pipe(socket))
       const accepted = once(server.listen(0, '127.0.0.1'), 'connection')
@@ -136,7 +137,7 @@ test('a paused reader costs no memory, and gets everything later', async (t) => 
       socket.pipe(stream)
       await once(stream, 'close')
       server.close()
-      if (reader.maxVersion(host.id) !== 50) throw new Error('something is missing')
+      if (reader.maxVersion(host.id) !== 50) throw new Error('updates are missing')
     }
 
     await connectTo(small, () => {})
@@ -167,7 +168,7 @@ test('a destroyed stream frees its message without the garbage collector', async
     host.set('key', 'x'.repeat(1_000_000))
     const syn = new plasmid.Host().createStream().read()
     const before = process.memoryUsage.rss()
-    // The answers would take 100 MB.
+    // If they were not freed, the 400 unread answers would use 100 MB.
     for (let time = 0; time < 400; time += 1) {
       const exchange = host.exchange()
       exchange.write(syn)
@@ -226,7 +227,7 @@ test('a round runs over web streams', async () => {
   assert.equal(p.get('key', { participant: q.id }), q.get('key'))
 })
 
-test('the exception of a listener is no error of the connection', async () => {
+test('an exception in a data listener does not destroy the stream', async () => {
   const stream = new Host().createStream({ end: false }).on('data', () => assert.fail('a bug'))
   await new Promise(setImmediate)
   assert.throws(() => stream.gossip(), /a bug/)

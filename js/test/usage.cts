@@ -1,4 +1,4 @@
-// The same package for programs with CommonJS modules.
+// Checks that the types also work from a CommonJS module.
 
 import plasmid = require('plasmid')
 

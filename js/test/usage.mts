@@ -1,4 +1,4 @@
-// A program with types, as a user would write it. `package.test.js` checks it, and does not run it.
+// Typical TypeScript usage. `package.test.js` type-checks this file, but does not run it.
 
 import { once } from 'node:events'
 import { createServer, connect } from 'node:net'
@@ -73,7 +73,7 @@ main(AbortSignal.timeout(1000)).catch((error: unknown) => {
 })
 gossip(AbortSignal.timeout(1000)).catch(console.error)
 
-// These are mistakes.
+// Each of the following statements must fail to type-check.
 // @ts-expect-error
 new Node()
 // @ts-expect-error

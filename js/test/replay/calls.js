@@ -1,15 +1,15 @@
 'use strict'
-// The recorded calls that have another name or form in JavaScript.
+// Adapters for recorded calls whose name or signature differs in JavaScript.
 
 const { writeFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { DurableState, Host, LocalState } = require('../../lib/index.js')
 
-/** The most bytes that a stream returns at a time. A longer message takes several chunks. */
-const CHUNK = 65_536
+/** The maximum size of a stream's output chunk. A longer message spans several chunks. */
+const MAX_CHUNK_BYTES = 65_536
 
-/** An end of a stream: `receive` writes to it, and `transmit` reads from it. */
-class End {
+/** Adapts a Node.js stream to the recorded calls: `receive` writes, and `transmit` reads. */
+class StreamAdapter {
   constructor(stream) {
     this.stream = stream.on('error', () => {})
     this.rest = Buffer.alloc(0)
@@ -22,7 +22,7 @@ class End {
     let chunk = this.rest.length === 0 && this.stream.read()
     while (chunk) {
       this.rest = Buffer.concat([this.rest, chunk])
-      chunk = chunk.length === CHUNK && this.rest.length < max && this.stream.read()
+      chunk = chunk.length === MAX_CHUNK_BYTES && this.rest.length < max && this.stream.read()
     }
     const bytes = this.rest.subarray(0, max)
     this.rest = this.rest.subarray(max)
@@ -41,7 +41,7 @@ class End {
 
 const row = ({ version, key, value }) => [version, key, value]
 
-/** The calls that are not a method or a property of the same name. */
+/** The recorded calls that do not map directly to a method or property. */
 const calls = {
   entries: (host, id) =>
     host.entries(id).map(([key, value]) => [host.history(key, id)[0].version, key, value]),
@@ -63,9 +63,9 @@ const calls = {
     return [changes.map((change) => fields.map((field) => change[field])), cursor]
   },
   create_stream: (host, { oneRound, ...options } = {}) =>
-    new End(host.createStream({ end: oneRound, highWaterMark: 0, ...options })),
+    new StreamAdapter(host.createStream({ end: oneRound, highWaterMark: 0, ...options })),
   exchange: (host, { oneRound = true } = {}) =>
-    new End(host.exchange({ end: oneRound, highWaterMark: 0 })),
+    new StreamAdapter(host.exchange({ end: oneRound, highWaterMark: 0 })),
   shared_entries: (host) => host.shared.updates().map(row),
   shared_len: (host) => host.shared.size,
 }
@@ -76,12 +76,12 @@ const settings = ({ secrets, ...options }) => ({
   encoding: 'buffer',
 })
 
-/** The calls that make hosts. `folder` is for their files. */
-const library = (folder) => ({
+/** The recorded calls that create hosts. Their state files go in `directory`. */
+const library = (directory) => ({
   host(id, options) {
     const { path, content, ...rest } = options
-    if (content) writeFileSync(join(folder, path), content)
-    const state = path ? new DurableState(join(folder, path), options) : new LocalState(options)
+    if (content) writeFileSync(join(directory, path), content)
+    const state = path ? new DurableState(join(directory, path), options) : new LocalState(options)
     return new Host(id, { ...settings(rest), state })
   },
   restore: (snapshot, options) =>

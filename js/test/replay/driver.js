@@ -4,26 +4,26 @@
 const assert = require('node:assert/strict')
 const { calls, library } = require('./calls.js')
 
-/** The name of a method or an option: `maxVersion` for `max_version`, and `ttl` for `ttl_ms`. */
+/** Convert a recorded name to JavaScript: `max_version` to `maxVersion`, `ttl_ms` to `ttl`. */
 const camel = (name) =>
   name.replace(/_ms$/, '').replace(/_(.)/g, (_, letter) => letter.toUpperCase())
 
-/** The value that a word stands for. */
-function value(word) {
+/** Parse one argument of a recorded call. */
+function parseArgument(word) {
   if (/^x([0-9a-f]{2})*$/.test(word)) return Buffer.from(word.slice(1), 'hex')
   if (/^\d+$/.test(word)) return word.length < 16 ? Number(word) : BigInt(word)
   return { true: true, false: false }[word] ?? word
 }
 
-/** The word that stands for a result. A new host or stream is added to `objects`. */
-function show(result, objects) {
+/** Format a result as in a recording. A new host or stream is added to `objects`. */
+function formatResult(result, objects) {
   if (Buffer.isBuffer(result)) return `x${result.toString('hex')}${result.again ? ' again' : ''}`
-  if (Array.isArray(result)) return `[${result.map((item) => show(item))}]`
+  if (Array.isArray(result)) return `[${result.map((item) => formatResult(item))}]`
   return result instanceof Object ? `@${objects.push(result) - 1}` : String(result ?? 'none')
 }
 
-/** The words that stand for an error. */
-function reason(error) {
+/** Format an error as in a recording. */
+function formatError(error) {
   if (error.name !== 'PlasmidError') return String(error)
   const code = error.code.replace('ERR_PLASMID_', '').replace('DAMAGED', 'MALFORMED')
   const detail = error.limit?.replace(/[A-Z]/g, '_$&') ?? error.needed ?? ''
@@ -39,20 +39,22 @@ function call(object, verb, given) {
 }
 
 function run(objects, [object, verb, ...words]) {
-  const given = words.filter((word) => !word.includes('=')).map(value)
+  const given = words.filter((word) => !word.includes('=')).map(parseArgument)
   const pairs = words.filter((word) => word.includes('=')).map((word) => word.split('='))
-  const options = pairs.map(([name, word]) => [camel(name), value(word)])
+  const options = pairs.map(([name, word]) => [camel(name), parseArgument(word)])
   if (options.length > 0) given.push(Object.fromEntries(options))
   try {
-    return show(call(objects[object.slice(1)], verb, given), objects)
+    return formatResult(call(objects[object.slice(1)], verb, given), objects)
   } catch (error) {
-    return reason(error)
+    return formatError(error)
   }
 }
 
-/** Throws at the first call that has another result. `folder` is for the files of hosts. */
-exports.replay = (recording, folder) => {
-  const objects = [library(folder)]
+/**
+ * Replay a recording, and throw at the first result that differs. State files go in `directory`.
+ */
+exports.replay = (recording, directory) => {
+  const objects = [library(directory)]
   for (const [at, line] of recording.trimEnd().split('\n').entries()) {
     const [words, expected] = line.split(' = ')
     const result = run(objects, words.split(' '))
