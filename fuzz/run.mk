@@ -1,7 +1,7 @@
-# `make fuzz` searches for inputs that do harm, guided by the code that they reach: 15 minutes for each
-# target. `make fuzz-message` runs only one of them. Included by the Makefile of the repository.
+# Coverage-guided fuzzing. Included by the root Makefile.
 #
-# `make fuzz-corpus` adds to tests/corpus what the search has found. `make test` runs these inputs.
+# `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
+# `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.
 
 FUZZ_SECONDS ?= 900
 fuzz_targets := message stream file calls
@@ -11,11 +11,11 @@ cargo_fuzz := $(or $(shell command -v cargo-fuzz),$(CURDIR)/target/tools/bin/car
 fuzz: $(fuzz_targets:%=fuzz-%)
 	@echo "make fuzz: nothing was found"
 
-# The code under test has no `unsafe`, so it needs no sanitizer. Then `cargo fuzz` works with stable Rust.
+# The code under test has no `unsafe`, so sanitizers are off. That also lets stable Rust work.
 fuzz-%: fuzz/corpus $(cargo_fuzz)
 	$(cargo_fuzz) fuzz run -s none $* -- -max_total_time=$(FUZZ_SECONDS) -timeout=10 -print_final_stats=1
 
-# These options find the smallest set of inputs that reaches all code.
+# Minimizes the corpus to the smallest set of inputs with the same coverage.
 fuzz-corpus: $(cargo_fuzz)
 	for target in $(fuzz_targets); do \
 		$(cargo_fuzz) fuzz cmin -s none $$target -- -set_cover_merge=1 -use_counters=0 || exit; \

@@ -1,4 +1,4 @@
-//! Calls a host, and lets it receive messages.
+//! Fuzzes sequences of API calls interleaved with received messages.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Opens one file.
+//! Fuzzes the loading of state files and snapshots.
 
 #![no_main]
 

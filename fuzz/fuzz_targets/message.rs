@@ -1,4 +1,4 @@
-//! Receives one datagram.
+//! Fuzzes the handling of a single datagram.
 
 #![no_main]
 

@@ -1,4 +1,4 @@
-//! Talks to hostile peers on streams.
+//! Fuzzes both ends of a stream connection.
 
 #![no_main]
 

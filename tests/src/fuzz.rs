@@ -1,7 +1,7 @@
-//! Hostile inputs, and what must be true after each of them.
+//! Generators of hostile inputs, and checks of the invariants that must hold after each input.
 //!
-//! The random tests in `tests/fuzz` draw the choices from seeds. `make fuzz` searches for inputs
-//! that reach more of the code: its programs in `../fuzz` call the four functions below.
+//! The tests in `tests/tests/fuzz` drive the generators with seeded random numbers. `make fuzz`
+//! drives them with libFuzzer, whose targets in `fuzz/` call the four functions below.
 
 pub mod calls;
 pub mod choices;
@@ -16,18 +16,18 @@ pub mod stream;
 use self::choices::Choices;
 use crate::checksum;
 
-/// The host that receives the inputs.
+/// The id of the host under test.
 pub const OWN: &[u8] = b"target";
 
-/// A function that checks one input.
+/// A fuzz target: a function that panics if its input violates an invariant.
 pub type Target = fn(&[u8]);
 
-/// The functions by name.
+/// All fuzz targets, by name.
 pub const TARGETS: [(&str, Target); 4] =
     [("message", message), ("stream", stream), ("file", file), ("calls", calls)];
 
-/// The input is a message. Its last four bytes choose the host that receives it. Then the correct
-/// checksum takes their place.
+/// Delivers `input` as a datagram. Its last four bytes seed the configuration of the receiving
+/// host, and are replaced with a valid checksum.
 pub fn message(input: &[u8]) {
     let mut message = input.to_vec();
     checksum::mend(&mut message);
@@ -37,17 +37,17 @@ pub fn message(input: &[u8]) {
     host::receive(&mut host, &message, [512, 4096][pick.usize(..2)]);
 }
 
-/// The input chooses the bytes that some peers send on streams.
+/// Generates the traffic of hostile stream peers from `input`.
 pub fn stream(input: &[u8]) {
     stream::run(&mut Choices::given(input));
 }
 
-/// The input is a file or a snapshot, or the records in a file.
+/// Opens `input` as a state file, a snapshot, or the records of a state file.
 pub fn file(input: &[u8]) {
     file::run(input);
 }
 
-/// The input chooses messages and calls.
+/// Generates a sequence of messages and API calls from `input`.
 pub fn calls(input: &[u8]) {
     calls::run(&mut Choices::given(input), usize::MAX);
 }

@@ -1,5 +1,5 @@
-//! A program calls its host in any order, and a hostile peer sends sound and damaged messages.
-//! Readers of the changes always know what the host holds.
+//! Interleaves arbitrary API calls with valid and corrupted messages, and checks that readers of
+//! the change feed stay consistent with the host.
 
 use std::time::Duration;
 
@@ -10,27 +10,27 @@ use crate::fuzz::choices::Choices;
 use crate::fuzz::follow::Reader;
 use crate::fuzz::{grammar, host};
 
-/// Make at most `most` calls.
-pub fn run(pick: &mut Choices, most: usize) {
+/// Runs up to `max_steps` steps. Each step delivers a message and may call the host's API.
+pub fn run(pick: &mut Choices, max_steps: usize) {
     let mut host = host::target(pick);
     let mut readers: [Reader; 3] = Default::default();
     let mut now = Duration::from_secs(1_000);
-    for _ in 0..most {
-        if pick.are_over() {
+    for _ in 0..max_steps {
+        if pick.is_exhausted() {
             break;
         }
         host::receive(&mut host, &message(pick), [0, 512, 4096][pick.usize(..3)]);
         if pick.u8(..4) == 0 {
-            host::is_sound(&host.initiate(512).expect("a good budget"));
+            host::assert_well_formed(&host.initiate(512).expect("a valid budget"));
         }
         if pick.u8(..3) == 0 {
             read(pick, &mut host, &mut readers);
         }
-        act(pick, &mut host, &mut now);
+        call_api(pick, &mut host, &mut now);
     }
 }
 
-/// A message that follows all rules. A part of some of them is damaged.
+/// Generates a well-formed message, and corrupts one in ten.
 fn message(pick: &mut Choices) -> Vec<u8> {
     let mut bytes = grammar::message(pick);
     if pick.u8(..10) == 0 {
@@ -42,7 +42,8 @@ fn message(pick: &mut Choices) -> Vec<u8> {
     bytes
 }
 
-/// One reads all at once, one reads small pages, and one often stops halfway.
+/// Advances one reader. `fast` reads one large page, `paged` reads small pages, and `slow` often
+/// stops before the end of the feed.
 fn read(pick: &mut Choices, host: &mut Host, [fast, paged, slow]: &mut [Reader; 3]) {
     let limit = pick.usize(1..10);
     match pick.u8(..4) {
@@ -53,8 +54,8 @@ fn read(pick: &mut Choices, host: &mut Host, [fast, paged, slow]: &mut [Reader; 
     }
 }
 
-/// The program does something with the host.
-fn act(pick: &mut Choices, host: &mut Host, now: &mut Duration) {
+/// Occasionally calls a method that changes the host.
+fn call_api(pick: &mut Choices, host: &mut Host, now: &mut Duration) {
     match pick.u8(..40) {
         0 => {
             *now += Duration::from_millis(pick.u64(..200_000));

@@ -1,19 +1,19 @@
-//! The choices of a test: random ones, or those of a fuzzer.
+//! The source of a generator's decisions: random bytes, or the bytes of a fuzzer's input.
 //!
-//! A fuzzer changes single bytes of an input. Each of them is one choice, so the fuzzer can change
-//! a part of a message, and keep the rest.
+//! Most decisions consume one byte. By mutating that byte, the fuzzer can change one part of a
+//! generated message and keep the rest.
 
 use std::iter;
 use std::ops::{Bound, RangeBounds};
 
 use fastrand::Rng;
 
-/// Makes choices from bytes.
+/// Derives numbers and booleans from a sequence of bytes.
 pub struct Choices<'a>(iter::Peekable<Box<dyn Iterator<Item = u8> + 'a>>);
 
 macro_rules! numbers {
     ($($number:ident)*) => {$(
-        /// A number in that range.
+        /// Chooses a number in `range`.
         pub fn $number(&mut self, range: impl RangeBounds<$number>) -> $number {
             let first = match range.start_bound() {
                 Bound::Included(first) => *first,
@@ -31,13 +31,13 @@ macro_rules! numbers {
 }
 
 impl<'a> Choices<'a> {
-    /// Random choices without an end.
+    /// Creates an endless source of pseudo-random choices.
     pub fn random(seed: u64) -> Choices<'static> {
         let mut rng = Rng::with_seed(seed);
         Choices::new(Box::new(iter::repeat_with(move || rng.u8(..))))
     }
 
-    /// The choices that these bytes stand for. After them, each choice is the first one.
+    /// Creates a source that consumes `bytes`. Once they run out, every choice is its lowest value.
     pub fn given(bytes: &'a [u8]) -> Choices<'a> {
         Choices::new(Box::new(bytes.iter().copied()))
     }
@@ -46,25 +46,25 @@ impl<'a> Choices<'a> {
         Choices(bytes.peekable())
     }
 
-    /// Whether all bytes are used.
-    pub fn are_over(&mut self) -> bool {
+    /// Returns whether all bytes have been consumed.
+    pub fn is_exhausted(&mut self) -> bool {
         self.0.peek().is_none()
     }
 
     numbers! { u8 u16 u32 u64 usize }
 
-    /// One of two.
+    /// Chooses `true` or `false`.
     pub fn bool(&mut self) -> bool {
         self.u8(..2) == 1
     }
 
-    /// At most `most` bytes.
-    pub fn bytes(&mut self, most: usize) -> Vec<u8> {
-        let len = self.usize(..=most);
+    /// Chooses a byte string of at most `max_len` bytes.
+    pub fn bytes(&mut self, max_len: usize) -> Vec<u8> {
+        let len = self.usize(..=max_len);
         self.0.by_ref().take(len).collect()
     }
 
-    /// A number up to `last`, from as few bytes as possible.
+    /// Chooses a number in `0..=last`, consuming as few bytes as possible.
     fn up_to(&mut self, last: u64) -> u64 {
         let len = last.checked_ilog2().map_or(0, |bits| bits as usize / 8 + 1);
         let number = self.0.by_ref().take(len).fold(0, |all, byte| all << 8 | u64::from(byte));

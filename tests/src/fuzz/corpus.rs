@@ -1,8 +1,8 @@
-//! The corpus: a few inputs for each target that reach all code which the fuzzer has ever reached.
+//! The stored corpus: a minimal set of inputs that preserves the coverage found by fuzzing.
 //!
-//! `../corpus` has a file for each target, and in it a line of hex digits for each input. So a
-//! commit shows which inputs are new, and the repository has no hundreds of small files. But the
-//! fuzzer wants a file for each input.
+//! `tests/corpus` has one file per target, with one hex-encoded input per line. That keeps diffs
+//! readable and avoids hundreds of small files. libFuzzer needs one file per input, so [`unpack`]
+//! and [`pack`] convert between the two layouts.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -14,41 +14,41 @@ fn path(target: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target)
 }
 
-/// The inputs of a target.
+/// Reads the stored inputs of a target.
 ///
 /// # Errors
 ///
-/// The error of the system. [`io::ErrorKind::InvalidData`] if a line is not hex.
+/// Any I/O error, or [`io::ErrorKind::InvalidData`] if a line is not hex.
 pub fn read(target: &str) -> io::Result<Vec<Vec<u8>>> {
     let text = fs::read_to_string(path(target))?;
     let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
     text.lines().map(|line| words::hex(line).map_err(invalid)).collect()
 }
 
-/// Write each input into a file of its own, in a folder for its target.
+/// Writes each stored input to its own file in `directory/<target>/`.
 ///
 /// # Errors
 ///
-/// As [`read`].
-pub fn unpack(folder: &Path) -> io::Result<()> {
+/// The same as for [`read`].
+pub fn unpack(directory: &Path) -> io::Result<()> {
     for (target, _) in TARGETS {
-        let folder = folder.join(target);
-        fs::create_dir_all(&folder)?;
+        let directory = directory.join(target);
+        fs::create_dir_all(&directory)?;
         for (number, input) in read(target)?.iter().enumerate() {
-            fs::write(folder.join(number.to_string()), input)?;
+            fs::write(directory.join(number.to_string()), input)?;
         }
     }
     Ok(())
 }
 
-/// Make the corpus from the files in such folders.
+/// Replaces the stored corpus with the files in `directory/<target>/`.
 ///
 /// # Errors
 ///
-/// The error of the system.
-pub fn pack(folder: &Path) -> io::Result<()> {
+/// Any I/O error.
+pub fn pack(directory: &Path) -> io::Result<()> {
     for (target, _) in TARGETS {
-        let files = fs::read_dir(folder.join(target))?;
+        let files = fs::read_dir(directory.join(target))?;
         let mut inputs: Vec<Vec<u8>> =
             files.map(|file| fs::read(file?.path())).collect::<io::Result<_>>()?;
         inputs.sort_by_key(|input| (input.len(), input.clone()));

@@ -1,4 +1,4 @@
-//! The file of a host, with anything in it.
+//! Opens state files with arbitrary contents.
 
 use std::time::Duration;
 
@@ -13,11 +13,14 @@ use crate::fuzz::choices::Choices;
 use crate::fuzz::{OWN, grammar, seeds};
 use crate::memory;
 
-/// The start of a file, with the version of the format.
+/// The magic bytes and the format version at the start of a state file.
 const MAGIC: &[u8] = b"plasmid state\n\0\0\x02\0\0\0";
 
-/// Open a file that contains these records, or this snapshot. The host refuses it and leaves it as
-/// it is, or it can use its state and store it again.
+/// Opens `input` as a snapshot, a whole state file, or the records of one frame, depending on its
+/// first bytes.
+///
+/// The host must either refuse the file and leave it unchanged, or be able to use, save and reload
+/// the state.
 pub fn run(input: &[u8]) {
     let file = if persist::is_snapshot(input) {
         let mut snapshot = input.to_vec();
@@ -31,17 +34,17 @@ pub fn run(input: &[u8]) {
     let disk = SimDisk::default();
     disk.put(file.clone());
     let (opened, peak) = memory::measure(|| open(&disk, 2));
-    assert!(peak <= 16 * file.len() + (256 << 10), "{peak} bytes at once");
+    assert!(peak <= 16 * file.len() + (256 << 10), "peak memory of {peak} bytes");
     let Ok(host) = opened else {
         assert_eq!(disk.contents(), Some(file), "a refused file has changed");
         return;
     };
-    host.change(|host| exercise(&mut Choices::random(1), host)).expect("a sound disk");
+    host.change(|host| exercise(&mut Choices::random(1), host)).expect("a working disk");
     let own = |host: &plasmid::Host| {
         host.read(|host| Dump::of(host).copies.remove(OWN)).expect("a host").expect("its own map")
     };
-    host.close().expect("a sound disk");
-    let next = open(&disk, 3).expect("the file of a host");
+    host.close().expect("a working disk");
+    let next = open(&disk, 3).expect("a file that a host wrote");
     assert_eq!(own(&next), own(&host), "the next process continues with the same map");
 }
 
@@ -51,7 +54,8 @@ fn open(disk: &SimDisk, nonce: u64) -> Result<plasmid::Host, Error> {
     plasmid::Host::open(OWN, Config::default(), state)
 }
 
-/// A file with that number and those payloads, and with correct checksums.
+/// Builds a state file with valid checksums: a header containing `number`, then one frame per
+/// payload.
 pub fn frame(number: u64, payloads: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let mut out = [MAGIC, &number.to_le_bytes(), &[0; 8]].concat();
     let header = crc32c::crc32c(&out).to_le_bytes();
@@ -70,7 +74,7 @@ pub fn frame(number: u64, payloads: &[impl AsRef<[u8]>]) -> Vec<u8> {
     out
 }
 
-/// Use a host in every way. Nothing that it has restored may make it panic.
+/// Reads, writes and gossips with a restored host, to check that its state causes no panic.
 pub fn exercise(pick: &mut Choices, host: &mut Host) {
     for now in [1, 1_000_600, 1_200_000] {
         host.tick(Duration::from_millis(now));
@@ -82,8 +86,8 @@ pub fn exercise(pick: &mut Choices, host: &mut Host) {
         let _ = host.compact(None);
         let _ = host.set_shared(b"flag", b"value", None);
         let _ = host.delete_shared(b"mode");
-        let syn = host.initiate(512).expect("a good budget");
-        assert!(Message::decode(&syn).is_ok(), "hosts send sound messages");
+        let syn = host.initiate(512).expect("a valid budget");
+        assert!(Message::decode(&syn).is_ok(), "hosts send valid messages");
         host.changes(None, 5, Filter::default());
         for participant in host.view().participants() {
             assert_eq!(participant.entries().len(), participant.len());

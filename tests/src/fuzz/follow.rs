@@ -1,4 +1,4 @@
-//! A reader that learns about the state of a host only from its changes.
+//! A reader that reconstructs a host's state from the change feed alone.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use plasmid_core::{Change, Filter, Host, Status, Update};
 
 type Keys = BTreeMap<Vec<u8>, Vec<u8>>;
 
-/// The reader, and what it knows.
+/// A position in the change feed, and the state reconstructed up to that position.
 #[derive(Default)]
 pub struct Reader {
     cursor: Option<Vec<u8>>,
@@ -15,7 +15,7 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// Read a page of at most `limit` changes. Returns whether there are more.
+    /// Applies one page of at most `limit` changes. Returns whether more changes follow.
     pub fn read(&mut self, host: &mut Host, limit: usize) -> bool {
         let changes = host.changes(self.cursor.as_deref(), limit, Filter::default());
         for change in &changes.list {
@@ -49,7 +49,8 @@ impl Reader {
         &mut self.known.get_mut(id).expect("the participant has joined").1
     }
 
-    /// Read to the end, in pages of that size. Then the reader knows exactly what the host holds.
+    /// Reads the rest of the feed in pages of `limit` changes, and asserts that the reconstructed
+    /// state matches the host.
     pub fn check(&mut self, host: &mut Host, limit: usize) {
         while self.read(host, limit) {}
         let view = host.view();
@@ -59,7 +60,7 @@ impl Reader {
             let id = participant.id();
             assert_eq!(self.known.get(id), Some(&expected), "{}", id.escape_ascii());
         }
-        // A host forgets participants that are gone without a change.
+        // The feed does not report when the host forgets a departed participant.
         self.known.retain(|id, (status, _)| {
             let is_known = view.participant(id).is_some();
             assert!(is_known || *status != Status::Present, "{}", id.escape_ascii());

@@ -1,6 +1,7 @@
-//! Messages that follow all rules of the format, with random contents. There are only a few
-//! participants, versions and generations, so that one message meets what another one has left
-//! behind.
+//! Generates well-formed messages with arbitrary contents.
+//!
+//! Ids, versions and generations come from small ranges, so that a message often affects state
+//! created by earlier messages.
 
 use crate::craft::{
     Craft, EVICTED, ParticipantDelta, SHARED_PART, acked, batch, card, catch_up_line, compact,
@@ -12,16 +13,16 @@ use crate::fuzz::{OWN, seeds};
 use crate::sketches::{Copy, Salt};
 use plasmid_core::wire::{self, Cell};
 
-/// The participants: the host that receives the messages, and some others.
+/// The participant ids. The first is the host under test.
 const IDS: [&[u8]; 7] = [OWN, b"p", b"q", b"r", b"s", b"t", b"u"];
 
 /// The shared keys. The first one is also the id of a participant.
 const SHARED: [&[u8]; 4] = [b"p", b"flag", b"mode", b"lease"];
 
-/// The time of most writes of shared keys, in milliseconds, and about the clock of the host.
+/// The typical timestamp of a shared write, in milliseconds. It is close to the host's clock.
 const NOW: u64 = 1_000_000;
 
-/// Versions are below this number, except for a few that are as great as possible.
+/// The exclusive upper bound for most versions. Occasionally the largest valid version is used.
 const MAX_VERSION: u64 = 24;
 
 fn id(pick: &mut Choices) -> &'static [u8] {
@@ -42,7 +43,7 @@ fn version(pick: &mut Choices) -> u64 {
     if pick.u8(..200) == 0 { EVICTED - 1 } else { pick.u64(..MAX_VERSION) }
 }
 
-/// What a message asks for, and how.
+/// The section with which a message requests updates, if any.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Request {
     Nothing,
@@ -52,7 +53,7 @@ enum Request {
 }
 
 impl Request {
-    /// A request that a message of that kind may have.
+    /// Chooses a request that is valid for message `kind` (1: Syn, 2: SynAck, 3: Ack).
     fn any(pick: &mut Choices, kind: u8) -> Request {
         match (kind, pick.u8(..16)) {
             (1, 0..=7) | (2, 5..=8) | (3, 12) => Request::Digest,
@@ -63,18 +64,18 @@ impl Request {
     }
 }
 
-/// A message of any kind.
+/// Generates a Syn, a SynAck or an Ack.
 pub fn message(pick: &mut Choices) -> Vec<u8> {
     let kind = pick.u8(1..=3);
     message_of_kind(pick, kind)
 }
 
-/// A message of that kind: 1 is a Syn, 2 is a SynAck and 3 is an Ack.
+/// Generates a message of `kind`: 1 is a Syn, 2 is a SynAck and 3 is an Ack.
 pub fn message_of_kind(pick: &mut Choices, kind: u8) -> Vec<u8> {
     let nonce = if pick.u8(..16) == 0 { 1 } else { pick.u64(2..4) };
     let mut message = Craft::from(kind, wire::cluster_hash(b""), id(pick), generation(pick), nonce);
     let request = Request::any(pick, kind);
-    let known = participants(pick);
+    let known = short_ids(pick);
     if kind == 1 && pick.u8(..4) == 0 {
         message = message.section(tag::PULL, b"");
     }
@@ -122,8 +123,8 @@ pub fn message_of_kind(pick: &mut Choices, kind: u8) -> Vec<u8> {
     message.finish()
 }
 
-/// Some short ids of participants and shared keys, in ascending order.
-fn participants(pick: &mut Choices) -> Vec<u64> {
+/// Chooses a sorted subset of the short ids of `IDS` and `SHARED`.
+fn short_ids(pick: &mut Choices) -> Vec<u64> {
     let cluster = wire::cluster_hash(b"");
     let ids = IDS.iter().map(|id| wire::short_id(cluster, id));
     let all = ids.chain(SHARED.iter().map(|key| wire::shared_short_id(cluster, key)));
@@ -132,7 +133,7 @@ fn participants(pick: &mut Choices) -> Vec<u64> {
     some
 }
 
-/// Copies of some of these participants.
+/// Generates a generation and a version for a subset of the short ids in `known`.
 fn copies(pick: &mut Choices, known: &[u64]) -> Vec<Copy> {
     let some = known.iter().filter(|_| pick.u8(..4) > 0).copied().collect::<Vec<_>>();
     let copy =
@@ -140,14 +141,14 @@ fn copies(pick: &mut Choices, known: &[u64]) -> Vec<Copy> {
     some.into_iter().map(copy).collect()
 }
 
-/// A sketch of copies that are similar to those of the host, of any copies, or of nothing.
+/// Generates a sketch of a state close to the host's, a sketch of an arbitrary state, or noise.
 fn cells(pick: &mut Choices) -> Vec<u8> {
     let size = [1, 4, 8, 12, 32, 96][pick.usize(..6)];
     let salt = Salt::new(wire::cluster_hash(b""));
     let cells = match pick.u8(..8) {
         0 => (0..size).map(|_| noise(pick)).collect(),
         1 => {
-            let known = participants(pick);
+            let known = short_ids(pick);
             salt.cells(size, &copies(pick, &known))
         }
         _ => {
@@ -167,13 +168,13 @@ fn cells(pick: &mut Choices) -> Vec<u8> {
     sketch(&cells)
 }
 
-/// A random cell. Small sums look more like a number that is alone.
+/// Generates a random cell. Half have a small sum, to resemble a cell that holds a single number.
 fn noise(pick: &mut Choices) -> Cell {
     let sum = if pick.bool() { pick.u64(..) } else { pick.u64(..4) };
     Cell { sum, places: pick.u64(..(1 << 61) - 1), checks: pick.u32(..u32::MAX - 4) }
 }
 
-/// The progress of a copy that can catch up.
+/// Generates valid catch-up progress: `(compacted_to, checked_to, check_until)`.
 fn catch_up(pick: &mut Choices) -> (u64, u64, u64) {
     let compacted_to = pick.u64(1..MAX_VERSION);
     let check_until = pick.u64(..compacted_to);
@@ -184,7 +185,7 @@ fn delta(pick: &mut Choices) -> Vec<u8> {
     (0..pick.usize(1..4)).flat_map(|_| participant_delta(pick)).collect()
 }
 
-/// A write of a shared key, or a piece of one.
+/// Generates a delta with a write to a shared key, or a fragment of such a write.
 fn shared_delta(pick: &mut Choices) -> Vec<u8> {
     let key = SHARED[pick.usize(..SHARED.len())];
     let time = match pick.u8(..40) {
@@ -196,16 +197,16 @@ fn shared_delta(pick: &mut Choices) -> Vec<u8> {
     let version = time << 18 | pick.u64(1..4);
     let value = vec![version as u8; [0, 1, 1, 3, 40][pick.usize(..5)]];
     let value = (pick.u8(..3) > 0).then_some(&value[..]);
-    let end_ms = if pick.u8(..3) == 0 { NOW + pick.u64(..200_000) } else { 0 };
-    let whole = shared(version, id(pick), end_ms, value);
+    let expiry_ms = if pick.u8(..3) == 0 { NOW + pick.u64(..200_000) } else { 0 };
+    let whole = shared(version, id(pick), expiry_ms, value);
     if pick.u8(..4) > 0 {
         let delta = ParticipantDelta::new(key, 0, 0, version).entries(&whole);
         return delta.option(SHARED_PART, b"").finish();
     }
     let offset = if pick.bool() { 0 } else { pick.usize(..whole.len()) };
-    let piece = &whole[offset..pick.usize(offset + 1..=whole.len())];
+    let fragment = &whole[offset..pick.usize(offset + 1..=whole.len())];
     let delta = ParticipantDelta::new(key, 0, 0, 0).horizon(version);
-    let delta = delta.piece(version, whole.len() as u64, offset as u64, piece);
+    let delta = delta.piece(version, whole.len() as u64, offset as u64, fragment);
     delta.option(SHARED_PART, b"").finish()
 }
 
@@ -226,8 +227,8 @@ fn participant_delta(pick: &mut Choices) -> Vec<u8> {
     if has_left {
         return delta.finish();
     }
-    let has_piece = pick.u8(..4) == 0;
-    let above = u64::from(has_piece) + pick.u64(..4) * pick.u64(..3);
+    let has_fragment = pick.u8(..4) == 0;
+    let above = u64::from(has_fragment) + pick.u64(..4) * pick.u64(..3);
     let horizon = to + above;
     let gc_version = if pick.bool() { pick.u64(..=horizon) } else { 0 };
     if gc_version > 0 {
@@ -244,7 +245,7 @@ fn participant_delta(pick: &mut Choices) -> Vec<u8> {
         delta = delta.keep(&keep(pick, (compacted_to, checked_to, check_until)));
         has_news = true;
     }
-    if has_piece {
+    if has_fragment {
         let version = pick.u64(to + 1..=horizon);
         let whole = one_entry(pick, version);
         let offset = pick.usize(..whole.len());
@@ -257,8 +258,10 @@ fn participant_delta(pick: &mut Choices) -> Vec<u8> {
     if has_news { delta.finish() } else { ParticipantDelta::new(id, generation, 0, 0).finish() }
 }
 
-/// A keep list with every version from some version on. A list with a value, but without the
-/// tombstone after it, would bring the value back. No sender has such a log.
+/// Generates a keep list of consecutive versions.
+///
+/// A list with gaps could keep a value but drop its later tombstone, which would resurrect the key.
+/// No real log produces such a list.
 fn keep(pick: &mut Choices, progress: (u64, u64, u64)) -> Vec<u8> {
     let (_, checked_to, check_until) = progress;
     let end = pick.u64(checked_to..=check_until);
@@ -267,7 +270,7 @@ fn keep(pick: &mut Choices, progress: (u64, u64, u64)) -> Vec<u8> {
     keep_list(progress, end, &(first..=end).map(gap).collect::<Vec<u64>>())
 }
 
-/// Entries with versions in (from, to], and whether the last one is a `Leave`.
+/// Generates entries with versions in `(from, to]`. Also returns whether the last is a `Leave`.
 fn entries(pick: &mut Choices, from: u64, to: u64) -> (Vec<u8>, bool) {
     let mut bytes = Vec::new();
     let mut is_compacted = false;
@@ -286,9 +289,11 @@ fn entries(pick: &mut Choices, from: u64, to: u64) -> (Vec<u8>, bool) {
     (bytes, false)
 }
 
-/// A change of a few keys, an eviction, or a card. The two keys in batches are never deleted alone.
-/// Otherwise a compaction could remove the tombstone and leave the batch with the old value. An
-/// owner writes such a value again before it compacts.
+/// Generates a set, a delete, a batch, an eviction or a card.
+///
+/// The two keys used in batches are never deleted outside a batch. Otherwise a compaction could
+/// remove the tombstone and keep the batch, resurrecting the old value. A real owner prevents this
+/// by rewriting the batch's live values before it compacts.
 fn one_entry(pick: &mut Choices, version: u64) -> Vec<u8> {
     const KEYS: [&[u8]; 5] = [b"a", b"b", b"c", b"d", b"e"];
     let value = vec![version as u8; [0, 1, 1, 3, 40][pick.usize(..5)]];

@@ -1,4 +1,4 @@
-//! The host that receives hostile messages, and what must be true after each of them.
+//! The host under test, and the invariants checked after each message.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use crate::fuzz::choices::Choices;
 use crate::fuzz::{OWN, seeds};
 use crate::memory;
 
-/// Limits that the messages reach.
+/// Limits low enough for the generated messages to exceed them.
 const LIMITS: Limits = Limits {
     key_bytes: 20,
     value_bytes: 60,
@@ -27,10 +27,10 @@ const LIMITS: Limits = Limits {
     shared_keys: 16,
 };
 
-/// More shared keys than the messages have.
+/// A limit on remembered deletes of shared keys that is high enough never to be reached.
 const REMEMBERED: usize = 100;
 
-/// A host with any options. Half of these hosts hold copies in every state.
+/// Creates a host with arbitrary options. Half of the hosts are preloaded with [`seeds::messages`].
 pub fn target(pick: &mut Choices) -> Host {
     let config = Config {
         state: LocalState { history: pick.bool() },
@@ -43,7 +43,7 @@ pub fn target(pick: &mut Choices) -> Host {
         ..answering()
     };
     let process = Process { generation: seeds::GENERATION, nonce: 1, seed: pick.u64(..) };
-    let mut host = Host::new(OWN, process, config).expect("a good id");
+    let mut host = Host::new(OWN, process, config).expect("a valid id");
     for number in 0..4u8 {
         host.set(&[b'k', number % 3], &[number; 20]).expect("a small value");
     }
@@ -53,62 +53,67 @@ pub fn target(pick: &mut Choices) -> Host {
     host
 }
 
-/// Receive a message. Copies and shared keys only go forward, the host's own map stays as it is, an
-/// error changes nothing, and the answer is sound.
+/// Delivers a message and asserts the invariants:
+///
+/// * Versions of copies and shared keys never decrease.
+/// * The host's own map is unchanged.
+/// * An error changes nothing.
+/// * The answer is well-formed, and memory use is bounded.
 pub fn receive(host: &mut Host, bytes: &[u8], budget: usize) {
-    let (dump, before, forgotten) = (Dump::of(host), reached(host), host.view().forgotten());
+    let (dump, before, forgotten) = (Dump::of(host), progress(host), host.view().forgotten());
     let own = own_map(host);
     let (result, peak) = memory::measure(|| host.receive(bytes, budget));
-    // The sums for sketches take 72 KiB, and a change can copy them once.
-    assert!(peak <= 16 * bytes.len() + (160 << 10), "{peak} bytes at once");
+    // The host's cached sketch uses 72 KiB, and copy-on-write may duplicate it once.
+    assert!(peak <= 16 * bytes.len() + (160 << 10), "peak memory of {peak} bytes");
     let after = Dump::of(host);
     match result {
         Ok(answer) => {
             if let Some(answer) = answer.message {
                 assert!(answer.len() <= budget);
-                is_sound(&answer);
+                assert_well_formed(&answer);
             }
-            is_sound(bytes);
+            assert_well_formed(bytes);
         }
         Err(_) => assert_eq!(after, dump, "an error changes nothing"),
     }
     assert_eq!(own_map(host), own, "the own map has changed");
     for (key, (version, _)) in dump.shared {
-        // A host that has forgotten a key accepts an older write of it.
-        let goes_on = after.shared.get(&key).is_none_or(|after| after.0 >= version);
+        // A host that has forgotten the delete of a shared key accepts older writes to that key.
+        let is_monotonic = after.shared.get(&key).is_none_or(|after| after.0 >= version);
         let may_forget = host.config().remembered < REMEMBERED;
-        assert!(goes_on || may_forget, "{} went back", key.escape_ascii());
+        assert!(is_monotonic || may_forget, "{} reverted to an older version", key.escape_ascii());
     }
-    let after = reached(host);
+    let after = progress(host);
     for (id, before) in before {
-        let goes_on = after.get(&id).is_some_and(|after| *after >= before);
-        assert!(goes_on || host.view().forgotten() > forgotten, "{}", id.escape_ascii());
+        let is_monotonic = after.get(&id).is_some_and(|after| *after >= before);
+        assert!(is_monotonic || host.view().forgotten() > forgotten, "{}", id.escape_ascii());
     }
 }
 
-/// The host's own map. Messages can make the host take a new generation, but they never change the
-/// map. A host that has left has none. Another host can still evict it.
+/// Returns the host's own map, for checking that messages do not change it.
+///
+/// The generation is zeroed, because a message may cause a new one. Returns `None` if the host has
+/// left, because a peer may then change its status to evicted.
 pub fn own_map(host: &Host) -> Option<Copy> {
     let own = Copy::of(host.participant(OWN).expect("every host knows itself"));
     (own.status == Status::Present).then_some(Copy { generation: 0, ..own })
 }
 
-/// The message can be decoded, and there is no other way to write it.
-pub fn is_sound(bytes: &[u8]) {
-    let message = Message::decode(bytes).expect("a sound message");
+/// Asserts that a message decodes, and re-encodes to the same bytes.
+pub fn assert_well_formed(bytes: &[u8]) {
+    let message = Message::decode(bytes).expect("a valid message");
     assert_eq!(message.encode(), bytes);
 }
 
-/// How far each copy of another participant is: its generation, whether it was evicted, and its
-/// version.
-type Reached = BTreeMap<Vec<u8>, (u64, bool, u64)>;
+/// The `(generation, is_evicted, version)` of each copy, by id. This tuple must never decrease.
+type Progress = BTreeMap<Vec<u8>, (u64, bool, u64)>;
 
-fn reached(host: &Host) -> Reached {
+fn progress(host: &Host) -> Progress {
     let participants = host.view().participants().into_iter();
     let others = participants.filter(|participant| participant.id() != OWN);
-    let reached = others.map(|other| {
+    let progress = others.map(|other| {
         let is_evicted = other.status() == Status::Evicted;
         (other.id().to_vec(), (other.generation(), is_evicted, other.max_version()))
     });
-    reached.collect()
+    progress.collect()
 }

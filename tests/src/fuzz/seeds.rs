@@ -1,4 +1,4 @@
-//! The start of the fuzz: a host whose copies are in every state, and messages of all sorts.
+//! Seed messages that give the host under test a copy in each possible state.
 
 use plasmid_core::wire;
 
@@ -14,9 +14,15 @@ pub const GENERATION: u64 = 5;
 /// The version of all shared keys: the time of the write, and some bits of a hash.
 const SHARED_VERSION: u64 = 1_000_000 << 18 | 1;
 
-/// After these messages, a host holds: of p a batch and a tombstone; that q left and r was evicted;
-/// a copy of s that is catching up; a copy of t with entries that may be deleted; and a piece of
-/// the first update of u. It also holds a shared key that p has set, and one that p has deleted.
+/// Returns the seed messages. After receiving them, a host has:
+///
+/// * `p`: a copy with a batch and a tombstone.
+/// * `q`: a participant that has left.
+/// * `r`: an evicted participant.
+/// * `s`: a copy that is catching up.
+/// * `t`: a copy with entries that its owner may have deleted.
+/// * `u`: one fragment of the first update.
+/// * Two shared keys written by `p`: one set and one deleted.
 pub fn messages() -> Vec<Vec<u8>> {
     let set = |version: u64| set(version, &[b'a' + version as u8 % 5], &[version as u8; 9]);
     let sets = |versions: std::ops::RangeInclusive<u64>| versions.flat_map(set).collect::<Vec<_>>();
@@ -46,14 +52,15 @@ pub fn messages() -> Vec<Vec<u8>> {
     vec![message(&first), message(&second)]
 }
 
-/// The write of a shared key.
+/// Encodes a delta in which `p` sets or deletes a shared key.
 fn shared(key: &[u8], value: Option<&[u8]>) -> Vec<u8> {
     let entry = craft::shared(SHARED_VERSION, b"p", 0, value);
     let delta = ParticipantDelta::new(key, 0, 0, SHARED_VERSION).entries(&entry);
     delta.option(craft::SHARED_PART, b"").finish()
 }
 
-/// The copies of such a host as (short id, generation, version), its own included.
+/// Returns the `(short id, generation, version)` of each map and shared key of a host that has
+/// received [`messages`], including its own map.
 pub fn copies() -> Vec<(u64, u64, u64)> {
     let all: [(&[u8], u64); 6] =
         [(OWN, 4), (b"p", 3), (b"q", 2), (b"r", EVICTED), (b"s", 7), (b"t", 6)];

@@ -1,4 +1,4 @@
-//! A connection to a hostile peer.
+//! Feeds hostile input to a host's stream connections.
 
 use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Secret, Stream};
 
@@ -9,19 +9,19 @@ use crate::fuzz::choices::Choices;
 use crate::fuzz::{grammar, host};
 use crate::seal::{open, seal};
 
-/// The secret of the hosts that have one. The peers know it too.
+/// The cluster secret. The hostile peers have it too, so that their messages get past decryption.
 const SECRET: [u8; 32] = [7; 32];
 
 /// The host's end of a connection.
 pub enum End {
-    /// The host has begun the round.
+    /// The host starts the rounds.
     Initiator(Stream),
-    /// The peer begins the round.
+    /// The peer starts the rounds.
     Responder(Exchange),
 }
 
 impl End {
-    /// Either end, for that many rounds.
+    /// Creates an initiator or a responder, as `pick` chooses.
     pub fn new(pick: &mut Choices, host: &Host, rounds: Rounds) -> End {
         let mode = if pick.bool() { Mode::Pull } else { Mode::PushPull };
         match pick.bool() {
@@ -30,7 +30,7 @@ impl End {
         }
     }
 
-    /// Send bytes to the host.
+    /// Delivers bytes from the peer to the host.
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
         match self {
             End::Initiator(stream) => stream.receive(host, bytes),
@@ -38,7 +38,7 @@ impl End {
         }
     }
 
-    /// Everything that the host sends now. If it can begin another round, it does.
+    /// Returns all pending output. An initiator first requests another round.
     pub fn transmit(&mut self, host: &mut Host) -> Vec<u8> {
         match self {
             End::Initiator(stream) => {
@@ -49,7 +49,7 @@ impl End {
         }
     }
 
-    /// Whether the only round is complete.
+    /// Returns whether a connection with [`Rounds::One`] has completed its round.
     pub fn is_finished(&self) -> bool {
         match self {
             End::Initiator(stream) => stream.is_finished(),
@@ -58,60 +58,65 @@ impl End {
     }
 }
 
-/// A host talks to one hostile peer after the other. An error changes nothing and ends the stream,
-/// the host's own map stays as it is, and everything that the host sends is sound.
+/// Connects one host to a series of hostile peers.
+///
+/// Asserts that an error changes nothing and ends the stream, that the host's own map is unchanged,
+/// and that the host sends only well-formed messages.
 pub fn run(pick: &mut Choices) {
     let mut host = host::target(pick);
     if pick.bool() {
         let secret = Secret::new(SECRET).expect("32 bytes");
-        host.set_secrets(vec![secret]).expect("sealed messages have room");
+        host.set_secrets(vec![secret]).expect("the limits allow sealed messages");
     }
     let own = host::own_map(&host);
-    while !pick.are_over() {
+    while !pick.is_exhausted() {
         connect(pick, &mut host);
         assert_eq!(host::own_map(&host), own, "the own map has changed");
     }
 }
 
-/// One connection, until an error ends it.
+/// Runs one connection until it finishes, fails, or the choices run out.
 fn connect(pick: &mut Choices, host: &mut Host) {
     let rounds = if pick.bool() { Rounds::One } else { Rounds::Many };
     let mut end = End::new(pick, host, rounds);
     let mut bytes = prefixed(&[pick.u8(..)]);
     while !end.is_finished() {
-        // Some peers do not read at once. They must not send anything then.
+        // Sometimes skip reading, so that the peer's next message arrives out of turn.
         if pick.u8(..8) > 0 {
             let sent = end.transmit(host);
-            frames(&sent).into_iter().filter(|frame| frame.len() > 1).for_each(is_sound);
+            frames(&sent).into_iter().filter(|frame| frame.len() > 1).for_each(assert_well_formed);
         }
         if let Err(error) = send(&mut end, host, &bytes) {
-            assert_eq!(end.receive(host, b""), Err(error), "an error of a stream is final");
+            assert_eq!(end.receive(host, b""), Err(error), "a stream error is permanent");
             assert!(end.transmit(host).is_empty(), "a stream that has failed sends nothing");
             return;
         }
-        if pick.are_over() {
+        if pick.is_exhausted() {
             return;
         }
         bytes = envelope(pick, !host.config().secrets.is_empty());
     }
 }
 
-/// Send bytes to the host, the last byte alone. So at most one message ends with it.
+/// Delivers `bytes`, and asserts that an error caused by the last byte changes nothing.
+///
+/// The last byte is sent separately. It completes at most one message, so earlier valid messages do
+/// not affect the comparison.
 fn send(end: &mut End, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
     let (start, last) = bytes.split_at(bytes.len().saturating_sub(1));
     end.receive(host, start)?;
     let before = Dump::of(host);
     let result = end.receive(host, last);
     let after = Dump::of(host);
-    // A Syn with the id of this host is an error too. But the host notes the conflict, and can take
-    // a new generation.
+    // The one exception: a Syn with the host's own id fails, but the host counts the conflict and
+    // may start a new generation.
     let is_conflict = after.counts != before.counts || after.generation != before.generation;
     assert!(result.is_ok() || is_conflict || after == before, "an error changes nothing");
     result
 }
 
-/// Any bytes: a message or something else, in one of the forms in which messages are sent. Most
-/// are sealed if the host has a secret.
+/// Generates a message or garbage, which may be compressed, sealed and length-prefixed. It is
+/// usually sealed if `has_secret`.
 fn envelope(pick: &mut Choices, has_secret: bool) -> Vec<u8> {
     let mut message = if pick.bool() { grammar::message(pick) } else { pick.bytes(300) };
     checksum::mend(&mut message);
@@ -125,20 +130,20 @@ fn envelope(pick: &mut Choices, has_secret: bool) -> Vec<u8> {
 }
 
 fn compress(message: &[u8]) -> Vec<u8> {
-    let compressed = (plasmid::ZSTD.compress)(message).expect("it has room");
+    let compressed = (plasmid::ZSTD.compress)(message).expect("compression succeeds");
     [&[0][..], &varint(message.len() as u64), &prefixed(b""), &compressed].concat()
 }
 
-/// The frame contains a sound message, which can be compressed and sealed.
-fn is_sound(frame: &[u8]) {
+/// Asserts that a frame contains a well-formed message, after unsealing and decompressing it.
+fn assert_well_formed(frame: &[u8]) {
     match frame {
-        [2, ..] => is_sound(&open(&SECRET, frame).expect("the host has this secret")),
+        [2, ..] => assert_well_formed(&open(&SECRET, frame).expect("the host has this secret")),
         [0, rest @ ..] => {
             let (len, rest) = number(rest);
             let (padding, rest) = number(rest);
             let message = (plasmid::ZSTD.decompress)(&rest[padding..], len);
-            host::is_sound(&message.expect("a whole frame"));
+            host::assert_well_formed(&message.expect("a whole frame"));
         }
-        message => host::is_sound(message),
+        message => host::assert_well_formed(message),
     }
 }

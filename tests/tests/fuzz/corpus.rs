@@ -1,5 +1,4 @@
-//! The inputs that the fuzzer has found, once more. So every test run reaches the code that the
-//! longest search has reached.
+//! Replays the stored corpus, so that every test run has the coverage found by long fuzzing runs.
 
 use std::panic;
 

@@ -1,4 +1,4 @@
-//! Bytes from a broken disk: snapshots and cursors that were damaged, but have a correct checksum.
+//! Corrupted snapshots and cursors. Their checksums are repaired, so that they reach the decoder.
 
 use std::time::Duration;
 
@@ -10,16 +10,16 @@ use plasmid_tests::fuzz::file::exercise;
 use plasmid_tests::fuzz::{OWN, grammar, host, seeds};
 use plasmid_tests::memory;
 
-use crate::{mutate, size};
+use crate::{mutate, scaled};
 
 const SNAPSHOTS: u64 = 10_000;
 const CURSORS: u64 = 20_000;
 
 /// The process that restores a host.
-const NEXT: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
+const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
 
-/// A host that has received some messages, so that its snapshot contains something.
-fn used(pick: &mut Choices) -> Host {
+/// Creates a host with varied state by delivering seed messages and random messages.
+fn populated_host(pick: &mut Choices) -> Host {
     let mut host = host::target(pick);
     if pick.bool() {
         host.tick(Duration::from_secs(1_000));
@@ -38,14 +38,16 @@ fn used(pick: &mut Choices) -> Host {
 fn a_snapshot_contains_everything() {
     let mut pick = Choices::random(1);
     for _ in 0..300 {
-        let host = used(&mut pick);
+        let host = populated_host(&mut pick);
         let config = host.config().clone();
-        let restored = Host::restore(&host.snapshot(), NEXT, config).expect("a snapshot");
+        let restored = Host::restore(&host.snapshot(), NEXT_PROCESS, config).expect("a snapshot");
         let (mut before, mut after) = (Dump::of(&host), Dump::of(&restored));
-        assert!(after.generation > before.generation, "it is another process");
-        // Counters start again, and pieces of updates are not stored.
+        assert!(after.generation > before.generation, "a restore starts a new generation");
+        // Ignore the counters, which restart at zero, and the new generation. Fragments are not
+        // stored either, so copies at version 0 are ignored below.
         (before.counts, before.generation) = (after.counts, after.generation);
-        // The next process shows all evictions at once.
+        // A running host delays showing recent evictions, but a restored host does not. Ignore the
+        // copies whose status differs.
         before.copies.retain(|id, copy| copy.status == after.copies[id].status || id == OWN);
         after.copies.retain(|id, _| before.copies.contains_key(id));
         for dump in [&mut before, &mut after] {
@@ -55,7 +57,8 @@ fn a_snapshot_contains_everything() {
         assert_eq!(after, before);
         let own =
             |host: &Host| host.participant(OWN).map(|own| Dump::of(host).copies[own.id()].clone());
-        let (before, after) = (own(&host).expect("its own"), own(&restored).expect("its own"));
+        let (before, after) =
+            (own(&host).expect("the own map"), own(&restored).expect("the own map"));
         assert_eq!(after.updates, before.updates);
     }
 }
@@ -64,15 +67,15 @@ fn a_snapshot_contains_everything() {
 fn a_damaged_snapshot_is_refused_or_harmless() {
     let mut pick = Choices::random(2);
     let (mut restored, mut corpus) = (0, Vec::new());
-    for number in 0..size(SNAPSHOTS) {
+    for number in 0..scaled(SNAPSHOTS) {
         if number % 500 == 0 {
-            corpus = (0..8).map(|_| used(&mut pick).snapshot()).collect();
+            corpus = (0..8).map(|_| populated_host(&mut pick).snapshot()).collect();
         }
         let mut bytes = mutate::input(&mut pick, &corpus);
         checksum::mend(&mut bytes);
         let config = host::target(&mut pick).config().clone();
-        let (result, peak) = memory::measure(|| Host::restore(&bytes, NEXT, config));
-        assert!(peak <= 16 * bytes.len() + (64 << 10), "{peak} bytes at once: {bytes:02x?}");
+        let (result, peak) = memory::measure(|| Host::restore(&bytes, NEXT_PROCESS, config));
+        assert!(peak <= 16 * bytes.len() + (64 << 10), "peak memory of {peak} bytes: {bytes:02x?}");
         match result {
             Ok(mut host) => {
                 restored += 1;
@@ -82,18 +85,18 @@ fn a_damaged_snapshot_is_refused_or_harmless() {
             Err(other) => panic!("{other}: {bytes:02x?}"),
         }
     }
-    assert!(restored > size(SNAPSHOTS) / 20, "only {restored} were restored");
+    assert!(restored > scaled(SNAPSHOTS) / 20, "only {restored} were restored");
 }
 
 #[test]
 fn a_damaged_cursor_is_refused_or_harmless() {
     let mut pick = Choices::random(3);
     let mut accepted = 0;
-    let mut host = used(&mut pick);
+    let mut host = populated_host(&mut pick);
     let mut corpus: Vec<Vec<u8>> = Vec::new();
-    for number in 0..size(CURSORS) {
+    for number in 0..scaled(CURSORS) {
         if number % 200 == 0 {
-            host = used(&mut pick);
+            host = populated_host(&mut pick);
             corpus.clear();
         }
         let limit = pick.usize(1..10);
@@ -108,10 +111,11 @@ fn a_damaged_cursor_is_refused_or_harmless() {
         accepted += u64::from(changes.list.first() != Some(&Change::Reset));
         let (next, more) = (changes.cursor, changes.more);
         let changes = host.changes(Some(&next), limit, Filter::default());
-        // Between two pages, the host may have forgotten a shared key that the first one has shown.
+        // A reset is allowed between pages: the host may have forgotten a shared key that the first
+        // page reported.
         let is_reset = changes.list.first() == Some(&Change::Reset);
-        assert!(!is_reset || more, "this is the host's own cursor, and it is not old");
+        assert!(!is_reset || more, "a fresh cursor caused a reset");
         assert_eq!(Dump::of(&host), before, "reading changes nothing");
     }
-    assert!(accepted > size(CURSORS) / 25, "only {accepted} were accepted");
+    assert!(accepted > scaled(CURSORS) / 25, "only {accepted} were accepted");
 }

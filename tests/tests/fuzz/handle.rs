@@ -1,5 +1,4 @@
-//! The C functions that the fuzz calls, each behind a safe method. These tests take the place of a
-//! C program, so they need `unsafe`.
+//! Safe wrappers around the C API, through which the fuzz test drives a host.
 
 use std::ffi::c_void;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -16,13 +15,14 @@ pub(crate) struct CExchange(*mut plasmid_exchange);
 
 const EMPTY: plasmid_slice = plasmid_slice { data: null(), len: 0 };
 
-/// The bytes of a slice. A tombstone has no value.
+/// Borrows the bytes of a `plasmid_slice`. Returns `None` for a null slice, which marks a
+/// tombstone.
 ///
 /// # Safety
 ///
-/// The library has lent these bytes, and no later call has ended that.
+/// `lent` must come from the library, and must not have been invalidated by a later call.
 unsafe fn bytes<'a>(lent: plasmid_slice) -> Option<&'a [u8]> {
-    // SAFETY: the caller guarantees this.
+    // SAFETY: the caller guarantees that the slice is valid.
     (!lent.data.is_null()).then(|| unsafe { slice::from_raw_parts(lent.data.cast(), lent.len) })
 }
 
@@ -89,7 +89,7 @@ impl CHost {
         assert_eq!(unsafe { plasmid_host_tick(self.0, now_ms) }, PLASMID_OK);
     }
 
-    /// A Syn.
+    /// Starts a round and returns its Syn.
     pub(crate) fn initiate(&self) -> Vec<u8> {
         let mut out = vec![0; 1 << 14];
         let mut len = 0;
@@ -104,7 +104,7 @@ impl CHost {
     /// Returns the status, and the length of the answer in `out`.
     pub(crate) fn receive(&self, data: &[u8], out: &mut [u8]) -> (plasmid_status, usize) {
         let mut len = 0;
-        let (to, room) = (out.as_mut_ptr().cast(), out.len());
+        let (to, capacity) = (out.as_mut_ptr().cast(), out.len());
         // SAFETY: the handle is live, the slices outlive the call.
         let status = unsafe {
             plasmid_host_receive(
@@ -112,7 +112,7 @@ impl CHost {
                 data.as_ptr().cast(),
                 data.len(),
                 to,
-                room,
+                capacity,
                 &mut len,
                 null_mut(),
             )
@@ -128,8 +128,8 @@ impl CHost {
         CExchange(exchange)
     }
 
-    /// Everything that the host shows: a hash of its own map, a hash of all other copies and the
-    /// counts, and the number of updates.
+    /// Returns a fingerprint of the host's visible state: a hash of its own map, a hash of all
+    /// other state and counters, and the total number of participants and updates.
     pub(crate) fn dump(&self, own: &[u8]) -> (u64, u64, usize) {
         let mut own_hash = DefaultHasher::new();
         let mut others_hash = DefaultHasher::new();
@@ -187,7 +187,7 @@ impl CHost {
             ]
         };
         assert_eq!(statuses, [PLASMID_OK; 5]);
-        // A host changes its own generation when it hears of another process with its id.
+        // Ignore the host's own generation, which a message may change by revealing a conflict.
         let generation = if id == own { 0 } else { generation };
         (version, gc_version, generation, presence).hash(hasher);
         // SAFETY: the iterator is live, and it is not used any more.
@@ -195,17 +195,17 @@ impl CHost {
     }
 }
 
-/// Hash all entries of an iterator, and free it. Returns how many there are.
+/// Hashes all entries of an iterator, frees the iterator, and returns the number of entries.
 ///
 /// # Safety
 ///
-/// The iterator is live, and nobody uses it afterwards.
+/// `entries` must be live, and must not be used afterwards.
 unsafe fn hash_entries(entries: *mut plasmid_entries, hasher: &mut DefaultHasher) -> usize {
     let mut count = 0;
     let mut entry = plasmid_entry { key: EMPTY, value: EMPTY, version: 0 };
     // SAFETY: the caller guarantees a live iterator, the local outlives the call.
     while unsafe { plasmid_entries_next(entries, &mut entry) } == PLASMID_OK {
-        // SAFETY: both are valid until the next call on the iterator.
+        // SAFETY: the key and the value are valid until the next call on the iterator.
         let update = unsafe { (entry.version, bytes(entry.key), bytes(entry.value)) };
         update.hash(hasher);
         count += 1;

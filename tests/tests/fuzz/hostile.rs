@@ -1,4 +1,4 @@
-//! Inputs that once did harm, or cost far more than their size. Each has a test.
+//! Regression tests for inputs that once corrupted state or used excessive time or memory.
 
 use std::time::{Duration, Instant};
 
@@ -24,23 +24,23 @@ pub(crate) const fn process(nonce: u64) -> Process {
     Process { generation: 1, nonce, seed: 1 }
 }
 
-pub(crate) fn with(id: &[u8], config: Config) -> Host {
-    Host::new(id, process(u64::from(id[0])), config).expect("a good id")
+pub(crate) fn host_with(id: &[u8], config: Config) -> Host {
+    Host::new(id, process(u64::from(id[0])), config).expect("a valid id")
 }
 
 pub(crate) fn host(id: &[u8]) -> Host {
-    with(id, answering())
+    host_with(id, answering())
 }
 
-/// An Ack of x with those sections.
+/// Builds an Ack from the sender `x` with the given `(tag, body)` sections.
 fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
     let message = Craft::new(3, cluster());
     sections.iter().fold(message, |message, (tag, body)| message.section(*tag, body)).finish()
 }
 
-/// Receive an Ack with that delta.
+/// Delivers an Ack that contains `delta`.
 pub(crate) fn receive(host: &mut Host, delta: &[u8]) {
-    host.receive(&ack(&[(tag::DELTA, delta)]), 0).expect("a sound message");
+    host.receive(&ack(&[(tag::DELTA, delta)]), 0).expect("a valid message");
 }
 
 fn version(host: &Host, id: &[u8]) -> Option<u64> {
@@ -51,8 +51,8 @@ fn get<'a>(host: &'a Host, id: &[u8], key: &[u8]) -> Option<&'a [u8]> {
     host.participant(id)?.get(key)
 }
 
-/// One round, begun by `a`.
-fn meet(a: &mut Host, b: &mut Host, budget: usize) -> Result<(), Error> {
+/// Runs one round with `a` as the initiator.
+fn run_round(a: &mut Host, b: &mut Host, budget: usize) -> Result<(), Error> {
     let mut message = Some(a.initiate(budget)?);
     for turn in 0..5 {
         let Some(bytes) = message else {
@@ -64,35 +64,35 @@ fn meet(a: &mut Host, b: &mut Host, budget: usize) -> Result<(), Error> {
     panic!("a round has at most four messages");
 }
 
-/// The call takes milliseconds. It once took minutes.
-fn is_quick(what: &str, call: impl FnOnce()) {
-    let begun = Instant::now();
+/// Asserts that `call` takes under 5 s. It should take milliseconds, and took minutes with the bug.
+fn assert_fast(what: &str, call: impl FnOnce()) {
+    let start = Instant::now();
     call();
-    let took = begun.elapsed();
+    let took = start.elapsed();
     assert!(took < Duration::from_secs(5), "{what} took {took:?}");
 }
 
 #[test]
-fn pieces_of_other_updates_never_overflow_a_counter() {
+fn fragments_of_other_updates_never_overflow_a_counter() {
     let mut host = host(b"me");
-    let piece = |version, offset| {
+    let fragment = |version, offset| {
         let delta = ParticipantDelta::new(b"p", 1, 0, 0).horizon(version);
         delta.piece(version, 10, offset, b"ab").finish()
     };
-    receive(&mut host, &piece(3, 0));
+    receive(&mut host, &fragment(3, 0));
     for _ in 0..300 {
-        receive(&mut host, &piece(5, 4));
+        receive(&mut host, &fragment(5, 4));
     }
 }
 
 #[test]
-fn the_cost_of_a_batch_follows_its_size() {
+fn the_cost_of_a_batch_is_linear_in_its_size() {
     const KEYS: u32 = 40_000;
     let ops = (0..KEYS).flat_map(|key| [&[2][..], &prefixed(&key.to_be_bytes())].concat());
     let ops: Vec<u8> = ops.collect();
     let both = [entry(1, 3, &ops), entry(2, 3, &ops), compact(3, 2)].concat();
     let mut host = host(b"me");
-    is_quick("receiving a batch that replaces another one", || {
+    assert_fast("receiving a batch that replaces another one", || {
         receive(&mut host, &updates(b"p", 1, 0, 3, &both));
     });
     assert_eq!((version(&host, b"p"), host.skipped()), (Some(3), 0));
@@ -101,9 +101,9 @@ fn the_cost_of_a_batch_follows_its_size() {
     for key in 0..KEYS {
         batch.set(key.to_be_bytes(), b"v");
     }
-    is_quick("committing a batch twice, and reading it", || {
-        host.commit(&batch).expect("it fits");
-        host.commit(&batch).expect("it fits");
+    assert_fast("committing a batch twice, and reading it", || {
+        host.commit(&batch).expect("a batch within the limits");
+        host.commit(&batch).expect("a batch within the limits");
         (0..KEYS).for_each(|key| assert!(host.get(&key.to_be_bytes()).is_some()));
         let changes = host.changes(None, usize::MAX, Filter::default());
         assert!(changes.list.len() > KEYS as usize);
@@ -112,26 +112,26 @@ fn the_cost_of_a_batch_follows_its_size() {
 
 #[test]
 fn many_batches_of_one_key_are_compacted_quickly() {
-    let mut host = with(b"me", Config { auto_compact: false, ..answering() });
+    let mut host = host_with(b"me", Config { auto_compact: false, ..answering() });
     for number in 0..20_000u32 {
         let mut batch = Batch::new();
         batch.set(b"beat", number.to_be_bytes()).set((number % 64).to_be_bytes(), b"v");
-        host.commit(&batch).expect("it fits");
+        host.commit(&batch).expect("a batch within the limits");
     }
-    is_quick("a compaction", || {
+    assert_fast("a compaction", || {
         host.compact(None).expect("there is something to remove");
     });
     assert_eq!(host.participant(b"me").map(|own| own.len()), Some(65));
 }
 
-/// The memory for a large batch is not many times the message.
+/// Receiving a large batch allocates at most 16 times the size of the message.
 #[test]
-fn a_large_batch_takes_a_few_times_its_size() {
+fn a_large_batch_uses_memory_proportional_to_its_size() {
     const KEYS: u32 = 200_000;
     let ops = (0..KEYS).flat_map(|key| [&[2][..], &prefixed(&key.to_be_bytes()[1..])].concat());
     let entries = entry(1, 3, &ops.collect::<Vec<u8>>());
     for number in 0..3 {
-        // A small log has no index, and a larger one has.
+        // Vary the number of entries, to cover logs with and without an index.
         let sets = (0..20 * number).flat_map(|at| set(at + 2, &[at as u8], b"v"));
         let entries: Vec<u8> = entries.iter().copied().chain(sets).collect();
         let message = ack(&[(tag::DELTA, &updates(b"p", 1, 0, 100, &entries))]);
@@ -143,34 +143,34 @@ fn a_large_batch_takes_a_few_times_its_size() {
 }
 
 #[test]
-fn a_peer_that_says_it_was_evicted_spoils_no_message() {
+fn a_peer_that_claims_to_be_evicted_causes_no_invalid_message() {
     let mut host = host(b"me");
     host.tick(Duration::from_secs(1_000));
     receive(&mut host, &updates(b"x", 1, 0, 1, &set(1, b"k", b"v")));
     let lines = digest(&[(short(b"x"), 1, EVICTED)]);
     let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines).finish();
-    host.receive(&syn, 0).expect("a sound message");
-    let syn = host.initiate(4096).expect("a good budget");
+    host.receive(&syn, 0).expect("a valid message");
+    let syn = host.initiate(4096).expect("a valid budget");
     assert_eq!(Message::decode(&syn).map(drop), Ok(()));
 }
 
 #[test]
-fn a_clock_that_jumps_spoils_no_message() {
+fn a_clock_that_jumps_causes_no_invalid_message() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     b.set(b"k", b"v").expect("a small value");
     a.tick(Duration::ZERO);
-    assert_eq!(meet(&mut a, &mut b, 4096), Ok(()));
-    assert_eq!(meet(&mut b, &mut a, 4096), Ok(()));
+    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
+    assert_eq!(run_round(&mut b, &mut a, 4096), Ok(()));
     a.tick(Duration::MAX);
-    assert_eq!(meet(&mut a, &mut b, 4096), Ok(()));
+    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
 }
 
-/// When a participant has left, nothing is left to check. A copy that is catching up must still
-/// hear of it.
+/// A participant that has left has no entries for a catch-up to verify. The leave must still reach
+/// a copy that is in the middle of a catch-up.
 #[test]
 fn a_participant_can_leave_while_its_copy_is_catching_up() {
     let state = LocalState { history: false };
-    let mut a = with(b"a", Config { auto_compact: false, state, ..answering() });
+    let mut a = host_with(b"a", Config { auto_compact: false, state, ..answering() });
     let mut b = host(b"b");
     for number in 0..140u8 {
         a.set(&[number], b"").expect("a small value");
@@ -178,37 +178,38 @@ fn a_participant_can_leave_while_its_copy_is_catching_up() {
             a.set(b"counter", b"").expect("a small value");
         }
     }
-    assert_eq!(meet(&mut a, &mut b, 1 << 16), Ok(()));
+    assert_eq!(run_round(&mut a, &mut b, 1 << 16), Ok(()));
     a.delete(&[139]).expect("the key exists");
     a.compact(None).expect("there is something to remove");
-    assert_eq!(meet(&mut b, &mut a, 512), Ok(()));
-    let syn = b.initiate(512).expect("a good budget");
-    let message = Message::decode(&syn).expect("a sound message");
+    assert_eq!(run_round(&mut b, &mut a, 512), Ok(()));
+    let syn = b.initiate(512).expect("a valid budget");
+    let message = Message::decode(&syn).expect("a valid message");
     assert!(message.catch_up.is_some(), "the copy is catching up");
     a.leave().expect("it has not left");
-    assert_eq!(meet(&mut b, &mut a, 1 << 16), Ok(()));
+    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
     assert_eq!(b.participant(b"a").map(|a| a.status()), Some(Status::Left));
 }
 
 #[test]
-fn a_late_message_takes_back_no_acknowledgement() {
+fn a_late_message_does_not_undo_an_acknowledgement() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     a.set(b"k", b"v").expect("a small value");
-    assert_eq!(meet(&mut a, &mut b, 4096), Ok(()));
-    let late = b.initiate(4096).expect("a good budget");
+    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
+    let late = b.initiate(4096).expect("a valid budget");
     a.renew().expect("there are generations left");
-    assert_eq!(meet(&mut a, &mut b, 4096), Ok(()));
-    assert_eq!(meet(&mut b, &mut a, 4096), Ok(()));
+    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
+    assert_eq!(run_round(&mut b, &mut a, 4096), Ok(()));
     assert_eq!(a.acked_version(b"b"), Some(1));
-    a.receive(&late, 0).expect("a sound message");
+    a.receive(&late, 0).expect("a valid message");
     assert_eq!(a.acked_version(b"b"), Some(1));
 }
 
-/// A host remembers a limited number of peers. Invented ones must not keep out real ones for good.
+/// A host tracks a limited number of peers. Forged senders must not permanently crowd out real
+/// peers.
 #[test]
-fn invented_senders_hide_no_acknowledgement() {
+fn forged_senders_do_not_block_acknowledgements() {
     let limits = Limits { participants: 4, ..Limits::default() };
-    let mut host = with(b"me", Config { limits, ..answering() });
+    let mut host = host_with(b"me", Config { limits, ..answering() });
     host.set(b"k", b"v").expect("a small value");
     let from = |sender: &[u8]| {
         let delta = updates(sender, 1, 0, 1, &set(1, b"k", b"v"));
@@ -216,9 +217,9 @@ fn invented_senders_hide_no_acknowledgement() {
         message.section(tag::ACKED, &craft::acked(1, 1, 0)).finish()
     };
     for number in 0..100u8 {
-        host.receive(&from(&[number]), 0).expect("a sound message");
+        host.receive(&from(&[number]), 0).expect("a valid message");
     }
-    host.receive(&from(b"honest"), 0).expect("a sound message");
+    host.receive(&from(b"honest"), 0).expect("a valid message");
     assert_eq!(host.acked_version(b"honest"), Some(1));
 }
 
@@ -230,36 +231,37 @@ fn a_participant_that_left_is_not_alive() {
     receive(&mut host, &left);
     let heard = heard_line(short(b"p"), 1, 5, 1);
     let message = ack(&[(tag::DELTA, &left), (tag::HEARD, &heard)]);
-    host.receive(&message, 0).expect("a sound message");
+    host.receive(&message, 0).expect("a valid message");
     let p = host.participant(b"p").expect("the host remembers it");
     assert_eq!((p.status(), p.last_heard()), (Status::Left, None));
 }
 
-/// An update that no message can be as large as is refused, and takes no room from others.
+/// Fragments of an update larger than the message limit are refused without displacing the
+/// fragments of other updates.
 #[test]
-fn pieces_of_an_update_that_is_too_large_give_up_no_other_piece() {
+fn fragments_of_an_oversized_update_displace_no_other_fragments() {
     let mut host = host(b"me");
-    let piece = |id: &[u8], from, total| {
+    let fragment = |id: &[u8], from, total| {
         let delta = ParticipantDelta::new(id, 1, from, from).horizon(from + 1);
         delta.piece(from + 1, total, 0, b"ab").finish()
     };
-    receive(&mut host, &piece(b"p", 0, 10));
+    receive(&mut host, &fragment(b"p", 0, 10));
     receive(&mut host, &updates(b"q", 1, 0, 1, &set(1, b"k", b"v")));
     for _ in 0..100 {
-        receive(&mut host, &piece(b"q", 1, 1 << 40));
+        receive(&mut host, &fragment(b"q", 1, 1 << 40));
     }
     assert_eq!(host.skipped(), 100);
-    let syn = host.initiate(4096).expect("a good budget");
-    let fragments = Message::decode(&syn).expect("a sound message").fragments;
-    assert_eq!(fragments.map(Iterator::count), Some(1), "the piece of p is still there");
+    let syn = host.initiate(4096).expect("a valid budget");
+    let fragments = Message::decode(&syn).expect("a valid message").fragments;
+    assert_eq!(fragments.map(Iterator::count), Some(1), "the fragment of p is still there");
 }
 
-/// For a peer whose copy is complete but catching up, a keep list is all that there is to send. If
-/// it finds no room, nothing is sent.
+/// A peer that has all updates but is still catching up needs only a keep list. If the list does
+/// not fit in the budget, that participant must be left out of the answer.
 #[test]
-fn a_keep_list_without_room_spoils_no_message() {
+fn a_keep_list_that_does_not_fit_causes_no_invalid_message() {
     for ordering in [Ordering::Breadth, Ordering::Depth] {
-        let mut host = with(b"me", Config { ordering, ..answering() });
+        let mut host = host_with(b"me", Config { ordering, ..answering() });
         let entries = [compact(6, 5), set(9, b"k", b"v")].concat();
         let keep = keep_list((5, 0, 0), 0, &[]);
         let compacted = ParticipantDelta::new(b"t", 1, 0, 9).gc_version(5).keep(&keep);
@@ -272,15 +274,15 @@ fn a_keep_list_without_room_spoils_no_message() {
         let syn = Craft::new(1, cluster()).section(tag::DIGEST, &lines);
         let syn = syn.section(tag::CATCH_UP, &catch_up_line(short(b"t"), (5, 1, 4))).finish();
         for _ in 0..300 {
-            let answer = host.receive(&syn, 512).expect("a sound message").message;
+            let answer = host.receive(&syn, 512).expect("a valid message").message;
             let answer = answer.expect("every Syn is answered");
             assert_eq!(Message::decode(&answer).map(drop), Ok(()), "{ordering:?}");
         }
     }
 }
 
-/// A keep list removes entries only when everything after them has arrived. Until then, a batch
-/// that will be removed must not show a key that was deleted from it.
+/// A keep list takes effect only after all later updates have arrived. Until then, a batch awaiting
+/// removal must not expose a key that was deleted after the batch.
 #[test]
 fn a_deleted_key_of_a_batch_stays_deleted_while_its_copy_is_catching_up() {
     let (mut a, mut b) = owner_of_a_batch();
@@ -288,33 +290,35 @@ fn a_deleted_key_of_a_batch_stays_deleted_while_its_copy_is_catching_up() {
     a.set(b"large", &[1; 250]).expect("a small value");
     a.set(b"here", &[2; 250]).expect("a small value");
     for budget in [512, 512, 1 << 16] {
-        assert_eq!(meet(&mut b, &mut a, budget), Ok(()));
+        assert_eq!(run_round(&mut b, &mut a, budget), Ok(()));
         assert_eq!(get(&b, b"a", b"gone"), None, "at {:?}", version(&b, b"a"));
     }
     assert_eq!(get(&b, b"a", b"here"), Some(&[2; 250][..]));
 }
 
-/// An owner that keeps no history knows less about the past than a copy of its map.
+/// An owner without history may have dropped a batch that a peer's copy still contains. Compacting
+/// a later tombstone must not resurrect the batch's value at that peer.
 #[test]
 fn a_deleted_key_of_a_batch_stays_deleted_after_a_compaction() {
     let (mut a, mut b) = owner_of_a_batch();
     a.set(b"here", b"2").expect("a small value");
     assert_eq!(a.compact(Some(2)), Ok(2));
     a.set(b"here", b"3").expect("a small value");
-    assert_eq!(meet(&mut b, &mut a, 1 << 16), Ok(()));
+    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
     assert_eq!(get(&b, b"a", b"here"), Some(&b"3"[..]));
     assert_eq!(get(&b, b"a", b"gone"), None);
 }
 
-/// A host without history that has set two keys at once and has deleted one of them, and a peer
-/// that holds a copy.
+/// Returns an owner without history and a peer in sync with it. The owner has set `gone` and `here`
+/// in one batch, and then deleted `gone`.
 fn owner_of_a_batch() -> (Host, Host) {
     let state = LocalState { history: false };
-    let mut a = with(b"a", Config { auto_compact: false, state, ..answering() });
+    let mut a = host_with(b"a", Config { auto_compact: false, state, ..answering() });
     let mut b = host(b"b");
-    a.commit(Batch::new().set(b"gone", b"1").set(b"here", b"1")).expect("it fits");
+    a.commit(Batch::new().set(b"gone", b"1").set(b"here", b"1"))
+        .expect("a batch within the limits");
     a.delete(b"gone").expect("the key exists");
-    assert_eq!(meet(&mut b, &mut a, 1 << 16), Ok(()));
+    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
     assert_eq!((get(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
     (a, b)
 }

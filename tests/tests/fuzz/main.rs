@@ -1,11 +1,10 @@
-//! Bytes from a hostile peer or a broken disk: random bytes, damaged messages, and messages that
-//! follow all rules but contain anything. Half of the damaged ones have a correct checksum, so that
-//! they reach the decoder.
+//! Seeded fuzz tests with random bytes, corrupted messages, and well-formed messages with arbitrary
+//! contents. Most corrupted messages get a valid checksum, so that they reach the decoder.
 //!
-//! Refused bytes change nothing. No bytes change the host's own map. Each call allocates a bounded
-//! amount of memory, and nothing is left when all handles are freed.
+//! Refused input must change nothing, and no input may change the host's own map. Each call must
+//! allocate a bounded amount of memory, and freeing all handles must release all of it.
 //!
-//! `FUZZ=n` makes n times as many inputs.
+//! `FUZZ=n` multiplies the number of inputs by n.
 
 mod changes;
 mod corpus;
@@ -14,6 +13,7 @@ mod golden;
 mod handle;
 mod hostile;
 mod mutate;
+mod snapshots;
 mod state;
 mod streams;
 
@@ -35,17 +35,17 @@ static MEMORY: memory::Counted = memory::Counted;
 
 const INPUTS: u64 = 200_000;
 
-/// A host is replaced after so many inputs, or when it holds so many updates.
-const LIFETIME: u64 = 1_000;
+/// The host is replaced after this many inputs, or once it holds more than `MAX_UPDATES` updates.
+const INPUTS_PER_HOST: u64 = 1_000;
 const MAX_UPDATES: usize = 90;
 
-/// The number of inputs of a test that usually has so many.
-fn size(usual: u64) -> u64 {
+/// Multiplies a test's default number of inputs by the environment variable `FUZZ`.
+fn scaled(default: u64) -> u64 {
     let factor = std::env::var("FUZZ").map_or(1, |text| text.parse().expect("a number"));
-    usual * factor
+    default * factor
 }
 
-/// A host whose copies are in every state.
+/// Creates the host under test, preloaded with the seed messages.
 fn target(pick: &mut Choices) -> CHost {
     let ordering = if pick.bool() { PLASMID_ORDERING_DEPTH } else { PLASMID_ORDERING_BREADTH };
     let host = CHost::new(OWN, ordering, pick.u32(..2), pick.u32(..3));
@@ -63,9 +63,8 @@ fn target(pick: &mut Choices) -> CHost {
     host
 }
 
-/// The messages from which the inputs are made: those of some rounds between the target and two
-/// others, one with a digest that is not complete, those that make the target, and the golden
-/// vectors.
+/// Returns the messages to mutate: the seed messages, real rounds between three hosts, a message
+/// with a partial digest, and the golden vectors.
 fn corpus() -> Vec<Vec<u8>> {
     let mut pick = Choices::random(1);
     let hosts = [target(&mut pick), CHost::new(b"p", 0, 1, 2), CHost::new(b"q", 1, 0, 0)];
@@ -102,7 +101,7 @@ fn corpus() -> Vec<Vec<u8>> {
     messages
 }
 
-/// A message that follows the rules, or one that breaks some.
+/// Generates an input. Every fourth is well-formed, and the rest are mutations of the corpus.
 fn input(pick: &mut Choices, corpus: &[Vec<u8>], number: u64) -> Vec<u8> {
     if number % 4 == 3 {
         return grammar::message(pick);
@@ -122,58 +121,62 @@ fn fuzz(seed: u64, inputs: u64) -> BTreeMap<&'static str, u64> {
     let mut counts = BTreeMap::from([("accepted", 0), ("refused", 0), ("answered", 0)]);
     let mut count = |name| *counts.entry(name).or_insert(0) += 1;
     for number in 0..inputs {
-        if number % LIFETIME == LIFETIME - 1 || before.2 > MAX_UPDATES {
+        if number % INPUTS_PER_HOST == INPUTS_PER_HOST - 1 || before.2 > MAX_UPDATES {
             host = target(&mut pick);
             before = host.dump(OWN);
         }
         let bytes = input(&mut pick, &corpus, number);
-        let what = || format!("seed {seed}, input {number}: {bytes:02x?}");
+        let context = || format!("seed {seed}, input {number}: {bytes:02x?}");
 
         let budget = if pick.bool() { 4096 } else { 512 };
         let mut out = [0; 4096];
         let ((status, len), peak) = memory::measure(|| host.receive(&bytes, &mut out[..budget]));
-        // The sums for sketches take 72 KiB, and a change can copy them once.
-        assert!(peak <= 16 * bytes.len() + (160 << 10), "{peak} bytes at once: {}", what());
+        // The host's cached sketch uses 72 KiB, and copy-on-write may duplicate it once.
+        assert!(
+            peak <= 16 * bytes.len() + (160 << 10),
+            "peak memory of {peak} bytes: {}",
+            context()
+        );
 
         let after = host.dump(OWN);
-        assert_eq!(after.0, before.0, "the own map has changed: {}", what());
+        assert_eq!(after.0, before.0, "the own map has changed: {}", context());
         match status {
             PLASMID_OK => {
                 count("accepted");
-                assert!(len <= budget, "{}", what());
+                assert!(len <= budget, "{}", context());
                 if len > 0 {
                     count("answered");
-                    assert!(Message::decode(&out[..len]).is_ok(), "{}", what());
+                    assert!(Message::decode(&out[..len]).is_ok(), "{}", context());
                 }
             }
             PLASMID_MALFORMED | PLASMID_FOREIGN | PLASMID_LIMIT | PLASMID_UNKNOWN_SECRET => {
                 count("refused");
-                assert_eq!(after, before, "an error has changed the host: {}", what());
+                assert_eq!(after, before, "an error has changed the host: {}", context());
             }
-            other => panic!("status {other}: {}", what()),
+            other => panic!("status {other}: {}", context()),
         }
         if let Ok(message) = Message::decode(&bytes) {
-            assert_eq!(message.encode(), bytes, "{}", what());
+            assert_eq!(message.encode(), bytes, "{}", context());
         }
         before = after;
         if number % 16 == 0 {
             receive_on_stream(&mut pick, &host, &bytes);
             before = host.dump(OWN);
-            assert_eq!(after.0, before.0, "the own map has changed: {}", what());
+            assert_eq!(after.0, before.0, "the own map has changed: {}", context());
         }
     }
     counts
 }
 
-/// A Syn that makes the host ask for an update, so that it waits for an Ack.
+/// Builds a Syn that advertises an unknown update, so that the host requests it and awaits an Ack.
 fn asking_syn() -> Vec<u8> {
     let cluster = cluster_hash(b"");
     let digest = digest(&[(short_id(cluster, b"unknown"), 5, 1)]);
     Craft::new(1, cluster).section(tag::DIGEST, &digest).finish()
 }
 
-/// Receive the bytes as the message of a peer that has begun a round, or begins one, and once more
-/// without a frame. They arrive in pieces.
+/// Sends `bytes` to a new responder in random chunks, first with a length prefix and then without.
+/// Half of the time, a valid Syn comes first.
 fn receive_on_stream(pick: &mut Choices, host: &CHost, bytes: &[u8]) {
     let exchange = host.exchange();
     let hello = prefixed(&[pick.u8(..3)]);
@@ -182,10 +185,10 @@ fn receive_on_stream(pick: &mut Choices, host: &CHost, bytes: &[u8]) {
     for message in [hello, start, prefixed(bytes), bytes.to_vec()] {
         let mut rest = &message[..];
         while !rest.is_empty() {
-            let (piece, more) = rest.split_at(1 + pick.usize(..rest.len()));
+            let (chunk, more) = rest.split_at(1 + pick.usize(..rest.len()));
             rest = more;
-            let status = exchange.receive(piece);
-            assert!(failed == PLASMID_OK || status == failed, "an error of a stream is final");
+            let status = exchange.receive(chunk);
+            assert!(failed == PLASMID_OK || status == failed, "a stream error is permanent");
             failed = status;
         }
         let mut out = [0; 1 << 12];
@@ -202,13 +205,13 @@ fn receive_on_stream(pick: &mut Choices, host: &CHost, bytes: &[u8]) {
 
 #[test]
 fn hostile_bytes_do_no_harm() {
-    // The first run also allocates what the process keeps, such as tables.
+    // Warm up, so that one-time allocations such as lookup tables do not count as leaks.
     fuzz(0, 2_000);
     let live = memory::live();
-    let inputs = size(INPUTS);
+    let inputs = scaled(INPUTS);
     let counts = fuzz(1, inputs);
-    assert!(counts["accepted"] > inputs / 4, "too little reaches the host: {counts:?}");
-    assert!(counts["refused"] > inputs / 4, "too little is refused: {counts:?}");
+    assert!(counts["accepted"] > inputs / 4, "too few inputs were accepted: {counts:?}");
+    assert!(counts["refused"] > inputs / 4, "too few inputs were refused: {counts:?}");
     drop(counts);
     assert_eq!(memory::live(), live, "some memory was never freed");
 }

@@ -1,12 +1,11 @@
-//! Random bytes, and sound messages that are damaged in the ways that reach furthest into a
-//! decoder.
+//! Mutates valid messages. Small mutations get further into the decoder than random bytes do.
 
 use plasmid_tests::fuzz::choices::Choices;
 
-/// Values at which the fields for lengths and numbers change their meaning.
+/// Boundary values for length fields and varints.
 const EDGES: [u8; 10] = [0, 1, 2, 0x0f, 0x7e, 0x7f, 0x80, 0x81, 0xfe, 0xff];
 
-/// One input, made from a message of the corpus or from nothing.
+/// Returns a mutated message from `corpus`, or occasionally random bytes.
 pub(crate) fn input(pick: &mut Choices, corpus: &[Vec<u8>]) -> Vec<u8> {
     if pick.u8(..) < 16 {
         let len = pick.usize(..200);
@@ -49,7 +48,7 @@ fn mutate(pick: &mut Choices, bytes: &mut Vec<u8>, corpus: &[Vec<u8>]) {
             bytes.drain(at..end);
         }
         _ => {
-            // Repeat a part. It can be a section, a participant or an entry.
+            // Duplicate a range, which may happen to be a whole section, participant or entry.
             let part = bytes[at..end].to_vec();
             bytes.splice(end..end, part);
         }

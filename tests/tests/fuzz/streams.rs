@@ -1,6 +1,7 @@
-//! Whole rounds on a stream with a peer that follows the order of the messages, but says anything.
-//! The host sends one message for each that it receives, and asks for the participants in order,
-//! never for earlier ones again.
+//! Stream rounds with a peer that sends messages in the right order, but with arbitrary contents.
+//!
+//! The host must answer each message at most once, and the ranges of short ids that it requests
+//! must never move backwards.
 
 use plasmid_core::wire::{Kind, Message};
 use plasmid_core::{Host, Rounds};
@@ -9,21 +10,21 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::stream::End;
 use plasmid_tests::fuzz::{OWN, grammar, host};
 
-use crate::size;
+use crate::scaled;
 
 const ROUNDS: u64 = 10_000;
 
-/// The most messages of a peer in one round. A peer can go on for ever, because each of its
-/// messages can ask for something.
+/// The number of peer messages after which the test abandons a round. A peer could prolong a round
+/// forever by requesting more in each message.
 const MAX_MESSAGES: usize = 40;
 
-/// Send bytes to the host. Returns what it sends back.
+/// Delivers `bytes` to the host, and returns its output.
 fn send(end: &mut End, host: &mut Host, bytes: &[u8]) -> Vec<u8> {
     end.receive(host, bytes).expect("a message in turn");
     end.transmit(host)
 }
 
-/// One round. Returns the number of the peer's messages.
+/// Runs one round, and returns the number of messages that the peer sent.
 fn round(pick: &mut Choices, host: &mut Host) -> usize {
     let mut end = End::new(pick, host, Rounds::One);
     let mut kind = if matches!(end, End::Initiator(_)) { 2 } else { 1 };
@@ -32,10 +33,11 @@ fn round(pick: &mut Choices, host: &mut Host) -> usize {
     assert_eq!(frames(&start).len(), if kind == 2 { 2 } else { 0 });
     let mut asked = None;
     for count in 1..=MAX_MESSAGES {
-        // The host ignores a message with its own id, and a Syn like this would end the stream.
+        // Skip messages with the host's own id: the host ignores them, or fails the stream on a
+        // Syn.
         let message = loop {
             let message = grammar::message_of_kind(pick, kind);
-            if Message::decode(&message).expect("a sound message").sender.id != OWN {
+            if Message::decode(&message).expect("a valid message").sender.id != OWN {
                 break message;
             }
         };
@@ -45,7 +47,7 @@ fn round(pick: &mut Choices, host: &mut Host) -> usize {
         let answers = if kind == 1 { &answers[1..] } else { &answers[..] };
         assert!(answers.len() <= 1, "{} answers", answers.len());
         if let Some(answer) = answers.first() {
-            let answer = Message::decode(answer).expect("hosts send sound messages");
+            let answer = Message::decode(answer).expect("hosts send valid messages");
             assert_eq!(answer.kind, if kind == 1 { Kind::SynAck } else { Kind::Ack });
             if let Some(digest) = answer.digest.filter(|_| answer.kind == Kind::Ack) {
                 let first = digest.range().map_or(0, |range| range.0);
@@ -62,10 +64,10 @@ fn round(pick: &mut Choices, host: &mut Host) -> usize {
 }
 
 #[test]
-fn a_peer_that_says_anything_in_turn_does_no_harm() {
+fn arbitrary_messages_in_the_right_order_do_no_harm() {
     let mut pick = Choices::random(4);
     let (mut host, mut long) = (host::target(&mut pick), 0);
-    for number in 0..size(ROUNDS) {
+    for number in 0..scaled(ROUNDS) {
         if number % 50 == 0 {
             host = host::target(&mut pick);
         }
@@ -73,5 +75,5 @@ fn a_peer_that_says_anything_in_turn_does_no_harm() {
         long += u64::from(round(&mut pick, &mut host) > 2);
         assert_eq!(host::own_map(&host), own, "the own map has changed");
     }
-    assert!(long > size(ROUNDS) / 20, "only {long} rounds had more than two messages");
+    assert!(long > scaled(ROUNDS) / 20, "only {long} rounds had more than two messages");
 }
