@@ -4,12 +4,12 @@
 # the C library and the Python package. Without node, the rows of npm's plasmid say `skipped`.
 
 .PHONY: bench bench-check bench-peers bench-ours
-# ONLY="w1 w8" runs only these workloads. `costs` compares plasmid with copies of the same bytes.
+# ONLY="w1 w8" runs only these workloads. ONLY=costs compares single operations with memcpy.
 bench: bench-ours bench-peers
 	$(CARGO) run -q --release -p plasmid-benches -- $(ONLY)
 
 # Fails if a workload takes over 5 % more instructions than in benches/instructions.json.
-# UPDATE=1 accepts the present numbers.
+# UPDATE=1 saves the current counts as the baseline.
 bench-check:
 	$(CARGO) run -q --release -p plasmid-benches -- check $(if $(UPDATE),update)
 

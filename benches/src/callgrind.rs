@@ -1,13 +1,13 @@
-//! Counts instructions with callgrind. The numbers are the same in every run, so they show
-//! differences of a few percent, which times would hide.
+//! Counts instructions with callgrind. The counts are reproducible, so they reveal changes of a few
+//! percent that timing noise would hide.
 
 use std::env;
 use std::error::Error;
 use std::io::Write as _;
 use std::process::{Command, Stdio};
 
-/// The number of instructions in all timed parts of a request to `bench ours`. `None`: valgrind is
-/// missing.
+/// Runs `request` in `bench ours`, and returns the number of instructions in its timed sections.
+/// Returns `None` if valgrind is not installed.
 pub(crate) fn count(request: &str) -> Result<Option<u64>, Box<dyn Error>> {
     let program = env::current_exe()?;
     let child = Command::new("valgrind")
@@ -31,6 +31,6 @@ pub(crate) fn count(request: &str) -> Result<Option<u64>, Box<dyn Error>> {
         messages.lines().find_map(|line| line.split_once("Collected :")?.1.trim().parse().ok());
     match count {
         Some(count) if output.status.success() && count > 0 => Ok(Some(count)),
-        _ => Err(format!("callgrind counted nothing of {request:?}:\n{messages}").into()),
+        _ => Err(format!("callgrind counted no instructions for {request:?}:\n{messages}").into()),
     }
 }

@@ -11,10 +11,10 @@ use crate::callgrind;
 const REQUESTS: [&str; 7] =
     ["w1 on", "w1 off", "w2 plain", "w7 encode", "w7 decode", "w7 apply", "w11 set"];
 
-/// Another compiler can change the counts by a few percent. Any larger growth comes from the code.
-const MOST_GROWTH: f64 = 1.05;
+/// The maximum ratio of a count to its baseline. It allows for differences between compilers.
+const MAX_GROWTH: f64 = 1.05;
 
-/// Compare the counts with those in the file. With `update`, write them into the file first.
+/// Compares the counts with the baseline. With `update`, first saves them as the new baseline.
 pub(crate) fn run(update: bool) -> Result<(), Box<dyn Error>> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("instructions.json");
     let mut counts = BTreeMap::new();
@@ -25,13 +25,13 @@ pub(crate) fn run(update: bool) -> Result<(), Box<dyn Error>> {
     if update {
         fs::write(&file, serde_json::to_string_pretty(&counts)? + "\n")?;
     }
-    let known: BTreeMap<String, u64> = serde_json::from_str(&fs::read_to_string(&file)?)?;
+    let baseline: BTreeMap<String, u64> = serde_json::from_str(&fs::read_to_string(&file)?)?;
     let mut grown = Vec::new();
     for (request, count) in counts {
-        let before = *known.get(request).ok_or(format!("{request:?} is not in the file"))?;
+        let before = *baseline.get(request).ok_or(format!("{request:?} is not in the file"))?;
         let ratio = count as f64 / before as f64;
         println!("{request:10} {count:>12} instructions, {:+.2} %", (ratio - 1.0) * 100.0);
-        if ratio > MOST_GROWTH {
+        if ratio > MAX_GROWTH {
             grown.push(request);
         }
     }

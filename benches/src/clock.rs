@@ -1,10 +1,10 @@
-//! The clock of all measurements, and the median.
+//! Timing and median helpers for all benchmarks.
 
 use std::time::Instant;
 
-/// Do `work`. Returns its result, and how many nanoseconds it took.
+/// Runs `work`, and returns its result and the elapsed nanoseconds.
 ///
-/// This function is never inlined, so that callgrind can count exactly its instructions
+/// This function is never inlined, so that callgrind can restrict its count to it
 /// (`--toggle-collect`).
 #[inline(never)]
 pub(crate) fn clocked<T>(work: impl FnOnce() -> T) -> (T, f64) {

@@ -1,7 +1,7 @@
-//! `bench cluster`: the process that measures a cluster of other processes, its members.
+//! `bench cluster`: starts a cluster of child processes (the members) and measures it.
 //!
-//! Every member prints a line for each event, such as `EventMemberJoin: m007`. These are the lines
-//! of Serf's log, so all systems are measured in the same way.
+//! Every member prints a line for each event, such as `EventMemberJoin: m007`. This is Serf's log
+//! format, so all systems can be measured in the same way.
 
 use std::error::Error;
 use std::thread::sleep;
@@ -25,18 +25,18 @@ use system::System;
 pub(crate) use node::run as node;
 pub(crate) use redis::run as subscriber;
 
-/// A cluster is quiet for so long before each write.
+/// The pause that lets the cluster settle before each write.
 const PAUSE: Duration = Duration::from_millis(100);
-/// The measured time in which nothing changes.
+/// The duration of the `idle` measurement.
 const IDLE: Duration = Duration::from_secs(5);
-/// The writes of one run in which the members take turns.
+/// The number of writes in one `turns` measurement.
 const TURNS: usize = 20;
-/// The seconds in which all members write.
-const BUSY: usize = 3;
-/// The writes of a new member.
+/// The duration of the `busy` measurement.
+const BUSY_SECONDS: usize = 3;
+/// The number of writes by the new member in one `changes` measurement.
 const WRITES: usize = 5;
 
-/// Answer requests until the input ends.
+/// Answers requests until stdin closes.
 pub(crate) fn serve(system: &str) -> Result<(), Box<dyn Error>> {
     let mut cluster = Cluster::new(System::named(system)?)?;
     requests::answer(|words| match *words {
@@ -54,7 +54,7 @@ struct Cluster {
     members: Members,
     /// The member that writes next.
     turn: usize,
-    /// The member that is killed next. The first one stays, because Serf's new agents join it.
+    /// The member to kill next. Member 0 is never killed, because new Serf agents join through it.
     oldest: usize,
 }
 
@@ -66,13 +66,13 @@ impl Cluster {
         Ok(Cluster { system, members: Members::new(system), turn: 0, oldest: 1 })
     }
 
-    /// Start the members, and wait until all know each other.
+    /// Starts `count` members, and waits until they have all discovered each other.
     fn start(&mut self, count: usize) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
         for _ in 0..count {
             self.members.add()?;
         }
-        // The clients of Redis do not know each other.
+        // Redis has no membership, so each client reports only its own join.
         let witnesses = if let System::Redis = self.system { 1 } else { count };
         for number in 0..count {
             self.members.wait("Join", number, witnesses)?;
@@ -80,7 +80,7 @@ impl Cluster {
         Ok(json!({ "ns": start.elapsed().as_secs_f64() * 1e9 }))
     }
 
-    /// The members write in turn. Measures the time from a write until another process has it.
+    /// Measures the median time for a write to reach another process, with one write at a time.
     fn turns(&mut self) -> Result<Value, Box<dyn Error>> {
         let mut ages = Vec::new();
         for _ in 0..TURNS {
@@ -91,10 +91,11 @@ impl Cluster {
         Ok(json!({ "ns": median(ages) }))
     }
 
-    /// Every member writes once a second. Measures the same time as `turns`.
+    /// Measures the median time for a write to reach another process, while every member writes
+    /// once a second.
     fn busy(&mut self) -> Result<Value, Box<dyn Error>> {
         let (mut ages, count) = (Vec::new(), self.members.count());
-        for _ in 0..BUSY {
+        for _ in 0..BUSY_SECONDS {
             for writer in 0..count {
                 self.members.write(writer)?;
                 sleep(Duration::from_secs(1) / count as u32);
@@ -106,8 +107,8 @@ impl Cluster {
         Ok(json!({ "ns": median(ages) }))
     }
 
-    /// Nothing changes. Measures the processors that all members need together, and the bytes that
-    /// each one sends in a second.
+    /// Measures an idle cluster: its total CPU usage in cores, and the bytes sent per member per
+    /// second.
     fn idle(&self) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
         let (cpu, bytes) = (self.members.cpu()?, usage::bytes()?);
@@ -118,27 +119,28 @@ impl Cluster {
         Ok(json!({ "processors": cpu.as_secs_f64() / seconds, "bytes": bytes }))
     }
 
-    /// A new member joins and writes, and an old one is killed. Measures how long it takes until
-    /// the others know.
+    /// Measures how long the cluster takes to notice a new member, that member's writes, and a
+    /// killed member.
     fn changes(&mut self) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
         let new = self.members.add()?;
         let joined = self.members.wait("Join", new, self.members.count())?;
-        let joined = until_known(&joined, new, start);
+        let joined = report_delays(&joined, new, start);
 
         let mut written = Vec::new();
         for _ in 0..WRITES {
             let reports = self.write(new)?;
-            // Serf cannot say when it begins to write. But it tells the writer at once.
+            // Serf does not log when a write starts. Use the earliest report instead, which is
+            // normally the writer's own.
             let start = reports.iter().map(|report| report.at).min().unwrap_or(start);
-            written.push(until_known(&reports, new, start));
+            written.push(report_delays(&reports, new, start));
         }
 
         let (old, start) = (self.oldest, Instant::now());
         self.oldest += 1;
         self.members.kill(old)?;
         let failed = self.members.wait("Failed", old, self.members.count())?;
-        let failed = until_known(&failed, old, start);
+        let failed = report_delays(&failed, old, start);
         Ok(json!({
             "join, median": joined.0,
             "join, last": joined.1,
@@ -149,7 +151,7 @@ impl Cluster {
         }))
     }
 
-    /// Let a member write, and wait until all members have reported that.
+    /// Triggers a write by `writer`, and waits until all members have reported it.
     fn write(&mut self, writer: usize) -> Result<Vec<Report>, Box<dyn Error>> {
         sleep(PAUSE);
         self.members.write(writer)?;
@@ -157,14 +159,15 @@ impl Cluster {
     }
 }
 
-/// The nanoseconds after which each of the other members had the value.
+/// Returns the latency of a write at each member except the writer, in nanoseconds.
 fn ages_of(reports: &[Report], writer: usize) -> impl Iterator<Item = f64> {
     let others = reports.iter().filter(move |report| report.member != writer);
     others.filter_map(|report| report.age)
 }
 
-/// The nanoseconds until one half of the other members knew of an event, and until all did.
-fn until_known(reports: &[Report], about: usize, start: Instant) -> (f64, f64) {
+/// Returns the median and the maximum nanoseconds from `start` to a report, ignoring the member
+/// `about` itself.
+fn report_delays(reports: &[Report], about: usize, start: Instant) -> (f64, f64) {
     let others = reports.iter().filter(|report| report.member != about);
     let times = others.map(|report| report.at.saturating_duration_since(start).as_secs_f64() * 1e9);
     let times: Vec<f64> = times.collect();

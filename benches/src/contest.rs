@@ -1,7 +1,8 @@
-//! `bench`: measures plasmid and other libraries in turn, and compares the figures with targets.
+//! `bench`: runs each workload on plasmid and on other libraries, and checks the results against
+//! performance targets.
 
-mod beside;
 mod bindings;
+mod contention;
 mod contestant;
 mod fleets;
 mod node;
@@ -19,28 +20,28 @@ use std::path::Path;
 pub(crate) use plots::Plots;
 pub(crate) use table::Rows;
 
-/// Runs a workload, and adds its figures to the table and to the plots.
+/// A function that runs a workload, and adds its results to the table and the plots.
 type Workload = fn(&mut Rows, &mut Plots) -> Result<(), Box<dyn Error>>;
 
-/// The workloads and their names in `ONLY`. W4 is a part of w3.
+/// The workloads, by the name used in `make bench ONLY=...`. `w3` also runs W4.
 const WORKLOADS: [(&str, Workload); 13] = [
     ("w1", state::writing),
     ("w2", rounds::cold_sync),
-    ("w3", rounds::meetings),
+    ("w3", rounds::steady_state),
     ("w5", fleets::fleets),
     ("w6", state::memory),
     ("w7", state::coding),
     ("w8", state::newest),
     ("w9", bindings::bindings),
-    ("w10", beside::calls),
+    ("w10", contention::calls),
     ("w11", shared::shared),
     ("w12", sealing::sealing),
     ("stores", stores::stores),
     ("node", node::clusters),
 ];
 
-/// Run the workloads with these names, or all if there is none. The plots go into `folder`.
-pub(crate) fn run(only: &[&str], folder: &Path) -> Result<Rows, Box<dyn Error>> {
+/// Runs the workloads named in `only`, or all if it is empty. Writes the plots to `directory`.
+pub(crate) fn run(only: &[&str], directory: &Path) -> Result<Rows, Box<dyn Error>> {
     if let Some(unknown) = only.iter().find(|only| WORKLOADS.iter().all(|(name, _)| name != *only))
     {
         return Err(format!("unknown workload: {unknown:?}").into());
@@ -52,6 +53,6 @@ pub(crate) fn run(only: &[&str], folder: &Path) -> Result<Rows, Box<dyn Error>> 
             workload(&mut rows, &mut plots)?;
         }
     }
-    plots.draw(folder)?;
+    plots.draw(directory)?;
     Ok(rows)
 }

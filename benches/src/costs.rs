@@ -1,18 +1,18 @@
-//! `bench costs`: the cost of single operations, compared with the least that they could cost. For
-//! a call, that is a copy of the same bytes. For a transfer, it is the fewest messages that could
-//! hold the updates.
+//! `bench costs`: compares single operations with a lower bound. For a call, the bound is a
+//! `memcpy` of the same bytes. For a transfer, it is the minimum number of messages that could hold
+//! the updates.
 //!
-//! Keys have 16 bytes and values 64, if nothing else is said. The ratios are similar on all
-//! machines. The times are those of this machine in this run.
+//! Keys have 16 bytes and values 64, unless stated otherwise. The ratios are similar across
+//! machines, but the absolute times are not.
 
 use plasmid_core::Error;
 
 mod catching_up;
 mod changes;
 mod compaction;
+mod fragments;
 mod hosts;
 mod measure;
-mod pieces;
 mod report;
 mod writing;
 
@@ -27,7 +27,7 @@ pub(crate) fn run() -> Result<String, Error> {
 
     let mut transfers = Transfers::new();
     catching_up::report(&mut transfers)?;
-    pieces::report(&mut transfers)?;
+    fragments::report(&mut transfers)?;
 
     Ok(format!("{costs}\n{transfers}"))
 }

@@ -1,10 +1,8 @@
-//! The input of all measured processes: ids, keys and values with the same lengths and the same
-//! entropy. Ids and keys have 16 bytes.
+//! Test data with the same lengths and entropy for every library. Ids and keys have 16 bytes.
 
 pub(crate) const VALUE: usize = 64;
 
-/// The characters of base64. A value of 64 bytes contains 48 random ones, so a compressor can make
-/// it a quarter shorter.
+/// The base64 alphabet. A 64-byte value has 48 bytes of entropy, so it can compress by a quarter.
 const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
 pub(crate) fn id(number: usize) -> Vec<u8> {
@@ -15,7 +13,7 @@ pub(crate) fn key(number: usize) -> Vec<u8> {
     format!("key-{number:012}").into_bytes()
 }
 
-/// The values of one participant. They are the same in every run.
+/// A deterministic generator of values, seeded with a participant's number.
 pub(crate) struct Values(fastrand::Rng);
 
 impl Values {

@@ -26,7 +26,7 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match words[..] {
-        // The contest starts this program again as its other processes.
+        // The first four subcommands are for the benchmark's own child processes.
         ["ours"] => ours::serve(),
         ["cluster", system] => cluster::serve(system),
         ["node", id] => cluster::node(id),
@@ -44,7 +44,7 @@ fn main() -> ExitCode {
     }
 }
 
-/// Run the workloads in `only`, or all if it is empty, and print the results.
+/// Runs the workloads in `only`, or all if it is empty, and prints the results.
 fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     let workloads: Vec<&str> = only.iter().copied().filter(|only| *only != "costs").collect();
     let (mut all, before) = (String::new(), load());
@@ -52,10 +52,10 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     let mut report = |part: String| {
         println!("{part}\n");
         all += &format!("{part}\n\n");
-        fs::write(folder()?.join("results.md"), &all).map_err(Box::<dyn Error>::from)
+        fs::write(results_dir()?.join("results.md"), &all).map_err(Box::<dyn Error>::from)
     };
     if only.is_empty() || !workloads.is_empty() {
-        report(contest::run(&workloads, &folder()?)?.to_string())?;
+        report(contest::run(&workloads, &results_dir()?)?.to_string())?;
     }
     if only.is_empty() || only.contains(&"costs") {
         report(costs::run()?)?;
@@ -64,18 +64,18 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// How many threads wanted a processor in the last minute, and how many processors there are. This
-/// program needs one of them. If the others are busy too, the times mean little.
+/// Describes the one-minute load average and the CPU count. The benchmark itself uses one CPU. If
+/// the rest are busy too, the timings are unreliable.
 fn load() -> String {
     let load = fs::read_to_string("/proc/loadavg").unwrap_or_default();
     let processors = available_parallelism().map_or(1, NonZero::get);
     format!("{} on {processors} processors", load.split(' ').next().unwrap_or_default())
 }
 
-/// The folder for results. It is in the target folder of Cargo.
-fn folder() -> Result<PathBuf, Box<dyn Error>> {
+/// Creates and returns the results directory, `target/bench`.
+fn results_dir() -> Result<PathBuf, Box<dyn Error>> {
     let program = env::current_exe()?;
-    let folder = program.ancestors().nth(2).unwrap_or(Path::new("target")).join("bench");
-    fs::create_dir_all(&folder)?;
-    Ok(folder)
+    let directory = program.ancestors().nth(2).unwrap_or(Path::new("target")).join("bench");
+    fs::create_dir_all(&directory)?;
+    Ok(directory)
 }

@@ -1,12 +1,12 @@
-//! The loop of the processes that measure: they read one request per line, such as `w1 on`, and
-//! answer each with a line of JSON.
+//! The request loop of a benchmark's child process. It reads one request per line, such as `w1 on`,
+//! and answers each with a line of JSON.
 
 use std::error::Error;
 use std::io::{BufRead as _, Write as _, stdin, stdout};
 
 use serde_json::Value;
 
-/// Answer requests until the input ends.
+/// Answers requests until stdin closes.
 pub(crate) fn answer(
     mut measure: impl FnMut(&[&str]) -> Result<Value, Box<dyn Error>>,
 ) -> Result<(), Box<dyn Error>> {

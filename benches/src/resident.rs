@@ -1,9 +1,9 @@
-//! The memory of this process.
+//! The resident memory of this process.
 
 use std::fs;
 
-/// The bytes that the process has in memory now, with its program code (`VmRSS`) or without it
-/// (`RssAnon`), or the most that it ever had, with its code (`VmHWM`).
+/// Returns the field `name` of `/proc/self/status`, in bytes. `VmRSS` is the resident memory,
+/// `RssAnon` excludes program code, and `VmHWM` is the peak of `VmRSS`.
 pub(crate) fn resident(name: &str) -> f64 {
     let status = fs::read_to_string("/proc/self/status").expect("a Linux machine");
     let line = status.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'));

@@ -2,10 +2,10 @@
 
 use plasmid_core::{Error, Host, Mode, Rounds};
 
-/// The bytes that a program reads from a connection at once.
+/// The size of a simulated socket read.
 const CHUNK: usize = 64 << 10;
 
-/// One round in datagrams, which `a` begins. Returns all messages.
+/// Runs one datagram round with `a` as the initiator, and returns its messages.
 pub(crate) fn round(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec<u8>>, Error> {
     let mut messages = Vec::with_capacity(3);
     let mut next = Some(a.initiate(budget)?);
@@ -18,7 +18,7 @@ pub(crate) fn round(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec
     Ok(messages)
 }
 
-/// One round on a stream, which `a` begins. Returns the bytes of both directions.
+/// Runs one stream round with `a` as the initiator. Returns the bytes sent in both directions.
 pub(crate) fn stream_round(a: &mut Host, b: &mut Host, mode: Mode) -> Result<usize, Error> {
     let mut stream = a.create_stream(Rounds::One, mode);
     let mut exchange = b.exchange(Rounds::One);
@@ -31,4 +31,9 @@ pub(crate) fn stream_round(a: &mut Host, b: &mut Host, mode: Mode) -> Result<usi
         bytes += sent.len() + returned.len();
     }
     Ok(bytes)
+}
+
+/// Returns the version of the host's copy of `participant`, or 0 if it has no copy.
+pub(crate) fn version(host: &Host, participant: &[u8]) -> u64 {
+    host.participant(participant).map_or(0, |participant| participant.max_version())
 }

@@ -1,5 +1,5 @@
-//! Measures stores of small entries: what a write costs, how much of a disk they need, and what
-//! they do with a damaged file. The workspace of the other libraries uses this code too.
+//! Storage benchmarks: write latency, disk usage, and the handling of corrupted files.
+//! `benches/peers/rust` includes this file too.
 
 use std::error::Error;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use crate::input::{Values, key};
 
-// The paths are complete, because the other workspace includes this file by its path.
+// Explicit paths are needed because `benches/peers/rust` includes this file with `#[path]`.
 #[path = "stores/damage.rs"]
 mod damage;
 #[path = "stores/group.rs"]
@@ -27,10 +27,10 @@ pub(crate) type Outcome<T> = Result<T, Box<dyn Error + Send + Sync>>;
 /// A version, and a key of 16 bytes followed by a value.
 pub(crate) type Entry = (u64, Vec<u8>);
 
-/// The bytes of a key.
+/// The size of a key, in bytes.
 pub(crate) const KEY: usize = 16;
 
-/// The bytes of an entry with its key.
+/// The size of a key plus its value, in bytes.
 const ENTRY: usize = 100;
 
 /// How a store is opened.
@@ -38,22 +38,22 @@ const ENTRY: usize = 100;
 pub(crate) enum Options {
     /// An entry is durable when `put` returns.
     Durable,
-    /// The same. If the store can check its whole file, it does so now.
+    /// Like `Durable`, and the store runs its integrity check on opening, if it has one.
     Checked,
     /// Entries are durable after the next `sync`.
     Relaxed,
 }
 
-/// A store of entries, sorted by version, in a folder of its own.
+/// A store under test. It keeps entries sorted by version, in its own directory.
 pub(crate) trait Store: Send + Sized {
     const NAME: &'static str;
-    /// The form in which threads share the store.
+    /// The thread-safe form of the store.
     type Shared: Writers;
 
-    /// Open the store in that folder, or make a new one.
+    /// Opens or creates the store in `folder`.
     fn open(folder: &Path, options: Options) -> Outcome<Self>;
-    /// Add entries and drop others, in one step. A store that knows the keys drops replaced entries
-    /// by itself.
+    /// Adds `entries` and removes the versions in `dropped`, in one commit. A store that removes
+    /// replaced entries automatically ignores `dropped`.
     fn put(&mut self, entries: &[Entry], dropped: &[u64]) -> Outcome<()>;
     fn sync(&mut self) -> Outcome<()>;
     fn read(&mut self) -> Outcome<Vec<Entry>>;
@@ -61,13 +61,13 @@ pub(crate) trait Store: Send + Sized {
     fn share(self) -> Self::Shared;
 }
 
-/// A store that threads share.
+/// A store that accepts concurrent writes.
 pub(crate) trait Writers: Sync {
-    /// Returns when the entry is durable.
+    /// Adds an entry, and blocks until it is durable.
     fn put(&self, entry: Entry) -> Outcome<()>;
 }
 
-/// Answer one request.
+/// Runs the benchmark that the request `words` selects.
 pub(crate) fn measure<S: Store>(words: &[&str]) -> Result<Value, Box<dyn Error>> {
     let options = |word: &str| match word {
         "checked" => Options::Checked,
@@ -86,25 +86,25 @@ pub(crate) fn measure<S: Store>(words: &[&str]) -> Result<Value, Box<dyn Error>>
     figures.map_err(|error| -> Box<dyn Error> { error })
 }
 
-/// An entry. It is the same in every run.
+/// Generates a deterministic entry of `len` bytes for the key `number`.
 fn entry(version: u64, number: usize, len: usize) -> Entry {
     let value = Values::of(version as usize).next(len - KEY);
     (version, [key(number), value].concat())
 }
 
-/// The first entries. They have different keys.
+/// Generates entries with versions `1..=count` and distinct keys.
 fn entries(count: usize, len: usize) -> impl Iterator<Item = Entry> {
     (1..=count).map(move |number| entry(number as u64, number, len))
 }
 
-/// A folder for the store, in the target folder of Cargo. That is on a real disk.
+/// Returns a directory for the store under Cargo's `target`, so that it is on a real disk.
 pub(crate) fn folder<S: Store>(name: &str) -> Outcome<PathBuf> {
     let program = env::current_exe()?;
     let target = program.ancestors().nth(2).unwrap_or(Path::new("target"));
     Ok(target.join("bench/stores").join(S::NAME).join(name))
 }
 
-/// Make the folder, or remove everything in it.
+/// Recreates `folder` as an empty directory, and returns it.
 pub(crate) fn emptied(folder: PathBuf) -> Outcome<PathBuf> {
     match fs::remove_dir_all(&folder) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
@@ -113,7 +113,7 @@ pub(crate) fn emptied(folder: PathBuf) -> Outcome<PathBuf> {
     Ok(folder)
 }
 
-/// The files in the folder and their lengths, sorted by name.
+/// Lists the files in `folder` with their sizes, sorted by name.
 fn files(folder: &Path) -> Outcome<Vec<(PathBuf, u64)>> {
     let mut files = Vec::new();
     for file in fs::read_dir(folder)? {
@@ -124,8 +124,8 @@ fn files(folder: &Path) -> Outcome<Vec<(PathBuf, u64)>> {
     Ok(files)
 }
 
-/// Copy the files of an open store, as a killed process leaves them. The shared memory of SQLite is
-/// left out, because the next process makes it again.
+/// Copies a store's files. If the store is open, this simulates a killed process. Skips SQLite's
+/// `-shm` file, which the next process rebuilds.
 fn copy_files(from: &Path, to: PathBuf) -> Outcome<PathBuf> {
     let to = emptied(to)?;
     for (file, _) in files(from)? {

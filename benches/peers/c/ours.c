@@ -13,7 +13,7 @@
 
 enum { WORD = 16, VALUE = 64, SETS = 100000, KEYS = 10000 };
 
-/* The default of the largest message. It is larger than every message here. */
+/* The default message limit, which no benchmark message reaches. */
 enum { BUDGET = 16 << 20 };
 static char message[BUDGET];
 
@@ -41,7 +41,7 @@ static void put_key(char *key, unsigned number) {
   memcpy(key, text, WORD);
 }
 
-/* Text with 48 random bytes. A simple generator is good enough. */
+/* Write 64 random base64 characters. A linear congruential generator is good enough. */
 static void put_value(char *value) {
   static const char alphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
   static unsigned long long state = 1;
@@ -67,7 +67,7 @@ static plasmid_host *new_host(unsigned number, int history) {
   return host;
 }
 
-/* One round, which a begins. Returns the bytes of all messages. */
+/* Run one round with `a` as the initiator. Returns the total size of its messages. */
 static size_t run_round(plasmid_host *a, plasmid_host *b, size_t budget) {
   size_t len = 0, all = 0;
   must(plasmid_host_initiate(a, message, budget, &len));
@@ -98,17 +98,17 @@ static void sets(int history) {
 }
 
 static void cold_sync(void) {
-  enum { PARTICIPANTS = 1000, EACH = 100, ENTRIES = PARTICIPANTS * EACH };
+  enum { PARTICIPANTS = 1000, KEYS_EACH = 100, ENTRIES = PARTICIPANTS * KEYS_EACH };
   plasmid_host *source = new_host(PARTICIPANTS, 1), *reader = new_host(PARTICIPANTS + 1, 1);
-  /* The Syn of a host that knows nobody. The answer to it contains everything. */
+  /* The answer to an empty host's Syn contains the full state. */
   plasmid_host *empty = new_host(999999998, 1);
   char syn[1200], key[WORD], value[VALUE];
   size_t syn_len = 0, len = 0;
   must(plasmid_host_initiate(empty, syn, sizeof syn, &syn_len));
   for (unsigned number = 0; number < PARTICIPANTS; ++number) {
     plasmid_host *owner = new_host(number, 1);
-    for (unsigned at = 0; at < EACH; ++at) {
-      put_key(key, number * EACH + at);
+    for (unsigned at = 0; at < KEYS_EACH; ++at) {
+      put_key(key, number * KEYS_EACH + at);
       put_value(value);
       must(plasmid_host_set(owner, key, WORD, value, VALUE, NULL));
     }
@@ -121,7 +121,7 @@ static void cold_sync(void) {
   double ns = now_ns() - start;
   size_t last = 0;
   must(plasmid_host_key_count(reader, "member-000000999", WORD, &last));
-  if (last != EACH) abort();
+  if (last != KEYS_EACH) abort();
   printf("{\"ns\": %f, \"bytes\": %f}\n", ns / ENTRIES, (double)bytes / ENTRIES);
   plasmid_host_free(empty);
   plasmid_host_free(reader);
@@ -129,15 +129,15 @@ static void cold_sync(void) {
 }
 
 static void datagrams(void) {
-  enum { ROUNDS = 10000, NEWS = 5, FEW = 100 };
-  char keys[FEW][WORD], value[VALUE];
-  for (unsigned at = 0; at < FEW; ++at) put_key(keys[at], at);
+  enum { ROUNDS = 10000, SETS_PER_ROUND = 5, KEY_COUNT = 100 };
+  char keys[KEY_COUNT][WORD], value[VALUE];
+  for (unsigned at = 0; at < KEY_COUNT; ++at) put_key(keys[at], at);
   put_value(value);
   plasmid_host *a = new_host(0, 1), *b = new_host(1, 1);
   double start = now_ns();
   for (unsigned at = 0; at < ROUNDS; ++at) {
-    for (unsigned number = 0; number < NEWS; ++number) {
-      const char *key = keys[(at * NEWS + number) % FEW];
+    for (unsigned number = 0; number < SETS_PER_ROUND; ++number) {
+      const char *key = keys[(at * SETS_PER_ROUND + number) % KEY_COUNT];
       must(plasmid_host_set(a, key, WORD, value, VALUE, NULL));
       must(plasmid_host_set(b, key, WORD, value, VALUE, NULL));
     }

@@ -1,6 +1,6 @@
 /*
- * A host as the functions of an addon, written by hand in C. It shows how long a call from
- * JavaScript takes at least.
+ * A minimal handwritten Node-API addon over the C library. It gives a lower bound for the time of a
+ * call from JavaScript.
  */
 
 #include <node_api.h>

@@ -1,5 +1,5 @@
-// Short calls of the npm package, or of an addon in C that does the same. The process reads one
-// request per line, such as `call get`, and answers each with a line of JSON.
+// Times short calls to the npm package, or to the C addon given as an argument. Reads one request
+// per line, such as `call get`, and answers each with a line of JSON.
 'use strict'
 
 const readline = require('node:readline')
@@ -31,7 +31,7 @@ const works = {
   receive: () => calls.receive(message),
 }
 
-/** The time of a call in the fastest of many short runs. Other work disturbs the rest. */
+/** Return the nanoseconds per call in the fastest of many short runs, to filter out noise. */
 function fastest(work) {
   const CALLS = 1000
   let best = Infinity

@@ -1,5 +1,5 @@
-// npm plasmid 0.0.0. The process reads one request per line, such as `w1 on`, and answers each
-// with a line of JSON. NODE_PATH names the folder of its modules.
+// Benchmarks the original npm package, plasmid 0.0.0, which is loaded from NODE_PATH. Reads one
+// request per line, such as `w1 on`, and answers each with a line of JSON.
 'use strict'
 
 const crypto = require('crypto')
@@ -10,7 +10,7 @@ const plasmid = require('plasmid')
 const padded = (prefix, number, digits) => prefix + String(number).padStart(digits, '0')
 const id = (number) => padded('member-', number, 9)
 const key = (number) => padded('key-', number, 12)
-// 64 characters with 48 random bytes.
+// 48 random bytes as 64 base64 characters.
 const value = () => crypto.randomBytes(48).toString('base64')
 
 async function clocked(work) {
@@ -31,7 +31,7 @@ async function sets(history) {
   return { ns: ns / SETS }
 }
 
-// One end of a connection. It turns objects into lines of JSON, and counts their bytes.
+// Serializes objects as lines of JSON, and adds their size to `wire.bytes`.
 const lines = (wire) =>
   new Transform({
     writableObjectMode: true,
@@ -42,7 +42,7 @@ const lines = (wire) =>
     }
   })
 
-// The other end. It turns lines into objects again.
+// Parses lines of JSON into objects.
 function objects() {
   let rest = ''
   return new Transform({
@@ -56,7 +56,7 @@ function objects() {
   })
 }
 
-// `reader` receives what `source` holds of the participants that `reader` knows.
+// Pulls updates from `source`, but only for participants that `reader` already knows.
 function pull(reader, source, wire) {
   return new Promise((resolve) => {
     const stream = reader.createStream()
@@ -79,7 +79,7 @@ async function coldSync() {
   const reader = new plasmid.Host(id(PARTICIPANTS + 1))
   const wire = { bytes: 0 }
   const ns = await clocked(async () => {
-    // A host receives only updates of participants that it knows. The first call makes them known.
+    // Version 0.0.0 pulls only known participants. The reverse pull introduces them to `reader`.
     await pull(source, reader, wire)
     await pull(reader, source, wire)
   })

@@ -1,4 +1,4 @@
-"""What the measured programs in Python share: their input, their clock, and their requests."""
+"""Helpers for the Python benchmarks: test data, timing and the request loop."""
 
 import base64
 import json
@@ -23,14 +23,14 @@ def key(number: int) -> str:
 
 
 def values(participant: int) -> Iterator[str]:
-    """Values of 64 characters with 48 random bytes. They are the same in every run."""
+    """Yield deterministic values: 48 pseudo-random bytes as 64 base64 characters."""
     rng = random.Random(participant)
     while True:
         yield base64.b64encode(rng.randbytes(48)).decode()
 
 
 def sets() -> list[tuple[str, str]]:
-    """The keys and values of W1. The same keys are set again and again."""
+    """Return the writes of W1, which set each key ten times."""
     keys, random_values = [key(number) for number in range(OVERWRITTEN_KEYS)], values(0)
     return [(keys[at % OVERWRITTEN_KEYS], next(random_values)) for at in range(SETS)]
 

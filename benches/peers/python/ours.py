@@ -8,7 +8,7 @@ import contest
 
 import plasmid
 
-# Larger than every message here.
+# A budget that no benchmark message reaches.
 BUDGET = 64 << 20
 
 
@@ -18,7 +18,7 @@ def host(number: int, history: bool = True) -> plasmid.Host:
         contest.participant_id(number),
         state=plasmid.LocalState(history=history),
         message_bytes=BUDGET,
-        # Like the generations that plasmid draws: milliseconds since 1970, and 16 bits.
+        # A generation of realistic size: milliseconds since 1970, followed by 16 more bits.
         generation=((1_750_000_000_000 + 977 * at) << 16) + at % 65_536,
         seed=at,
         nonce=at,
@@ -26,7 +26,7 @@ def host(number: int, history: bool = True) -> plasmid.Host:
 
 
 def run_round(a: plasmid.Host, b: plasmid.Host, budget: int) -> int:
-    """One round, which `a` begins. Returns the bytes of all messages."""
+    """Run one round with `a` as the initiator. Return the total size of its messages."""
     size, message = 0, a.initiate(budget)
     while message:
         size += len(message)
@@ -48,9 +48,9 @@ def w1(history: str) -> contest.Figures:
 
 
 def host_with_copies(participants: int, keys: int) -> plasmid.Host:
-    """A host with complete copies of so many participants."""
+    """Create a host with copies of `participants` maps of `keys` keys each."""
     source = host(participants)
-    # The Syn of a host that knows nobody. The answer to it contains everything.
+    # The answer to an empty host's Syn contains the full state.
     syn = host(999_999_998).initiate(BUDGET)
     for number in range(participants):
         owner = host(number)
@@ -75,15 +75,15 @@ def w2(_: str) -> contest.Figures:
 
 
 def w9() -> contest.Figures:
-    rounds, news = 10_000, 5
+    rounds, sets_per_round = 10_000, 5
     a, b = host(0), host(1)
     keys = [contest.key(number) for number in range(100)]
     value = next(contest.values(0))
 
     def run() -> None:
         for at in range(rounds):
-            for number in range(news):
-                key = keys[(at * news + number) % len(keys)]
+            for number in range(sets_per_round):
+                key = keys[(at * sets_per_round + number) % len(keys)]
                 a.set(key, value)
                 b.set(key, value)
             run_round(a, b, 1_200)
@@ -93,11 +93,11 @@ def w9() -> contest.Figures:
     return {"ns": ns / rounds}
 
 
-def w10(what: str, threads: str, beside: str) -> contest.Figures:
-    """Call `get` or `set` in `threads` threads. Meanwhile the hosts receive everything on streams.
+def w10(operation: str, threads: str, scenario: str) -> contest.Figures:
+    """Measure the latency of `get` or `set` in `threads` threads, during cold syncs.
 
-    With `beside="elsewhere"`, other hosts receive everything, and with `"alone"` none does. With
-    `"locked"`, a lock of the program is held for each message and each call.
+    With `scenario="elsewhere"`, unrelated hosts sync instead, and with `"alone"` none does. With
+    `"locked"`, one `threading.Lock` is held for each message and each call.
     """
     syncs, own, alone = 12, 1_000, 0.4
     source = host_with_copies(1_000, 100)
@@ -111,9 +111,9 @@ def w10(what: str, threads: str, beside: str) -> contest.Figures:
         return hosts
 
     called = new_hosts()
-    synced = new_hosts() if beside == "elsewhere" else called
+    synced = new_hosts() if scenario == "elsewhere" else called
     current, is_over = called[0], False
-    lock = threading.Lock() if beside == "locked" else contextlib.nullcontext()
+    lock = threading.Lock() if scenario == "locked" else contextlib.nullcontext()
     all_latencies: list[list[int]] = []
 
     def call() -> None:
@@ -124,19 +124,19 @@ def w10(what: str, threads: str, beside: str) -> contest.Figures:
             key, at = keys[at % own], at + 1
             start = clock()
             with lock:
-                if what == "set":
+                if operation == "set":
                     current.set(key, "x" * 64)
                 else:
                     current.get(key)
             latencies.append(clock() - start)
-            if what != "flood":
+            if operation != "flood":
                 time.sleep(0.00005)
 
     callers = [threading.Thread(target=call) for _ in range(int(threads))]
     for caller in callers:
         caller.start()
     start = time.perf_counter_ns()
-    if beside == "alone":
+    if scenario == "alone":
         time.sleep(alone)
     else:
         for one, reader in zip(called, synced, strict=True):

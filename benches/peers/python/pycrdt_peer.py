@@ -1,4 +1,4 @@
-"""pycrdt, a CRDT. One map has the keys of all participants, and all messages are bytes."""
+"""Benchmarks of pycrdt, a CRDT library. One map holds the keys of all participants."""
 
 import random
 
@@ -17,7 +17,7 @@ def document() -> Doc:
 
 
 def participant(number: int, keys: int) -> Doc:
-    """A document whose owner has set so many keys, in one transaction."""
+    """Create a document with `keys` keys, set in one transaction."""
     doc = Doc()
     doc[ROOT] = root = Map()
     with doc.transaction():
@@ -47,7 +47,7 @@ def clocked_round(a: Doc, b: Doc) -> tuple[float, int]:
 
 
 def w1(_: str) -> contest.Figures:
-    """All sets are in one transaction, which is much faster."""
+    """Time the writes in a single transaction, which is much faster than one per write."""
     doc, sets = document(), contest.sets()
     root = doc[ROOT]
 
@@ -74,7 +74,7 @@ def w3(participants: str) -> contest.Figures:
 
 
 def w4(participants: str, changed: str) -> contest.Figures:
-    """Before each round, so many owners change a key. Each document gets half of the changes."""
+    """Time rounds after `changed` owners each set a key. Each side gets half of the changes."""
     owners = [participant(number, 10) for number in range(int(participants))]
     a, b = document(), document()
     for owner in owners:

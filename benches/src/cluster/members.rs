@@ -11,21 +11,21 @@ use std::time::{Duration, Instant};
 use super::system::{System, id};
 use super::usage;
 
-/// An event is lost if it takes longer.
+/// The maximum time to wait for the reports of an event.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A member has printed a line about an event.
+/// One member's report of an event.
 #[derive(Debug)]
 pub(crate) struct Report {
-    /// The member that has printed the line.
+    /// The number of the reporting member.
     pub(crate) member: usize,
-    /// The time at which the line has arrived here.
+    /// The time at which the benchmark read the report from the member's stdout.
     pub(crate) at: Instant,
-    /// The nanoseconds since the event, as the member has measured them.
+    /// For a write, its latency in nanoseconds as measured by the reporting member.
     pub(crate) age: Option<f64>,
 }
 
-/// An event and its report.
+/// A parsed output line: the event, such as `Join: m007`, and its report.
 type Line = (String, Report);
 
 /// The running members of a cluster.
@@ -36,22 +36,22 @@ pub(crate) struct Members {
     next: usize,
     sender: Sender<Line>,
     lines: Receiver<Line>,
-    /// Reports for which nobody has waited yet.
-    earlier: HashMap<String, Vec<Report>>,
+    /// Reports that arrived while `wait` was waiting for a different event, by event.
+    buffered: HashMap<String, Vec<Report>>,
 }
 
 impl Members {
     pub(crate) fn new(system: System) -> Self {
         let (sender, lines) = channel();
-        let (running, earlier) = (BTreeMap::new(), HashMap::new());
-        Members { system, running, next: 0, sender, lines, earlier }
+        let (running, buffered) = (BTreeMap::new(), HashMap::new());
+        Members { system, running, next: 0, sender, lines, buffered }
     }
 
     pub(crate) fn count(&self) -> usize {
         self.running.len()
     }
 
-    /// Start another member. Returns its number.
+    /// Starts another member, and returns its number.
     pub(crate) fn add(&mut self) -> Result<usize, Box<dyn Error>> {
         let number = self.next;
         let mut command = self.system.command(number)?;
@@ -62,8 +62,8 @@ impl Members {
         thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
                 let at = Instant::now();
-                if let Some((event, age)) = read(&line) {
-                    // After the last measurement, nobody reads the lines.
+                if let Some((event, age)) = parse_line(&line) {
+                    // The receiver is dropped after the last measurement.
                     let _ = sender.send((event, Report { member: number, at, age }));
                 }
             }
@@ -73,38 +73,38 @@ impl Members {
         Ok(number)
     }
 
-    /// Wait until so many members have reported what has happened to the member `about`.
+    /// Waits until `witnesses` members have reported an event of `kind` for the member `about`.
     pub(crate) fn wait(
         &mut self,
-        what: &str,
+        kind: &str,
         about: usize,
         witnesses: usize,
     ) -> Result<Vec<Report>, Box<dyn Error>> {
-        let event = format!("{what}: {}", id(about));
-        let mut reports = self.earlier.remove(&event).unwrap_or_default();
+        let event = format!("{kind}: {}", id(about));
+        let mut reports = self.buffered.remove(&event).unwrap_or_default();
         let deadline = Instant::now() + TIMEOUT;
         while reports.len() < witnesses {
-            let rest = deadline.saturating_duration_since(Instant::now());
-            let Ok((other, report)) = self.lines.recv_timeout(rest) else {
+            let remaining = deadline.saturating_duration_since(Instant::now());
+            let Ok((other, report)) = self.lines.recv_timeout(remaining) else {
                 let count = reports.len();
-                return Err(format!("{count} of {witnesses} members know {event:?}").into());
+                return Err(format!("{count} of {witnesses} members reported {event:?}").into());
             };
             if other == event {
                 reports.push(report);
             } else {
-                self.earlier.entry(other).or_default().push(report);
+                self.buffered.entry(other).or_default().push(report);
             }
         }
         Ok(reports)
     }
 
-    /// Let a member write.
+    /// Triggers a write by member `number`.
     pub(crate) fn write(&mut self, number: usize) -> Result<(), Box<dyn Error>> {
         let member = self.running.get_mut(&number).ok_or("the member is gone")?;
         self.system.write(number, member)
     }
 
-    /// End a member as `kill -9` does.
+    /// Kills a member with `SIGKILL`.
     pub(crate) fn kill(&mut self, number: usize) -> Result<(), Box<dyn Error>> {
         let mut member = self.running.remove(&number).ok_or("the member is gone")?;
         member.kill()?;
@@ -112,14 +112,14 @@ impl Members {
         Ok(())
     }
 
-    /// The processor time that all members have used.
+    /// Returns the total CPU time of all running members.
     pub(crate) fn cpu(&self) -> Result<Duration, Box<dyn Error>> {
         self.running.values().map(|member| usage::cpu(member.id())).sum()
     }
 }
 
-/// Read a line such as `EventMemberUpdate: m007 1234`: the event, and its age if there is one.
-fn read(line: &str) -> Option<(String, Option<f64>)> {
+/// Parses a line such as `EventMemberUpdate: m007 1234` into the event and its optional latency.
+fn parse_line(line: &str) -> Option<(String, Option<f64>)> {
     let (_, event) = line.split_once("EventMember")?;
     let mut words = event.split(' ');
     let event = format!("{} {}", words.next()?, words.next()?);

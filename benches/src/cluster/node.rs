@@ -1,4 +1,4 @@
-//! A process with a node of plasmid.
+//! `bench node`: a cluster member that runs a plasmid node.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -9,8 +9,8 @@ use plasmid::{Change, Filter, MemberState, Node, NodeOptions};
 
 use super::clock;
 
-/// Print a line for each member that joins, writes or fails. Write the time for each line of the
-/// input.
+/// Runs a node that prints a line whenever a member joins, writes or fails. Each line on stdin
+/// makes the node set a key to the current time.
 pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     let options = NodeOptions { id: Some(id.into()), ..NodeOptions::default() };
     let node = Node::start("bench", options)?;
@@ -28,7 +28,7 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
 
     let (mut cursor, mut states) = (None, BTreeMap::new());
     while news.wait(None)? {
-        let mut has_members = false;
+        let mut members_changed = false;
         loop {
             let changes = host.changes(cursor.as_deref(), 1_000, Filter::default())?;
             for change in &changes {
@@ -36,7 +36,7 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
                     let writer = String::from_utf8_lossy(origin.participant);
                     println!("EventMemberUpdate: {writer} {}", clock::age(value));
                 } else {
-                    has_members = true;
+                    members_changed = true;
                 }
             }
             cursor = Some(changes.cursor);
@@ -44,7 +44,7 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
                 break;
             }
         }
-        if !has_members {
+        if !members_changed {
             continue;
         }
         for member in node.members()? {

@@ -11,15 +11,15 @@ use super::clock;
 
 /// The default port of Redis.
 const PORT: u16 = 6379;
-/// The server needs no more time until it listens.
-const START: Duration = Duration::from_secs(10);
+/// The maximum time to wait for the server to listen.
+const START_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Start the server. It ends together with this process.
+/// Starts the server. It dies with this process, because their PID namespace ends.
 pub(crate) fn start_server() -> Result<(), Box<dyn Error>> {
     let mut command = Command::new("redis-server");
     command.args(["--port", &PORT.to_string(), "--bind", "127.0.0.1", "--save", ""]);
     command.stdout(Stdio::null()).spawn().map_err(|error| format!("redis-server: {error}"))?;
-    let deadline = Instant::now() + START;
+    let deadline = Instant::now() + START_TIMEOUT;
     while connect().is_err() && Instant::now() < deadline {
         sleep(Duration::from_millis(10));
     }
@@ -32,7 +32,8 @@ fn connect() -> Result<TcpStream, Box<dyn Error>> {
     Ok(stream)
 }
 
-/// Print a line for each message in the channel. Publish the time for each line of the input.
+/// Runs a client that prints a line for each message on the channel. Each line on stdin makes the
+/// client publish the current time.
 pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     // A connection that has subscribed cannot publish.
     let (mut reader, mut writer) = (connect()?, connect()?);
@@ -46,8 +47,8 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
         process::exit(0);
     });
     reader.write_all(b"SUBSCRIBE news\r\n")?;
-    // The server answers, and sends messages, as arrays of texts. Each text follows its length. The
-    // last text of an answer is a number without a length.
+    // Minimal RESP parsing: the line `:1` ends the reply to SUBSCRIBE, and a line `<id>:<time>` is
+    // a payload. All other lines, such as array and string lengths, are skipped.
     let lines = BufReader::new(reader).lines();
     for line in lines {
         let line = line?;

@@ -1,4 +1,4 @@
-//! How to run the members of each system, and how to let them write.
+//! The system-specific ways to start a member and to trigger a write.
 
 use std::env;
 use std::error::Error;
@@ -7,10 +7,10 @@ use std::process::{Child, Command, Stdio};
 
 use super::clock;
 
-/// Serf's agents use these ports and the following ones: for each other, and for commands.
+/// The base gossip port and RPC port for Serf agents. Each agent adds its member number.
 const PORTS: (usize, usize) = (10_000, 20_000);
 
-/// A system that connects processes.
+/// A system under test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum System {
     Plasmid,
@@ -35,7 +35,7 @@ impl System {
 
     /// The command that runs a member.
     pub(crate) fn command(self, number: usize) -> Result<Command, Box<dyn Error>> {
-        let (first, second) = (PORTS.0 + number, PORTS.1 + number);
+        let (gossip_port, rpc_port) = (PORTS.0 + number, PORTS.1 + number);
         let mut command = match self {
             System::Plasmid | System::Redis => Command::new(env::current_exe()?),
             System::Serf => Command::new("serf"),
@@ -47,13 +47,13 @@ impl System {
                 .args(["agent", "-profile=lan", "-retry-interval=1s"])
                 .arg(format!("-retry-join=127.0.0.1:{}", PORTS.0))
                 .arg(format!("-node={}", id(number)))
-                .arg(format!("-bind=127.0.0.1:{first}"))
-                .arg(format!("-rpc-addr=127.0.0.1:{second}")),
+                .arg(format!("-bind=127.0.0.1:{gossip_port}"))
+                .arg(format!("-rpc-addr=127.0.0.1:{rpc_port}")),
         };
         Ok(command)
     }
 
-    /// Let a member write something new.
+    /// Makes a member publish the current time.
     pub(crate) fn write(self, number: usize, member: &mut Child) -> Result<(), Box<dyn Error>> {
         if self != System::Serf {
             let input = member.stdin.as_mut().ok_or("a member has no input")?;

@@ -1,23 +1,23 @@
-//! W5: how fast an update spreads through a fleet, what that costs, and how old copies are under
-//! load.
+//! W5: propagation time, traffic and staleness in simulated fleets.
 
 use std::error::Error;
 
 use plasmid_tests::fleet::plain::one_update;
 
-use super::contestant::{Contestant, Figures, Who};
+use super::contestant::{Contestant, Figures, Program};
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
-/// An update may take so many times as long as without a protocol.
-const NEAR: f64 = 1.05;
-/// The runs without a protocol.
+/// The allowed ratio of plasmid's propagation time to that of ideal gossip, in which every contact
+/// transfers the update.
+const MAX_SLOWDOWN: f64 = 1.05;
+/// The number of runs over which the ideal-gossip baseline is averaged.
 const RUNS: u64 = 1_000;
 
-/// Each simulation runs once, because it gives the same figures each time.
+/// Runs W5. Each simulation is deterministic, so it runs only once.
 pub(crate) fn fleets(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let mut ours = Contestant::start(Who::Ours);
-    let chitchat = Contestant::start(Who::Chitchat).ask("w5 128");
+    let mut ours = Contestant::start(Program::Ours);
+    let chitchat = Contestant::start(Program::Chitchat).ask("w5 128");
     for (kind, count, name) in
         [("hosts", 128, "128"), ("hosts", 2_000, "2,000"), ("model", 10_000, "10,000 (model)")]
     {
@@ -26,24 +26,30 @@ pub(crate) fn fleets(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
         let row = |what| format!("W5 N = {name}, {what}");
         let best = ("one update, no protocol", Some(one_update(count, RUNS).last));
         let periods = row("periods until the last has it");
-        rows.against(periods, Unit::Rounds, of("last"), best, Target::Times(1.0 / NEAR));
+        rows.add_compared(
+            periods,
+            Unit::Rounds,
+            of("last"),
+            best,
+            Target::Times(1.0 / MAX_SLOWDOWN),
+        );
         if let Some(chitchat) = chitchat.as_ref().filter(|_| count == 128) {
             // chitchat compresses all messages.
             let ours = ours.ask(&format!("w5 spreading compressed {count}"));
             let ours = |figure| ours.as_ref().and_then(|ours: &Figures| ours.get(figure));
             let theirs = |figure| ("chitchat", chitchat.get(figure));
             let all = row("periods until all have everything");
-            rows.against(all, Unit::Rounds, ours("all"), theirs("all"), Target::Nothing);
+            rows.add_compared(all, Unit::Rounds, ours("all"), theirs("all"), Target::Nothing);
             let bytes = row("bytes of each host, compressed");
-            rows.against(bytes, Unit::Bytes, ours("bytes"), theirs("bytes"), Target::Nothing);
+            rows.add_compared(bytes, Unit::Bytes, ours("bytes"), theirs("bytes"), Target::Nothing);
         }
         let (serf_rounds, serf_bytes) = serf(count);
         let serf_rounds = ("Serf's formula, fan-out 3", Some(serf_rounds));
         let all = row("periods until all have everything");
-        rows.against(all, Unit::Rounds, of("all"), serf_rounds, Target::Nothing);
+        rows.add_compared(all, Unit::Rounds, of("all"), serf_rounds, Target::Nothing);
         let bytes = row("bytes of each host");
         let serf_bytes = ("Serf's formula, fan-out 3", Some(serf_bytes));
-        rows.against(bytes, Unit::Bytes, of("bytes"), serf_bytes, Target::Nothing);
+        rows.add_compared(bytes, Unit::Bytes, of("bytes"), serf_bytes, Target::Nothing);
     }
     for (kind, count, name) in [("hosts", 2_000, "2,000"), ("model", 10_000, "10,000 (model)")] {
         // With exact digests, the model behaves exactly like real hosts, and is much faster.
@@ -53,18 +59,19 @@ pub(crate) fn fleets(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
         let stale = format!("W5 N = {name}, 10 updates a period, versions behind");
         let theirs = ("exact digests", of(&exact, "stale"));
         let near = Target::Times(1.0 / 1.02);
-        rows.against(stale, Unit::Small, of(&sketches, "stale"), theirs, near);
+        rows.add_compared(stale, Unit::Small, of(&sketches, "stale"), theirs, near);
         let bytes = format!("W5 N = {name}, 10 updates a period, all but deltas");
         let bytes_each = of(&sketches, "reconciliation");
-        rows.alone(bytes, Unit::Bytes, bytes_each, Target::AtMost(900.0));
+        rows.add(bytes, Unit::Bytes, bytes_each, Target::AtMost(900.0));
     }
     Ok(())
 }
 
-/// The figures of Serf's convergence simulator for 99.99 % of the hosts: periods, and bytes of each
-/// host. A host sends and receives three messages of 1,400 bytes in each period. They spread one
-/// update, while our hosts spread one update of every host. So the bytes cannot be compared
-/// directly.
+/// Returns the periods and the bytes per host that Serf's convergence formula predicts for reaching
+/// 99.99% of `count` hosts.
+///
+/// Each host sends and receives three 1,400-byte messages per period. The formula spreads one
+/// update, while W5 spreads one update per host, so the byte counts are not directly comparable.
 fn serf(count: usize) -> (f64, f64) {
     const FAN_OUT: f64 = 3.0;
     let share: f64 = 0.9999;

@@ -1,8 +1,8 @@
-//! Clusters of real processes, compared with clusters of other systems.
+//! Clusters of real processes: plasmid nodes compared with Redis and Serf.
 
 use std::error::Error;
 
-use super::contestant::{Contestant, Who, heats, start};
+use super::contestant::{Contestant, Program, measure, start};
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
@@ -16,41 +16,41 @@ const CHANGES: [(&str, &str, Target); 6] = [
 ];
 
 pub(crate) fn clusters(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let runs = heats(&mut clusters_of(10, &[Who::Nodes, Who::Redis]), "turns");
+    let runs = measure(&mut clusters_of(10, &[Program::Nodes, Program::Redis]), "turns");
     let name = "node: 10 processes, a write reaches another one";
-    rows.beside(name, (Unit::Time, "ns"), (&runs[0], &runs[1]), Target::Times(0.5));
+    rows.add_paired(name, (Unit::Time, "ns"), (&runs[0], &runs[1]), Target::Times(0.5));
 
-    let mut all = clusters_of(50, &[Who::Nodes, Who::Serf]);
-    let runs = heats(&mut all, "idle");
+    let mut all = clusters_of(50, &[Program::Nodes, Program::Serf]);
+    let runs = measure(&mut all, "idle");
     let name = "node: 50 idle processes, processors";
-    rows.beside(name, (Unit::Share, "processors"), (&runs[0], &runs[1]), Target::Times(1.0));
+    rows.add_paired(name, (Unit::Share, "processors"), (&runs[0], &runs[1]), Target::Times(1.0));
     let name = "node: 50 idle processes, bytes a second of each";
-    rows.beside(name, (Unit::Bytes, "bytes"), (&runs[0], &runs[1]), Target::Times(0.5));
-    let runs = heats(&mut all[..1], "busy");
+    rows.add_paired(name, (Unit::Bytes, "bytes"), (&runs[0], &runs[1]), Target::Times(0.5));
+    let runs = measure(&mut all[..1], "busy");
     let name = "node: 50 processes, each writes once a second, a write reaches another one";
-    rows.alone(name, Unit::Time, runs[0].median("ns"), Target::AtMost(5e7));
-    let runs = heats(&mut all, "changes");
+    rows.add(name, Unit::Time, runs[0].median("ns"), Target::AtMost(5e7));
+    let runs = measure(&mut all, "changes");
     for (figure, name, target) in CHANGES {
         let name = format!("node: 50 processes, {name}");
-        rows.beside(name, (Unit::Time, figure), (&runs[0], &runs[1]), target);
+        rows.add_paired(name, (Unit::Time, figure), (&runs[0], &runs[1]), target);
     }
     drop(all);
 
-    let mut ours = clusters_of(200, &[Who::Nodes]);
-    let runs = heats(&mut ours, "idle");
+    let mut ours = clusters_of(200, &[Program::Nodes]);
+    let runs = measure(&mut ours, "idle");
     let name = "node: 200 idle processes, processors";
-    rows.alone(name, Unit::Share, runs[0].median("processors"), Target::AtMost(0.5));
-    let runs = heats(&mut ours, "changes");
+    rows.add(name, Unit::Share, runs[0].median("processors"), Target::AtMost(0.5));
+    let runs = measure(&mut ours, "changes");
     for (figure, name, _) in CHANGES {
         let target = if figure == "write, last" { Target::AtMost(2e9) } else { Target::Nothing };
         let name = format!("node: 200 processes, {name}");
-        rows.alone(name, Unit::Time, runs[0].median(figure), target);
+        rows.add(name, Unit::Time, runs[0].median(figure), target);
     }
     Ok(())
 }
 
-/// Start a cluster of each system, with so many processes.
-fn clusters_of(count: usize, systems: &[Who]) -> Vec<Contestant> {
+/// Starts a cluster of `count` processes for each system.
+fn clusters_of(count: usize, systems: &[Program]) -> Vec<Contestant> {
     let mut all = start(systems);
     for one in &mut all {
         one.ask(&format!("start {count}"));

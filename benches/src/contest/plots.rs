@@ -1,4 +1,4 @@
-//! Plots with logarithmic axes, and one line for each process.
+//! Log-log SVG plots of the W3 and W4 results.
 
 use std::collections::BTreeMap;
 use std::error::Error;
@@ -21,8 +21,8 @@ pub(crate) enum Plot {
 }
 
 impl Plot {
-    /// The name of the file, the title, and the names of both axes.
-    const fn words(self) -> [&'static str; 4] {
+    /// Returns the file name, the title, and the labels of the x and y axes.
+    const fn labels(self) -> [&'static str; 4] {
         match self {
             Plot::IdleBytes => ["idle-bytes", "Hosts in sync", "participants", "bytes"],
             Plot::IdleTime => ["idle-time", "Hosts in sync", "participants", "ns"],
@@ -40,9 +40,9 @@ impl Plots {
         lines.entry(line.to_owned()).or_default().extend(y.map(|y| (x, y)));
     }
 
-    pub(crate) fn draw(&self, folder: &Path) -> Result<(), Box<dyn Error>> {
+    pub(crate) fn draw(&self, directory: &Path) -> Result<(), Box<dyn Error>> {
         for (plot, lines) in &self.0 {
-            let file = folder.join(plot.words()[0]).with_extension("svg");
+            let file = directory.join(plot.labels()[0]).with_extension("svg");
             draw(&file, *plot, lines)?;
             eprintln!("{}", file.display());
         }
@@ -56,10 +56,10 @@ fn draw(
     lines: &BTreeMap<String, Vec<(f64, f64)>>,
 ) -> Result<(), Box<dyn Error>> {
     let points = || lines.values().flatten();
-    let (most_x, most_y) =
+    let (max_x, max_y) =
         points().fold((1.0, 1.0), |(x, y): (f64, f64), one| (x.max(one.0), y.max(one.1)));
-    let least_y = points().fold(most_y, |least, one| least.min(one.1));
-    let [_, title, x, y] = plot.words();
+    let min_y = points().fold(max_y, |lowest, one| lowest.min(one.1));
+    let [_, title, x, y] = plot.labels();
 
     let area = SVGBackend::new(file, SIZE).into_drawing_area();
     area.fill(&WHITE)?;
@@ -69,8 +69,8 @@ fn draw(
         .x_label_area_size(45)
         .y_label_area_size(80)
         .build_cartesian_2d(
-            (1.0..most_x * 1.2).log_scale(),
-            (least_y / 2.0..most_y * 2.0).log_scale(),
+            (1.0..max_x * 1.2).log_scale(),
+            (min_y / 2.0..max_y * 2.0).log_scale(),
         )?;
     let number = |value: &f64| format!("{value}");
     chart

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use super::contestant::{Who, heats_of, start};
+use super::contestant::{Program, measure_each, start};
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
@@ -11,15 +11,15 @@ const IDLE: (&str, &str) = ("idle", "a round in sync, 1,000 participants");
 const COLD: (&str, &str) = ("cold", "cold sync over a stream, one entry");
 
 pub(crate) fn sealing(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let mut pair = start(&[Who::Ours, Who::Ours]);
+    let mut pair = start(&[Program::Ours, Program::Ours]);
     let mut compare =
         |what: &str, with: &str, without: (&str, &str), (kind, name): (&str, &str)| {
             let requests = [with, without.0].map(|how| format!("w12 {kind} {how}"));
-            let runs = heats_of(&mut pair, &[&requests[0], &requests[1]]);
+            let runs = measure_each(&mut pair, &[&requests[0], &requests[1]]);
             for (unit, figure) in [(Unit::Time, "ns"), (Unit::Bytes, "bytes")] {
                 let (ours, plain) = (runs[0].median(figure), runs[1].median(figure));
                 let name = format!("W12 {what}: {name}");
-                rows.against(name, unit, ours, (without.1, plain), Target::Nothing);
+                rows.add_compared(name, unit, ours, (without.1, plain), Target::Nothing);
             }
         };
     for kind in [CHANGES, IDLE, COLD] {

@@ -2,16 +2,16 @@
 
 use std::error::Error;
 
-use super::contestant::{Who, fresh_heats, heats_of, start};
+use super::contestant::{Program, measure_each, measure_fresh, start};
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
 pub(crate) fn shared(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let mut pair = start(&[Who::Ours, Who::Ours]);
+    let mut pair = start(&[Program::Ours, Program::Ours]);
     let mut compare = |rows: &mut Rows, name, requests: [&str; 2], other, unit, figure, target| {
-        let runs = heats_of(&mut pair, &requests);
+        let runs = measure_each(&mut pair, &requests);
         let (ours, theirs) = (runs[0].median(figure), runs[1].median(figure));
-        rows.against(name, unit, ours, (other, theirs), target);
+        rows.add_compared(name, unit, ours, (other, theirs), target);
     };
     let requests = ["w11 set", "w1 off"];
     let name = "W11 set a shared key";
@@ -28,8 +28,8 @@ pub(crate) fn shared(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
     compare(rows, name, requests, "no shared key", Unit::Time, "ns", Target::Times(0.5));
     compare(rows, name, requests, "no shared key", Unit::Bytes, "bytes", Target::Times(1.0));
 
-    let runs = fresh_heats(&[Who::Ours], "w11 memory 65000");
+    let runs = measure_fresh(&[Program::Ours], "w11 memory 65000");
     let name = "W11 memory of a shared key";
-    rows.alone(name, Unit::Bytes, runs[0].median("bytes"), Target::Nothing);
+    rows.add(name, Unit::Bytes, runs[0].median("bytes"), Target::Nothing);
     Ok(())
 }

@@ -2,20 +2,24 @@
 
 use std::error::Error;
 
-use super::contestant::{Contestant, Figures, Runs, Who, heats_of, start};
+use super::contestant::{Contestant, Figures, Program, Runs, measure_each, start};
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
-const STORES: [(Who, &str); 4] =
-    [(Who::Ours, "plasmid"), (Who::BareFile, "file"), (Who::Redb, "redb"), (Who::Sqlite, "sqlite")];
+const STORES: [(Program, &str); 4] = [
+    (Program::Ours, "plasmid"),
+    (Program::BareFile, "file"),
+    (Program::Redb, "redb"),
+    (Program::Sqlite, "sqlite"),
+];
 
 const NS: (Unit, &str) = (Unit::Time, "ns");
 
 pub(crate) fn stores(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let mut all = start(&STORES.map(|(who, _)| who));
+    let mut all = start(&STORES.map(|(program, _)| program));
     for (writers, name) in [(1, "one writer"), (16, "16 writers")] {
         let runs = ask(&mut all, &format!("commit {writers}"));
-        beside(rows, &format!("stores: a durable entry, {name}"), NS, &runs);
+        compare_runs(rows, &format!("stores: a durable entry, {name}"), NS, &runs);
     }
     for count in [100_000, 1_000_000] {
         for (end, how) in [("closed", "plain"), ("closed", "checked"), ("killed", "plain")] {
@@ -23,7 +27,7 @@ pub(crate) fn stores(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
                 one.ask(&format!("stores {name} make {count} {end}"));
             }
             let runs = ask(&mut all, &format!("open {count} {end} {how}"));
-            beside(rows, &format!("stores: open and read {count}, {end}, {how}"), NS, &runs);
+            compare_runs(rows, &format!("stores: open and read {count}, {end}, {how}"), NS, &runs);
         }
     }
     space(rows, &mut all);
@@ -37,21 +41,21 @@ pub(crate) fn stores(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
 
 fn ask(all: &mut [Contestant], what: &str) -> Vec<Runs> {
     let requests = STORES.map(|(_, name)| format!("stores {name} {what}"));
-    heats_of(all, &requests.each_ref().map(|request| &**request))
+    measure_each(all, &requests.each_ref().map(|request| &**request))
 }
 
-/// Compare ours with each of the others.
-fn beside(rows: &mut Rows, name: &str, figure: (Unit, &str), runs: &[Runs]) {
+/// Adds rows that compare plasmid (`runs[0]`) with each other store.
+fn compare_runs(rows: &mut Rows, name: &str, figure: (Unit, &str), runs: &[Runs]) {
     let [ours, others @ ..] = runs else { return };
     for other in others {
-        rows.beside(name, figure, (ours, other), Target::Nothing);
+        rows.add_paired(name, figure, (ours, other), Target::Nothing);
     }
 }
 
-/// Each store runs once, because the figures are nearly the same each time.
+/// Measures disk usage. Each store runs only once, because the results barely vary.
 fn space(rows: &mut Rows, all: &mut [Contestant]) {
     for keys in [1_000, 10_000] {
-        // The bare file never drops anything.
+        // Skip the bare file, which never removes replaced entries.
         let figures = once(all, &format!("space {keys}"), &["redb", "sqlite"]);
         for (figure, when) in [("most", "most"), ("closed", "when closed")] {
             let name = format!("stores: on disk for a live byte, {keys} keys, {when}");
@@ -61,7 +65,7 @@ fn space(rows: &mut Rows, all: &mut [Contestant]) {
     }
 }
 
-/// Each store runs once, because the same bits are flipped each time.
+/// Measures how stores handle corrupted files. Each runs only once, because the damage is seeded.
 fn damage(rows: &mut Rows, all: &mut [Contestant]) {
     for end in ["closed", "killed"] {
         for (how, others) in
@@ -87,16 +91,17 @@ fn damage(rows: &mut Rows, all: &mut [Contestant]) {
     }
 }
 
-/// The figures of our store and of these others.
+/// Sends one request to plasmid and to each store named in `others`, and returns the results.
 fn once(
     all: &mut [Contestant],
     what: &str,
     others: &[&str],
 ) -> Vec<(&'static str, Option<Figures>)> {
     let asked = all.iter_mut().zip(STORES);
-    let asked = asked.filter(|(_, (who, name))| *who == Who::Ours || others.contains(name));
+    let asked =
+        asked.filter(|(_, (program, name))| *program == Program::Ours || others.contains(name));
     asked
-        .map(|(one, (who, name))| (who.name(), one.ask(&format!("stores {name} {what}"))))
+        .map(|(one, (program, name))| (program.name(), one.ask(&format!("stores {name} {what}"))))
         .collect()
 }
 
@@ -109,18 +114,24 @@ fn compare(
     target: Target,
 ) {
     let [(_, ours), others @ ..] = figures else { return };
-    for (who, theirs) in others {
-        rows.against(name, unit, of(ours), (who, of(theirs)), target);
+    for (program, theirs) in others {
+        rows.add_compared(name, unit, of(ours), (program, of(theirs)), target);
     }
 }
 
-/// W1 of a host with a relaxed durable state.
+/// Measures `set` (W1) on a host with a relaxed file, compared with hosts in memory.
 fn relaxed(rows: &mut Rows) {
     let requests = ["stores sets relaxed", "stores sets memory", "w1 off"];
-    let runs = heats_of(&mut start(&[Who::Ours; 3]), &requests);
+    let runs = measure_each(&mut start(&[Program::Ours; 3]), &requests);
     let time = runs[0].median("ns");
     for (runs, other) in runs[1..].iter().zip(["in memory", "in memory, no lock"]) {
         let other = (other, runs.median("ns"));
-        rows.against("stores: W1, no history, relaxed", Unit::Time, time, other, Target::Nothing);
+        rows.add_compared(
+            "stores: W1, no history, relaxed",
+            Unit::Time,
+            time,
+            other,
+            Target::Nothing,
+        );
     }
 }

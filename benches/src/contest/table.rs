@@ -1,4 +1,4 @@
-//! The table of results: our figures, those of others, the ratios and the targets.
+//! The results table: plasmid's result, a baseline, their ratio and the target.
 
 use std::fmt;
 
@@ -6,14 +6,14 @@ use comfy_table::{CellAlignment, Table, presets};
 
 use super::contestant::Runs;
 
-/// The condition for a figure.
+/// A performance target for plasmid's result.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Target {
-    /// The other figure is at least so many times ours.
+    /// The baseline must be at least this multiple of plasmid's result.
     Times(f64),
     AtMost(f64),
     AtLeast(f64),
-    /// Our figure is smaller.
+    /// The result must be less than the baseline.
     Less,
     /// There is no target.
     Nothing,
@@ -23,24 +23,25 @@ impl Target {
     fn is_met(self, ours: f64, ratio: Option<f64>) -> Option<bool> {
         match self {
             Target::Times(times) => ratio.map(|ratio| ratio >= times),
-            Target::AtMost(most) => Some(ours <= most),
-            Target::AtLeast(least) => Some(ours >= least),
+            Target::AtMost(max) => Some(ours <= max),
+            Target::AtLeast(min) => Some(ours >= min),
             Target::Less => ratio.map(|ratio| ratio > 1.0),
             Target::Nothing => None,
         }
     }
 }
 
-/// The unit of a figure.
+/// The unit of a result, which determines its formatting.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Unit {
     Time,
     Bytes,
     Share,
     Rounds,
+    /// A plain number, shown with five decimals.
     Small,
     Instructions,
-    /// A multiple of something else.
+    /// A ratio, shown as in `1.50x`.
     Times,
     Count,
 }
@@ -77,8 +78,8 @@ struct Row {
 pub(crate) struct Rows(Vec<Row>);
 
 impl Rows {
-    /// Add a figure of ours alone.
-    pub(crate) fn alone(
+    /// Adds a row without a baseline.
+    pub(crate) fn add(
         &mut self,
         workload: impl Into<String>,
         unit: Unit,
@@ -89,8 +90,9 @@ impl Rows {
         self.0.push(Row { workload, unit, ours, theirs: None, ratio: None, target });
     }
 
-    /// Add a figure together with that of another process from the same runs.
-    pub(crate) fn beside(
+    /// Adds a row that compares two programs whose runs alternated. The ratio is the median of the
+    /// per-run ratios.
+    pub(crate) fn add_paired(
         &mut self,
         workload: impl Into<String>,
         (unit, figure): (Unit, &str),
@@ -101,14 +103,14 @@ impl Rows {
             workload: workload.into(),
             unit,
             ours: ours.median(figure),
-            theirs: Some((theirs.who.name().to_owned(), theirs.median(figure))),
+            theirs: Some((theirs.program.name().to_owned(), theirs.median(figure))),
             ratio: ours.ratio(theirs, figure),
             target,
         });
     }
 
-    /// Add a figure together with any other one.
-    pub(crate) fn against(
+    /// Adds a row that compares `ours` with a named baseline value.
+    pub(crate) fn add_compared(
         &mut self,
         workload: impl Into<String>,
         unit: Unit,
@@ -126,14 +128,14 @@ impl Rows {
         });
     }
 
-    /// For each row with a target: whether it is met. `None`: a figure is missing.
+    /// Yields whether each target is met, or `None` if its measurement was skipped.
     fn met(&self) -> impl Iterator<Item = Option<bool>> {
         self.0.iter().filter(|row| !matches!(row.target, Target::Nothing)).map(Row::is_met)
     }
 }
 
 impl fmt::Display for Rows {
-    /// The table as Markdown, and the number of targets that are met.
+    /// Writes the table as Markdown, followed by the number of targets met.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut table = Table::new();
         table.load_style(presets::ASCII_MARKDOWN);
@@ -168,8 +170,8 @@ impl Row {
         };
         let target = match self.target {
             Target::Times(times) => format!(">= {times}x"),
-            Target::AtMost(most) => format!("<= {}", self.unit.show(most)),
-            Target::AtLeast(least) => format!(">= {}", self.unit.show(least)),
+            Target::AtMost(max) => format!("<= {}", self.unit.show(max)),
+            Target::AtLeast(min) => format!(">= {}", self.unit.show(min)),
             Target::Less => "less".to_owned(),
             Target::Nothing => String::new(),
         };

@@ -1,18 +1,18 @@
-//! A reader was offline while the source changed, deleted and compacted its keys.
+//! The cost of catching up for a host that was offline while keys were changed and deleted.
 
 use plasmid_core::{Error, Host};
 
-use super::hosts::{VALUE, answer, entries_len, host, key, manual, sync, transfer, version};
+use super::hosts::{VALUE, answer, entries_len, host, key, sync, transfer, uncompacted_host};
 use super::measure::{Transfer, over_seeds};
 use super::report::Transfers;
+use crate::rounds::version;
 
-/// One datagram on most networks.
+/// A message size that fits in one datagram on most networks.
 const BUDGET: usize = 1_200;
-/// The keys that were changed while the reader was offline, those that were deleted, and the
-/// others.
+/// The number of keys overwritten while the reader is offline.
 const CHANGED: usize = 10_000;
 const DELETED: usize = 5_000;
-const SAME: usize = 5_000;
+const UNCHANGED: usize = 5_000;
 
 pub(crate) fn report(transfers: &mut Transfers) -> Result<(), Error> {
     let plain = over_seeds(|seed| catch_up(seed, |_| Ok(())))?;
@@ -22,25 +22,25 @@ pub(crate) fn report(transfers: &mut Transfers) -> Result<(), Error> {
     Ok(())
 }
 
-/// `last` is what the source does before the reader comes back.
+/// Measures one catch-up. `before_reconnect` runs on the source after its last write.
 fn catch_up(
     seed: u64,
-    last: impl FnOnce(&mut Host) -> Result<(), Error>,
+    before_reconnect: impl FnOnce(&mut Host) -> Result<(), Error>,
 ) -> Result<Transfer, Error> {
-    let mut source = manual("a", 100 + seed)?;
+    let mut source = uncompacted_host("a", 100 + seed)?;
     let mut reader = host("b", seed, true)?;
-    for number in 0..SAME + DELETED + CHANGED {
+    for number in 0..UNCHANGED + DELETED + CHANGED {
         source.set(&key(number), &[7; VALUE])?;
     }
     sync(&mut reader, &mut source)?;
-    for number in SAME..SAME + DELETED {
+    for number in UNCHANGED..UNCHANGED + DELETED {
         source.delete(&key(number))?;
     }
-    for number in SAME + DELETED..SAME + DELETED + CHANGED {
+    for number in UNCHANGED + DELETED..UNCHANGED + DELETED + CHANGED {
         source.set(&key(number), &[9; VALUE])?;
     }
-    last(&mut source)?;
-    // One large message would contain everything that the reader lacks.
+    before_reconnect(&mut source)?;
+    // For the lower bound, measure the missing entries in a single large message.
     let missing = entries_len(&answer(&mut source, &mut reader)?)?;
     let end = version(&source, b"a");
     let transfer = transfer(&mut reader, &mut source, end, BUDGET, missing, |_, _| Ok(()))?;

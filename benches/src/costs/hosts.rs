@@ -1,4 +1,4 @@
-//! Hosts, their contents, and rounds between them.
+//! Helpers that create, fill and sync hosts for `bench costs`.
 
 use std::time::Instant;
 
@@ -6,25 +6,25 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Config, Error, Host, LocalState, Mode, Process};
 
 use super::measure::Transfer;
-use crate::rounds::{round, stream_round};
+use crate::rounds::{round, stream_round, version};
 
-/// Larger than every message that is made with it.
+/// A budget equal to the default message limit, so that answers are as large as possible.
 pub(crate) const BUDGET: usize = 16 << 20;
 pub(crate) const KEY: usize = 16;
 pub(crate) const VALUE: usize = 64;
-/// The bytes that one `set` has to copy at least.
+/// The minimum number of bytes that one `set` must copy.
 pub(crate) const PAYLOAD: usize = KEY + VALUE;
 
 pub(crate) fn host(id: &str, nonce: u64, history: bool) -> Result<Host, Error> {
-    with(id, nonce, Config { state: LocalState { history }, ..Config::default() })
+    host_with(id, nonce, Config { state: LocalState { history }, ..Config::default() })
 }
 
-/// A host that does not compact by itself.
-pub(crate) fn manual(id: &str, nonce: u64) -> Result<Host, Error> {
-    with(id, nonce, Config { auto_compact: false, ..Config::default() })
+/// Creates a host with automatic compaction turned off.
+pub(crate) fn uncompacted_host(id: &str, nonce: u64) -> Result<Host, Error> {
+    host_with(id, nonce, Config { auto_compact: false, ..Config::default() })
 }
 
-fn with(id: &str, nonce: u64, config: Config) -> Result<Host, Error> {
+fn host_with(id: &str, nonce: u64, config: Config) -> Result<Host, Error> {
     Host::new(id.as_bytes(), Process { generation: 1, nonce, seed: nonce }, config)
 }
 
@@ -34,13 +34,12 @@ pub(crate) fn key(number: usize) -> [u8; KEY] {
     key
 }
 
-/// One of 10,000 keys. Consecutive numbers give keys that are far apart, so that the caches of the
-/// processor do not help.
-pub(crate) fn scattered(at: usize) -> [u8; KEY] {
+/// Returns one of 10,000 keys. Consecutive arguments give distant keys, to defeat CPU caches.
+pub(crate) fn scattered_key(at: usize) -> [u8; KEY] {
     key(at * 7919 % 10_000)
 }
 
-/// A host with so many keys of its own.
+/// Creates a host with `keys` keys in its own map.
 pub(crate) fn filled(keys: usize) -> Result<Host, Error> {
     let mut a = host("a", 1, true)?;
     for number in 0..keys {
@@ -49,30 +48,25 @@ pub(crate) fn filled(keys: usize) -> Result<Host, Error> {
     Ok(a)
 }
 
-/// The version that the host's copy of a participant has reached.
-pub(crate) fn version(host: &Host, participant: &[u8]) -> u64 {
-    host.participant(participant).map_or(0, |participant| participant.max_version())
-}
-
-/// The reader receives everything that the source holds. The source receives nothing.
+/// Pulls the full state of `source` into `reader`.
 pub(crate) fn sync(reader: &mut Host, source: &mut Host) -> Result<(), Error> {
     stream_round(reader, source, Mode::Pull).map(drop)
 }
 
-/// The answer of the source to a new round of the reader. It can have any size.
+/// Returns the answer of `source` to a Syn from `reader`, without delivering it.
 pub(crate) fn answer(source: &mut Host, reader: &mut Host) -> Result<Vec<u8>, Error> {
     let syn = reader.initiate(BUDGET)?;
     Ok(source.receive(&syn, BUDGET)?.message.expect("every Syn is answered"))
 }
 
-/// The bytes of the entries in a message.
+/// Returns the encoded size of the entries in a message.
 pub(crate) fn entries_len(message: &[u8]) -> Result<usize, Error> {
     let delta = Message::decode(message)?.delta;
     let sections = delta.iter().flat_map(|delta| delta.participants());
     Ok(sections.map(|section| section.entries.bytes().len()).sum())
 }
 
-/// The bytes of all entries that a host holds.
+/// Returns the encoded size of all entries that a host stores.
 pub(crate) fn stored_len(source: &mut Host) -> Result<usize, Error> {
     let (mut reader, mut all) = (host("reader", 3, true)?, 0);
     loop {
@@ -86,8 +80,10 @@ pub(crate) fn stored_len(source: &mut Host) -> Result<usize, Error> {
     }
 }
 
-/// Rounds that the reader begins, until it has the source's map up to `version`. `missing` is the
-/// number of bytes that must be transferred. `before` runs before each round, and is not timed.
+/// Runs rounds from `reader` until it has the source's map up to `version`.
+///
+/// `missing` is the number of bytes that must be transferred. `before` runs before each round, and
+/// is not timed.
 pub(crate) fn transfer(
     reader: &mut Host,
     source: &mut Host,
@@ -96,7 +92,7 @@ pub(crate) fn transfer(
     missing: usize,
     mut before: impl FnMut(usize, &mut Host) -> Result<(), Error>,
 ) -> Result<Transfer, Error> {
-    let mut transfer = Transfer { least: missing.div_ceil(budget), ..Transfer::default() };
+    let mut transfer = Transfer { min_messages: missing.div_ceil(budget), ..Transfer::default() };
     while self::version(reader, source.id()) < version {
         before(transfer.rounds, source)?;
         let start = Instant::now();
@@ -105,12 +101,13 @@ pub(crate) fn transfer(
         transfer.rounds += 1;
         transfer.messages += messages.len();
         transfer.bytes += messages.iter().map(Vec::len).sum::<usize>();
-        assert!(transfer.rounds < 100 * transfer.least, "no progress: {transfer:?}");
+        assert!(transfer.rounds < 100 * transfer.min_messages, "no progress: {transfer:?}");
     }
     Ok(transfer)
 }
 
-/// A host that knows `participants` with `keys` keys each, and the hosts of those participants.
+/// Creates `participants` owners with `keys` keys each. Returns a hub that has copies of all their
+/// maps, and the owners.
 pub(crate) fn fleet(
     participants: usize,
     keys: usize,

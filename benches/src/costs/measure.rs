@@ -1,4 +1,4 @@
-//! Times calls together with copies of the same bytes, and transfers with several seeds.
+//! Times calls against a `memcpy` baseline, and repeats transfers with several seeds.
 
 use std::hint::black_box;
 use std::time::{Duration, Instant};
@@ -7,23 +7,23 @@ use plasmid_core::Error;
 
 use crate::clock::median;
 
-/// The runs of each row. The tables show their medians.
+/// The number of runs per row. The tables show the medians.
 const RUNS: usize = 9;
 
 /// The result of one row.
 pub(crate) struct Measured {
     /// The median time of one call, in nanoseconds.
     pub(crate) ours_ns: f64,
-    /// The median time of one copy of the same bytes, in nanoseconds.
+    /// The median time of a `memcpy` of the same size, in nanoseconds.
     pub(crate) memcpy_ns: f64,
-    /// The median of the ratios of both times. Other work on the machine disturbs both times of a
-    /// run in the same way, so it hardly changes their ratio.
+    /// The median of the per-run ratios of call time to `memcpy` time. Background load slows both
+    /// alike, so it barely affects the ratio.
     pub(crate) ratio: f64,
 }
 
-/// Time `run`, and copies of `bytes` bytes. Each run prepares itself, makes so many calls, and
-/// returns how long the calls took.
-pub(crate) fn beside_memcpy(
+/// Compares the time per call with a `memcpy` of `bytes` bytes. `run` must do its own setup, make
+/// `calls` calls, and return the time of only those calls.
+pub(crate) fn compare_with_memcpy(
     calls: usize,
     bytes: usize,
     mut run: impl FnMut() -> Duration,
@@ -31,7 +31,7 @@ pub(crate) fn beside_memcpy(
     let source = vec![0x5a_u8; bytes];
     let mut target = vec![0_u8; bytes];
     let mut runs = Vec::new();
-    // The first run does not count. It prepares the caches and the allocator.
+    // Run 0 only warms up the caches and the allocator.
     for number in 0..=RUNS {
         let ours = run().as_secs_f64() * 1e9 / calls as f64;
         let memcpy = copy_ns(&source, &mut target);
@@ -46,8 +46,11 @@ pub(crate) fn beside_memcpy(
     }
 }
 
-/// Time `count` calls together. Each call gets its number.
-pub(crate) fn each(count: usize, mut call: impl FnMut(usize) -> Result<(), Error>) -> Duration {
+/// Returns the total time of `call(0)` to `call(count - 1)`.
+pub(crate) fn time_calls(
+    count: usize,
+    mut call: impl FnMut(usize) -> Result<(), Error>,
+) -> Duration {
     let start = Instant::now();
     for at in 0..count {
         call(at).expect("the benchmark stays within the limits");
@@ -55,8 +58,8 @@ pub(crate) fn each(count: usize, mut call: impl FnMut(usize) -> Result<(), Error
     start.elapsed()
 }
 
-/// The time of one copy in nanoseconds. It is the mean of many copies, because reading the clock
-/// takes longer than a short copy.
+/// Returns the nanoseconds per `memcpy`, averaged over many, because reading the clock takes longer
+/// than a short `memcpy`.
 fn copy_ns(source: &[u8], target: &mut [u8]) -> f64 {
     let copies = (16_000_000 / source.len().max(1)).clamp(1, 100_000);
     let start = Instant::now();
@@ -66,19 +69,19 @@ fn copy_ns(source: &[u8], target: &mut [u8]) -> f64 {
     start.elapsed().as_secs_f64() * 1e9 / copies as f64
 }
 
-/// The rounds until a reader had everything that it lacked.
+/// The cost of bringing a host up to date.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Transfer {
     pub(crate) rounds: usize,
     pub(crate) messages: usize,
     /// The bytes of all messages.
     pub(crate) bytes: usize,
-    /// The fewest messages that could hold what the reader lacked.
-    pub(crate) least: usize,
+    /// The lower bound: the minimum number of messages that could hold the missing updates.
+    pub(crate) min_messages: usize,
     pub(crate) ns: f64,
 }
 
-/// The medians of transfers with different seeds.
+/// Runs `transfer` with `RUNS` seeds, and returns the median of each field.
 pub(crate) fn over_seeds(
     mut transfer: impl FnMut(u64) -> Result<Transfer, Error>,
 ) -> Result<Transfer, Error> {
@@ -88,7 +91,7 @@ pub(crate) fn over_seeds(
         rounds: count(|one| one.rounds),
         messages: count(|one| one.messages),
         bytes: count(|one| one.bytes),
-        least: count(|one| one.least),
+        min_messages: count(|one| one.min_messages),
         ns: median(all.iter().map(|one| one.ns)),
     })
 }

@@ -6,7 +6,7 @@ use comfy_table::{CellAlignment, Table, presets};
 
 use super::measure::{Measured, Transfer};
 
-/// Calls, compared with copies of the same bytes.
+/// The table that compares calls with a `memcpy` of the same bytes.
 pub(crate) struct Costs(Table);
 
 impl Costs {
@@ -32,7 +32,7 @@ impl fmt::Display for Costs {
     }
 }
 
-/// Transfers, compared with the fewest messages that could hold the updates.
+/// The table that compares transfers with the minimum possible number of messages.
 pub(crate) struct Transfers(Table);
 
 impl Transfers {
@@ -54,8 +54,8 @@ impl Transfers {
             transfer.rounds.to_string(),
             transfer.messages.to_string(),
             transfer.bytes.to_string(),
-            transfer.least.to_string(),
-            format!("{:.2}", transfer.rounds as f64 / transfer.least as f64),
+            transfer.min_messages.to_string(),
+            format!("{:.2}", transfer.rounds as f64 / transfer.min_messages as f64),
             time(transfer.ns),
         ]);
     }
@@ -64,12 +64,9 @@ impl Transfers {
 impl fmt::Display for Transfers {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}\n", self.0)?;
-        writeln!(
-            f,
-            "The reader begins each round, so one message of a round can bring it updates."
-        )?;
-        writeln!(f, "Least: the bytes that it lacks at the start, divided by the budget.")?;
-        writeln!(f, "Medians of 9 seeds. The time is that of both hosts together.")
+        writeln!(f, "The reader starts each round, so one message per round carries updates.")?;
+        writeln!(f, "Least: the bytes missing at the start, divided by the budget.")?;
+        writeln!(f, "Medians of 9 seeds. The time includes both hosts.")
     }
 }
 

@@ -1,24 +1,28 @@
-//! Reads, and all writes of the own map except a plain `set`, which is W1.
+//! The cost of reads, batches, deletes and TTLs on a host's own map. W1 measures the default `set`.
 
 use std::hint::black_box;
 use std::time::Duration;
 
 use plasmid_core::{Batch, Error, Host};
 
-use super::hosts::{KEY, PAYLOAD, VALUE, filled, host, key, manual, scattered};
-use super::measure::{Measured, beside_memcpy, each};
+use super::hosts::{KEY, PAYLOAD, VALUE, filled, host, key, scattered_key, uncompacted_host};
+use super::measure::{Measured, compare_with_memcpy, time_calls};
 use super::report::Costs;
 
-/// The sets of one run. They use 10,000 keys.
+/// The number of calls per run, spread over 10,000 keys.
 const SETS: usize = 100_000;
-/// The keys that are deleted or expire in one run.
+/// The number of keys that one run reads, deletes or expires.
 const KEYS: usize = 10_000;
 const START: Duration = Duration::from_millis(1);
 const TTL: Duration = Duration::from_secs(1);
 
 pub(crate) fn report(costs: &mut Costs) -> Result<(), Error> {
     costs.row("get, 10,000 keys", PAYLOAD, get()?);
-    costs.row("set, 10,000 keys, history, no compaction", PAYLOAD, set(|| manual("a", 1)));
+    costs.row(
+        "set, 10,000 keys, history, no compaction",
+        PAYLOAD,
+        set(|| uncompacted_host("a", 1)),
+    );
     costs.row("commit of a batch of 10 sets", 10 * PAYLOAD, commit(10, SETS));
     costs.row("commit of a batch of 1,000 sets", 1_000 * PAYLOAD, commit(1_000, SETS / 5));
     costs.row("get, 10,000 keys in batches of 1,000", PAYLOAD, get_from_batches()?);
@@ -31,27 +35,27 @@ pub(crate) fn report(costs: &mut Costs) -> Result<(), Error> {
 
 fn get() -> Result<Measured, Error> {
     let a = filled(KEYS)?;
-    Ok(beside_memcpy(SETS, PAYLOAD, || {
-        each(SETS, |at| {
-            black_box(a.get(black_box(&scattered(at))));
+    Ok(compare_with_memcpy(SETS, PAYLOAD, || {
+        time_calls(SETS, |at| {
+            black_box(a.get(black_box(&scattered_key(at))));
             Ok(())
         })
     }))
 }
 
 fn set(make: impl Fn() -> Result<Host, Error>) -> Measured {
-    beside_memcpy(SETS, PAYLOAD, || {
+    compare_with_memcpy(SETS, PAYLOAD, || {
         let mut a = make().expect("the options are valid");
-        each(SETS, |at| a.set(&scattered(at), &[7; VALUE]).map(drop))
+        time_calls(SETS, |at| a.set(&scattered_key(at), &[7; VALUE]).map(drop))
     })
 }
 
-/// The same sets as in `set`, in batches of that size.
+/// Groups `sets` writes to scattered keys into batches of `size`.
 fn batches(size: usize, sets: usize) -> Vec<Batch> {
     let batch = |first: usize| {
         let mut batch = Batch::new();
         for at in first..first + size {
-            batch.set(scattered(at), [7; VALUE]);
+            batch.set(scattered_key(at), [7; VALUE]);
         }
         batch
     };
@@ -60,9 +64,9 @@ fn batches(size: usize, sets: usize) -> Vec<Batch> {
 
 fn commit(size: usize, sets: usize) -> Measured {
     let batches = batches(size, sets);
-    beside_memcpy(batches.len(), size * PAYLOAD, || {
+    compare_with_memcpy(batches.len(), size * PAYLOAD, || {
         let mut a = host("a", 1, true).expect("the options are valid");
-        each(batches.len(), |at| a.commit(&batches[at]).map(drop))
+        time_calls(batches.len(), |at| a.commit(&batches[at]).map(drop))
     })
 }
 
@@ -72,26 +76,26 @@ fn get_from_batches() -> Result<Measured, Error> {
     for batch in batches(1_000, KEYS) {
         a.commit(&batch)?;
     }
-    Ok(beside_memcpy(GETS, PAYLOAD, || {
-        each(GETS, |at| {
-            black_box(a.get(black_box(&scattered(at))));
+    Ok(compare_with_memcpy(GETS, PAYLOAD, || {
+        time_calls(GETS, |at| {
+            black_box(a.get(black_box(&scattered_key(at))));
             Ok(())
         })
     }))
 }
 
 fn delete() -> Measured {
-    beside_memcpy(KEYS, KEY, || {
+    compare_with_memcpy(KEYS, KEY, || {
         let mut a = filled(KEYS).expect("the options are valid");
-        each(KEYS, |at| a.delete(&scattered(at)).map(drop))
+        time_calls(KEYS, |at| a.delete(&scattered_key(at)).map(drop))
     })
 }
 
 fn set_expiring() -> Measured {
-    beside_memcpy(KEYS, PAYLOAD, || {
+    compare_with_memcpy(KEYS, PAYLOAD, || {
         let mut a = host("a", 1, true).expect("the options are valid");
         a.tick(START);
-        each(KEYS, |at| a.set_expiring(&scattered(at), &[7; VALUE], TTL).map(drop))
+        time_calls(KEYS, |at| a.set_expiring(&scattered_key(at), &[7; VALUE], TTL).map(drop))
     })
 }
 
@@ -106,9 +110,9 @@ fn expiring() -> Result<Host, Error> {
 }
 
 fn expire() -> Measured {
-    beside_memcpy(KEYS, KEY, || {
+    compare_with_memcpy(KEYS, KEY, || {
         let mut a = expiring().expect("the options are valid");
-        let time = each(1, |_| {
+        let time = time_calls(1, |_| {
             a.tick(START + TTL);
             Ok(())
         });
@@ -119,9 +123,9 @@ fn expire() -> Measured {
 
 fn idle_tick() -> Result<Measured, Error> {
     const TICKS: usize = 100;
-    Ok(beside_memcpy(TICKS, PAYLOAD, || {
+    Ok(compare_with_memcpy(TICKS, PAYLOAD, || {
         let mut a = expiring().expect("the options are valid");
-        each(TICKS, |at| {
+        time_calls(TICKS, |at| {
             a.tick(START + Duration::from_millis(1 + at as u64));
             Ok(())
         })

@@ -1,4 +1,4 @@
-//! W7: a delta of 10,000 entries is written, decoded and applied.
+//! W7: encoding, decoding and applying a delta of 10,000 entries.
 
 use std::hint::black_box;
 
@@ -11,19 +11,19 @@ use crate::clock::{clocked, median};
 use crate::input::VALUE;
 
 const ENTRIES: usize = 10_000;
-const TIMES: usize = 21;
+const REPETITIONS: usize = 21;
 
-pub(crate) fn delta(what: &str) -> Result<Value, Error> {
+pub(crate) fn delta(operation: &str) -> Result<Value, Error> {
     let mut source = participant(0, ENTRIES, VALUE)?;
     let syn = host(1)?.initiate(BUDGET)?;
     let message = source.receive(&syn, BUDGET)?.message.expect("every Syn is answered");
-    let ns = median((0..TIMES).map(|_| match what {
+    let ns = median((0..REPETITIONS).map(|_| match operation {
         "encode" => encode(&mut source, &syn),
         "copy" => copy(&message),
         "decode" => decode(&message),
         _ => apply(&message),
     }));
-    Ok(json!({ "ns": ns, "bytes": message.len(), "entries": ENTRIES, "times": TIMES }))
+    Ok(json!({ "ns": ns, "bytes": message.len(), "entries": ENTRIES, "times": REPETITIONS }))
 }
 
 fn encode(source: &mut Host, syn: &[u8]) -> f64 {
@@ -33,8 +33,7 @@ fn encode(source: &mut Host, syn: &[u8]) -> f64 {
     ns
 }
 
-/// Copy the same bytes, for comparison. The first copy is not measured: it brings all bytes into
-/// the caches of the processor.
+/// Times a `memcpy` of the message as the baseline, after one pass to warm the CPU caches.
 fn copy(message: &[u8]) -> f64 {
     let mut target = vec![0; message.len()];
     let mut copy = || clocked(|| black_box(&mut *target).copy_from_slice(black_box(message))).1;
@@ -43,14 +42,14 @@ fn copy(message: &[u8]) -> f64 {
 }
 
 fn decode(message: &[u8]) -> f64 {
-    let (is_sound, ns) = clocked(|| Message::decode(black_box(message)).is_ok());
-    assert!(is_sound);
+    let (is_valid, ns) = clocked(|| Message::decode(black_box(message)).is_ok());
+    assert!(is_valid);
     ns
 }
 
 fn apply(message: &[u8]) -> f64 {
     let mut reader = host(1).expect("the options are valid");
-    let (is_sound, ns) = clocked(|| reader.receive(message, 0).is_ok());
-    assert!(is_sound);
+    let (is_valid, ns) = clocked(|| reader.receive(message, 0).is_ok());
+    assert!(is_valid);
     ns
 }

@@ -7,9 +7,9 @@ use plasmid_tests::fleet::model::{Model, Says};
 use plasmid_tests::fleet::{Brought, Fleet, Said, load, spread};
 use serde_json::{Value, json};
 
-use super::hosts::{config, version};
+use super::hosts::config;
 use crate::input::{Values, id, key};
-use crate::rounds::stream_round;
+use crate::rounds::{stream_round, version};
 
 /// The updates of the whole fleet in each period.
 const UPDATES: usize = 10;

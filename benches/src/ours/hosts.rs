@@ -1,15 +1,15 @@
-//! Hosts, and copies for them to hold.
+//! Helpers that create hosts and preload them with state.
 
 use plasmid_core::wire::Message;
 use plasmid_core::{Config, Error, Host, LocalState, Process};
 
 use crate::input::{VALUE, Values, id, key};
 
-/// Larger than every message here.
+/// A budget that no benchmark message reaches.
 pub(crate) const BUDGET: usize = 64 << 20;
 
-/// The numbers of a process, always the same ones. Generations are like those that `plasmid` draws:
-/// milliseconds since 1970 × 2¹⁶, plus 16 bits.
+/// Returns a deterministic `Process`. Its generation has a realistic size: milliseconds since 1970,
+/// followed by 16 more bits.
 fn process(number: usize) -> Process {
     let number = number as u64 + 1;
     let generation = ((1_750_000_000_000 + 977 * number) << 16) + number % 65_536;
@@ -26,26 +26,26 @@ pub(crate) fn config(history: bool) -> Config {
     config
 }
 
-pub(crate) fn with(number: usize, config: Config) -> Result<Host, Error> {
+pub(crate) fn host_with(number: usize, config: Config) -> Result<Host, Error> {
     Host::new(&id(number), process(number), config)
 }
 
 pub(crate) fn host(number: usize) -> Result<Host, Error> {
-    with(number, config(true))
+    host_with(number, config(true))
 }
 
 /// A host that pads its datagrams, as hosts do by default.
-pub(crate) fn padding(number: usize) -> Result<Host, Error> {
-    with(number, Config { pad_datagrams: true, ..config(true) })
+pub(crate) fn padding_host(number: usize) -> Result<Host, Error> {
+    host_with(number, Config { pad_datagrams: true, ..config(true) })
 }
 
 /// A host that compresses its messages on streams.
-pub(crate) fn compressing(number: usize) -> Result<Host, Error> {
-    with(number, Config { compression: Some(plasmid::ZSTD), ..config(true) })
+pub(crate) fn compressing_host(number: usize) -> Result<Host, Error> {
+    host_with(number, Config { compression: Some(plasmid::ZSTD), ..config(true) })
 }
 
-/// A host with keys of its own. No two participants use the same key, because some of the other
-/// libraries have one map for all.
+/// Creates a host with `keys` values of `value` bytes each. Keys are unique across participants,
+/// because some of the other libraries keep all keys in one map.
 pub(crate) fn participant(number: usize, keys: usize, value: usize) -> Result<Host, Error> {
     let (mut host, mut values) = (host(number)?, Values::of(number));
     for at in 0..keys {
@@ -54,14 +54,14 @@ pub(crate) fn participant(number: usize, keys: usize, value: usize) -> Result<Ho
     Ok(host)
 }
 
-/// Give each of `hosts` a complete copy of so many participants.
-pub(crate) fn teach(
+/// Gives each host copies of `participants` maps, each with `keys` values of `value` bytes.
+pub(crate) fn preload(
     hosts: &mut [Host],
     participants: usize,
     keys: usize,
     value: usize,
 ) -> Result<(), Error> {
-    // The Syn of a host that knows nobody. The answer to it contains everything.
+    // The answer to an empty host's Syn contains the full state.
     let syn = host(999_999_998)?.initiate(BUDGET)?;
     for number in 0..participants {
         let everything = participant(number, keys, value)?.receive(&syn, BUDGET)?.message;
@@ -72,8 +72,8 @@ pub(crate) fn teach(
     Ok(())
 }
 
-/// Give each of `hosts` so many shared keys.
-pub(crate) fn share(hosts: &mut [Host], keys: usize) -> Result<(), Error> {
+/// Gives each host the same `keys` shared keys.
+pub(crate) fn preload_shared(hosts: &mut [Host], keys: usize) -> Result<(), Error> {
     let mut writer = host(999_999_997)?;
     set_shared(&mut writer, keys)?;
     let syn = host(999_999_998)?.initiate(BUDGET)?;
@@ -90,12 +90,7 @@ pub(crate) fn set_shared(host: &mut Host, keys: usize) -> Result<(), Error> {
     (0..keys).try_for_each(|at| host.set_shared(&key(at), &values.next(VALUE), None).map(drop))
 }
 
-/// The version that the host's copy of a participant has reached.
-pub(crate) fn version(host: &Host, participant: &[u8]) -> u64 {
-    host.participant(participant).map_or(0, |participant| participant.max_version())
-}
-
-/// The bytes of a message without its delta.
+/// Returns the size of a message without its delta.
 pub(crate) fn len_without_delta(message: &[u8]) -> Result<usize, Error> {
     Ok(Message { delta: None, ..Message::decode(message)? }.encode().len())
 }

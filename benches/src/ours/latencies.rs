@@ -1,11 +1,10 @@
-//! The distribution of many short times.
+//! A latency histogram.
 
 use std::time::Instant;
 
-/// How long calls took, with an error of at most a sixteenth.
+/// A log-linear histogram of call durations, with a relative error of at most 1/16.
 pub(crate) struct Latencies {
-    /// How many calls took how long. The position stands for the highest five bits of the
-    /// nanoseconds, and for the number of bits below them.
+    /// The number of calls per bucket. There are 16 buckets for each power of two of nanoseconds.
     counts: Vec<u64>,
     count: u64,
     max: u64,
@@ -18,7 +17,7 @@ impl Default for Latencies {
 }
 
 impl Latencies {
-    /// Time a call.
+    /// Runs `call` and records its duration.
     pub(crate) fn time<R>(&mut self, call: impl FnOnce() -> R) -> R {
         let start = Instant::now();
         let result = call();
@@ -40,19 +39,20 @@ impl Latencies {
         self.count
     }
 
-    /// The longest time.
+    /// The longest duration, in nanoseconds.
     pub(crate) const fn max(&self) -> u64 {
         self.max
     }
 
-    /// The time below which this share of the calls stayed.
-    pub(crate) fn below(&self, share: f64) -> f64 {
-        let wanted = (self.count as f64 * share) as u64;
+    /// Returns a quantile in nanoseconds. A `fraction` of 0.99 gives the 99th percentile.
+    pub(crate) fn quantile(&self, fraction: f64) -> f64 {
+        let wanted = (self.count as f64 * fraction) as u64;
         let mut seen = 0;
         for (at, count) in self.counts.iter().enumerate() {
             seen += count;
             if seen > wanted {
-                // Below 32 the position is the time. Above, the highest five bits are 16 to 31.
+                // Convert the bucket index back to a duration. Buckets below 32 are exact. The rest
+                // encode a shift and the top five bits (16 to 31).
                 let (low_bits, high) = if at < 32 { (0, at) } else { (at / 16 - 1, at % 16 + 16) };
                 return ((high + 1) << low_bits) as f64;
             }

@@ -1,45 +1,45 @@
-//! W6 and W11: the memory that an entry or a shared key takes, measured at the whole process.
+//! W6 and W11: memory per entry or shared key, measured as the growth of resident memory.
 
 use plasmid_core::Error;
 use serde_json::{Value, json};
 
-use super::hosts::{config, host, set_shared, teach, with};
+use super::hosts::{config, host, host_with, preload, set_shared};
 use crate::input::{Values, key};
 use crate::resident::resident;
 
-/// The memory of complete copies of so many participants, for each entry.
+/// Measures the memory per entry of a host with copies of `participants` maps.
 pub(crate) fn copies(participants: usize, keys: usize, value: usize) -> Result<Value, Error> {
     let before = resident("RssAnon");
     let mut host = host(participants)?;
-    teach(core::slice::from_mut(&mut host), participants, keys, value)?;
-    let taken = resident("RssAnon") - before;
+    preload(core::slice::from_mut(&mut host), participants, keys, value)?;
+    let growth = resident("RssAnon") - before;
     assert_eq!(host.view().participants().len(), participants + 1);
-    Ok(json!({ "bytes": taken / (participants * keys) as f64 }))
+    Ok(json!({ "bytes": growth / (participants * keys) as f64 }))
 }
 
-/// The memory of so many shared keys, for each key.
+/// Measures the memory per key of a host with `keys` shared keys.
 pub(crate) fn shared(keys: usize) -> Result<Value, Error> {
     let before = resident("RssAnon");
     let mut host = host(0)?;
     set_shared(&mut host, keys)?;
-    let taken = resident("RssAnon") - before;
+    let growth = resident("RssAnon") - before;
     assert_eq!(host.view().shared_len(), keys);
-    Ok(json!({ "bytes": taken / keys as f64 }))
+    Ok(json!({ "bytes": growth / keys as f64 }))
 }
 
-/// The most memory that a map takes while all its keys are set again and again, for each key.
+/// Measures the peak memory per key of a map whose keys are overwritten repeatedly.
 pub(crate) fn overwritten(history: bool) -> Result<Value, Error> {
     const KEYS: usize = 100_000;
     const ROUNDS: usize = 20;
     let before = resident("VmRSS");
-    let mut host = with(0, config(history))?;
+    let mut host = host_with(0, config(history))?;
     let mut values = Values::of(0);
     for round in 0..ROUNDS {
         for number in 0..KEYS {
-            // The order differs from round to round.
+            // Each pass uses a different stride through the keys.
             host.set(&key((number * (2 * round + 1)) % KEYS), &values.next(16))?;
         }
     }
-    let taken = resident("VmHWM") - before;
-    Ok(json!({ "bytes": taken / KEYS as f64 }))
+    let growth = resident("VmHWM") - before;
+    Ok(json!({ "bytes": growth / KEYS as f64 }))
 }

@@ -3,10 +3,10 @@
 use plasmid_core::Error;
 use serde_json::{Value, json};
 
-use super::hosts::{BUDGET, host, participant, version};
+use super::hosts::{BUDGET, host, participant};
 use crate::clock::{clocked, median};
 use crate::input::{VALUE, Values, key};
-use crate::rounds::round;
+use crate::rounds::{round, version};
 
 const KEYS: usize = 100_000;
 const NEWEST: usize = 10;

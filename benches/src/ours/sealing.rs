@@ -1,9 +1,9 @@
-//! W12: the same work with sealed messages, with plain ones, and with plain ones without padding.
+//! W12: the overhead of sealing and of padding.
 
 use plasmid_core::{Error, Host, Mode, Secret};
 use serde_json::{Value, json};
 
-use super::hosts::{host, padding, teach};
+use super::hosts::{host, padding_host, preload};
 use crate::clock::{clocked, median};
 use crate::input::{VALUE, Values, key};
 use crate::rounds::{round, stream_round};
@@ -12,20 +12,19 @@ const DATAGRAM: usize = 1_200;
 const ROUNDS: usize = 2_001;
 const PARTICIPANTS: usize = 1_000;
 const KEYS: usize = 100;
-/// The keys that each host sets before a round. Their updates fit into one datagram.
-const NEWS: usize = 5;
+/// The number of keys that each host sets before a round. The updates fit in one datagram.
+const SETS_PER_ROUND: usize = 5;
 
-/// Measure rounds of one kind: `changes` (a few keys have changed), `idle`, or `cold` (a new host
-/// receives everything on a stream). The messages are `sealed`, `plain` or `short`. Short ones are
-/// plain ones without padding.
-pub(crate) fn rounds(kind: &str, how: &str) -> Result<Value, Error> {
-    let host = if how == "short" { host } else { padding };
+/// Measures rounds of one `kind`: `changes` (a few keys differ), `idle`, or `cold` (a full sync on
+/// a stream). `format` is `sealed`, `plain`, or `short` (plain without padding).
+pub(crate) fn rounds(kind: &str, format: &str) -> Result<Value, Error> {
+    let host = if format == "short" { host } else { padding_host };
     let mut hosts = [host(PARTICIPANTS)?, host(PARTICIPANTS + 1)?];
     match kind {
-        "cold" => teach(&mut hosts[1..], PARTICIPANTS, KEYS, VALUE)?,
-        _ => teach(&mut hosts, PARTICIPANTS, 1, VALUE)?,
+        "cold" => preload(&mut hosts[1..], PARTICIPANTS, KEYS, VALUE)?,
+        _ => preload(&mut hosts, PARTICIPANTS, 1, VALUE)?,
     }
-    if how == "sealed" {
+    if format == "sealed" {
         hosts.iter_mut().try_for_each(|host| host.set_secrets(vec![Secret::new([7; 32])?]))?;
     }
     let [a, b] = &mut hosts;
@@ -49,5 +48,5 @@ pub(crate) fn rounds(kind: &str, how: &str) -> Result<Value, Error> {
 }
 
 fn change(host: &mut Host, values: &mut Values) -> Result<(), Error> {
-    (0..NEWS).try_for_each(|at| host.set(&key(at), &values.next(VALUE)).map(drop))
+    (0..SETS_PER_ROUND).try_for_each(|at| host.set(&key(at), &values.next(VALUE)).map(drop))
 }

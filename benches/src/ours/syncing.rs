@@ -1,9 +1,9 @@
-//! W2: a new host receives everything.
+//! W2: a cold sync, in which an empty host receives the full state.
 
 use plasmid_core::{Error, Host, Mode};
 use serde_json::{Value, json};
 
-use super::hosts::{BUDGET, compressing, host, teach};
+use super::hosts::{BUDGET, compressing_host, host, preload};
 use crate::clock::clocked;
 use crate::input::VALUE;
 use crate::rounds::{round, stream_round};
@@ -11,15 +11,15 @@ use crate::rounds::{round, stream_round};
 const PARTICIPANTS: usize = 1_000;
 const KEYS: usize = 100;
 const ENTRIES: usize = PARTICIPANTS * KEYS;
-/// The largest datagram of UDP, which chitchat uses.
+/// The maximum UDP payload, which is chitchat's message limit.
 const DATAGRAM: usize = 65_507;
 
-pub(crate) fn cold_sync(how: &str) -> Result<Value, Error> {
-    let host = if how == "compressed" { compressing } else { host };
+pub(crate) fn cold_sync(transport: &str) -> Result<Value, Error> {
+    let host = if transport == "compressed" { compressing_host } else { host };
     let mut source = host(PARTICIPANTS)?;
-    teach(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
+    preload(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
     let mut reader = host(PARTICIPANTS + 1)?;
-    let (result, ns) = clocked(|| match how {
+    let (result, ns) = clocked(|| match transport {
         "datagrams" => in_datagrams(&mut reader, &mut source, DATAGRAM),
         "stream" | "compressed" => {
             stream_round(&mut reader, &mut source, Mode::Pull).map(|bytes| (1, bytes))
@@ -32,8 +32,8 @@ pub(crate) fn cold_sync(how: &str) -> Result<Value, Error> {
     Ok(json!({ "ns": ns, "bytes": bytes, "rounds": rounds }))
 }
 
-/// Rounds with messages of at most `budget` bytes, until the reader has everything. Returns the
-/// number of rounds, and the bytes of all messages.
+/// Runs rounds with messages of at most `budget` bytes until the reader has all entries. Returns
+/// the number of rounds and the total bytes.
 fn in_datagrams(
     reader: &mut Host,
     source: &mut Host,
@@ -44,7 +44,7 @@ fn in_datagrams(
         let messages = round(reader, source, budget)?;
         rounds += 1;
         bytes += messages.iter().map(Vec::len).sum::<usize>();
-        // While messages are full, the reader cannot be complete.
+        // Skip the costly completeness check while the messages are still large.
         if messages.iter().all(|message| message.len() < budget / 2) && is_complete(reader) {
             return Ok((rounds, bytes));
         }

@@ -1,6 +1,6 @@
-//! What a store does with a damaged file: one bit is flipped, or the end is cut off.
+//! Tests how a store handles a flipped bit or a truncated file.
 //!
-//! Each trial is a process of its own, because a store can panic, abort or hang.
+//! Each trial runs in its own process, because a store may panic, abort or hang.
 
 use std::collections::BTreeMap;
 use std::fs::{self, OpenOptions};
@@ -14,18 +14,18 @@ use serde_json::{Value, json};
 
 use super::{ENTRY, Options, Outcome, Store, copy_files, emptied, entries, files, folder};
 
-/// The entries in the file. Each was written and synced alone.
+/// The number of entries in the store. Each is committed and fsynced separately.
 const ENTRIES: usize = 1_000;
 const FLIPS: usize = 2_000;
 const CUTS: usize = 500;
-/// A process that takes longer hangs.
+/// The time after which a trial counts as hung.
 const LIMIT: Duration = Duration::from_secs(20);
 
 /// The possible results of a trial.
 const VERDICTS: [&str; 7] = ["same", "earlier", "empty", "error", "wrong", "crashed", "hung"];
 
-/// Run all trials of a store that was `closed`, or whose process was `killed`. Returns how many
-/// trials had which result.
+/// Runs all trials, and returns the count of each verdict. `end` is `closed` or `killed`, for a
+/// clean or unclean shutdown. `how` is `checked` to run the store's integrity check.
 pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
     let made = emptied(folder::<S>("damage")?)?;
     let mut store = S::open(&made, Options::Durable)?;
@@ -33,7 +33,7 @@ pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
     if end == "closed" {
         store.close()?;
     } else {
-        // The store stays open, and its destructor never runs.
+        // Skip the destructor, to simulate a killed process.
         std::mem::forget(store);
     }
     let sound = copy_files(&made, folder::<S>("sound")?)?;
@@ -71,7 +71,7 @@ pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
     Ok(json!(counts))
 }
 
-/// A random byte of all files.
+/// Picks a random byte among all files in `folder`. Returns its file and offset.
 fn pick(folder: &Path, random: &mut fastrand::Rng) -> Outcome<(PathBuf, u64)> {
     let files = files(folder)?;
     let all: u64 = files.iter().map(|(_, len)| len).sum();
@@ -85,7 +85,7 @@ fn pick(folder: &Path, random: &mut fastrand::Rng) -> Outcome<(PathBuf, u64)> {
     Err("all files are empty".into())
 }
 
-/// Another process opens the store. Returns its verdict, and the start of its error output.
+/// Runs [`judge`] in a child process. Returns the verdict and the first two lines of stderr.
 fn ask<S: Store>(folder: &Path, how: &str) -> Outcome<(String, String)> {
     let mut child = Command::new(env::current_exe()?)
         .args(env::args_os().skip(1))
@@ -115,7 +115,7 @@ fn ask<S: Store>(folder: &Path, how: &str) -> Outcome<(String, String)> {
     Ok((verdict, errors))
 }
 
-/// Open the store, read everything, and compare it with what was written.
+/// Opens a damaged store, compares its entries with those written, and returns the verdict.
 pub(crate) fn judge<S: Store>(folder: &Path, options: Options) -> Value {
     let read = S::open(folder, options).and_then(|mut store| {
         let read = store.read()?;

@@ -1,24 +1,23 @@
-//! Lets threads share a store that one thread at a time can use. One of the waiting threads writes
-//! the entries of all of them.
+//! Group commit for single-threaded stores: one waiting thread writes the entries of all waiters.
 
 use std::mem::take;
 use std::sync::{Condvar, Mutex, PoisonError};
 
 use super::{Entry, Outcome, Store, Writers};
 
-/// A store that threads share.
+/// Wraps a store so that concurrent writes share a commit.
 pub(crate) struct Grouped<S> {
     group: Mutex<Group<S>>,
     committed: Condvar,
 }
 
 struct Group<S> {
-    /// `None` while a thread writes.
+    /// The store, or `None` while a thread has taken it to commit.
     store: Option<S>,
     waiting: Vec<Entry>,
-    /// The number of the group that waits.
+    /// The sequence number of the commit that will include `waiting`.
     number: u64,
-    /// The last group that is durable.
+    /// The sequence number of the last durable commit.
     committed: u64,
 }
 

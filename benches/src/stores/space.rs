@@ -1,15 +1,15 @@
-//! How much space a store needs on the disk while its entries are overwritten.
+//! A store's disk usage while its entries are overwritten.
 
 use serde_json::{Value, json};
 
 use super::{ENTRY, Options, Outcome, Store, emptied, entry, files, folder};
 
 const COMMITS: usize = 100_000;
-/// After so many commits the store is synced. Syncing after each one would take too long.
+/// The number of commits per fsync. An fsync after every commit would take too long.
 const SYNCED: u64 = 100;
 
-/// Set so many keys again and again. Returns the bytes on the disk for each byte of the newest
-/// entries: their keys, values and versions.
+/// Overwrites `keys` keys repeatedly. Returns the peak and the final ratio of disk usage to live
+/// data (keys, values and versions).
 pub(crate) fn overwriting<S: Store>(keys: usize) -> Outcome<Value> {
     let folder = emptied(folder::<S>("space")?)?;
     let mut store = S::open(&folder, Options::Relaxed)?;

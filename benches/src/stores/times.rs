@@ -1,4 +1,4 @@
-//! How long it takes to make an entry durable, and to open a store.
+//! The time to commit an entry, and the time to open a store.
 
 use std::thread;
 
@@ -11,15 +11,15 @@ use super::{
 use crate::clock::clocked;
 use crate::input::VALUE;
 
-/// The entries that the store contains at the start.
+/// The number of entries in the store before the measurement.
 const BEFORE: usize = 1_000;
-/// The entries that each thread writes.
+/// The number of entries that each thread commits.
 const COMMITS: usize = 100;
-/// The entries that are written together if this is not measured.
+/// The number of entries per commit during untimed setup.
 const TOGETHER: usize = 10_000;
 
-/// The time for one entry if so many threads write. Each thread waits until its entry is durable,
-/// and then writes the next one.
+/// Measures the time per entry with `writers` threads. Each thread waits until its entry is durable
+/// before writing the next.
 pub(crate) fn commits<S: Store>(writers: usize) -> Outcome<Value> {
     let folder = emptied(folder::<S>("commit")?)?;
     let mut store = S::open(&folder, Options::Durable)?;
@@ -47,7 +47,8 @@ pub(crate) fn commits<S: Store>(writers: usize) -> Outcome<Value> {
     Ok(json!({ "ns": ns / count as f64 }))
 }
 
-/// Make a store with so many entries. At the end it is `closed`, or its process is `killed`.
+/// Creates a store with `count` entries for [`opening`]. `end` is `closed` or `killed`, for a clean
+/// or unclean shutdown.
 pub(crate) fn make<S: Store>(count: usize, end: &str) -> Outcome<Value> {
     let made = emptied(folder::<S>("made")?)?;
     let mut store = S::open(&made, Options::Durable)?;
@@ -64,7 +65,7 @@ pub(crate) fn make<S: Store>(count: usize, end: &str) -> Outcome<Value> {
     Ok(json!({}))
 }
 
-/// Open such a store, and read all entries.
+/// Measures the time to open a store created by [`make`] and read all its entries.
 pub(crate) fn opening<S: Store>(count: &str, end: &str, options: Options) -> Outcome<Value> {
     let place = folder::<S>(&format!("{count}-{end}"))?;
     let folder = copy_files(&place, folder::<S>("open")?)?;

@@ -1,4 +1,4 @@
-//! automerge 0.12, a CRDT, for the bytes of its compressed cold sync.
+//! Benchmarks automerge 0.12, a CRDT library, mainly for the size of its compressed cold sync.
 
 use std::error::Error;
 
@@ -14,7 +14,8 @@ const PARTICIPANTS: usize = 1_000;
 const KEYS: usize = 100;
 const ENTRIES: usize = PARTICIPANTS * KEYS;
 
-/// `source` is made only once, because that takes many seconds. A sync does not change it.
+/// Runs W2. `source` caches the source document, which takes many seconds to build and is not
+/// changed by a sync.
 pub(crate) fn measure(
     words: &[&str],
     source: &mut Option<AutoCommit>,
@@ -33,8 +34,8 @@ pub(crate) fn measure(
     Ok(json!({ "ns": ns, "bytes": bytes }))
 }
 
-/// The keys of all participants in one map. A last change comes after all others, so that the map
-/// has one head.
+/// Builds one document with the keys of all participants. A final commit depends on all earlier
+/// changes, so that the document has a single head.
 fn all() -> Result<AutoCommit, Box<dyn Error>> {
     let mut source = AutoCommit::new();
     for number in 0..PARTICIPANTS {
@@ -51,7 +52,7 @@ fn all() -> Result<AutoCommit, Box<dyn Error>> {
     Ok(source)
 }
 
-/// Both send messages in turn, until there are none. Returns the bytes of all messages.
+/// Runs the sync protocol to completion, and returns the total size of its messages.
 fn sync(a: &mut AutoCommit, b: &mut AutoCommit) -> Result<usize, Box<dyn Error>> {
     let (mut of_a, mut of_b, mut bytes) = (State::new(), State::new(), 0);
     loop {

@@ -1,5 +1,5 @@
-//! chitchat 0.13. Its messages are private. So two nodes use its transport within one process,
-//! which encodes, decodes and counts all messages.
+//! Benchmarks chitchat 0.13. Its message handling is private, so two nodes gossip over its
+//! in-process transport, which encodes, decodes and counts all messages.
 
 use std::error::Error;
 
@@ -86,8 +86,8 @@ fn cold_sync() -> Result<Value, Box<dyn Error>> {
     Ok(json!({ "ns": ns / ENTRIES as f64, "bytes": bytes, "rounds": rounds }))
 }
 
-/// Rounds of two nodes that know so many participants with ten keys each. Before each round, so
-/// many of them change a key, and each node gets one half of the changes.
+/// Measures rounds between two nodes that hold `participants` maps of ten keys each. Before each
+/// round, `changes` participants change a key, and each node gets half of those changes.
 fn changed(participants: usize, changes: usize) -> Result<Value, Box<dyn Error>> {
     const KEYS: usize = 10;
     let pair = Pair::new()?;
@@ -142,7 +142,7 @@ fn newest() -> Result<Value, Box<dyn Error>> {
             node.self_node_state().set(text(key(number)), text(values.next(VALUE)));
         });
     }
-    // Each round brings as much as fits into a datagram of 65,507 bytes.
+    // The initial sync takes many rounds, because a datagram holds at most 65,507 bytes.
     while !pair.is_b_known() {
         pair.round();
     }

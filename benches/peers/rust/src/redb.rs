@@ -22,7 +22,7 @@ impl Store for Redb {
     fn open(folder: &Path, options: Options) -> Outcome<Self> {
         let mut database = Database::create(folder.join("entries"))?;
         if options == Options::Checked {
-            // This repairs a damaged database. The entries that are read then show how.
+            // This also repairs a damaged database. The benchmark then judges the repaired entries.
             database.check_integrity()?;
         }
         let durability = match options {
@@ -47,7 +47,7 @@ impl Store for Redb {
         Ok(change.commit()?)
     }
 
-    /// A durable commit also makes all earlier ones durable.
+    /// Makes an empty durable commit, which also persists all earlier commits.
     fn sync(&mut self) -> Outcome<()> {
         Ok(self.database.begin_write()?.commit()?)
     }

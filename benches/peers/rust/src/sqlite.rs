@@ -1,4 +1,4 @@
-//! SQLite 3.54 through rusqlite: a B-tree with a log.
+//! SQLite 3.54 through rusqlite: a B-tree with a write-ahead log (WAL).
 
 use std::path::Path;
 
@@ -15,7 +15,7 @@ impl Store for Sqlite {
     fn open(folder: &Path, options: Options) -> Outcome<Self> {
         let connection = Connection::open(folder.join("entries"))?;
         connection.pragma_update(None, "journal_mode", "WAL")?;
-        // FULL syncs the log at each commit. NORMAL syncs it before its entries go into the tree.
+        // FULL fsyncs the WAL on each commit. NORMAL fsyncs it only before a checkpoint.
         let synchronous = if options == Options::Relaxed { "NORMAL" } else { "FULL" };
         connection.pragma_update(None, "synchronous", synchronous)?;
         if options == Options::Checked {

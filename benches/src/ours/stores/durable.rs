@@ -1,4 +1,4 @@
-//! A host with a durable state, as a store of entries.
+//! Adapts a durable host to the `Store` interface.
 
 use std::path::Path;
 
@@ -12,11 +12,11 @@ impl Store for Host {
     const NAME: &'static str = "plasmid";
     type Shared = Host;
 
-    fn open(folder: &Path, options: Options) -> Outcome<Self> {
-        open(folder, options == Options::Relaxed)
+    fn open(directory: &Path, options: Options) -> Outcome<Self> {
+        open(directory, options == Options::Relaxed)
     }
 
-    /// The host drops replaced entries by itself.
+    /// Ignores the versions to drop, because the host removes replaced entries automatically.
     fn put(&mut self, entries: &[Entry], _: &[u64]) -> Outcome<()> {
         let result: Result<(), plasmid_core::Error> = self.change(|host| {
             entries.iter().try_for_each(|(_, bytes)| {
@@ -50,12 +50,12 @@ impl Store for Host {
     }
 }
 
-/// The host whose file is in that folder.
-pub(super) fn open(folder: &Path, is_relaxed: bool) -> Outcome<Host> {
+/// Opens a host whose state file is in `directory`.
+pub(super) fn open(directory: &Path, is_relaxed: bool) -> Outcome<Host> {
     let mut config = config(false);
     // The default is below the million keys of some benchmarks.
     config.limits.keys_per_participant = 1 << 20;
-    let state = DurableState::new(folder.join("state"));
+    let state = DurableState::new(directory.join("state"));
     let state = if is_relaxed { state.relaxed() } else { state };
     Ok(Host::open(id(0), config, state)?)
 }

@@ -1,5 +1,5 @@
-//! A file to which entries are appended: the least that a store must do. It has no checksums, so it
-//! does not notice damage.
+//! An append-only file, as the lower bound for a store's cost. It has no checksums, so it does not
+//! detect corruption.
 
 use std::fs::{File, OpenOptions};
 use std::io::{Read as _, Write as _};
@@ -16,13 +16,13 @@ impl Store for BareFile {
     const NAME: &'static str = "file";
     type Shared = Grouped<BareFile>;
 
-    fn open(folder: &Path, options: Options) -> Outcome<Self> {
-        let path = folder.join("entries");
+    fn open(directory: &Path, options: Options) -> Outcome<Self> {
+        let path = directory.join("entries");
         let file = OpenOptions::new().create(true).read(true).append(true).open(path)?;
         Ok(BareFile { file, is_relaxed: options == Options::Relaxed })
     }
 
-    /// This store never drops anything.
+    /// Appends `entries`. Replaced entries are never removed.
     fn put(&mut self, entries: &[Entry], _: &[u64]) -> Outcome<()> {
         let mut all = Vec::new();
         for (version, bytes) in entries {
@@ -43,9 +43,9 @@ impl Store for BareFile {
         self.file.read_to_end(&mut bytes)?;
         let (mut all, mut rest) = (Vec::new(), &*bytes);
         while let Some((version, after)) = rest.split_first_chunk() {
-            let (len, after) = after.split_first_chunk().ok_or("it ends within a length")?;
+            let (len, after) = after.split_first_chunk().ok_or("truncated length")?;
             let len = u32::from_le_bytes(*len) as usize;
-            let (entry, after) = after.split_at_checked(len).ok_or("it ends within an entry")?;
+            let (entry, after) = after.split_at_checked(len).ok_or("truncated entry")?;
             all.push((u64::from_le_bytes(*version), entry.to_vec()));
             rest = after;
         }

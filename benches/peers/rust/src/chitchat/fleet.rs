@@ -1,5 +1,5 @@
-//! A fleet of nodes with one key each, which do not know each other yet. They call each other in
-//! the same order as our hosts.
+//! W5 for chitchat. Each node starts with only its own key. The nodes gossip in the same order as
+//! the hosts in plasmid's simulation.
 
 use std::error::Error;
 
@@ -12,7 +12,7 @@ use tokio::task::yield_now;
 use super::pair::{MESSAGES, chitchat_id, config, rest, text};
 use crate::input::{Values, key};
 
-/// Returns the periods until all nodes have everything, and the bytes of each node.
+/// Returns the number of gossip periods until all nodes are in sync, and the bytes sent per node.
 pub(crate) fn spreading(count: usize) -> Result<Value, Box<dyn Error>> {
     let runtime = Builder::new_current_thread().enable_time().build()?;
     let transport = ChannelTransport::default();
@@ -29,7 +29,8 @@ pub(crate) fn spreading(count: usize) -> Result<Value, Box<dyn Error>> {
         let mut rng = fastrand::Rng::with_seed(1);
         let mut turns: Vec<usize> = (0..count).collect();
         rng.shuffle(&mut turns);
-        // The simulation of our hosts draws these numbers too. So both make the same calls.
+        // Consume the same random numbers as plasmid's simulation, so that both pick the same
+        // peers.
         (0..count).for_each(|_| _ = rng.f64());
         let mut rounds = 0;
         let mut is_in_sync = vec![false; count];

@@ -1,4 +1,4 @@
-//! Two nodes of chitchat, which gossip only when the benchmark says so.
+//! Two chitchat nodes that gossip only on request.
 
 use std::error::Error;
 use std::net::SocketAddr;
@@ -14,9 +14,9 @@ use tokio::task::yield_now;
 
 use crate::input::id;
 
-/// Longer than any run, so that nothing happens by itself.
+/// An interval longer than any run, which disables chitchat's timers.
 const NEVER: Duration = Duration::from_secs(1 << 30);
-/// The numbers of the two nodes. The numbers of all participants are lower.
+/// The id number of node A. It is above all participant numbers, as is that of node B.
 const A: usize = 8_000_000;
 const B: usize = A + 1;
 
@@ -30,7 +30,7 @@ pub(crate) struct Pair {
     b: ChitchatHandle,
 }
 
-/// Keys, values and ids are ASCII.
+/// Converts an ASCII key, value or id to the `String` that chitchat takes.
 pub(crate) fn text(bytes: Vec<u8>) -> String {
     String::from_utf8(bytes).expect("it is ASCII")
 }
@@ -47,7 +47,7 @@ impl Pair {
         let spawn = |number| runtime.block_on(spawn_chitchat(config(number), vec![], &transport));
         let (a, b) = (spawn(A)?, spawn(B)?);
         let pair = Pair { runtime, transport, a, b };
-        // The first rounds begin at once, and reach no node.
+        // Each node's gossip timer fires once at startup, with no peer to contact. Let that finish.
         pair.runtime.block_on(rest());
         Ok(pair)
     }
@@ -74,12 +74,12 @@ impl Pair {
         });
     }
 
-    /// The bytes of all messages until now.
+    /// The total bytes sent so far.
     pub(crate) fn bytes(&self) -> u64 {
         self.transport.statistics().num_bytes_total
     }
 
-    /// One round, which A begins.
+    /// Runs one round with A as the initiator.
     pub(crate) fn round(&self) {
         let until = self.transport.statistics().num_messages_total + MESSAGES;
         self.runtime.block_on(async {
@@ -107,7 +107,7 @@ impl Pair {
     }
 }
 
-/// Let the nodes handle all messages that were sent.
+/// Yields to the runtime, so that the nodes handle all pending messages.
 pub(super) async fn rest() {
     for _ in 0..4 {
         yield_now().await;

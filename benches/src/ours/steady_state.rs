@@ -1,70 +1,70 @@
-//! W3, W4 and W11: rounds of two hosts that hold the same, after no changes or a few.
+//! W3, W4 and W11: rounds between two hosts that are in sync or differ by a few changes.
 
 use std::time::{Duration, Instant};
 
 use plasmid_core::{Error, Host};
 use serde_json::{Value, json};
 
-use super::hosts::{BUDGET, host, len_without_delta, participant, share, teach, version};
+use super::hosts::{BUDGET, host, len_without_delta, participant, preload, preload_shared};
 use crate::clock::{clocked, median};
 use crate::input::{VALUE, Values, key};
-use crate::rounds::round;
+use crate::rounds::{round, version};
 
-/// Rounds before the first one that is measured. In them, the hosts learn how much usually differs.
+/// The number of unmeasured rounds, in which the hosts adapt their sketch size to the change rate.
 const WARM_UP: usize = 30;
 const MEASURED: usize = 501;
-/// When so much time has passed, no further round begins.
+/// The time after which a measurement starts no more rounds.
 const TIME_LIMIT: Duration = Duration::from_secs(3);
-/// The most participants that change keys.
-const WRITERS: usize = 1_000;
+/// The maximum number of distinct participants or shared keys that change.
+const MAX_WRITERS: usize = 1_000;
 
-/// The two hosts of the last request. The next request can use them again if it names the
-/// same numbers of participants and shared keys.
+/// Caches the hosts of the last request, for reuse by a request with the same numbers of
+/// participants and shared keys.
 #[derive(Default)]
-pub(crate) struct Meetings(Option<Meeting>);
+pub(crate) struct PairCache(Option<Pair>);
 
-impl Meetings {
-    /// Rounds of two hosts that are in sync.
+impl PairCache {
+    /// Measures rounds between two hosts that are in sync.
     pub(crate) fn idle(&mut self, participants: usize) -> Result<Value, Error> {
         self.changed(participants, 0, 0)
     }
 
-    /// Rounds of two hosts. Before each round, so many shared keys are set. If there is no shared
-    /// key, so many participants change a key instead.
+    /// Measures rounds with `changed` writes before each. The writes go to shared keys, or to the
+    /// maps of participants if `shared` is 0.
     pub(crate) fn changed(
         &mut self,
         participants: usize,
         shared: usize,
         changed: usize,
     ) -> Result<Value, Error> {
-        let held = (participants, shared);
-        let meeting = match self.0.take().filter(|last| last.held == held) {
+        let sizes = (participants, shared);
+        let pair = match self.0.take().filter(|last| last.sizes == sizes) {
             Some(last) => last,
-            None => Meeting::new(participants, shared)?,
+            None => Pair::new(participants, shared)?,
         };
-        self.0.insert(meeting).measure(changed)
+        self.0.insert(pair).measure(changed)
     }
 }
 
-struct Meeting {
+struct Pair {
     /// The numbers of participants and of shared keys.
-    held: (usize, usize),
+    sizes: (usize, usize),
     hosts: [Host; 2],
     writers: Writers,
-    /// The positions of all writers. Before each round they are shuffled, and the first ones change
-    /// a key. Shuffling the writers themselves would empty the caches of the processor.
+    /// Indices into `writers`. They are shuffled before each round, and the first `changed` write.
+    /// Shuffling the writers themselves would flush the CPU caches.
     shuffled: Vec<usize>,
     values: Values,
     rng: fastrand::Rng,
 }
 
-impl Meeting {
+impl Pair {
     fn new(participants: usize, shared: usize) -> Result<Self, Error> {
         let keys = if participants > 10_000 { 1 } else { 10 };
         let mut hosts = [host(participants)?, host(participants + 1)?];
-        teach(&mut hosts, participants, keys, VALUE)?;
-        share(&mut hosts, shared)?;
-        let some = |count: usize| (0..count).step_by(count.div_ceil(WRITERS).max(1));
+        preload(&mut hosts, participants, keys, VALUE)?;
+        preload_shared(&mut hosts, shared)?;
+        let some = |count: usize| (0..count).step_by(count.div_ceil(MAX_WRITERS).max(1));
         let writers = if shared > 0 {
             Writers::Shared(some(shared).map(key).collect())
         } else {
@@ -73,7 +73,7 @@ impl Meeting {
         };
         let shuffled = (0..some(shared.max(participants)).count()).collect();
         let (values, rng) = (Values::of(participants), fastrand::Rng::with_seed(1));
-        Ok(Meeting { held: (participants, shared), hosts, writers, shuffled, values, rng })
+        Ok(Pair { sizes: (participants, shared), hosts, writers, shuffled, values, rng })
     }
 
     fn measure(&mut self, changed: usize) -> Result<Value, Error> {
@@ -105,13 +105,13 @@ impl Meeting {
         }))
     }
 
-    /// Tell each host of one half of the changes, and measure the round that follows.
+    /// Gives each host half of `changed` new writes, and measures the next round.
     fn round(&mut self, number: usize, changed: usize) -> Result<Measured, Error> {
         self.rng.shuffle(&mut self.shuffled);
         for (at, writer) in self.shuffled[..changed].iter().enumerate() {
             self.writers.write(*writer, &self.values.next(VALUE), &mut self.hosts[at % 2])?;
         }
-        // The hosts take turns to begin.
+        // Alternate the initiator.
         let [a, b] = &mut self.hosts;
         let (a, b) = if number.is_multiple_of(2) { (a, b) } else { (b, a) };
         let (messages, ns) = clocked(|| round(a, b, BUDGET));
@@ -132,20 +132,20 @@ impl Meeting {
         self.shuffled[..changed].iter().all(|writer| self.writers.are_in_sync(*writer, &self.hosts))
     }
 
-    /// If the round has left something out, begin others until both hosts are in sync.
+    /// Runs unmeasured rounds until the hosts are in sync.
     fn finish(&mut self, changed: usize) -> Result<(), Error> {
         let mut rounds = 0;
         while !self.is_in_sync(changed) {
             let [a, b] = &mut self.hosts;
             round(a, b, BUDGET)?;
             rounds += 1;
-            assert!(rounds < 100, "the hosts do not get in sync");
+            assert!(rounds < 100, "the hosts do not converge");
         }
         Ok(())
     }
 }
 
-/// One round.
+/// The measurements of one round.
 struct Measured {
     ns: f64,
     messages: usize,
@@ -164,7 +164,7 @@ enum Writers {
 }
 
 impl Writers {
-    /// Let one of them make a change, and tell this host.
+    /// Writes `value` as the writer with index `which`, and applies the write to `host`.
     fn write(&mut self, which: usize, value: &[u8], host: &mut Host) -> Result<(), Error> {
         match self {
             Writers::Participants(all) => host.receive(&all[which].write(value)?, 0).map(drop),
@@ -185,8 +185,10 @@ impl Writers {
     }
 }
 
-/// A participant, and a host that knows only this participant and asks it for news. The news are in
-/// an Ack. From a SynAck, the measured hosts would learn how much differs.
+/// Produces messages with one participant's updates, by gossiping from `owner` to `courier`.
+///
+/// The messages are Acks, because replaying a SynAck would disturb the measured hosts' estimate of
+/// the sketch size.
 struct Writer {
     owner: Host,
     courier: Host,
@@ -200,7 +202,7 @@ impl Writer {
         Ok(Writer { owner, courier, key: key(number * keys) })
     }
 
-    /// Change a key. Returns the message with this change.
+    /// Sets the key, and returns an Ack that contains the update.
     fn write(&mut self, value: &[u8]) -> Result<Vec<u8>, Error> {
         self.owner.set(&self.key, value)?;
         let syn = self.owner.initiate(BUDGET)?;

@@ -1,4 +1,4 @@
-//! W10: calls of a host while another thread brings it up to date.
+//! W10: the latency of `get` and `set` while another thread syncs the same host.
 
 use std::error::Error;
 use std::hint::black_box;
@@ -10,54 +10,58 @@ use plasmid::{Answer, Host, Mode, Rounds};
 use plasmid_core::StreamTerms;
 use serde_json::{Value, json};
 
-use super::hosts::{host, teach};
+use super::hosts::{host, preload};
 use super::latencies::Latencies;
 use crate::input::{VALUE, Values, key};
 
 const PARTICIPANTS: usize = 1_000;
 const KEYS: usize = 100;
-/// The keys of each new host's own map.
-const OWN: usize = 1_000;
-/// The number of new hosts that receive everything in one run.
+/// The number of keys in each new host's own map.
+const OWN_KEYS: usize = 1_000;
+/// The number of cold syncs per run, each into a new host.
 const SYNCS: usize = 12;
-/// How long a run takes in which no host receives anything.
-const ALONE: Duration = Duration::from_millis(400);
-/// The pause after each call. A real program does something else there.
+/// The duration of a run in the `alone` scenario.
+const ALONE_DURATION: Duration = Duration::from_millis(400);
+/// The pause after each call, which stands in for the application's other work.
 const PAUSE: Duration = Duration::from_micros(50);
 
-/// The latency of `get` or `set`, called by so many threads with a pause after each call, or of a
-/// `flood` of `get` without pauses. Meanwhile, depending on `beside`:
+/// Measures call latency on `threads` threads. `operation` is `get` or `set` with a pause after
+/// each call, or `flood` for `get` without pauses. `scenario` selects the concurrent work:
 ///
-/// * `alone`: nothing else happens;
-/// * `elsewhere`: other hosts receive everything, which takes a processor;
-/// * `shared`: these hosts receive everything, as `plasmid::Host` does it;
-/// * `locked`: the same, but each message locks the host from its first byte to its answer.
-pub(crate) fn calls(what: &str, threads: usize, beside: &str) -> Result<Value, Box<dyn Error>> {
+/// * `alone`: none.
+/// * `elsewhere`: unrelated hosts sync, which competes only for the CPU.
+/// * `shared`: the measured hosts sync, with the normal locking of `plasmid::Host`.
+/// * `locked`: the measured hosts sync, and stay locked for each whole message.
+pub(crate) fn calls(
+    operation: &str,
+    threads: usize,
+    scenario: &str,
+) -> Result<Value, Box<dyn Error>> {
     let mut source = host(PARTICIPANTS)?;
-    teach(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
+    preload(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
     let source = Host::from(source);
     let called = new_hosts()?;
-    let others = if beside == "elsewhere" { new_hosts()? } else { Vec::new() };
-    let synced = if beside == "elsewhere" { &others } else { &called };
-    let sync = if beside == "locked" { sync_locked } else { sync };
+    let others = if scenario == "elsewhere" { new_hosts()? } else { Vec::new() };
+    let synced = if scenario == "elsewhere" { &others } else { &called };
+    let sync = if scenario == "locked" { sync_locked } else { sync };
     let (at, is_over) = (AtomicUsize::new(0), AtomicBool::new(false));
-    let goes_on = || !is_over.load(Ordering::Relaxed);
+    let is_running = || !is_over.load(Ordering::Relaxed);
     let current = || &called[at.load(Ordering::Relaxed)];
     let (all, elapsed, sync_time) = thread::scope(|scope| {
         let start = Instant::now();
         let callers: Vec<_> = (0..threads)
-            .map(|number| match what {
-                "set" => scope.spawn(move || sets(&goes_on, &current)),
-                _ => scope.spawn(move || gets(number, what == "get", &goes_on, &current)),
+            .map(|number| match operation {
+                "set" => scope.spawn(move || sets(&is_running, &current)),
+                _ => scope.spawn(move || gets(number, operation == "get", &is_running, &current)),
             })
             .collect();
-        let sync_time = if beside == "alone" {
-            thread::sleep(ALONE);
+        let sync_time = if scenario == "alone" {
+            thread::sleep(ALONE_DURATION);
             None
         } else {
             for (number, reader) in synced.iter().enumerate() {
                 at.store(number, Ordering::Relaxed);
-                sync(reader, &source).expect("the messages are sound");
+                sync(reader, &source).expect("the messages are valid");
             }
             Some(start.elapsed() / SYNCS as u32)
         };
@@ -69,9 +73,9 @@ pub(crate) fn calls(what: &str, threads: usize, beside: &str) -> Result<Value, B
     let mut latencies = Latencies::default();
     all.iter().for_each(|caller| latencies.add(caller));
     Ok(json!({
-        "p50": latencies.below(0.5),
-        "p99": latencies.below(0.99),
-        "p999": latencies.below(0.999),
+        "p50": latencies.quantile(0.5),
+        "p99": latencies.quantile(0.99),
+        "p999": latencies.quantile(0.999),
         "max": latencies.max(),
         "each": elapsed.as_nanos() as f64 / latencies.count() as f64,
         "sync": sync_time.map_or(0.0, |time| time.as_nanos() as f64),
@@ -81,7 +85,7 @@ pub(crate) fn calls(what: &str, threads: usize, beside: &str) -> Result<Value, B
 fn new_hosts() -> Result<Vec<Host>, plasmid::Error> {
     let new = |number: usize| {
         let (mut host, mut values) = (host(PARTICIPANTS + 1 + number)?, Values::of(number));
-        for at in 0..OWN {
+        for at in 0..OWN_KEYS {
             host.set(&key(at), &values.next(VALUE))?;
         }
         Ok(host.into())
@@ -89,7 +93,7 @@ fn new_hosts() -> Result<Vec<Host>, plasmid::Error> {
     (0..SYNCS).map(new).collect()
 }
 
-/// The new host `reader` receives everything on a stream.
+/// Syncs `reader` and `source` in one stream round.
 fn sync(reader: &Host, source: &Host) -> Result<(), plasmid::Error> {
     let mut stream = reader.create_stream(Rounds::One, Mode::PushPull)?;
     let mut exchange = source.exchange(Rounds::One)?;
@@ -100,7 +104,7 @@ fn sync(reader: &Host, source: &Host) -> Result<(), plasmid::Error> {
     Ok(())
 }
 
-/// The same, with both hosts locked for each whole message.
+/// Like [`sync`], but holds a host's lock while it handles a whole message.
 fn sync_locked(reader: &Host, source: &Host) -> Result<(), plasmid::Error> {
     let mut stream = reader.read(|host| host.create_stream(Rounds::One, Mode::PushPull))?;
     let mut exchange = source.read(|host| host.exchange(Rounds::One))?;
@@ -116,14 +120,14 @@ fn sync_locked(reader: &Host, source: &Host) -> Result<(), plasmid::Error> {
 fn gets<'h>(
     number: usize,
     has_pauses: bool,
-    goes_on: &impl Fn() -> bool,
+    is_running: &impl Fn() -> bool,
     host: &impl Fn() -> &'h Host,
 ) -> Latencies {
-    let keys: Vec<_> = (0..OWN).map(key).collect();
+    let keys: Vec<_> = (0..OWN_KEYS).map(key).collect();
     let mut latencies = Latencies::default();
-    let mut at = number * OWN / 4;
-    while goes_on() {
-        let (key, host) = (&keys[at % OWN], host());
+    let mut at = number * OWN_KEYS / 4;
+    while is_running() {
+        let (key, host) = (&keys[at % OWN_KEYS], host());
         at += 1;
         let value = latencies.time(|| black_box(host.get(key)));
         assert!(value.is_ok_and(|value| value.is_some()));
@@ -134,12 +138,12 @@ fn gets<'h>(
     latencies
 }
 
-fn sets<'h>(goes_on: &impl Fn() -> bool, host: &impl Fn() -> &'h Host) -> Latencies {
-    let keys: Vec<_> = (0..OWN).map(key).collect();
+fn sets<'h>(is_running: &impl Fn() -> bool, host: &impl Fn() -> &'h Host) -> Latencies {
+    let keys: Vec<_> = (0..OWN_KEYS).map(key).collect();
     let mut latencies = Latencies::default();
     let mut at = 0;
-    while goes_on() {
-        let (key, host) = (&keys[at % OWN], host());
+    while is_running() {
+        let (key, host) = (&keys[at % OWN_KEYS], host());
         at += 1;
         let version = latencies.time(|| black_box(host.set(key, [7; VALUE])));
         assert!(version.is_ok());
@@ -148,10 +152,10 @@ fn sets<'h>(goes_on: &impl Fn() -> bool, host: &impl Fn() -> &'h Host) -> Latenc
     latencies
 }
 
-/// How long the locks of one cold sync are held, if no other thread wants them.
+/// Measures the critical sections of one cold sync, without contention.
 pub(crate) fn locks() -> Result<Value, Box<dyn Error>> {
     let (mut source, mut reader) = (host(PARTICIPANTS)?, host(PARTICIPANTS + 1)?);
-    teach(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
+    preload(core::slice::from_mut(&mut source), PARTICIPANTS, KEYS, VALUE)?;
     let mut latencies = Latencies::default();
     let mut stream = reader.create_stream(Rounds::One, Mode::PushPull);
     let mut exchange = source.exchange(Rounds::One);
@@ -165,11 +169,11 @@ pub(crate) fn locks() -> Result<Value, Box<dyn Error>> {
             respond(&mut reader, bytes, terms, &mut latencies)
         })?;
     }
-    let (p50, p99) = (latencies.below(0.5), latencies.below(0.99));
+    let (p50, p99) = (latencies.quantile(0.5), latencies.quantile(0.99));
     Ok(json!({ "p50": p50, "p99": p99, "max": latencies.max() }))
 }
 
-/// Handle one message in four steps, and time the two that lock the host.
+/// Handles one message, and times the two steps that need the lock: apply and learn.
 fn respond(
     host: &mut plasmid_core::Host,
     bytes: &[u8],

@@ -1,4 +1,4 @@
-//! A value that is much larger than a message is transferred in pieces.
+//! The cost of transferring a large value in fragments.
 
 use plasmid_core::{Error, Host, MIN_BUDGET};
 
@@ -21,8 +21,8 @@ pub(crate) fn report(transfers: &mut Transfers) -> Result<(), Error> {
     Ok(())
 }
 
-/// The large value goes from its owner to the reader. The owner also knows so many other
-/// participants. Before each round, it receives a new value from so many of them, in turn.
+/// Transfers the large value from its owner to a reader. The owner also has copies of `others`
+/// participants, of which `writing` send it a new value before each round.
 fn transfer_large(seed: u64, others: usize, writing: usize) -> Result<Transfer, Error> {
     let mut source = host("a", 1_000 + seed, true)?;
     let mut reader = host("b", seed, true)?;
