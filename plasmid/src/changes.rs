@@ -1,4 +1,4 @@
-//! The changes that a reader has not seen yet, as pages that a program can keep.
+//! The change feed of a host, as pages that own their data.
 
 use std::fmt;
 
@@ -8,10 +8,11 @@ use crate::error::Error;
 use crate::host::Host;
 
 impl Host {
-    /// The changes since `cursor`, about `limit` at most. `None` begins with everything that the
-    /// host holds. Continue with the cursor of the returned page. If the host cannot continue from
-    /// a cursor, the page begins with [`Change::Reset`]. [`news`](Host::news) tells when to call
-    /// this again.
+    /// Returns a page of up to about `limit` changes since `cursor`.
+    ///
+    /// Pass `None` to start with the host's whole state, and then the cursor of the previous page.
+    /// If the host cannot continue from a cursor, the page starts with [`Change::Reset`]. Use
+    /// [`news`](Host::news) to wait for more changes.
     ///
     /// ```
     /// # use plasmid::{Change, Config, Filter, Host};
@@ -31,7 +32,7 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn changes(
         &self,
         cursor: Option<&[u8]>,
@@ -46,8 +47,8 @@ impl Host {
             page
         };
         if self.check_process().is_err() {
-            // If another thread of the parent process was using the host, nobody will unlock it
-            // here.
+            // A forked child must not block: a lock that was held during the fork is never
+            // released.
             return self.lock().try_write(|_| true, page)?.map_err(|_| Error::Forked);
         }
         self.lock().write(page)
@@ -58,14 +59,13 @@ impl Host {
 #[derive(Clone)]
 pub struct Changes {
     changes: Vec<OwnedChange>,
-    /// The place where the next call continues. A program can keep these bytes, but only for as
-    /// long as the process runs.
+    /// The cursor to pass to [`Host::changes`] for the next page. It is valid only in this process.
     pub cursor: Vec<u8>,
-    /// There are more changes already.
+    /// Whether more changes are available after this page.
     pub more: bool,
 }
 
-/// One change that owns its bytes.
+/// A [`Change`] that owns its bytes.
 #[derive(Clone)]
 struct OwnedChange {
     participant: Vec<u8>,
@@ -84,7 +84,7 @@ enum Kind {
     Delete {
         key: Vec<u8>,
     },
-    /// A change of the participant itself.
+    /// A change without a key, stored as the constructor of its [`Change`] variant.
     Participant(for<'a> fn(Origin<'a>) -> Change<'a>),
 }
 
@@ -94,12 +94,12 @@ impl Changes {
         Changes { changes, cursor: page.cursor.clone(), more: page.more }
     }
 
-    /// The changes, sorted by participant and then by version.
+    /// Returns an iterator over the changes, sorted by participant and then by version.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Change<'_>> {
         self.changes.iter().map(OwnedChange::change)
     }
 
-    /// The change at the given position. The first one is at position 0.
+    /// Returns the change at the zero-based `position`, or `None` if it is out of bounds.
     pub fn get(&self, position: usize) -> Option<Change<'_>> {
         self.changes.get(position).map(OwnedChange::change)
     }
@@ -109,7 +109,7 @@ impl Changes {
         self.changes.len()
     }
 
-    /// Whether nothing has changed.
+    /// Whether the page contains no changes.
     pub fn is_empty(&self) -> bool {
         self.changes.is_empty()
     }

@@ -1,8 +1,8 @@
-//! Stores the changes of many threads together.
+//! Group commit: stores the changes of many threads with one fsync.
 //!
-//! A thread that has made a change waits until the change is stored. One of the waiting threads
-//! uses the file, and stores the changes of all of them. Then it wakes the others. So one write to
-//! the disk is enough for all changes that were made during the last one.
+//! A thread that has made a change blocks until the change is stored. One of the blocked threads
+//! acquires the store, writes all pending changes, and wakes the other threads. Changes made during
+//! that write form the next group.
 
 use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::Store;
 
-/// The file of a host, used by one thread at a time.
+/// Gives one thread at a time access to a host's [`Store`].
 #[derive(Debug)]
 pub(crate) struct Committer {
     slot: Mutex<Slot>,
@@ -20,11 +20,11 @@ pub(crate) struct Committer {
 
 #[derive(Debug)]
 struct Slot {
-    /// `None` while a thread uses the file.
+    /// `None` while a thread has acquired the store.
     store: Option<Store>,
     /// The number of stored changes.
     stored: u64,
-    /// A thread has panicked while it used the file.
+    /// Whether a thread panicked while it used the store.
     is_poisoned: bool,
 }
 
@@ -34,12 +34,12 @@ impl Committer {
         Committer { slot: Mutex::new(slot), is_free: Condvar::new(), failure: OnceLock::new() }
     }
 
-    /// The error after which the host was not stored any more. `None`: there was no such error.
+    /// The error that permanently disabled the store, if any.
     pub(crate) fn failure(&self) -> Option<&Error> {
         self.failure.get()
     }
 
-    /// Store the first `made` changes, or wait until another thread has stored them.
+    /// Stores the host's first `count` changes, or waits until another thread has stored them.
     pub(crate) fn commit(&self, host: &Lock, count: u64) -> Result<(), Error> {
         match self.acquire(Some(count))? {
             Some(mut guard) => guard.with(host, Store::commit),
@@ -47,13 +47,13 @@ impl Committer {
         }
     }
 
-    /// Store the first `made` changes, unless another thread uses the file.
+    /// Like [`commit`](Committer::commit), but does nothing if another thread is using the store.
     pub(crate) fn try_commit(&self, host: &Lock, count: u64) -> Result<(), Error> {
         let guard = self.try_acquire(&mut self.slot(), Some(count))?;
         guard.map_or(Ok(()), |mut guard| guard.with(host, Store::commit))
     }
 
-    /// Run `work` with the file, as soon as no other thread uses it.
+    /// Waits for exclusive access to the store, and runs `work` on it.
     pub(crate) fn with(
         &self,
         host: &Lock,
@@ -62,7 +62,8 @@ impl Committer {
         self.acquire(None)?.map_or(Ok(()), |mut guard| guard.with(host, work))
     }
 
-    /// Wait for the file. `None`: the first `made` changes are stored by now.
+    /// Waits for exclusive access to the store. Returns `None` if `count` is given and that many
+    /// changes have been stored in the meantime.
     fn acquire(&self, count: Option<u64>) -> Result<Option<StoreGuard<'_>>, Error> {
         let mut slot = self.slot();
         loop {
@@ -76,7 +77,8 @@ impl Committer {
         }
     }
 
-    /// The file, if no thread uses it and if it lacks some of the first `made` changes.
+    /// Acquires the store without waiting. Returns `None` if it is in use, or if `count` changes
+    /// are already stored.
     fn try_acquire(
         &self,
         slot: &mut Slot,
@@ -90,7 +92,7 @@ impl Committer {
         Ok(store.map(|store| StoreGuard { committer: self, store: Some(store), stored }))
     }
 
-    /// Nothing panics while it holds this.
+    /// Locks the slot. Poisoning is ignored because no code panics while holding this mutex.
     fn slot(&self) -> MutexGuard<'_, Slot> {
         self.slot.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -102,7 +104,8 @@ impl Slot {
     }
 }
 
-/// The file while a thread uses it. When this is dropped, the next thread can use the file.
+/// Exclusive access to the store. Dropping the guard returns the store and wakes the waiting
+/// threads.
 struct StoreGuard<'a> {
     committer: &'a Committer,
     /// `None` after a panic.
@@ -116,7 +119,7 @@ impl StoreGuard<'_> {
         host: &Lock,
         work: impl FnOnce(&mut Store, &Lock) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        // If `work` panics, no thread uses the file again.
+        // If `work` panics, `self.store` stays `None`, which poisons the committer.
         let mut store = self.store.take().ok_or(Error::Panicked)?;
         let result = work(&mut store, host);
         if let Some(failure) = store.failure() {

@@ -1,11 +1,11 @@
-//! Zstandard, for large messages on streams.
+//! Zstandard compression of large messages on streams.
 
 use plasmid_core::Compression;
 
-/// The fastest level. The next levels take twice the time, and save only a few percent more.
+/// The fastest regular level. The next levels take twice as long and save only a few percent.
 const LEVEL: i32 = 1;
 
-/// Compresses large messages on streams, if the other end does so too. Set it as
+/// Zstandard compression of large messages on streams, used only if both ends enable it. Set it as
 /// [`Config::compression`](crate::Config::compression) where bandwidth is expensive.
 pub const ZSTD: Compression = Compression { compress, decompress };
 
@@ -16,11 +16,11 @@ fn compress(message: &[u8]) -> Option<Vec<u8>> {
 }
 
 fn decompress(compressed: &[u8], len: usize) -> Option<Vec<u8>> {
-    // Without this check, the library would accept several compressed frames in a row.
+    // Require exactly one frame. Zstandard would also accept concatenated frames.
     if zstd_safe::find_frame_compressed_size(compressed) != Ok(compressed.len()) {
         return None;
     }
-    // The message cannot become longer than this buffer.
+    // The buffer's capacity limits the output, so a peer cannot cause a larger allocation.
     let mut message = Vec::with_capacity(len);
     zstd_safe::decompress(&mut message, compressed).ok()?;
     (message.len() == len).then_some(message)

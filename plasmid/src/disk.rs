@@ -1,4 +1,4 @@
-//! The place where a host is stored: a file, or something else that behaves like one.
+//! The storage interface of a durable host, and its implementation for the file system.
 
 use std::ffi::OsString;
 use std::fmt;
@@ -8,91 +8,92 @@ use std::path::{Path, PathBuf};
 
 use crate::error::{Error, FileError};
 
-/// The endings of the two files beside a state: the lock, and the next version of the file.
+/// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
 const NEW_SUFFIX: &str = ".plasmid-new";
 
-/// The place of one host: a file that grows at its end, and that is replaced by a new one now and
-/// then. Most programs use a [`FileDisk`], which [`DurableState::new`](crate::DurableState::new)
-/// opens.
+/// The storage of one host: a file that is appended to, and occasionally replaced by a new file.
+/// Most programs use a [`FileDisk`], through [`DurableState::new`](crate::DurableState::new).
 ///
 /// Written bytes are durable only after [`sync`](Disk::sync). Until then, a crash can lose any of
 /// them, in any order. A replaced file is durable only after [`sync_place`](Disk::sync_place).
 pub trait Disk: fmt::Debug + Send {
-    /// All bytes of the file. `None`: there is no file.
+    /// Reads the whole file. Returns `None` if it does not exist.
     ///
     /// # Errors
     ///
-    /// The error of the system.
+    /// Any I/O error.
     fn read(&mut self) -> io::Result<Option<Vec<u8>>>;
 
-    /// Begin a new, empty file beside the present one. From now on, [`write`](Disk::write) and
-    /// [`sync`](Disk::sync) use the new file.
+    /// Creates an empty file that will replace the current one. Later calls of
+    /// [`write`](Disk::write) and [`sync`](Disk::sync) use the new file.
     ///
     /// # Errors
     ///
-    /// The error of the system.
+    /// Any I/O error.
     fn create(&mut self) -> io::Result<()>;
 
-    /// Write bytes at a position. The position is never beyond the end of the file.
+    /// Writes `bytes` at offset `at`, which is never beyond the end of the file.
     ///
     /// # Errors
     ///
-    /// The error of the system. Some of the bytes may have been written.
+    /// Any I/O error. Some of the bytes may have been written.
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()>;
 
-    /// Make the written bytes durable.
+    /// Makes the written bytes durable, like `fsync`.
     ///
     /// # Errors
     ///
-    /// The error of the system. Nobody knows then which bytes are durable.
+    /// Any I/O error. It is then unknown which bytes are durable.
     fn sync(&mut self) -> io::Result<()>;
 
-    /// Replace the present file with the new one, in one step.
+    /// Atomically replaces the current file with the one from [`create`](Disk::create).
     ///
     /// # Errors
     ///
-    /// The error of the system.
+    /// Any I/O error.
     fn replace(&mut self) -> io::Result<()>;
 
-    /// Delete the new file before it has replaced the present one. If this fails, nothing is lost.
+    /// Deletes a file from [`create`](Disk::create) that has not replaced the current one. This is
+    /// only cleanup, so errors can be ignored.
     fn discard(&mut self) {}
 
-    /// Make the last [`replace`](Disk::replace) durable.
+    /// Makes the last [`replace`](Disk::replace) durable, like `fsync` on the directory.
     ///
     /// # Errors
     ///
-    /// The error of the system.
+    /// Any I/O error.
     fn sync_place(&mut self) -> io::Result<()>;
 }
 
-/// A file of this machine. While it is open, no other host can open it, because there is a lock
-/// file beside it.
+/// A [`Disk`] backed by a local file. A lock file in the same directory prevents other hosts from
+/// opening the file at the same time.
 #[derive(Debug)]
 pub struct FileDisk {
     /// The path is absolute, so it stays valid when the process changes its working directory.
     path: PathBuf,
     file: Option<File>,
-    /// The lock is held until this is dropped.
+    /// The lock file, which stays locked until the `FileDisk` is dropped.
     lock: File,
     /// The id of the process that holds the lock.
     process: u32,
 }
 
 impl FileDisk {
-    /// Lock the file at `path`. This creates the lock file, and nothing else yet.
+    /// Locks the file at `path`. Only the lock file is created at this point.
     ///
     /// # Errors
     ///
-    /// [`FileError::InUse`] if another host uses the file, and otherwise [`FileError::Io`]. A path
-    /// that ends like a lock file is refused ([`io::ErrorKind::InvalidFilename`]).
+    /// [`FileError::InUse`] if another host uses the file, and otherwise [`FileError::Io`]. Paths
+    /// that end in `.plasmid-lock` or `.plasmid-new` are reserved
+    /// ([`io::ErrorKind::InvalidFilename`]).
     pub fn open(path: &Path) -> Result<Self, Error> {
         FileDisk::lock(path).map_err(|error| Error::file(Some(path), error))
     }
 
     fn lock(path: &Path) -> Result<Self, FileError> {
         let failed = |error: io::Error| FileError::io("open", &error);
-        // A file has one lock, even if several symbolic links lead to it.
+        // Resolve symbolic links, so that all links to a file share one lock file.
         let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path)).map_err(failed)?;
         if [LOCK_SUFFIX, NEW_SUFFIX]
             .iter()
@@ -115,8 +116,8 @@ impl FileDisk {
     }
 }
 
-/// A forked child shares the lock. So closing the file is not enough to release it, and the child
-/// must not release it.
+/// Unlocks explicitly: closing the lock file would not release the lock while a forked child has it
+/// open. A child must not unlock, because that would release its parent's lock.
 impl Drop for FileDisk {
     fn drop(&mut self) {
         if self.process == std::process::id() {
@@ -125,7 +126,6 @@ impl Drop for FileDisk {
     }
 }
 
-/// The path of the file beside `path` whose name has the given ending.
 fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     let mut name = OsString::from(path);
     name.push(suffix);
@@ -143,7 +143,7 @@ impl Disk for FileDisk {
 
     fn create(&mut self) -> io::Result<()> {
         let file = File::create(with_suffix(&self.path, NEW_SUFFIX))?;
-        // The new file gets the permissions of the present one, because its contents may be secret.
+        // Preserve the permissions, because the contents may be confidential.
         match fs::metadata(&self.path) {
             Ok(before) => file.set_permissions(before.permissions())?,
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
@@ -170,7 +170,7 @@ impl Disk for FileDisk {
         let _ = fs::remove_file(with_suffix(&self.path, NEW_SUFFIX));
     }
 
-    /// Only Unix can sync a directory. Elsewhere the system does it by itself, or cannot do it.
+    /// Syncs the parent directory on Unix. On other platforms that is automatic or impossible.
     fn sync_place(&mut self) -> io::Result<()> {
         if cfg!(unix) {
             let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());

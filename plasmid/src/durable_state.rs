@@ -1,4 +1,4 @@
-//! The place where a host keeps its map, so that the map outlives the process.
+//! The storage options of a durable host.
 
 use std::path::PathBuf;
 
@@ -8,12 +8,11 @@ use plasmid_core::persist::Durability;
 use crate::disk::{Disk, FileDisk};
 use crate::error::Error;
 
-/// The file in which a host keeps its map and its copies of other participants. [`Host::open`]
-/// takes it.
+/// The file in which a host keeps its map and its copies of other participants. Pass it to
+/// [`Host::open`].
 ///
-/// When a write returns, the change is on the disk. Only then do readers and peers see it. So no
-/// change that anybody has seen is ever lost. Writes of several threads share one write to the
-/// disk.
+/// By default, a change is on disk before the write returns and before readers or peers see it. A
+/// crash therefore never loses a visible change. Concurrent writes share one fsync.
 ///
 /// [`Host::open`]: crate::Host::open
 #[derive(Debug)]
@@ -21,7 +20,7 @@ pub struct DurableState {
     pub(crate) location: Location,
     pub(crate) durability: Durability,
     pub(crate) process: Option<Process>,
-    /// Whether a host in the file keeps its id, even if the program names another one.
+    /// Whether the id stored in the file overrides the id that the caller passes.
     pub(crate) keeps_id: bool,
 }
 
@@ -32,15 +31,15 @@ pub(crate) enum Location {
 }
 
 impl DurableState {
-    /// Keep the host in the file at `path`. If there is no file, the host makes one. Beside it, the
-    /// host makes a lock file, so that only one host at a time uses the state.
+    /// Stores the host in the file at `path`, which is created if necessary. A lock file in the
+    /// same directory ensures that only one host uses it at a time.
     ///
     /// The file can also be a [`snapshot`](crate::Host::snapshot).
     pub fn new(path: impl Into<PathBuf>) -> Self {
         DurableState::at(Location::Path(path.into()))
     }
 
-    /// Keep the host on a disk that the program provides.
+    /// Stores the host on a custom [`Disk`].
     pub fn on(disk: impl Disk + 'static) -> Self {
         DurableState::at(Location::Disk(Box::new(disk)))
     }
@@ -49,8 +48,8 @@ impl DurableState {
         DurableState { location, durability: Durability::Full, process: None, keeps_id: false }
     }
 
-    /// Do not wait for the disk: changes are visible at once, and on the disk after the next
-    /// [`tick`](crate::Host::tick).
+    /// Makes writes return without waiting for the disk. Changes are visible immediately, and
+    /// durable after the next [`tick`](crate::Host::tick).
     ///
     /// A crash can lose the last changes. The host then starts a new generation, so that its peers
     /// replace their copies.
@@ -59,7 +58,8 @@ impl DurableState {
         DurableState { durability: Durability::Relaxed, ..self }
     }
 
-    /// Use these numbers instead of new ones from the system.
+    /// Uses the given generation, nonce and seed instead of calling
+    /// [`new_process`](crate::new_process).
     #[must_use]
     pub fn with_process(self, process: Process) -> Self {
         DurableState { process: Some(process), ..self }

@@ -1,64 +1,65 @@
-//! The reasons why a call can fail.
+//! The error types.
 
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
-/// The reason why a call has failed. Unless a variant says otherwise, nothing has changed.
+/// The error type of this crate. Unless a variant documents otherwise, the failed call had no
+/// effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Error {
-    /// The host has refused the call. The inner error says why.
+    /// The protocol core refused the call.
     Host(plasmid_core::Error),
     /// The host's file cannot be opened, read or written.
     ///
-    /// If the file was open, the host never writes again, because nobody knows which of the last
-    /// changes reached the disk. Reading still works. Open the file again to continue.
+    /// If the file was already open, the host refuses all further writes, because it is unknown
+    /// which of the last changes reached the disk. Reading still works. Reopen the file to
+    /// continue.
     File {
-        /// The path of the file. `None`: the program provides the [`Disk`](crate::Disk).
+        /// The path of the file, or `None` for a custom [`Disk`](crate::Disk).
         path: Option<PathBuf>,
         /// The reason.
         error: FileError,
     },
-    /// The host belongs to the process that this one was forked from. Make a host with another id.
+    /// The host was inherited through a fork. The child must create its own host with another id.
     Forked,
     /// The host was closed. Reading still works.
     Closed,
-    /// An earlier call has panicked, so the host may be inconsistent. It refuses every call. This
-    /// is a defect of this library.
+    /// An earlier call panicked, so the host may be inconsistent and refuses every call. This is a
+    /// bug in the library, or in a closure passed to [`Host::change`](crate::Host::change).
     Panicked,
-    /// The system has no random numbers.
+    /// The operating system could not provide random numbers.
     Entropy,
     /// The process has too many open files.
     Descriptors,
-    /// The system does not allow another thread.
+    /// The operating system could not start a thread.
     Threads,
-    /// A node cannot use an address. The text says why.
+    /// A node cannot use an address, or its cluster name is empty. The text gives the reason.
     Address(String),
-    /// The time is over. The text says what is still missing.
+    /// A wait timed out. The text describes the condition that was not met.
     TimedOut(String),
 }
 
-/// The reason why the file of a host cannot be used. Unless a variant says otherwise, the file was
-/// not changed.
+/// The reason why a host's file cannot be used. Unless a variant documents otherwise, the file is
+/// unchanged.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FileError {
-    /// The system has refused to open, read or write the file. The file can contain the last
-    /// changes, or a part of them.
+    /// An I/O operation failed. The file may contain all, some or none of the last changes.
     Io {
-        /// The step that has failed, such as `read`.
+        /// The operation that failed, such as `read`.
         doing: &'static str,
-        /// The kind of the system's error.
+        /// The kind of I/O error.
         kind: io::ErrorKind,
-        /// The number of the system's error (`errno`), if there is one.
+        /// The operating system's error code (`errno`), if there is one.
         code: Option<i32>,
-        /// The meaning of the error.
+        /// A human-readable description.
         text: String,
     },
     /// Another host has the file open, in this process or in another one.
     InUse,
-    /// The file does not belong to `plasmid`.
+    /// The file is not a `plasmid` state file.
     NotAState,
     /// The file belongs to another participant, or to another cluster.
     Foreign,
@@ -67,12 +68,12 @@ pub enum FileError {
         /// The version of the file's format.
         format: u32,
     },
-    /// The disk has lost or changed data that it had stored.
+    /// Data that had been stored durably is missing or corrupt.
     Damaged {
-        /// The position of the first byte that is not sound.
+        /// The offset at which the invalid data starts.
         at: u64,
     },
-    /// The content of the file breaks a rule, which the text names.
+    /// The contents violate a rule of the format, which the text describes.
     Malformed(&'static str),
 }
 
@@ -92,7 +93,7 @@ impl FileError {
             io::ErrorKind::StorageFull => {
                 "the disk is full; make room, and open the file again".to_owned()
             }
-            // The path is wrong, and the text says why.
+            // The path is invalid, so do not suggest opening it again.
             io::ErrorKind::InvalidFilename | io::ErrorKind::InvalidInput => error.to_string(),
             _ => format!("{error}; open the file again to continue"),
         };
@@ -156,7 +157,7 @@ impl fmt::Display for Error {
 impl std::error::Error for Error {
     fn source(&self) -> Option<&(dyn std::error::Error + 'static)> {
         match self {
-            // The text of this error is the text of the inner one.
+            // `Display` already prints the inner error, so skip it in the chain.
             Error::Host(error) => error.source(),
             _ => None,
         }

@@ -6,24 +6,23 @@
 //! Frame  := F1 6C 6F 67 <len (4)> <at (8)> <synced (8)> <previous (4)> <checksum (4)> <payload>
 //! ```
 //!
-//! The first frames are a checkpoint of the host, and the frame after them is empty. All of them
-//! were durable before the file replaced the one before it. So if any of them is missing, the file
-//! is damaged.
+//! The first frames contain a checkpoint of the host, terminated by an empty frame. They are synced
+//! before the file replaces its predecessor, so a file that lacks any of them is damaged.
 //!
 //! Numbers are little-endian, and checksums are CRC-32C. The checksum of a frame covers the
 //! checksum of the header, the frame without its own checksum, and the payload. So a frame of
 //! another file is never valid. `at` is the position of the frame. `previous` is the checksum of
 //! the frame before it, or of the header. So the frames form a chain without gaps.
 //!
-//! After a crash, the end of the file can be incomplete. That is harmless, because nobody has seen
-//! these changes. But if the disk has lost bytes that were durable, the file is damaged, and is
-//! refused. The field `synced` tells the two apart: it says how much of the file was durable when
-//! the frame was written. So if a frame after the first invalid one says that the invalid one was
-//! durable, the file is damaged.
+//! A crash can leave a torn write at the end of the file. That is harmless, because those changes
+//! were never reported as durable. In contrast, a file that has lost durable bytes is damaged and
+//! is refused. The field `synced` distinguishes the two cases: it is the durable length of the file
+//! when the frame was written. The file is damaged if the `synced` of any later frame lies beyond
+//! the start of the first invalid frame.
 //!
-//! No later frame can show that the last one was durable. If the last frame is damaged, the file
-//! therefore looks like an older copy. Other hosts then know more than the file, so the host takes
-//! a new generation.
+//! Damage to the last frame cannot be detected in this way, so the file then looks like an older
+//! backup. The host starts a new generation when it finds that a peer has updates that the file
+//! lacks.
 
 use std::io;
 use std::path::PathBuf;
@@ -40,39 +39,40 @@ const FORMAT: u32 = 2;
 
 const HEADER_LEN: usize = 40;
 
-/// The start of a frame. Holes in a file are full of zeros, so this has none.
+/// The first bytes of a frame. None is zero, because unwritten parts of a file read as zeros.
 const FRAME_MAGIC: [u8; 4] = *b"\xf1log";
 
 const FRAME_HEADER_LEN: usize = 32;
 
-/// The most frames that can cover the same byte after a power cut.
+/// The maximum ratio of the total payload of apparent frames in a file's invalid tail to the length
+/// of that tail. Stale frames can overlap after a power failure, but not this much.
 const MAX_OVERLAP: usize = 16;
 
-/// The file grows by this many zeros at a time. Writes are a third faster if the system does not
-/// have to store a new length for each of them.
+/// The file is extended with zeros in steps of this many bytes. Writes are a third faster if the
+/// file system does not have to store a new length for each of them.
 const GROWTH: u64 = 16 << 10;
 
-/// A file that is being written.
+/// A state file that is open for appending.
 #[derive(Debug)]
 pub(crate) struct File {
     disk: Box<dyn Disk>,
-    /// The path for error texts.
+    /// The path, for error messages.
     path: Option<PathBuf>,
-    /// The number of files that were there before this one.
+    /// The sequence number of the file, which increases with each replacement.
     number: u64,
     /// The checksum of the header.
     header: u32,
     /// The position at which the last frame ends.
     end: u64,
-    /// The checksum of the last frame, or of the header.
+    /// The checksum of the last frame, or of the header if there is no frame yet.
     previous: u32,
     /// The file is durable up to this position.
     synced: u64,
-    /// The position at which the zeros after the last frame end.
+    /// The position at which the zero padding after the last frame ends.
     allocated: u64,
 }
 
-/// The contents of a file.
+/// A parsed state file.
 #[derive(Debug)]
 pub(crate) struct Contents<'a> {
     pub(crate) number: u64,
@@ -81,7 +81,7 @@ pub(crate) struct Contents<'a> {
 }
 
 impl File {
-    /// Write a new file with these payloads, and replace the present one with it.
+    /// Writes a new file with the checkpoint in `payloads`, and replaces the disk's current file.
     pub(crate) fn create(
         mut disk: Box<dyn Disk>,
         path: Option<PathBuf>,
@@ -112,14 +112,14 @@ impl File {
         Ok(file)
     }
 
-    /// Write the header and the checkpoint, and replace the present file.
+    /// Writes and syncs the header and the checkpoint, and then replaces the current file.
     fn initialize(
         &mut self,
         header: Vec<u8>,
         payloads: impl Iterator<Item = Vec<u8>>,
     ) -> Result<(), Error> {
         self.write(&header)?;
-        // Many small frames take one write.
+        // Buffer small frames to save system calls.
         let mut buffer = Vec::new();
         for payload in payloads {
             self.encode_frame(&payload, &mut buffer)?;
@@ -129,7 +129,8 @@ impl File {
             }
         }
         self.write(&buffer)?;
-        // Nobody reads the file before it is durable.
+        // The empty frame can declare the checkpoint durable in advance, because the file becomes
+        // visible only after the sync below.
         self.synced = self.end;
         buffer.clear();
         self.encode_frame(&[], &mut buffer)?;
@@ -139,7 +140,7 @@ impl File {
         replaced.map_err(|error| self.io_error("replace", &error))
     }
 
-    /// Replace this file with a new one that has these payloads.
+    /// Replaces this file with a new one that contains the checkpoint in `payloads`.
     pub(crate) fn replace(
         self,
         nonce: u64,
@@ -148,7 +149,7 @@ impl File {
         File::create(self.disk, self.path, self.number.wrapping_add(1), nonce, payloads)
     }
 
-    /// Append one frame.
+    /// Appends one frame, without syncing.
     pub(crate) fn append(&mut self, payload: &[u8]) -> Result<(), Error> {
         let mut frame = Vec::with_capacity(FRAME_HEADER_LEN + payload.len());
         self.encode_frame(payload, &mut frame)?;
@@ -156,7 +157,7 @@ impl File {
         self.grow()
     }
 
-    /// Make all appended frames durable.
+    /// Makes all appended frames durable.
     pub(crate) fn sync(&mut self) -> Result<(), Error> {
         let synced = self.disk.sync();
         synced.map_err(|error| self.io_error("sync", &error))?;
@@ -173,7 +174,7 @@ impl File {
         self.allocated.max(self.end)
     }
 
-    /// Append a frame to `buffer`, which will be written to the end of the file.
+    /// Appends a frame to `buffer`, which the caller must write at `self.end`.
     fn encode_frame(&mut self, payload: &[u8], buffer: &mut Vec<u8>) -> Result<(), Error> {
         let Ok(len) = u32::try_from(payload.len()) else {
             let error = io::Error::from(io::ErrorKind::FileTooLarge);
@@ -194,7 +195,7 @@ impl File {
         Ok(())
     }
 
-    /// If the zeros are used up, append more.
+    /// Extends the zero padding if it is used up.
     fn grow(&mut self) -> Result<(), Error> {
         if self.end > self.allocated {
             let allocated = self.end.next_multiple_of(GROWTH);
@@ -219,7 +220,7 @@ impl File {
 }
 
 impl<'a> Contents<'a> {
-    /// Read a file.
+    /// Parses and verifies a file. A torn write at its end is ignored.
     pub(crate) fn read(bytes: &'a [u8]) -> Result<Self, FileError> {
         if !bytes.starts_with(&MAGIC) {
             let is_torn = MAGIC.starts_with(bytes);
@@ -243,8 +244,9 @@ impl<'a> Contents<'a> {
             payloads.push(frame.payload);
         }
         let rest = at + 1..bytes.len();
-        // After a power cut, frames of older files can be in the middle of a new one. But if very
-        // many overlap, somebody has made them, and computing their checksums would take too long.
+        // Search the tail for a frame that proves that the invalid data was durable. After a power
+        // failure, the tail can also contain stale frames of older files. Heavy overlap indicates a
+        // crafted file, whose checksums would take quadratic time to verify.
         let later = rest.clone().filter_map(|at| Frame::parts(bytes, at));
         let len: usize = later.map(|(_, payload)| payload.len()).sum();
         let is_crafted = len / MAX_OVERLAP > rest.len();
@@ -265,7 +267,7 @@ struct Frame<'a> {
 }
 
 impl<'a> Frame<'a> {
-    /// The header and the payload of the frame that seems to begin at `at`.
+    /// Returns the header and the payload of the frame at `at`, without verifying its checksum.
     fn parts(bytes: &'a [u8], at: usize) -> Option<(&'a [u8; FRAME_HEADER_LEN], &'a [u8])> {
         let rest = bytes.get(at..).filter(|rest| rest.starts_with(&FRAME_MAGIC))?;
         let (head, rest) = rest.split_first_chunk::<FRAME_HEADER_LEN>()?;
@@ -273,6 +275,7 @@ impl<'a> Frame<'a> {
         (read_le(head, 8) == at as u64).then_some((head, payload))
     }
 
+    /// Parses and verifies the frame at `at`. `header` is the checksum of the file's header.
     fn at(bytes: &'a [u8], at: usize, header: u32) -> Option<Self> {
         let (head, payload) = Frame::parts(bytes, at)?;
         let stored = read_le(head, 28) as u32;
@@ -295,7 +298,7 @@ fn header(number: u64, nonce: u64) -> [u8; HEADER_LEN - 4] {
     header
 }
 
-/// The number at position `at`. It has eight bytes, or fewer if `bytes` ends earlier.
+/// Reads a little-endian integer at offset `at`: eight bytes, or fewer if `bytes` ends earlier.
 fn read_le(bytes: &[u8], at: usize) -> u64 {
     let bytes = bytes[at..].iter().take(8);
     bytes.rev().fold(0, |number, byte| number << 8 | u64::from(*byte))
@@ -314,6 +317,6 @@ mod tests;
 
 #[cfg(test)]
 thread_local! {
-    /// The number of bytes of which this thread has computed checksums.
+    /// The number of bytes that this thread has checksummed.
     static CHECKED: std::cell::Cell<usize> = const { std::cell::Cell::new(0) };
 }

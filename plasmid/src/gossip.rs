@@ -1,22 +1,23 @@
-//! The messages of a host that threads share.
+//! Message handling for the thread-safe host.
 //!
-//! Each message goes through the same four steps as in the core. The host is locked during the
-//! second and the fourth one only, so nobody waits while an answer is written.
+//! Each message goes through the core's four steps: decode, apply, answer, learn. Only apply and
+//! learn hold the write lock, so building an answer blocks no other thread.
 
 use plasmid_core::{Answer, Terms};
 
 use crate::error::Error;
 use crate::host::Host;
 
-/// The bytes of a small message.
+/// The maximum message size for the fast path. Also the approximate number of update bytes that are
+/// applied before the lock is released.
 const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 
-/// A host that knows so few participants compares them within microseconds.
+/// The maximum number of participants for the fast path. Comparing this many takes microseconds.
 const FEW_PARTICIPANTS: usize = 64;
 
 impl Host {
-    /// Begin a round: returns a message of at most `budget` bytes for a random peer. It may get
-    /// lost.
+    /// Starts a round. Returns a message of at most `budget` bytes to send to a random peer.
+    /// Delivery need not be reliable.
     ///
     /// # Errors
     ///
@@ -30,16 +31,16 @@ impl Host {
         self.build_syn(&terms)
     }
 
-    /// Receive a message. Returns the answer to send back, which has at most `budget` bytes. With a
-    /// budget of 0, there is no answer.
+    /// Handles a message from a peer. Returns the answer to send back, which has at most `budget`
+    /// bytes. With a budget of 0, there is no answer.
     ///
-    /// If the answer says [`again`](Answer::again), the peer has more updates: call
-    /// [`initiate`](Host::initiate) at once. Messages may arrive late, twice or in any order.
+    /// If [`again`](Answer::again) is set, the peer has more updates: call
+    /// [`initiate`](Host::initiate) immediately. Messages may arrive late, twice or in any order.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] if these bytes are not a message of this cluster, or if it is too large.
-    /// Otherwise as [`initiate`](Host::initiate).
+    /// [`Error::Host`] if `message` is not a valid message of this cluster, or is too large.
+    /// Otherwise the same as [`initiate`](Host::initiate).
     pub fn receive(&self, message: &[u8], budget: usize) -> Result<Answer, Error> {
         let len = budget.max(message.len());
         if let Some(answer) = self.try_fast_path(len, |host| host.receive(message, budget))? {
@@ -50,9 +51,9 @@ impl Host {
         self.respond(message, terms, |_| ())
     }
 
-    /// Run `work` while the host stays locked, if that takes only microseconds: the host knows few
-    /// participants, and the messages have at most `len` bytes. This is faster than locking the
-    /// host twice. `None`: it would take longer.
+    /// Runs all of `work` under one write lock, which is faster than locking for each step. Returns
+    /// `None` without running it if that could take more than microseconds, because the message
+    /// size `len` or the number of participants is too large.
     fn try_fast_path<R>(
         &self,
         len: usize,
@@ -65,13 +66,13 @@ impl Host {
         self.lock().write(|host| (host.view().total() <= FEW_PARTICIPANTS).then(|| work(host)))
     }
 
-    /// Begin a round on these terms.
+    /// Starts a round and returns its Syn, which is encoded outside the lock.
     pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
         let (opening, view) = self.lock().write(|host| (host.begin(terms), host.view().clone()))?;
         Ok(view.syn(&opening, terms))
     }
 
-    /// Handle a message, and count it if it is refused. `meet` gets the id of its sender.
+    /// Handles a message, and counts it if it is refused. Calls `on_sender` with the sender's id.
     pub(crate) fn respond(
         &self,
         bytes: &[u8],
@@ -85,7 +86,7 @@ impl Host {
         answer
     }
 
-    /// Handle a message in four steps: decode, apply, answer, learn.
+    /// Runs the four steps for one message: decode, apply, answer, learn.
     fn handle_message(
         &self,
         bytes: &[u8],
@@ -99,8 +100,8 @@ impl Host {
         let mut applied = lock.write(|host| host.prepare(&message))?;
         let mut updates = message.updates().peekable();
         while updates.peek().is_some() {
-            // The host is locked for some participants at a time, so that other threads do not wait
-            // until all updates are applied.
+            // Release the lock after every few participants, so that a large message does not block
+            // other threads for long.
             lock.write(|host| {
                 let mut len = 0;
                 while len < SMALL_MESSAGE_BYTES

@@ -1,4 +1,4 @@
-//! The host that threads share.
+//! The thread-safe host: creation, writes and shutdown.
 
 use std::fmt;
 use std::sync::Arc;
@@ -16,14 +16,13 @@ use crate::process::{forks, new_process};
 use crate::store::Store;
 use crate::waiters::Waiters;
 
-/// A relaxed host writes its changes to the file at the next tick, or when they have this many
-/// bytes.
+/// The number of unsaved bytes at which a relaxed host writes to its file before the next tick.
 const MAX_UNSAVED: usize = 64 << 10;
 
-/// One participant's map, and copies of the maps of all others.
+/// One participant's map, and copies of the maps of all other participants.
 ///
-/// Any thread can use a host at any time, and a clone is the same host. Readers do not wait for
-/// each other. A message locks the host only while it is applied, so nobody waits long for one.
+/// A host is thread-safe, and a clone is another handle to the same host. Readers do not block each
+/// other. Incoming messages lock the host only briefly, while their updates are applied.
 ///
 /// [`read`](Host::read) and [`change`](Host::change) give access to everything else that
 /// [`plasmid_core::Host`] offers, such as `acked_version`, `conflicts` and `compact`.
@@ -36,17 +35,17 @@ pub struct Host {
 
 struct Inner {
     host: Lock,
-    /// The file, if the host has one.
+    /// Access to the file, or `None` for an in-memory host.
     committer: Option<Committer>,
     is_relaxed: bool,
     is_closed: AtomicBool,
     waiters: Waiters,
-    /// The number of forks when the host was made.
+    /// The value of [`forks`] when the host was created. It differs in a forked child.
     forks: u64,
 }
 
 impl Host {
-    /// Make a host that lives in memory. The id has 1 to 128 bytes, and is unique in the cluster.
+    /// Creates an in-memory host. The id must have 1 to 128 bytes and be unique in the cluster.
     ///
     /// # Errors
     ///
@@ -55,29 +54,28 @@ impl Host {
         Ok(plasmid_core::Host::new(id.as_ref(), new_process()?, config)?.into())
     }
 
-    /// Make a host that keeps its map in a file. If the file contains a host, it continues where
-    /// that one stopped.
+    /// Creates a host that keeps its state in a file. If the file exists, the host resumes from it.
     ///
     /// ```
     /// # use plasmid::{Config, DurableState, Host};
     /// # fn main() -> Result<(), plasmid::Error> {
-    /// # let folder = std::env::temp_dir().join(format!("plasmid-doc-{}", std::process::id()));
-    /// # std::fs::create_dir_all(&folder).expect("a folder");
-    /// let path = folder.join("a.state");
+    /// # let dir = std::env::temp_dir().join(format!("plasmid-doc-{}", std::process::id()));
+    /// # std::fs::create_dir_all(&dir).expect("a directory");
+    /// let path = dir.join("a.state");
     /// let host = Host::open("a", Config::default(), DurableState::new(&path))?;
     /// host.set("color", "red")?; // returns when the change is on the disk
     /// drop(host); // or the process is killed, or the power fails
     ///
     /// let host = Host::open("a", Config::default(), DurableState::new(&path))?;
     /// assert_eq!(host.get("color")?, Some(b"red".to_vec()));
-    /// # std::fs::remove_dir_all(&folder).expect("a folder");
+    /// # std::fs::remove_dir_all(&dir).expect("a directory");
     /// # Ok(())
     /// # }
     /// ```
     ///
     /// # Errors
     ///
-    /// As [`new`](Host::new), and [`Error::File`] if the file cannot be used.
+    /// Same as [`new`](Host::new), and [`Error::File`] if the file cannot be used.
     pub fn open(id: impl AsRef<[u8]>, config: Config, state: DurableState) -> Result<Host, Error> {
         let process = state.process.map_or_else(new_process, Ok)?;
         let is_relaxed = state.durability == persist::Durability::Relaxed;
@@ -85,12 +83,12 @@ impl Host {
         Ok(Host::from_parts(host, Some(Committer::new(store)), is_relaxed))
     }
 
-    /// Like [`open`](Host::open), but a host that is already in the file keeps its id. `id` is for
-    /// a new file.
+    /// Like [`open`](Host::open), but uses the id stored in the file. `id` applies only to a new
+    /// file.
     ///
     /// # Errors
     ///
-    /// As [`open`](Host::open).
+    /// Same as [`open`](Host::open).
     #[doc(hidden)]
     pub fn open_any(
         id: impl AsRef<[u8]>,
@@ -100,13 +98,14 @@ impl Host {
         Host::open(id, config, DurableState { keeps_id: true, ..state })
     }
 
-    /// Make a host from a [`snapshot`](Host::snapshot). It has the id, the map and the copies of
-    /// the earlier host, and starts a new generation. Changes after the snapshot are lost, also at
-    /// other hosts, because these replace their copies with this one.
+    /// Creates a host from a [`snapshot`](Host::snapshot), with the same id, map and copies.
+    ///
+    /// The host starts a new generation, so all peers replace their copies of its map. Changes to
+    /// the map after the snapshot are therefore lost on every host.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] if these bytes are not a snapshot of this cluster, and as
+    /// [`Error::Host`] if `snapshot` is not a valid snapshot of this cluster. Otherwise the same as
     /// [`new`](Host::new).
     pub fn restore(snapshot: &[u8], config: Config) -> Result<Host, Error> {
         Ok(plasmid_core::Host::restore(snapshot, new_process()?, config)?.into())
@@ -124,26 +123,25 @@ impl Host {
         Host { inner: Arc::new(inner) }
     }
 
-    /// Set a key of the host's own map. Returns the version of this change.
+    /// Sets a key of the host's own map. Returns the version of this change.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] says why the host refuses: a limit would be crossed, the host has left, or
-    /// another process runs under its id. [`Error::Closed`], [`Error::Forked`] and
-    /// [`Error::Panicked`]: the host never writes again.
+    /// [`Error::Host`] if a limit would be exceeded, the host has left, or another process uses its
+    /// id. [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`] are permanent.
     ///
-    /// After [`Error::File`], nobody knows whether the change is on the disk. Readers and peers do
-    /// not see it. If the file contains it, they see it when the file is opened again.
+    /// After [`Error::File`], the change may or may not be on disk. Readers and peers do not see
+    /// it. If it was stored, it becomes visible when the file is reopened.
     pub fn set(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<u64, Error> {
         Ok(self.change(|host| host.set(key.as_ref(), value.as_ref()))??)
     }
 
-    /// Set a key that the host deletes by itself, at the first [`tick`](Host::tick) after `ttl`.
-    /// Any later change of the key cancels this.
+    /// Sets a key that is deleted at the first [`tick`](Host::tick) after `ttl` has passed. Any
+    /// later change of the key cancels the expiry.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn set_expiring(
         &self,
         key: impl AsRef<[u8]>,
@@ -153,110 +151,113 @@ impl Host {
         Ok(self.change(|host| host.set_expiring(key.as_ref(), value.as_ref(), ttl))??)
     }
 
-    /// Delete a key of the host's own map. Returns the version of this change. If the key has no
+    /// Deletes a key of the host's own map. Returns the version of this change. If the key has no
     /// value, nothing changes.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Result<u64, Error> {
         Ok(self.change(|host| host.delete(key.as_ref()))??)
     }
 
-    /// Make all changes of a batch at once. No reader, at any host, ever sees only some of them.
+    /// Applies a batch atomically: readers on every host see either all of its changes or none.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set), for the batch as a whole.
+    /// Same as [`set`](Host::set), for the batch as a whole.
     pub fn commit(&self, batch: &Batch) -> Result<u64, Error> {
         Ok(self.change(|host| host.commit(batch))??)
     }
 
-    /// Write again after [`leave`](Host::leave), or after another process with the host's id has
-    /// stopped. Returns the new generation.
+    /// Starts a new generation and returns it. Use this to resume writing after
+    /// [`leave`](Host::leave), or after another process with the host's id has stopped.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn renew(&self) -> Result<u64, Error> {
         Ok(self.change(|host| host.renew())??)
     }
 
-    /// Leave the cluster. The host's map becomes empty, and all other hosts learn that it has left.
-    /// Keep gossiping until some peers know: `host.read(|host| host.acked_by(version))` returns how
-    /// many, for the version that this returns.
+    /// Leaves the cluster, which empties the host's map. Returns the version of this change.
     ///
-    /// Do not leave if the next process will continue from this host's file. A host that has left
-    /// is still so after a restart, until [`renew`](Host::renew) is called.
+    /// Keep gossiping until some peers have received the change.
+    /// `host.read(|host| host.acked_by(version))` returns how many have.
+    ///
+    /// Do not leave if the next process will resume from this host's file. Leaving persists across
+    /// restarts, until [`renew`](Host::renew) is called.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn leave(&self) -> Result<u64, Error> {
         Ok(self.change(|host| host.leave())??)
     }
 
-    /// Evict a participant that does not come back: all hosts drop its map, at the latest after a
-    /// minute. A participant that is still running comes back by itself, in a new generation.
+    /// Evicts a participant that is permanently gone: all hosts drop its map, after a minute at
+    /// most. If the participant is still running, it rejoins automatically in a new generation.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn evict(&self, participant: impl AsRef<[u8]>) -> Result<u64, Error> {
         Ok(self.change(|host| host.evict(participant.as_ref()))??)
     }
 
-    /// Do the regular work, and set the host's clock to that of the system. Call this about once a
-    /// second. On a device without a battery for its clock, call it only after the time was set.
+    /// Sets the host's clock to the system time, and does periodic maintenance. Call this about
+    /// once a second. On a device without a battery-backed clock, wait until the system time is
+    /// set.
     ///
     /// The host deletes expired values, compacts its map, and evicts silent participants. A host
-    /// with a file stores its copies of other participants now and then.
+    /// with a file also stores its copies of other participants every few seconds.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set). After [`Error::File`], the clock is set all the same.
+    /// Same as [`set`](Host::set). The clock is set even if [`Error::File`] is returned.
     pub fn tick(&self) -> Result<(), Error> {
         self.tick_at(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
     }
 
-    /// Like [`tick`](Host::tick), but with a time that the program provides: the time since 1970.
+    /// Like [`tick`](Host::tick), but uses `now`, the time since the Unix epoch.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn tick_at(&self, now: Duration) -> Result<(), Error> {
         self.check_open()?;
-        // The clock also goes on after the file has failed, because the host still gossips. With a
-        // clock that stands still, it would tell its peers that silent participants are alive.
+        // Advance the clock even if the file has failed, because the host still gossips. With a
+        // stopped clock, it would report silent participants to its peers as alive.
         self.inner.host.write(|host| host.tick(now))?;
         self.with_store(Store::maintain)
     }
 
-    /// The terms of a message. A host that is closed or forked has none.
+    /// Runs `terms` on the current view, to compute the parameters of a message. Fails if the host
+    /// is closed or was inherited through a fork.
     pub(crate) fn terms<T>(&self, terms: impl FnOnce(&View) -> T) -> Result<T, Error> {
-        // After a fork, the host can be locked forever. So this must come before the lock.
+        // Check before locking: in a forked child, the lock may never be released.
         self.check_open()?;
         self.read(|host| terms(host.view()))
     }
 
-    /// The whole host as bytes, for programs with a store of their own. [`restore`](Host::restore)
-    /// takes them again.
+    /// Serializes the host's state, for programs with their own storage. Pass the result to
+    /// [`restore`](Host::restore).
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn snapshot(&self) -> Result<Vec<u8>, Error> {
         Ok(persist::snapshot(&self.read(persist::stored_view)?))
     }
 
-    /// Close the host. Its file then contains everything, and another host can open it. From now
-    /// on, this host only answers reads. A second call does nothing.
+    /// Closes the host, which makes it read-only. If it has a file, this stores all pending changes
+    /// and unlocks the file. A second call does nothing.
     ///
-    /// A host with a file closes by itself when its last clone is dropped. Call this to see errors.
+    /// Dropping the last clone also closes the file, but ignores errors.
     ///
     /// # Errors
     ///
-    /// [`Error::File`] if the file cannot be written. The host is closed all the same.
+    /// [`Error::File`] if the file cannot be written. The host is closed anyway.
     pub fn close(&self) -> Result<(), Error> {
         self.check_process()?;
         if self.inner.is_closed.swap(true, Ordering::SeqCst) {
@@ -269,14 +270,15 @@ impl Host {
         result
     }
 
-    /// Make several changes together, or one that this type does not offer. All of them are stored
-    /// with one write to the disk. Do not call this `Host` in `work`: the call could wait forever.
+    /// Runs `work` with exclusive access to the core host. Use this for methods that this type
+    /// lacks, or to store several changes with one disk write. Calling this `Host` from `work` can
+    /// deadlock.
     ///
     /// If `work` panics, the host refuses every later call.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
         self.check_writable()?;
         let lock = &self.inner.host;
@@ -284,7 +286,7 @@ impl Host {
             return lock.write(work);
         };
         let (result, made, unsaved) = lock.write(|host| {
-            // Another thread can have closed the file since the first check.
+            // Another thread may have closed the host since `check_writable`.
             if self.is_closed() {
                 return Err(Error::Closed);
             }
@@ -294,19 +296,19 @@ impl Host {
         if !self.inner.is_relaxed {
             committer.commit(lock, made)?;
         } else if unsaved >= MAX_UNSAVED {
-            // Everybody sees the change already. If the file fails, the next call returns the
-            // error.
+            // The change is already visible, so this call must succeed. The next call reports any
+            // file error.
             let _ = committer.try_commit(lock, made);
         }
         Ok(result)
     }
 
-    /// Like [`change`](Host::change). But if the thread would have to wait, for another thread or
-    /// for a disk, this returns `work` instead.
+    /// Like [`change`](Host::change), but returns `Ok(Err(work))` instead of blocking on the lock
+    /// or the disk.
     ///
     /// # Errors
     ///
-    /// As [`set`](Host::set).
+    /// Same as [`set`](Host::set).
     #[doc(hidden)]
     pub fn try_change<R, W: FnOnce(&mut plasmid_core::Host) -> R>(
         &self,
@@ -340,12 +342,12 @@ impl Host {
         &self.inner.host
     }
 
-    /// The calls that wait until other hosts have something.
+    /// The pending calls of [`wait_seen`](Host::wait_seen).
     pub(crate) fn waiters(&self) -> &Waiters {
         &self.inner.waiters
     }
 
-    /// Refuse a host that is closed, or that belongs to the parent process. It only answers reads.
+    /// Fails if the host is read-only, because it is closed or was inherited through a fork.
     ///
     /// # Errors
     ///
@@ -371,15 +373,15 @@ impl Drop for Inner {
             && self.forks == forks()
             && !self.is_closed.load(Ordering::Relaxed)
         {
-            // Nobody is left to receive an error. A panic must not leave a destructor.
+            // A destructor cannot return an error, and must not panic.
             let close = || committer.with(&self.host, Store::close);
             let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(close));
         }
     }
 }
 
-/// Make a host that threads can share from a host of the core. Only programs that choose the
-/// numbers of its [`Process`](crate::Process) need this.
+/// Wraps a core host for use by several threads. Only needed to supply a custom
+/// [`Process`](crate::Process).
 impl From<plasmid_core::Host> for Host {
     fn from(host: plasmid_core::Host) -> Self {
         Host::from_parts(Lock::new(host), None, false)

@@ -1,9 +1,11 @@
 //! `plasmid` lets every process of a fleet share small, fast-changing state, without a server.
 //!
-//! Each process has a [`Host`] with a map that only it writes. Hosts gossip: now and then, each
-//! host contacts a random peer, and the two bring each other up to date. So every host soon holds a
-//! copy of every map. This crate does not open connections. It makes messages and reads them, and
-//! the program carries them from host to host.
+//! Each process has a [`Host`] with a map that only it writes. Hosts gossip: each host periodically
+//! contacts a random peer, and the two bring each other up to date. Soon every host holds a copy of
+//! every map.
+//!
+//! With the feature `node`, a `Node` finds its peers and gossips over TCP automatically. A plain
+//! [`Host`] opens no connections. It builds and handles messages, and the program transports them:
 //!
 //! ```
 //! use plasmid::{Config, Host};
@@ -14,7 +16,7 @@
 //! a.set("color", "red")?;
 //! b.set("shape", "round")?;
 //!
-//! // One round: a begins, and the hosts answer each other until nothing is left to say.
+//! // One round: `a` initiates, and the hosts take turns until there is no answer.
 //! let mut message = Some(a.initiate(1200)?);
 //! let hosts = [&b, &a];
 //! for host in hosts.into_iter().cycle() {
@@ -28,9 +30,9 @@
 //! ```
 //!
 //! * Messages fit into datagrams of any size from 512 bytes. On a byte stream, such as a TCP
-//!   connection, [`Host::create_stream`] and [`Host::exchange`] make complete rounds of any size.
-//! * Any thread may use a host. A clone of a [`Host`] is the same host.
-//! * A host with a [`DurableState`] keeps its map in a file, and continues after a restart.
+//!   connection, [`Host::create_stream`] and [`Host::exchange`] run complete rounds of any size.
+//! * A [`Host`] is thread-safe. A clone is another handle to the same host.
+//! * A host with a [`DurableState`] keeps its map in a file, and resumes after a restart.
 //!
 //! The protocol is in the crate [`plasmid_core`], which works without an operating system.
 

@@ -1,15 +1,15 @@
-//! Tells listeners that a host has changed since somebody has read all its changes.
+//! Wakes waiting readers at the first change after a reader has caught up with the change feed.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError, Weak};
 
 use crate::waker::Waker;
 
-/// The listeners of one host.
+/// The wakers to notify when a host changes.
 #[derive(Debug)]
 pub(crate) struct Listeners {
-    /// The next change wakes the listeners. A writer only looks at this. So writing costs nothing
-    /// more while no reader has come back since the last change.
+    /// Whether the next change must wake the listeners. While it is false, a write only reads this
+    /// flag and needs no system call.
     is_armed: AtomicBool,
     wakers: Mutex<Vec<Weak<Waker>>>,
 }
@@ -19,19 +19,19 @@ impl Listeners {
         Listeners { is_armed: AtomicBool::new(false), wakers: Mutex::new(Vec::new()) }
     }
 
-    /// Add a listener. It is removed when the waker is dropped.
+    /// Adds a listener. It is removed after the waker is dropped.
     pub(crate) fn add(&self, waker: Weak<Waker>) {
         self.wakers.lock().unwrap_or_else(PoisonError::into_inner).push(waker);
     }
 
-    /// Let the next change wake the listeners. The caller has locked the host, so no change is
-    /// missed.
+    /// Makes the next change wake the listeners. The caller must hold the host's lock, so that no
+    /// change is missed.
     pub(crate) fn arm(&self) {
         self.is_armed.store(true, Ordering::Relaxed);
     }
 
-    /// Whether a change that was just made must wake the listeners. The caller is still the only
-    /// one who uses the host.
+    /// Clears the armed flag, and returns whether it was set. The caller must hold the host's write
+    /// lock.
     pub(crate) fn disarm(&self) -> bool {
         let is_armed = self.is_armed.load(Ordering::Relaxed);
         if is_armed {
@@ -40,7 +40,7 @@ impl Listeners {
         is_armed
     }
 
-    /// Wake all listeners.
+    /// Wakes all listeners, and removes those that were dropped.
     pub(crate) fn wake(&self) {
         let mut wakers = self.wakers.lock().unwrap_or_else(PoisonError::into_inner);
         wakers.retain(|waker| waker.upgrade().inspect(|waker| waker.wake()).is_some());

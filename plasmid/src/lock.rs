@@ -1,8 +1,7 @@
-//! The host of the core behind a lock.
+//! A fair read-write lock around the core host.
 //!
-//! Readers share the lock. A thread that waits gets its turn soon, even if another one takes the
-//! lock again and again. The locks of the standard library alone do not ensure that: a thread that
-//! has just released such a lock can take it again before a waiting thread wakes up.
+//! The standard library's locks are not fair: a thread can release and reacquire one before a
+//! waiting thread wakes up, and so starve it. This lock makes contending threads queue.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{LockResult, Mutex, PoisonError, RwLock, RwLockWriteGuard, TryLockError};
@@ -13,18 +12,17 @@ use plasmid_core::Host;
 use crate::error::Error;
 use crate::listeners::Listeners;
 
-/// A host that threads share.
+/// A core host behind a fair read-write lock. Changes to the host wake its listeners.
 #[derive(Debug)]
 pub(crate) struct Lock {
     host: RwLock<Host>,
-    /// The number of threads that wait for the host.
+    /// The number of threads that are waiting for the lock.
     waiting: AtomicUsize,
-    /// The thread that gets the host next holds this until it has the host. So no other thread can
-    /// overtake it.
+    /// Held by the first waiting thread until it has locked `host`, so that it cannot be overtaken.
     next: Mutex<()>,
-    /// The listeners that every change wakes.
+    /// Woken by any change, including those received from peers.
     pub(crate) changes: Listeners,
-    /// The listeners that only wait for the changes of this host itself.
+    /// Woken only by local writes.
     pub(crate) writes: Listeners,
 }
 
@@ -39,15 +37,15 @@ impl Lock {
         }
     }
 
-    /// Wake all listeners, although nothing has changed.
+    /// Wakes all listeners unconditionally.
     pub(crate) fn wake(&self) {
         self.changes.wake();
         self.writes.wake();
     }
 
-    /// Run `work` on the host, at the same time as other readers.
+    /// Runs `work` under the read lock.
     pub(crate) fn read<R>(&self, work: impl FnOnce(&Host) -> R) -> Result<R, Error> {
-        // This fails if a thread writes, or waits to write.
+        // `try_read` fails if a writer holds the lock or is waiting for it.
         let host = match self.host.try_read() {
             Ok(host) => host,
             Err(_) => self.wait(|| self.host.read())?,
@@ -55,8 +53,8 @@ impl Lock {
         Ok(work(&host))
     }
 
-    /// Run `work` on the host while no other thread uses it. If `work` panics, the host may be
-    /// inconsistent, and refuses every later call.
+    /// Runs `work` under the write lock. A panic in `work` poisons the lock, so all later calls
+    /// fail.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
         let free = if self.is_contended() { None } else { self.host.try_write().ok() };
         let host = match free {
@@ -66,8 +64,7 @@ impl Lock {
         Ok(self.run(host, work))
     }
 
-    /// Run `work` on the locked host, and unlock it. If that has changed something, the listeners
-    /// are told.
+    /// Runs `work`, releases the lock, and wakes the armed listeners if the host has changed.
     fn run<R>(&self, mut host: RwLockWriteGuard<'_, Host>, work: impl FnOnce(&mut Host) -> R) -> R {
         let counts = |host: &Host| (host.change_count(), host.written_count());
         let before = counts(&host);
@@ -85,8 +82,7 @@ impl Lock {
         result
     }
 
-    /// Like [`read`](Lock::read). But if the thread would have to wait, this returns `work`
-    /// instead.
+    /// Like [`read`](Lock::read), but returns `Ok(Err(work))` instead of blocking.
     pub(crate) fn try_read<R, W: FnOnce(&Host) -> R>(
         &self,
         work: W,
@@ -98,8 +94,8 @@ impl Lock {
         }
     }
 
-    /// Like [`write`](Lock::write). But if the thread would have to wait, or if `is_ready` returns
-    /// `false`, this returns `work` instead.
+    /// Like [`write`](Lock::write), but returns `Ok(Err(work))` if the lock is held or `is_ready`
+    /// returns `false`.
     pub(crate) fn try_write<R, W: FnOnce(&mut Host) -> R>(
         &self,
         is_ready: impl FnOnce(&Host) -> bool,
@@ -112,7 +108,7 @@ impl Lock {
         }
     }
 
-    /// Wait until it is this thread's turn, and lock the host.
+    /// Queues behind the other waiting threads, and then calls `lock`.
     fn wait<G>(&self, lock: impl FnOnce() -> LockResult<G>) -> Result<G, Error> {
         self.waiting.fetch_add(1, Ordering::Relaxed);
         let next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
@@ -126,9 +122,8 @@ impl Lock {
         self.waiting.load(Ordering::Relaxed) > 0
     }
 
-    /// Let the next thread run, if one waits for the host. Otherwise a thread that handles one
-    /// message after the other could keep the processor, and the waiting thread would not notice
-    /// that the host is free.
+    /// Yields the processor if another thread is waiting for the lock. Otherwise a thread that
+    /// handles messages in a loop could keep the waiting thread from being scheduled.
     pub(crate) fn yield_if_contended(&self) {
         if self.is_contended() {
             thread::yield_now();

@@ -1,4 +1,4 @@
-//! Tells a program when to read the changes of a host.
+//! Notifications that a host has unread changes.
 
 #[cfg(unix)]
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
@@ -11,7 +11,7 @@ use crate::listeners::Listeners;
 use crate::waker::Waker;
 
 impl Host {
-    /// Learn when something changes, without asking again and again. Use this together with
+    /// Returns a handle for waiting until the host changes, without polling. Use it together with
     /// [`changes`](Host::changes):
     ///
     /// ```
@@ -48,7 +48,7 @@ impl Host {
         self.news_of(&self.lock().changes)
     }
 
-    /// As [`news`](Host::news), but only for the changes that this host makes itself.
+    /// Like [`news`](Host::news), but notifies only of local writes.
     #[cfg(feature = "node")]
     pub(crate) fn own_news(&self) -> Result<News, Error> {
         self.news_of(&self.lock().writes)
@@ -56,25 +56,25 @@ impl Host {
 
     fn news_of(&self, listeners: &Listeners) -> Result<News, Error> {
         self.check_process()?;
-        // This fails if the host has panicked.
+        // Fail early if the lock is poisoned.
         self.read(|_| ())?;
         let waker = Arc::new(Waker::new()?);
         listeners.add(Arc::downgrade(&waker));
-        // The program has read nothing yet.
+        // Start signalled, so that the caller reads the existing state.
         waker.wake();
         Ok(News { host: self.clone(), waker })
     }
 }
 
-/// Tells a program that its host has changed, made by [`Host::news`].
+/// A handle for waiting until a host changes, returned by [`Host::news`].
 ///
-/// There is news when a `News` is new, and at the first change after [`Host::changes`] has returned
-/// a page without [`more`](crate::Changes::more). This includes the changes that this process makes
-/// itself. Sometimes there is news although nothing has changed.
+/// A `News` starts out signalled. It is signalled again at the first change, local or remote, after
+/// [`Host::changes`] has returned a page without [`more`](crate::Changes::more). Spurious wakeups
+/// are possible.
 ///
-/// On Unix, an event loop can wait for the descriptor of this object ([`AsFd`]). It becomes
-/// readable when there is news. Then read all its bytes, which never blocks, and after that the
-/// changes. Each part of a program that waits needs a `News` of its own.
+/// On Unix, an event loop can poll its file descriptor ([`AsFd`]). When the descriptor is readable,
+/// first drain it, which never blocks, and then read the changes. Each waiting thread or task needs
+/// its own `News`.
 #[derive(Debug)]
 pub struct News {
     host: Host,
@@ -82,8 +82,8 @@ pub struct News {
 }
 
 impl News {
-    /// Wait until there is news, but no longer than `timeout`. Returns whether there is. `None`
-    /// waits for ever.
+    /// Waits until this handle is signalled, and resets it. Returns `false` on timeout. A `timeout`
+    /// of `None` waits forever.
     ///
     /// # Errors
     ///
@@ -93,12 +93,12 @@ impl News {
         self.wait_until(timeout, false)
     }
 
-    /// As [`wait`](News::wait), but this also returns `false` after a signal handler has run, so
-    /// that programs in other languages can react to Ctrl-C.
+    /// Like [`wait`](News::wait), but also returns `false` after a signal handler has run, so that
+    /// language bindings can react to Ctrl-C.
     ///
     /// # Errors
     ///
-    /// As [`wait`](News::wait).
+    /// Same as [`wait`](News::wait).
     #[doc(hidden)]
     pub fn wait_or_signal(&self, timeout: Option<Duration>) -> Result<bool, Error> {
         self.wait_until(timeout, true)
@@ -106,7 +106,7 @@ impl News {
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
         self.waker.wait(timeout, until_signal, || {
-            // The pipe of a forked child is that of its parent.
+            // A forked child shares the pipe, and must not consume its parent's wakeups.
             self.host.check_process()?;
             let is_news = self.waker.take();
             if !is_news {
@@ -116,14 +116,14 @@ impl News {
         })
     }
 
-    /// Forget earlier news, and wait for the next change of this host itself from now on.
+    /// Discards pending wakeups, and requests one for the next local write.
     #[cfg(feature = "node")]
     pub(crate) fn rearm(&self) -> Result<(), Error> {
         self.waker.take();
         self.host.lock().read(|_| self.host.lock().writes.arm())
     }
 
-    /// Wake the thread that waits for this `News`.
+    /// Wakes the thread that waits for this `News`.
     #[cfg(feature = "node")]
     pub(crate) fn wake(&self) {
         self.waker.wake();

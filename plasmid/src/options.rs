@@ -13,8 +13,8 @@ use Kind::{Choice, Number};
 
 /// The options of a host, for bindings to other languages.
 ///
-/// [`set`](Options::set) takes the name of an option. So a binding can pass on what its user has
-/// written, and a new option needs no change of the binding.
+/// [`set`](Options::set) takes the name of an option. A binding can therefore forward its user's
+/// options, and needs no change when an option is added.
 ///
 /// ```
 /// # use plasmid::Options;
@@ -27,28 +27,27 @@ use Kind::{Choice, Number};
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Options {
-    /// The options that programs in Rust have too.
+    /// The configuration to create the host with.
     pub config: Config,
     /// Whether the file of the host is [relaxed](crate::DurableState::relaxed). Default: `false`.
     pub is_relaxed: bool,
-    /// [`Process::generation`]. `None`: a new one.
+    /// Overrides [`Process::generation`], which is otherwise derived from the clock.
     pub generation: Option<u64>,
-    /// [`Process::nonce`]. `None`: a new one.
+    /// Overrides [`Process::nonce`], which is otherwise random.
     pub nonce: Option<u64>,
-    /// [`Process::seed`]. `None`: a new one.
+    /// Overrides [`Process::seed`], which is otherwise random.
     pub seed: Option<u64>,
 }
 
-/// There is no option of that name, or the option cannot have that value. The text says what is
-/// possible.
+/// The error for an unknown option name or an invalid value. Its message lists the valid choices.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InvalidOption(String);
 
-/// The numbers that an option accepts, and the function that sets it.
+/// The values that an option accepts, and its setter.
 enum Kind {
-    /// Any number. Limits are checked when the host is made.
+    /// Any number. Its range is checked when the host is created.
     Number(fn(&mut Options, u64)),
-    /// The position of one of these words.
+    /// An index into the list of names.
     Choice(&'static [&'static str], fn(&mut Options, u64)),
 }
 
@@ -98,14 +97,14 @@ const OPTIONS: [(&str, Kind); 25] = [
     ("change_records", Number(|o, max| o.config.limits.change_records = max)),
 ];
 
-/// A period in milliseconds. 0 means that there is none.
+/// Converts milliseconds to a duration, or 0 to `None`.
 fn period(ms: u64) -> Option<Duration> {
     Some(Duration::from_millis(ms)).filter(|period| !period.is_zero())
 }
 
 impl Options {
-    /// The words for the values 0, 1 and so on of an option. Empty: the option is a number.
-    /// `None`: there is no option of that name.
+    /// Returns the names of an option's values 0, 1 and so on. The list is empty for a numeric
+    /// option. Returns `None` for an unknown option.
     pub fn words(name: &str) -> Option<&'static [&'static str]> {
         OPTIONS.iter().find(|(known, _)| *known == name).map(|(_, kind)| match kind {
             Number(_) => &[][..],
@@ -113,11 +112,11 @@ impl Options {
         })
     }
 
-    /// Set the option with that name. A switch is 0 (off) or 1 (on).
+    /// Sets the option `name`. A Boolean option takes 0 (off) or 1 (on).
     ///
     /// # Errors
     ///
-    /// [`InvalidOption`], whose text lists the valid names or values. Nothing has changed then.
+    /// [`InvalidOption`], whose message lists the valid names or values. The options are unchanged.
     pub fn set(&mut self, name: &str, value: u64) -> Result<(), InvalidOption> {
         let Some((_, kind)) = OPTIONS.iter().find(|(known, _)| *known == name) else {
             let names = OPTIONS.map(|(known, _)| known).join(", ");
@@ -136,11 +135,11 @@ impl Options {
         Ok(())
     }
 
-    /// The numbers of a new host. Those that were not set come from the system.
+    /// Returns the generation, nonce and seed for a new host. Unset ones come from [`new_process`].
     ///
     /// # Errors
     ///
-    /// [`Error::Entropy`] if the system has no random numbers.
+    /// [`Error::Entropy`] if the operating system cannot provide random numbers.
     pub fn process(&self) -> Result<Process, Error> {
         let drawn = new_process()?;
         Ok(Process {

@@ -1,4 +1,4 @@
-//! The numbers that distinguish this process from others, and the number of forks.
+//! Process identity and fork detection.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -7,17 +7,16 @@ use plasmid_core::Process;
 
 use crate::error::Error;
 
-/// Draw the numbers of a new host from the system.
+/// Returns a fresh generation, nonce and random seed for a new host.
 ///
-/// The generation is the milliseconds since 1970 × 2¹⁶, plus 16 random bits. So it grows from start
-/// to start, and two starts within one millisecond still differ.
+/// The generation is the Unix time in milliseconds × 2¹⁶, plus 16 random bits. It therefore
+/// increases with each restart, and almost always differs between two starts in one millisecond.
 ///
-/// [`Host::new`](crate::Host::new) does this by itself. Programs need it only to choose one of the
-/// numbers.
+/// [`Host::new`](crate::Host::new) calls this function. Call it directly only to override a field.
 ///
 /// # Errors
 ///
-/// [`Error::Entropy`] if the system has no random numbers.
+/// [`Error::Entropy`] if the operating system cannot provide random numbers.
 pub fn new_process() -> Result<Process, Error> {
     let random = || getrandom::u64().map_err(|_| Error::Entropy);
     // If the clock is before 1970, only the random bits are left.
@@ -27,16 +26,17 @@ pub fn new_process() -> Result<Process, Error> {
     Ok(Process { generation, nonce: random()?, seed: random()? })
 }
 
-/// The number of forks that led from the first process with this library to the present one.
-/// Reading it costs much less than asking the system for the id of the process.
+/// A counter that is incremented in the child of each fork. Comparing it detects a fork much faster
+/// than calling `getpid`.
 static FORKS: AtomicU64 = AtomicU64::new(0);
 
-/// Tell the library that this process was just forked. From then on, the hosts of the parent
-/// process refuse to write here ([`Error::Forked`]): two processes that write under one id would
-/// overwrite each other. The sockets of the parent's nodes are closed here.
+/// Notifies the library that this process is the child of a fork.
 ///
-/// Call this in the child of every fork, before anything uses a host. The C library and the Python
-/// package do so by themselves.
+/// Inherited hosts then refuse writes with [`Error::Forked`], because two processes with one id
+/// would overwrite each other. The child's copies of the sockets of all nodes are closed.
+///
+/// Call this in the child of every fork, before any host is used. The C library and the Python
+/// package do so automatically.
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
     #[cfg(all(feature = "node", unix))]

@@ -1,4 +1,4 @@
-//! Reading a host that threads share.
+//! The read-only methods of the thread-safe host.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::host::Host;
 
 impl Host {
-    /// The newest value of one of the host's own keys.
+    /// Returns the value of a key in the host's own map.
     ///
     /// # Errors
     ///
@@ -17,11 +17,11 @@ impl Host {
         self.read(|host| host.get(key.as_ref()).map(<[u8]>::to_vec))
     }
 
-    /// The newest value of a key of any participant, as far as this host knows.
+    /// Returns the value of a key in this host's copy of a participant's map.
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn get_from(
         &self,
         participant: impl AsRef<[u8]>,
@@ -31,7 +31,7 @@ impl Host {
         self.read(|host| host.participant(id)?.get(key).map(<[u8]>::to_vec))
     }
 
-    /// The newest value of one key from every participant that has this key, by participant.
+    /// Returns the value of `key` for every participant that has it, indexed by participant id.
     ///
     /// ```
     /// # use plasmid::{Config, Host};
@@ -45,14 +45,14 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn get_from_all(&self, key: impl AsRef<[u8]>) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
         let view = self.view()?;
         let all = view.get_from_all(key.as_ref()).into_iter();
         Ok(all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect())
     }
 
-    /// Everything that the host holds now. The view stays as it is while the host continues.
+    /// Returns an immutable view of the host's current state. Later changes do not affect the view.
     ///
     /// ```
     /// # use plasmid::{Config, Host};
@@ -70,33 +70,34 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn view(&self) -> Result<View, Error> {
         self.read(|host| host.view().clone())
     }
 
-    /// Do several reads together, or one that this type does not offer. The host cannot change
-    /// meanwhile, so be quick. For long work, take a [`view`](Host::view). Do not call this `Host`
-    /// in `work`: the call could wait forever.
+    /// Runs `work` with read access to the core host. Use this for several consistent reads, or for
+    /// methods that this type lacks.
+    ///
+    /// Writers are blocked meanwhile, so use a [`view`](Host::view) for long work. Calling this
+    /// `Host` from `work` can deadlock.
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     pub fn read<R>(&self, work: impl FnOnce(&plasmid_core::Host) -> R) -> Result<R, Error> {
         if self.check_process().is_err() {
-            // If another thread of the parent process was writing, nobody will unlock the host
-            // here.
+            // A forked child must not block: a lock that was held during the fork is never
+            // released.
             return self.lock().try_read(work)?.map_err(|_| Error::Forked);
         }
         self.lock().read(work)
     }
 
-    /// Like [`read`](Host::read). But if the thread would have to wait, this returns `work`
-    /// instead.
+    /// Like [`read`](Host::read), but returns `Ok(Err(work))` instead of blocking.
     ///
     /// # Errors
     ///
-    /// As [`get`](Host::get).
+    /// Same as [`get`](Host::get).
     #[doc(hidden)]
     pub fn try_read<R, W: FnOnce(&plasmid_core::Host) -> R>(
         &self,

@@ -1,24 +1,26 @@
-//! Finds out what the peer at the other end of a stream has received from this host.
+//! Tracks which rounds the peer of a stream has fully received, for [`Host::wait_seen`].
 //!
-//! After a complete round, the peer holds everything that this host held when the round began. But
-//! if this host has sent the last message, the message can still get lost. The next message of the
-//! peer confirms it, because the hosts take turns.
+//! After a complete round, the peer has the state that this host had when the round started. But if
+//! this host sent the round's last message, that message may still be lost. The peer's next message
+//! confirms its receipt, because the two hosts send in turns.
 
 use plasmid_core::Answer;
 
 use crate::error::Error;
 use crate::host::Host;
 
-/// The peer of a stream, and the last rounds with it. A round is recorded as the number of calls of
-/// [`Host::wait_seen`] that had begun before it, because it concerns these calls only.
+/// The delivery state of one stream.
+///
+/// A round can satisfy only the calls of [`Host::wait_seen`] that started before it. Each round is
+/// therefore recorded as the number of calls that had started by then.
 #[derive(Debug)]
 pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
-    /// The peer is another process with the id of this host.
+    /// Whether the peer is another process with this host's id.
     has_same_id: bool,
-    /// This host sends updates on the stream.
+    /// Whether this host sends updates on the stream, as opposed to only pulling.
     sends: bool,
-    /// The round that has begun.
+    /// The round in progress, as the number of `wait_seen` calls that started before it.
     current: Option<u64>,
     /// The complete round whose last message the peer has not confirmed yet.
     unconfirmed: Option<u64>,
@@ -38,23 +40,24 @@ impl Receipts {
         self.has_same_id
     }
 
-    /// Note the id of the peer, from its first message.
+    /// Records the peer's id. Only the first call has an effect.
     pub(crate) fn set_peer(&mut self, id: &[u8]) {
         self.peer.get_or_insert_with(|| id.to_vec());
     }
 
-    /// Begin a round, unless one has begun already. Call this before the host's state is read for
-    /// the round.
+    /// Records the start of a round, unless one is in progress. Call this before reading the host's
+    /// state for the round.
     pub(crate) fn start_round(&mut self, host: &Host) {
         self.current.get_or_insert_with(|| host.waiters().started());
     }
 
-    /// Draw the conclusions from a message of the peer, and from the answer to it.
+    /// Records a message from the peer, given this host's answer to it. If the message confirms a
+    /// round, notifies the pending calls of `wait_seen`.
     pub(crate) fn on_message(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
         self.has_same_id |= answer.is_for_twin();
         let complete = self.current.take_if(|_| !answer.asks());
         let confirmed = match answer.message {
-            // The peer has sent the last message of the round, so nothing is on its way.
+            // The peer sent the round's last message, so nothing is in flight.
             None => complete,
             Some(_) => std::mem::replace(&mut self.unconfirmed, complete),
         };

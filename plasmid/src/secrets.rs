@@ -5,8 +5,8 @@ use plasmid_core::Secret;
 use crate::error::Error;
 use crate::host::Host;
 
-/// Make a new secret for a cluster: 64 hexadecimal digits, which [`Secret::new`] reads. Make one
-/// secret, and give it to all hosts, for example in an environment variable.
+/// Generates a cluster secret: 64 hexadecimal digits for [`Secret::new`]. Generate it once and give
+/// it to all hosts, for example in an environment variable.
 ///
 /// ```
 /// # use plasmid::{Config, Host, Secret, new_secret};
@@ -21,7 +21,7 @@ use crate::host::Host;
 ///
 /// # Errors
 ///
-/// [`Error::Entropy`] if the system has no random numbers.
+/// [`Error::Entropy`] if the operating system cannot provide random numbers.
 pub fn new_secret() -> Result<String, Error> {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
@@ -29,12 +29,11 @@ pub fn new_secret() -> Result<String, Error> {
 }
 
 impl Host {
-    /// Replace the secrets of the host while it runs. From now on, the host refuses unsealed
-    /// messages, even if it has accepted them until now.
+    /// Replaces the secrets of a running host. The host then refuses unsealed messages, even if it
+    /// accepted them before.
     ///
-    /// To replace an old secret by a new one, call this three times on every host, with `[old,
-    /// new]`, `[new, old]` and `[new]`. Finish each step on all hosts before you begin the next
-    /// one.
+    /// To rotate a secret, call this three times on every host: with `[old, new]`, `[new, old]` and
+    /// `[new]`. Finish each step on all hosts before you start the next one.
     ///
     /// # Errors
     ///

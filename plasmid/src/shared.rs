@@ -9,8 +9,8 @@ use crate::error::Error;
 use crate::host::Host;
 
 impl Host {
-    /// The shared map. Every host can write every key of it, and the newest write wins at every
-    /// host. A value stays when its writer leaves.
+    /// Returns the shared map. Any host can write any key, and the newest write wins on every host.
+    /// A value remains after its writer leaves.
     ///
     /// ```
     /// # use plasmid::{Config, Host};
@@ -31,32 +31,32 @@ impl Host {
 /// If two hosts write the same key at the same time, one of the two values wins everywhere. There
 /// are no locks, and there is no compare-and-set.
 ///
-/// The newest write is found by the clocks of the hosts. So call [`Host::tick`] before the first
-/// write, and then about once a second. A write always wins over the writes that its host has seen.
+/// Writes are ordered by the hosts' clocks, so call [`Host::tick`] before the first write, and then
+/// about once a second. A write always wins over the writes that its host has seen.
 ///
-/// A host that starts without a file knows no shared key until it has gossiped. So do not write
-/// defaults at the start: they would replace the values of the other hosts.
+/// A host that starts without a file has no shared keys until it has gossiped. Do not write
+/// defaults at startup: they would overwrite the cluster's current values.
 #[derive(Clone, Copy, Debug)]
 pub struct Shared<'a> {
     host: &'a Host,
 }
 
 impl Shared<'_> {
-    /// Set a key, which has 1 to 128 bytes. Returns the version of this write.
+    /// Sets a key, which must have 1 to 128 bytes. Returns the version of this write.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] if a limit would be crossed. Otherwise as [`Host::set`].
+    /// [`Error::Host`] if a limit would be exceeded. Otherwise the same as [`Host::set`].
     pub fn set(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<u64, Error> {
         Ok(self.host.change(|host| host.set_shared(key.as_ref(), value.as_ref(), None))??)
     }
 
-    /// Set a key whose value ends after `ttl`. Each host stops showing the value at that time, by
-    /// its own clock. The end is counted from the last [`Host::tick`], so call that before.
+    /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
+    /// the deadline. The TTL counts from the last [`Host::tick`], so call that first.
     ///
     /// # Errors
     ///
-    /// As [`set`](Shared::set).
+    /// Same as [`set`](Shared::set).
     pub fn set_expiring(
         &self,
         key: impl AsRef<[u8]>,
@@ -66,29 +66,29 @@ impl Shared<'_> {
         Ok(self.host.change(|host| host.set_shared(key.as_ref(), value.as_ref(), Some(ttl)))??)
     }
 
-    /// Delete a key. Returns the version of this write, or `None` if the key has no value.
+    /// Deletes a key. Returns the version of this write, or `None` if the key has no value.
     ///
     /// # Errors
     ///
-    /// As [`set`](Shared::set).
+    /// Same as [`set`](Shared::set).
     pub fn delete(&self, key: impl AsRef<[u8]>) -> Result<Option<u64>, Error> {
         Ok(self.host.change(|host| host.delete_shared(key.as_ref()))??)
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         self.host.read(|host| host.view().get_shared(key.as_ref()).map(<[u8]>::to_vec))
     }
 
-    /// All keys that have a value, and their values.
+    /// Returns all keys that have a value, with their values.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn entries(&self) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
         let view = self.host.view()?;
         let all = view.shared_entries().into_iter();
@@ -99,9 +99,9 @@ impl Shared<'_> {
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn len(&self) -> Result<usize, Error> {
-        // Counting takes milliseconds if there are very many keys, so the host is not locked.
+        // Count on a view, outside the lock: with very many keys, this takes milliseconds.
         Ok(self.host.view()?.shared_len())
     }
 
@@ -109,27 +109,28 @@ impl Shared<'_> {
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn is_empty(&self) -> Result<bool, Error> {
         Ok(self.len()? == 0)
     }
 
-    /// The number of times that a write was refused because the writer's clock is too far ahead: by
-    /// this host, or by another host that this one has written to. One write can be refused several
-    /// times.
+    /// Returns how often a shared write was refused because the writer's clock was too far ahead.
+    /// This counts both writes that this host refused and writes of this host that a peer refused.
+    /// One write can be counted several times.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn refusals(&self) -> Result<u64, Error> {
         self.host.read(plasmid_core::Host::shared_refusals)
     }
 
-    /// The last of these refusals. As a text, it says what to do.
+    /// Returns the most recent of the [`refusals`](Shared::refusals). Its `Display` text suggests a
+    /// fix.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn last_refusal(&self) -> Result<Option<Refusal>, Error> {
         self.host.read(|host| host.last_shared_refusal().cloned())
     }

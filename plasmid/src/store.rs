@@ -1,7 +1,7 @@
-//! Keeps one host in one file.
+//! Persists a host in a file.
 //!
-//! The core decides what must be stored, and reads it again ([`plasmid_core::persist`]). This
-//! module decides when it is written, and when the file is replaced by a shorter one.
+//! The core encodes and decodes the records ([`plasmid_core::persist`]). This module decides when
+//! to write them, and when to replace the file with a shorter one.
 
 #[cfg(test)]
 mod tests;
@@ -16,25 +16,25 @@ use crate::error::{Error, FileError};
 use crate::file::{Contents, File};
 use crate::lock::Lock;
 
-/// The time after which the copies of other participants are stored again. The stored copies may be
-/// old, because other hosts send the newer updates again.
+/// The interval at which copies of other participants are stored. Stale copies are harmless,
+/// because peers resend the missing updates after a restart.
 const COPIES_INTERVAL: Duration = Duration::from_secs(5);
 
-/// A file may be longer than its necessary contents by half, and by this many bytes more.
+/// A file is rewritten when it exceeds 1.5 times the size of a checkpoint plus this many bytes.
 const SLACK: u64 = 32 << 10;
 
-/// Until the next tick, the file of a relaxed host may be this many times as long. So writes need
-/// not wait for a new file.
+/// The factor by which a relaxed host's file may exceed its size limit between ticks, so that
+/// writes rarely wait for a rewrite.
 const RELAXED_FACTOR: u64 = 16;
 
-/// The file of a host.
+/// A host's open file, and the state that decides when to write to it.
 #[derive(Debug)]
 pub(crate) struct Store {
-    /// An error means that nothing is stored any more, because the file has failed or was closed.
+    /// The file, or the error to return after it has failed or been closed.
     file: Result<File, Error>,
     /// A summary of the copies of other participants in the file.
     copies: StoredCopies,
-    /// The time at which their copies were last stored.
+    /// The time at which the copies of other participants were last stored.
     copies_saved_at: Option<Duration>,
     /// The number of bytes by which the last checkpoint was longer than expected.
     surplus: u64,
@@ -45,7 +45,7 @@ pub(crate) struct Store {
 }
 
 impl Store {
-    /// Open a file, or make a new one. Returns the host that it contains.
+    /// Opens or creates the file, and returns the recovered host with its store.
     pub(crate) fn open(
         id: &[u8],
         process: Process,
@@ -66,8 +66,8 @@ impl Store {
             RecoveryError::Host(error) => error.into(),
         })?;
         drop(bytes);
-        // The system may have read these bytes from memory, although an earlier process had failed
-        // to store them. So they are written again before anybody sees them.
+        // Rewrite the file before the state becomes visible. If an earlier process failed to sync,
+        // the bytes just read may exist only in the page cache.
         let checkpoint = Checkpoint::new(&mut host);
         let file = File::create(disk, path, number, process.nonce, checkpoint.records())?;
         let mut store = Store {
@@ -80,22 +80,21 @@ impl Store {
             process_id: std::process::id(),
         };
         let host = Lock::new(host);
-        // The file must name the new process before the host sends or receives a message.
+        // The new process must be recorded durably before the host sends or receives a message.
         store.commit(&host)?;
         store.sync()?;
         Ok((host, store))
     }
 
-    /// The error after which the host was not stored any more. `None`: there was no such error, or
-    /// the host was closed.
+    /// The error that permanently disabled the store, if any. Being closed is not a failure.
     pub(crate) fn failure(&self) -> Option<&Error> {
         self.file.as_ref().err().filter(|error| **error != Error::Closed)
     }
 
-    /// Store the changes since the last call. Then readers and peers can see them.
+    /// Stores the pending changes, which makes them visible to readers and peers.
     ///
-    /// The changes of a relaxed host are only written. [`maintain`](Store::maintain) makes them
-    /// durable.
+    /// The changes of a relaxed host are already visible. They are written here, and synced by
+    /// [`maintain`](Store::maintain).
     pub(crate) fn commit(&mut self, host: &Lock) -> Result<(), Error> {
         let result = self.save(host);
         self.record_failure(host, result)?;
@@ -103,8 +102,8 @@ impl Store {
         self.rewrite_if_too_long(host, if is_relaxed { RELAXED_FACTOR } else { 1 })
     }
 
-    /// Do the regular work after the host's clock was set: store the changes of a relaxed host, and
-    /// now and then the copies of other participants.
+    /// Does the periodic work after a tick: makes all changes durable, rewrites an oversized file,
+    /// and stores the copies of other participants if that is due.
     pub(crate) fn maintain(&mut self, host: &Lock) -> Result<(), Error> {
         self.commit(host)?;
         self.rewrite_if_too_long(host, 1)?;
@@ -120,8 +119,8 @@ impl Store {
         self.record_failure(host, result)
     }
 
-    /// Store everything, and close the file. The next host continues in the same generation, even
-    /// if this one is relaxed. This host never writes again.
+    /// Stores everything and closes the file, after which the host refuses writes. The shutdown is
+    /// recorded, so even a relaxed host keeps its generation when the file is reopened.
     pub(crate) fn close(&mut self, host: &Lock) -> Result<(), Error> {
         let mut end = || {
             self.save(host)?;
@@ -167,12 +166,12 @@ impl Store {
         if file.is_synced() { Ok(()) } else { file.sync() }
     }
 
-    /// Replace the file with a new one if it is longer than `factor` times the allowed length.
+    /// Replaces the file with a new checkpoint if it exceeds `factor` times its size limit.
     fn rewrite_if_too_long(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
         let expected = host.read(Checkpoint::expected_len)? as u64 + self.surplus;
         if self.file()?.len() > factor * (expected + expected / 2 + SLACK) {
-            // The changes of the caller are stored already. If this fails, the next call returns
-            // the error.
+            // The caller's changes are already stored, so leave any error for the next call to
+            // report.
             let result = self.replace(host);
             let _ = self.record_failure(host, result);
         }
@@ -191,20 +190,21 @@ impl Store {
         Ok(())
     }
 
-    /// If the file has failed, neither the store nor the host ever writes again.
+    /// Passes `result` through. If it is a failure, permanently disables writes to the store and
+    /// the host.
     fn record_failure(&mut self, host: &Lock, result: Result<(), Error>) -> Result<(), Error> {
         if let Err(error) = &result
             && !matches!(error, Error::Forked | Error::Closed)
         {
             self.file = Err(error.clone());
-            // If the host has panicked, it does not write either.
+            // This fails only if the lock is poisoned, which also prevents writes.
             let _ = host.write(persist::fail);
         }
         result
     }
 }
 
-/// Why a file does not become a host.
+/// The reason why a host cannot be recovered from a file.
 enum RecoveryError {
     File(FileError),
     Host(plasmid_core::Error),
@@ -226,7 +226,8 @@ impl From<plasmid_core::Error> for RecoveryError {
     }
 }
 
-/// Make the host that a file contains. Returns the number of the next file too.
+/// Rebuilds a host from a file's contents, or creates one if `bytes` is `None`. Also returns the
+/// sequence number for the next file.
 fn recover(
     id: &[u8],
     process: Process,

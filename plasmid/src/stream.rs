@@ -1,4 +1,4 @@
-//! The two ends of a byte stream, for a host that threads share.
+//! The two ends of a byte stream, for the thread-safe host.
 
 use plasmid_core::{Answer, Mode, Rounds, StreamTerms};
 
@@ -7,7 +7,7 @@ use crate::host::Host;
 use crate::receipts::Receipts;
 
 impl Host {
-    /// The initiator's end of a connection, such as a TCP connection.
+    /// Creates the initiator's end of a byte stream, such as a TCP connection.
     ///
     /// ```
     /// # use plasmid::{Config, Host, Mode, Rounds};
@@ -38,18 +38,19 @@ impl Host {
         Ok(Stream { host: self.clone(), stream, receipts })
     }
 
-    /// The responder's end of a connection.
+    /// Creates the responder's end of a byte stream.
     ///
     /// # Errors
     ///
-    /// As [`create_stream`](Host::create_stream).
+    /// Same as [`create_stream`](Host::create_stream).
     pub fn exchange(&self, rounds: Rounds) -> Result<Exchange, Error> {
         self.check_open()?;
         let exchange = self.read(|host| host.exchange(rounds))?;
         Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(true) })
     }
 
-    /// Pass bytes from a connection to one of its ends. The end calls back with each whole message.
+    /// Runs `receive`, which feeds bytes to a core stream or exchange. Passes it a callback that
+    /// handles each complete message with this host.
     fn receive_on_stream(
         &self,
         receipts: &mut Receipts,
@@ -57,7 +58,7 @@ impl Host {
             &mut dyn FnMut(&[u8], StreamTerms) -> Result<Answer, plasmid_core::Error>,
         ) -> Result<(), plasmid_core::Error>,
     ) -> Result<(), Error> {
-        // This fails if the host is closed or has panicked.
+        // Fail early if the host is closed, forked or poisoned.
         self.terms(|_| ())?;
         let mut failure = None;
         let mut respond = |message: &[u8], terms: StreamTerms| {
@@ -69,8 +70,8 @@ impl Host {
             });
             answer.map_err(|error| match error {
                 Error::Host(error) => error,
-                // The end of a stream only knows the errors of the core. So this error is returned
-                // to the caller directly.
+                // The callback can return only core errors. Save the real error for the caller, and
+                // abort with a placeholder.
                 error => {
                     failure = Some(error);
                     plasmid_core::Error::Store
@@ -85,7 +86,7 @@ impl Host {
     }
 }
 
-/// The initiator's end of a connection, made by [`Host::create_stream`].
+/// The initiator's end of a connection, returned by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
     host: Host,
@@ -94,28 +95,26 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// Ask for another round. It begins at the next [`transmit`](Stream::transmit), or when the
-    /// present round is complete. A stream made with [`Rounds::One`] begins its only round by
-    /// itself.
+    /// Requests another round. It starts at the next [`transmit`](Stream::transmit), or after the
+    /// current round. A stream created with [`Rounds::One`] starts its round automatically.
     pub fn gossip(&mut self) {
         self.stream.gossip();
     }
 
-    /// Receive bytes from the connection. They can be split anywhere.
+    /// Handles bytes from the connection. They can be split anywhere.
     ///
     /// # Errors
     ///
-    /// [`Error::Host`] if the other end breaks the rules of the protocol. The faulty message has
-    /// changed nothing. The stream is over: it transmits nothing more, and every further call
-    /// returns the same error. [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`] as for
-    /// [`Host::receive`].
+    /// [`Error::Host`] if the peer violates the protocol. The invalid message has no effect, but
+    /// the stream fails permanently: it transmits nothing more, and every further call returns the
+    /// same error. Also [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Stream { host, stream, receipts } = self;
         host.receive_on_stream(receipts, |respond| stream.receive_with(bytes, respond))
     }
 
-    /// The next bytes to write to the connection, `max` at most. The result is empty if there is
-    /// nothing to write now.
+    /// Returns up to `max` bytes to write to the connection. The result is empty if none are
+    /// pending.
     ///
     /// # Errors
     ///
@@ -130,7 +129,7 @@ impl Stream {
         })
     }
 
-    /// Whether the only round of a stream made with [`Rounds::One`] is complete and transmitted.
+    /// Whether the stream uses [`Rounds::One`], and its round is complete and transmitted.
     pub fn is_finished(&self) -> bool {
         self.stream.is_finished()
     }
@@ -140,13 +139,13 @@ impl Stream {
         self.stream.rounds()
     }
 
-    /// The id of the host at the other end. `None`: no message has come from it yet.
+    /// The peer's id, or `None` before its first message.
     pub fn peer(&self) -> Option<&[u8]> {
         self.receipts.peer()
     }
 }
 
-/// The responder's end of a connection, made by [`Host::exchange`].
+/// The responder's end of a connection, returned by [`Host::exchange`].
 #[derive(Debug)]
 pub struct Exchange {
     host: Host,
@@ -155,30 +154,29 @@ pub struct Exchange {
 }
 
 impl Exchange {
-    /// Receive bytes from the connection. They can be split anywhere.
+    /// Handles bytes from the connection. They can be split anywhere.
     ///
     /// # Errors
     ///
-    /// As [`Stream::receive`]. If the other end is another process with the id of this host, it is
-    /// refused too, but the host notes the conflict
-    /// ([`conflicts`](plasmid_core::Host::conflicts)).
+    /// Same as [`Stream::receive`]. A message from another process with this host's id is also an
+    /// error, and is counted in [`conflicts`](plasmid_core::Host::conflicts).
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
         let Exchange { host, exchange, receipts } = self;
         host.receive_on_stream(receipts, |respond| exchange.receive_with(bytes, respond))
     }
 
-    /// The next bytes to write to the connection, `max` at most. The result is empty if there is
-    /// nothing to write now.
+    /// Returns up to `max` bytes to write to the connection. The result is empty if none are
+    /// pending.
     ///
     /// # Errors
     ///
-    /// As [`Stream::transmit`].
+    /// Same as [`Stream::transmit`].
     pub fn transmit(&mut self, max: usize) -> Result<Vec<u8>, Error> {
         self.host.check_open()?;
         Ok(self.exchange.transmit(max))
     }
 
-    /// Whether the only round of an exchange made with [`Rounds::One`] is complete and transmitted.
+    /// Whether the exchange uses [`Rounds::One`], and its round is complete and transmitted.
     pub fn is_finished(&self) -> bool {
         self.exchange.is_finished()
     }
@@ -188,13 +186,13 @@ impl Exchange {
         self.exchange.rounds()
     }
 
-    /// Whether another process with the id of this host is at the other end.
+    /// Whether the peer is another process with this host's id.
     #[cfg(all(feature = "node", unix))]
     pub(crate) const fn has_same_id(&self) -> bool {
         self.receipts.has_same_id()
     }
 
-    /// The id of the host at the other end. `None`: no message has come from it yet.
+    /// The peer's id, or `None` before its first message.
     pub fn peer(&self) -> Option<&[u8]> {
         self.receipts.peer()
     }

@@ -1,4 +1,4 @@
-//! Waits until other hosts have what this host holds.
+//! Waits until a host's state has been replicated to other hosts.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -9,30 +9,30 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::waiters::Waiter;
 
-/// By default, so many other hosts must have it.
+/// The number of peers that [`Host::wait_seen`] waits for by default.
 const DEFAULT_PEERS: usize = 3;
 
 impl Host {
-    /// Wait until other hosts have what this host holds, so that it survives the end of this
-    /// process. Other threads must gossip meanwhile.
+    /// Waits until other hosts have received this host's data, so that the data outlives this
+    /// process. Another thread must gossip meanwhile.
     ///
-    /// * With a `version`, they have this host's own map up to that version, which
-    ///   [`set`](Host::set) has returned.
-    /// * Without one, they have everything that this host held when the call began, including
-    ///   shared keys and the maps of others. Only rounds on streams show that. A round that this
-    ///   host begins must be of the mode [`PushPull`](crate::Mode::PushPull), and the next message
-    ///   on the same stream confirms it.
+    /// * With a `version`, as returned by [`set`](Host::set), the data is this host's own map up to
+    ///   that version.
+    /// * With `None`, the data is the host's whole state at the time of the call, including shared
+    ///   keys and copies of other maps. Only rounds on streams can confirm this. A round that this
+    ///   host initiates must use [`PushPull`](crate::Mode::PushPull), and counts when the next
+    ///   message arrives on the same stream.
     ///
-    /// A host counts even if its limits have refused a part of it.
+    /// A peer counts even if it refused part of the data because of its limits.
     ///
-    /// `peers` is the number of other hosts that must have it, at least one. `None`: three, or all
-    /// present ones if there are fewer.
+    /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
+    /// are fewer. The call always waits for at least one.
     ///
     /// # Errors
     ///
-    /// [`Error::TimedOut`] after `timeout`. Its text names a host that may not have it.
-    /// [`Error::Closed`], [`Error::Forked`], [`Error::Panicked`], and [`Error::Descriptors`] if the
-    /// process has too many open files.
+    /// [`Error::TimedOut`] after `timeout`, with the id of a host that has not confirmed the data.
+    /// [`Error::Descriptors`] if the process has too many open files. [`Error::Closed`],
+    /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn wait_seen(
         &self,
         version: Option<u64>,
@@ -43,8 +43,8 @@ impl Host {
         if waiting.wait(Some(timeout), false)? { Ok(()) } else { Err(waiting.timed_out()?) }
     }
 
-    /// Begin what [`wait_seen`](Host::wait_seen) does, for programs in other languages. They must
-    /// be able to react to Ctrl-C while they wait.
+    /// Starts a [`wait_seen`](Host::wait_seen) without blocking. Language bindings use this to
+    /// react to Ctrl-C while they wait.
     #[doc(hidden)]
     pub fn begin_wait_seen(
         &self,
@@ -53,18 +53,18 @@ impl Host {
     ) -> Result<WaitSeen, Error> {
         self.check_open()?;
         let waiter = self.waiters().register()?;
-        // The program's driver may wait for news. It must begin rounds at once.
+        // Wake the gossip thread if it is waiting for news, so that it starts rounds now.
         self.lock().wake();
         Ok(WaitSeen { host: self.clone(), waiter, version, peers })
     }
 
-    /// Whether a thread waits until other hosts have something. Then rounds must begin at once.
+    /// Whether a call of `wait_seen` is pending. If so, rounds should start without delay.
     pub(crate) fn has_waiters(&self) -> bool {
         self.waiters().is_any()
     }
 }
 
-/// A call of [`Host::wait_seen`] that has begun.
+/// A pending call of [`Host::wait_seen`].
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct WaitSeen {
@@ -75,12 +75,12 @@ pub struct WaitSeen {
 }
 
 impl WaitSeen {
-    /// Wait until enough hosts have it. `false`: this did not happen within `timeout`, or a signal
-    /// handler has run. A later call continues. `None` waits for ever.
+    /// Waits until enough hosts have confirmed the data. Returns `false` on timeout or after a
+    /// signal handler has run, and can then be called again. A `timeout` of `None` waits forever.
     ///
     /// # Errors
     ///
-    /// As [`Host::wait_seen`].
+    /// Same as [`Host::wait_seen`].
     pub fn wait_or_signal(&self, timeout: Option<Duration>) -> Result<bool, Error> {
         self.wait(timeout, true)
     }
@@ -93,7 +93,7 @@ impl WaitSeen {
         self.waiter.waker.wait(timeout, until_signal, || {
             self.host.check_process()?;
             self.waiter.waker.take();
-            // A wait that has reached its goal succeeds, even if the host was closed since then.
+            // If enough hosts have confirmed, succeed even if this host has since been closed.
             let open = self.host.check_open();
             if self.is_seen()? { Ok(true) } else { open.map(|()| false) }
         })
@@ -107,20 +107,20 @@ impl WaitSeen {
         Ok(have >= self.needed()?)
     }
 
-    /// The number of hosts that have everything, without those that have left since. These may not
-    /// have passed it on.
+    /// Counts the peers that have confirmed the whole state. Peers that have since left or stopped
+    /// are excluded, because they may not have forwarded it.
     fn remaining_holders(&self, host: &plasmid_core::Host) -> usize {
         let stays = |peer: Participant<'_>| {
             let is_stopped = peer.member_state() == MemberState::Stopped;
             peer.status() == Status::Present && !is_stopped
         };
-        // A host that has not written anything is unknown, but it is there.
+        // A peer that has never written is not a known participant, but still counts.
         let holders = self.waiter.holders();
         holders.iter().filter(|id| host.participant(id).is_none_or(stays)).count()
     }
 
-    /// The number of hosts that must have it. This is never 0. So success means that somebody has
-    /// it, even if this host does not know any other host yet.
+    /// Returns the number of peers that must confirm. It is at least 1, so a host that knows no
+    /// peers yet cannot succeed without replicating its data.
     fn needed(&self) -> Result<usize, Error> {
         let needed = match self.peers {
             Some(peers) => usize::try_from(peers).unwrap_or(usize::MAX),
@@ -129,7 +129,7 @@ impl WaitSeen {
         Ok(needed.max(1))
     }
 
-    /// The error that names a host that may not have it.
+    /// Builds the [`Error::TimedOut`] for this wait, which describes the missing confirmations.
     ///
     /// # Errors
     ///

@@ -1,4 +1,4 @@
-//! The calls that wait until other hosts have something.
+//! The registry of pending `Host::wait_seen` calls.
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -7,21 +7,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use crate::error::Error;
 use crate::waker::Waker;
 
-/// All calls that wait at one host.
+/// The pending `wait_seen` calls of one host.
 #[derive(Debug)]
 pub(crate) struct Waiters {
-    /// The number of calls so far, and how many of them have ended.
+    /// The number of calls that have ever started. It equals `ended` if none is pending.
     started: AtomicU64,
     ended: AtomicU64,
     waiting: Mutex<Vec<Arc<Waiter>>>,
 }
 
-/// One call that waits.
+/// One pending `wait_seen` call.
 #[derive(Debug)]
 pub(crate) struct Waiter {
     number: u64,
     pub(crate) waker: Waker,
-    /// The hosts that have everything that this host held when the call began.
+    /// The ids of the peers that have received the state that this host had when the call started.
     holders: Mutex<BTreeSet<Vec<u8>>>,
 }
 
@@ -48,17 +48,18 @@ impl Waiters {
         self.ended.fetch_add(1, Ordering::SeqCst);
     }
 
-    /// Whether any call waits. Every message asks this, so it must be quick.
+    /// Whether any call is pending. This runs for every message, so it takes no lock.
     pub(crate) fn is_any(&self) -> bool {
         self.started.load(Ordering::SeqCst) != self.ended.load(Ordering::SeqCst)
     }
 
-    /// The number of calls so far. A round that begins now concerns all of them.
+    /// The number of calls that have ever started. A round that starts now counts for all of them.
     pub(crate) fn started(&self) -> u64 {
         self.started.load(Ordering::SeqCst)
     }
 
-    /// A peer has received everything that this host held after the first `begun` calls had begun.
+    /// Records that `peer` has confirmed a round, for the calls that preceded that round: those
+    /// numbered up to `started`.
     pub(crate) fn add_holder(&self, peer: &[u8], started: u64) {
         if !self.is_any() {
             return;
@@ -69,7 +70,7 @@ impl Waiters {
         }
     }
 
-    /// Let all calls look again, because the host has learned something about a peer.
+    /// Wakes all pending calls, so that they recheck their conditions.
     pub(crate) fn wake(&self) {
         if self.is_any() {
             self.waiting().iter().for_each(|waiter| waiter.waker.wake());

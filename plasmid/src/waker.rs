@@ -1,14 +1,16 @@
-//! Wakes a thread or an event loop that waits.
+//! Wakes a blocked thread or an event loop.
 
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
 
-/// One side waits, and the other side wakes it. A call that nobody has waited for is remembered.
+/// A wakeup flag that one thread sets and another waits for. It stays set until it is taken.
 #[derive(Debug)]
 pub(crate) struct Waker(imp::Waker);
 
 impl Waker {
+    /// Creates a waker with its flag cleared.
+    ///
     /// # Errors
     ///
     /// [`Error::Descriptors`] if the process cannot open another pipe.
@@ -16,18 +18,18 @@ impl Waker {
         imp::Waker::new().map(Waker)
     }
 
-    /// Wake the side that waits. This never blocks.
+    /// Sets the flag and wakes the waiting thread. Never blocks.
     pub(crate) fn wake(&self) {
         self.0.wake();
     }
 
-    /// Whether somebody has called [`wake`](Waker::wake) since the last time.
+    /// Clears the flag, and returns whether it was set.
     pub(crate) fn take(&self) -> bool {
         self.0.take()
     }
 
-    /// Wait until `is_done`, which is asked at first and after each call of [`wake`](Waker::wake).
-    /// `false`: it has not happened within `timeout`. `None` waits for ever.
+    /// Blocks until `is_done` returns `true`, checking it initially and after each wakeup. Returns
+    /// `false` on timeout. A `timeout` of `None` waits forever.
     ///
     /// With `until_signal`, this also returns `false` after a signal handler has run in this
     /// thread.
@@ -47,14 +49,14 @@ impl Waker {
         Ok(true)
     }
 
-    /// The descriptor that becomes readable.
+    /// A file descriptor that is readable while the flag is set.
     #[cfg(unix)]
     pub(crate) fn descriptor(&self) -> std::os::fd::BorrowedFd<'_> {
         self.0.descriptor()
     }
 }
 
-/// A pipe, because every event loop can wait for one. Neither end blocks.
+/// The Unix implementation: a non-blocking pipe, which any event loop can poll.
 #[cfg(unix)]
 mod imp {
     use std::io::{PipeReader, PipeWriter, Read as _, Write as _, pipe};
@@ -99,9 +101,10 @@ mod imp {
             is_woken
         }
 
-        /// Sleep until the next call of `wake`. Returns whether a signal has ended this.
+        /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
+        /// interrupted the wait.
         pub(super) fn sleep(&self, timeout: Option<Duration>) -> bool {
-            // The system counts in milliseconds. Rounding down would make the last one a busy loop.
+            // Round up to the milliseconds that `poll` takes, to avoid spinning in the last one.
             let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
             let timeout = timeout.map_or(PollTimeout::NONE, |time| {
                 PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)

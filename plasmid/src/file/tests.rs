@@ -1,8 +1,8 @@
-//! Files that somebody has made to keep a host busy.
+//! Tests with files that are crafted to be slow to parse.
 
 use super::*;
 
-/// A frame at the end of these bytes.
+/// Builds a frame to append to the file `bytes`. Its header declares a payload of `len` bytes.
 fn frame(bytes: &[u8], previous: u32, len: usize, payload: &[u8]) -> Vec<u8> {
     let header = read_le(&bytes[..HEADER_LEN], HEADER_LEN - 4) as u32;
     let (at, synced) = (bytes.len() as u64, 0_u64);
@@ -13,7 +13,7 @@ fn frame(bytes: &[u8], previous: u32, len: usize, payload: &[u8]) -> Vec<u8> {
     [&frame[..], &checksum.to_le_bytes(), payload].concat()
 }
 
-/// Each checksum covers everything up to the end of the file.
+/// Each frame claims to extend to the end of the file, so verifying them all would be quadratic.
 #[test]
 fn the_work_for_a_file_grows_no_faster_than_the_file() {
     for frames in [100, 1_600] {

@@ -1,4 +1,4 @@
-//! Other threads change the host between the steps of its store.
+//! Tests of races in which another thread changes the host while the store accesses the disk.
 
 use std::fmt;
 use std::io;
@@ -13,10 +13,10 @@ const START: Duration = Duration::from_secs(500_000 * 3600);
 
 type Bytes = Arc<Mutex<Vec<u8>>>;
 
-/// The work of another thread at each call of the disk.
+/// A callback that simulates another thread.
 type Hook = Box<dyn FnMut() + Send>;
 
-/// A disk in memory. Before each of its calls, another thread does something.
+/// An in-memory disk that runs a hook before each operation that writes or syncs.
 #[derive(Clone, Default)]
 struct HookedDisk {
     current: Arc<Mutex<Option<Bytes>>>,
@@ -38,7 +38,7 @@ impl HookedDisk {
         (Arc::new(host), store)
     }
 
-    /// From now on, another thread does this with the host.
+    /// Installs a hook that runs `work` on the host.
     fn at_each_call(&self, host: &Arc<Lock>, mut work: impl FnMut(&mut Host) + Send + 'static) {
         let host = Arc::clone(host);
         let hook = move || host.write(&mut work).expect("no panic");
@@ -51,7 +51,7 @@ impl HookedDisk {
         }
     }
 
-    /// The number of the present file.
+    /// The sequence number of the current file.
     fn number(&self) -> u64 {
         let bytes = lock(&self.current).clone().expect("a file");
         Contents::read(&lock(&bytes)).expect("a sound file").number
@@ -110,8 +110,8 @@ fn tick(host: &Lock, store: &mut Store, at: Duration) {
     store.maintain(host).expect("a sound disk");
 }
 
-/// If the host accepts a change while it is closed, the file contains it. The host is relaxed, so
-/// others may have seen the change.
+/// A change that is accepted during `close` must be in the file. The host is relaxed, so peers may
+/// already have seen the change.
 #[test]
 fn a_change_during_a_close_is_stored_or_refused() {
     let disk = HookedDisk::default();
@@ -131,8 +131,7 @@ fn a_change_during_a_close_is_stored_or_refused() {
     assert_eq!(host.read(own), Ok(Some((1, *lock(&last)))));
 }
 
-/// The clock is set for the first time while the file is written. Deadlines count from then on, and
-/// not from 1970.
+/// A TTL that was set before the first tick must count from that tick, not from the Unix epoch.
 #[test]
 fn the_first_tick_can_come_while_the_file_is_written() {
     let disk = HookedDisk::default();
@@ -153,8 +152,8 @@ fn the_first_tick_can_come_while_the_file_is_written() {
     assert!(!has_lease(&host));
 }
 
-/// Nothing can follow the last record of a closed host, so a tick must not add anything. Otherwise
-/// the file could not be opened any more.
+/// A tick must not add a record after the one that marks the shutdown, or the file could not be
+/// reopened.
 #[test]
 fn a_tick_can_come_at_any_step_of_a_close() {
     for (step, had_clock) in (0..10).flat_map(|step| [(step, false), (step, true)]) {
@@ -179,7 +178,7 @@ fn a_tick_can_come_at_any_step_of_a_close() {
     }
 }
 
-/// The same, but the other thread comes between two steps without a call of the disk.
+/// Covers ticks and writes directly after `persist::end`, where no disk hook can run.
 #[test]
 fn a_closed_host_makes_no_more_records() {
     let recovery = |nonce| {
