@@ -1,4 +1,4 @@
-//! A host that finds the other hosts of its cluster, and gossips with them by itself.
+//! The node: a host that discovers its cluster and gossips over TCP in a background thread.
 
 mod address_book;
 mod address_file;
@@ -51,13 +51,13 @@ pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
 pub use crate::node::stats::Stats;
 
-/// A node that closes spends at most so much time on handing over what it holds.
+/// The maximum time that a closing node waits for peers to receive its state.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// While it does so, it looks this often whether anybody is left.
+/// The interval at which a closing node checks whether any live peer is left to wait for.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// A host that finds the other hosts of its cluster, and gossips with them by itself.
+/// A host that discovers the other hosts of its cluster, and gossips with them automatically.
 ///
 /// ```
 /// use plasmid::{Node, NodeOptions};
@@ -75,41 +75,41 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// # }
 /// ```
 ///
-/// The node runs in a thread of its own, so the program never has to call [`Host::tick`]. Dropping
-/// the node [closes](Node::close) it.
+/// The node runs in a background thread, which also calls [`Host::tick`]. Dropping the node
+/// [closes](Node::close) it.
 pub struct Node {
     host: Host,
     control: Arc<Control>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     has_file: bool,
-    /// The node may talk to other machines.
+    /// Whether seeds may be on other machines. This requires a secret or the `listen` option.
     allows_remote: bool,
 }
 
-/// Another host of the cluster, or the node itself.
+/// A member of the cluster, as returned by [`Node::members`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
     /// The id of the member.
     pub id: Vec<u8>,
     /// Whether the member is alive.
     pub state: MemberState,
-    /// The addresses at which others can call it, the best one first. A member that only calls
-    /// others has none.
+    /// The addresses at which the member accepts connections, in order of preference. Empty if it
+    /// does not listen.
     pub addresses: Vec<SocketAddr>,
 }
 
 impl Node {
-    /// Start a node. This never waits for another host.
+    /// Starts a node. Returns without waiting for other hosts.
     ///
     /// # Errors
     ///
-    /// [`Error::Address`] if the node cannot listen, or if a seed cannot be used. Otherwise as
-    /// [`Host::new`] and [`Host::open`].
+    /// [`Error::Address`] if `cluster` is empty, the node cannot listen, or a seed is invalid.
+    /// Otherwise the same as [`Host::new`] and [`Host::open`].
     pub fn start(cluster: impl AsRef<[u8]>, options: NodeOptions) -> Result<Node, Error> {
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         config.cluster = cluster.as_ref().to_vec();
         if config.cluster.is_empty() {
-            // Otherwise all programs that forget it would form one cluster.
+            // Otherwise unrelated programs that omit the name would join one cluster.
             return Err(Error::Address("a node needs the name of its cluster".into()));
         }
         let allows_remote = !config.secrets.is_empty() || listen.is_some();
@@ -133,7 +133,7 @@ impl Node {
             (None, None) => Host::new(default_id, config)?,
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
-        // With its clock set, the first write to a shared key wins over older ones.
+        // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick()?;
         let control = Arc::new(Control::new(host.own_news()?));
         control.own_card.update(&host, own_addresses.addresses(), Vec::new(), true)?;
@@ -167,7 +167,7 @@ impl Node {
         Ok(node)
     }
 
-    /// Start a thread of the node.
+    /// Runs `work` in a background thread. An error or a panic is recorded as the node's failure.
     fn spawn(
         &self,
         name: &str,
@@ -180,8 +180,8 @@ impl Node {
                 control.fail(error);
             }
         };
-        // The new thread inherits the blocked signals. So the program's handlers never run there,
-        // and a lost connection cannot kill the process.
+        // Block all signals while spawning, because the thread inherits the mask. The program's
+        // signal handlers then never run in it, and SIGPIPE cannot kill the process.
         let before = SigSet::all().thread_swap_mask(SigmaskHow::SIG_SETMASK);
         let thread = thread::Builder::new().name(name.into()).spawn(run);
         if let Ok(before) = before {
@@ -192,22 +192,22 @@ impl Node {
         Ok(())
     }
 
-    /// The host of this node. Every method of it works, from any thread.
+    /// The node's host, for reading and writing. All its methods can be called from any thread.
     pub const fn host(&self) -> &Host {
         &self.host
     }
 
-    /// The addresses at which others can call this node, the best one first. A node that listens on
-    /// all addresses of its machine learns them from its connections.
+    /// Returns the addresses at which this node accepts connections, in order of preference. A node
+    /// that listens on a wildcard address learns them from its connections.
     pub fn addresses(&self) -> Vec<SocketAddr> {
         self.control.own_card.addresses()
     }
 
-    /// All present members of the cluster, including this node.
+    /// Returns all members that have not left or been evicted, including this node.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn members(&self) -> Result<Vec<Member>, Error> {
         let view = self.host.view()?;
         let infos = members::member_infos(&view);
@@ -219,67 +219,67 @@ impl Node {
         Ok(members.collect())
     }
 
-    /// Look for the cluster at these places too. Returns at once. The texts are as in
-    /// [`NodeOptions::seeds`].
+    /// Adds seeds, in the format of [`NodeOptions::seeds`]. Returns without waiting for a
+    /// connection.
     ///
     /// # Errors
     ///
-    /// [`Error::Address`] if a text is no address. None of the addresses counts then.
+    /// [`Error::Address`] if any seed is invalid. None is added in that case.
     pub fn join(&self, addresses: &[impl AsRef<str>]) -> Result<(), Error> {
         self.host.check_open()?;
         self.control.add_seeds(parse_seeds(addresses, self.allows_remote)?);
         Ok(())
     }
 
-    /// Wait until this node has completed a round with another one. It then has everything that the
-    /// other one had.
+    /// Waits until this node has completed a round with a peer, and so has received that peer's
+    /// state.
     ///
     /// # Errors
     ///
-    /// [`Error::TimedOut`] after `timeout`. Its text says why, for example that a seed did not
-    /// answer. [`Error::Closed`] and [`Error::Forked`].
+    /// [`Error::TimedOut`] after `timeout`, with the reason, such as a seed that did not answer.
+    /// [`Error::Closed`] and [`Error::Forked`].
     pub fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         self.host.check_open()?;
         self.control.wait_joined(timeout)
     }
 
-    /// The last events after the one with this number: usually problems, and how to solve them. If
-    /// there is none, this waits for one. The result is empty after `timeout`, and when the node is
-    /// closed.
+    /// Returns the recent events with a [`number`](Event::number) greater than `after`. If there
+    /// are none, waits for one. The result is empty if `timeout` passes or the node is closed
+    /// first.
     pub fn events(&self, after: u64, timeout: Duration) -> Vec<Event> {
         self.control.wait_events(after, timeout)
     }
 
-    /// Numbers for monitoring.
+    /// Returns statistics for monitoring.
     pub fn stats(&self) -> Stats {
         let refused = self.host.read(plasmid_core::Host::refused_messages).unwrap_or_default();
         Stats { refused, ..self.control.stats() }
     }
 
-    /// Everything about the node that people need to find a problem, as JSON: its id and addresses,
-    /// its numbers, the members, its problems, and the last events.
+    /// Returns a diagnostic report as JSON: the node's id, addresses, statistics, members, current
+    /// problems and recent events.
     ///
     /// # Errors
     ///
-    /// As [`Host::get`].
+    /// Same as [`Host::get`].
     pub fn report(&self) -> Result<String, Error> {
         report::report(self)
     }
 
-    /// Close the node. Before, it hands over everything that it holds to three other hosts, or to
-    /// all if there are fewer. This takes at most two seconds.
+    /// Closes the node. It first waits up to two seconds until three other hosts have received its
+    /// state, or all of them if there are fewer.
     ///
-    /// A node with a file continues when the file is opened again. A node without a file leaves the
-    /// cluster for good. A second call does nothing.
+    /// A node with a file remains a member, and resumes when the file is reopened. A node without a
+    /// file leaves the cluster permanently. A second call does nothing.
     ///
     /// # Errors
     ///
-    /// [`Error::File`] if the file cannot be written. The node is closed all the same.
+    /// [`Error::File`] if the file cannot be written. The node is closed anyway.
     pub fn close(&self) -> Result<(), Error> {
         if self.is_forked() {
             return Ok(());
         }
-        // After an earlier call, or if the file has failed, these change nothing.
+        // Ignore errors: the node may already be closed, or its file may have failed.
         if self.has_file {
             let _ = self.control.own_card.stop(&self.host);
         } else {
@@ -289,32 +289,32 @@ impl Node {
         self.stop()
     }
 
-    /// Leave the cluster for good, and close the node. Before, it waits until three other hosts
-    /// know that it has left, or all if there are fewer.
+    /// Leaves the cluster permanently, and closes the node. Waits until three other hosts have
+    /// learned of the departure, or all of them if there are fewer.
     ///
     /// # Errors
     ///
-    /// [`Error::TimedOut`] if too few other hosts know after `timeout`. The node is closed all the
-    /// same. Otherwise as [`Host::leave`].
+    /// [`Error::TimedOut`] if too few hosts confirm within `timeout`. The node is closed anyway.
+    /// Otherwise the same as [`Host::leave`].
     pub fn leave(&self, timeout: Duration) -> Result<(), Error> {
         self.host.leave()?;
         let known = self.hand_over(timeout);
         self.stop().and(known)
     }
 
-    /// Whether this is the child of a fork. The threads and the host belong to its parent, which
-    /// can have locked anything at the moment of the fork.
+    /// Whether the node was inherited through a fork. If so, its threads do not exist in this
+    /// process, and any of its locks may be held forever.
     fn is_forked(&self) -> bool {
         matches!(self.host.check_process(), Err(Error::Forked))
     }
 
-    /// Wait until other hosts hold everything that this one holds.
+    /// Waits until enough peers have received this host's state, or no live peer is left.
     fn hand_over(&self, timeout: Duration) -> Result<(), Error> {
         let start = Instant::now();
-        // A program can end before its node has found the others.
+        // A short-lived program can close its node before it has discovered any peer.
         self.control.wait_discovery(timeout);
         let waiting = self.host.begin_wait_seen(None, None)?;
-        // The last of the others can leave meanwhile.
+        // Wait in short steps, because the last peer may leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
             let rest = timeout.saturating_sub(start.elapsed());
             if waiting.wait(Some(rest.min(POLL_INTERVAL)), false)? {
@@ -327,13 +327,13 @@ impl Node {
         Ok(())
     }
 
-    /// End the threads, and close the host.
+    /// Stops the background threads, and closes the host.
     fn stop(&self) -> Result<(), Error> {
         self.control.close();
         let threads =
             std::mem::take(&mut *self.threads.lock().unwrap_or_else(PoisonError::into_inner));
         for thread in threads {
-            // The threads catch their panics.
+            // `join` cannot fail, because the threads catch their panics.
             let _ = thread.join();
         }
         self.host.close()
@@ -342,7 +342,7 @@ impl Node {
 
 impl Drop for Node {
     fn drop(&mut self) {
-        // Nobody is left to receive an error.
+        // A destructor cannot return an error.
         let _ = self.close();
     }
 }
@@ -353,7 +353,7 @@ impl fmt::Debug for Node {
     }
 }
 
-/// Read the places where the program wants its node to look.
+/// Parses seeds. A seed on another machine is an error unless `allows_remote` is set.
 fn parse_seeds(texts: &[impl AsRef<str>], allows_remote: bool) -> Result<Vec<Seed>, Error> {
     let mut seeds = Vec::new();
     for text in texts {

@@ -1,6 +1,6 @@
-//! The addresses at which a node looks for other hosts.
+//! The address book: the addresses that a node can connect to, and the results of past attempts.
 //!
-//! The node never gives up an address because nobody answers there. It only calls it less often.
+//! An address is never dropped for being unreachable. It is retried with exponential backoff.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -8,47 +8,46 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The pause after the first failed call of an address. Each further pause is twice as long, up to
-/// the last one.
+/// The delay after the first failed attempt. It doubles with each failure, up to `MAX_BACKOFF`.
 const MIN_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
-/// The largest number of addresses of earlier members that the node remembers.
+/// The maximum number of former member addresses that are remembered.
 const MAX_FORMER: usize = 1_000;
 
-/// A member of the cluster that others can call.
+/// The id and the addresses of a member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Contact {
     pub(crate) id: Vec<u8>,
-    /// The addresses that the member has published, the best one first.
+    /// The addresses that the member has published, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
 }
 
-/// The addresses that a node knows.
+/// The known addresses of seeds and members, with the connection history of each.
 #[derive(Debug, Default)]
 pub(crate) struct AddressBook {
-    /// The addresses that the program has named.
+    /// The resolved addresses of the seeds.
     pub(crate) seeds: Vec<SocketAddr>,
-    /// The ports at which nodes of this machine may listen.
+    /// The loopback addresses at which other nodes on this machine may listen.
     pub(crate) local_ports: Vec<SocketAddr>,
-    /// The present members, without this node.
+    /// The current members, excluding this node.
     members: Vec<Contact>,
-    /// The place of each member in this list.
+    /// Maps a member's id to its index in `members`.
     indices: BTreeMap<Vec<u8>, usize>,
-    /// The addresses of earlier members, the newest one first.
+    /// Addresses that once belonged to members, most recent first.
     former: Vec<SocketAddr>,
     attempts: BTreeMap<SocketAddr, Attempts>,
 }
 
-/// The calls of one address.
+/// The history of connection attempts to one address.
 #[derive(Clone, Debug, Default)]
 struct Attempts {
-    /// The member that has answered there last.
+    /// The id of the member that last answered at the address, or is expected to.
     member: Option<Vec<u8>>,
     last_at: Duration,
-    /// The number of calls in a row that have failed.
+    /// The number of consecutive failed attempts.
     failures: u32,
-    /// This node itself has answered there.
+    /// Whether the address leads back to this node.
     is_own: bool,
 }
 
@@ -68,11 +67,11 @@ impl AddressBook {
         self.members.get(*self.indices.get(id)?)
     }
 
-    /// Replace the list of members. The addresses of those that are gone stay in the book, because
-    /// a member can be evicted while the network is split.
+    /// Replaces the list of members. The addresses of removed members are kept, because a live
+    /// member can be evicted during a network partition.
     pub(crate) fn set_members(&mut self, members: Vec<Contact>) {
-        // A member that has just published its addresses is alive, whatever was there before. This
-        // node itself can have had one of them.
+        // Reset the history of newly published addresses. It may describe a previous owner of the
+        // address, which could even be this node.
         for member in &members {
             if self.member(&member.id) == Some(member) {
                 continue;
@@ -94,7 +93,7 @@ impl AddressBook {
         self.attempts.retain(|address, _| known.contains(address));
     }
 
-    /// Remember the addresses of earlier members, the newest one first.
+    /// Adds addresses of former members, given most recent first. Skips those of current members.
     pub(crate) fn add_former(&mut self, addresses: Vec<SocketAddr>) {
         let mut known: BTreeSet<SocketAddr> =
             self.members.iter().flat_map(|member| &member.addresses).copied().collect();
@@ -102,31 +101,32 @@ impl AddressBook {
         self.former = all.filter(|address| known.insert(*address)).take(MAX_FORMER).collect();
     }
 
-    /// The addresses of all members, and then those of earlier ones.
+    /// Returns up to `MAX_FORMER` addresses: those of current members, then those of former
+    /// members.
     pub(crate) fn member_addresses(&self) -> Vec<SocketAddr> {
         let members = self.members.iter().flat_map(|member| &member.addresses);
         members.chain(&self.former).take(MAX_FORMER).copied().collect()
     }
 
-    /// Record that the node calls an address now.
+    /// Records the start of a connection attempt.
     pub(crate) fn on_attempt(&mut self, address: SocketAddr, now: Duration) {
         self.attempts.entry(address).or_default().last_at = now;
     }
 
-    /// Record that a member has answered at an address.
+    /// Records that the member `id` answered at `address`.
     pub(crate) fn on_answered(&mut self, address: SocketAddr, id: &[u8]) {
         let attempts = self.attempts.entry(address).or_default();
         (attempts.failures, attempts.member) = (0, Some(id.to_vec()));
     }
 
-    /// Record that no host of this cluster has answered at an address.
+    /// Records that no host of this cluster answered at `address`.
     pub(crate) fn on_failed(&mut self, address: SocketAddr) {
         let attempts = self.attempts.entry(address).or_default();
         attempts.failures = attempts.failures.saturating_add(1);
     }
 
-    /// The member that has published this address, and used to answer there or at another of its
-    /// addresses.
+    /// Returns the member that publishes `address`, provided that it has answered before. If there
+    /// are several, prefers the one that answered at this very address.
     pub(crate) fn member_at(&self, address: SocketAddr) -> Option<&Contact> {
         let has_answered = |member: &&Contact, at: &SocketAddr| {
             self.attempts(at).is_some_and(|attempts| attempts.member.as_ref() == Some(&member.id))
@@ -137,7 +137,7 @@ impl AddressBook {
         })
     }
 
-    /// The addresses at which a member can still answer, as far as this node knows.
+    /// Returns the member's addresses, except those that last failed or led to a different node.
     pub(crate) fn viable_addresses(&self, member: &Contact) -> Vec<SocketAddr> {
         let is_viable = |attempts: &Attempts| {
             let is_other = attempts.member.as_ref().is_some_and(|id| *id != member.id);
@@ -147,12 +147,13 @@ impl AddressBook {
         all.filter(|at| self.attempts(at).is_none_or(is_viable)).collect()
     }
 
-    /// The number of calls of an address in a row that have failed.
+    /// The number of consecutive failed attempts to reach `address`.
     pub(crate) fn failures(&self, address: SocketAddr) -> u32 {
         self.attempts(&address).map_or(0, |attempts| attempts.failures)
     }
 
-    /// Record that others have reached a member, so that its silence counts. Returns its addresses.
+    /// Treats a member as if it had answered before, so that failed attempts count against it. Used
+    /// for members that other nodes could once reach. Returns the member's addresses.
     pub(crate) fn expect_member(&mut self, id: &[u8]) -> Vec<SocketAddr> {
         let addresses = self.member(id).map_or_else(Vec::new, |member| member.addresses.clone());
         for address in &addresses {
@@ -162,13 +163,14 @@ impl AddressBook {
         addresses
     }
 
-    /// Record that this node itself has answered at an address.
+    /// Records that `address` leads back to this node.
     pub(crate) fn mark_own(&mut self, address: SocketAddr) {
         self.attempts.entry(address).or_default().is_own = true;
     }
 
-    /// Record that a member is alive. Returns whether this node should call it again. If the member
-    /// can call, but nobody can call it, each call waits for the end of its pause.
+    /// Records that a member is alive. Returns whether any of its failed addresses should be
+    /// retried now. The backoff still applies, because the member may be unable to accept
+    /// connections.
     pub(crate) fn on_alive(&mut self, id: &[u8], now: Duration) -> bool {
         let Some(index) = self.indices.get(id) else { return false };
         let mut should_retry = false;
@@ -181,16 +183,16 @@ impl AddressBook {
         should_retry
     }
 
-    /// Every address whose pause is over: the seeds, the members, the earlier members, the newest
-    /// one first, and the ports of this machine.
+    /// Returns all addresses that are not in backoff, in this order: seeds, members, former members
+    /// (most recent first), local ports.
     pub(crate) fn due_addresses(&self, now: Duration) -> impl Iterator<Item = SocketAddr> {
         let members = self.members.iter().flat_map(|member| &member.addresses);
         let all = self.seeds.iter().chain(members).chain(&self.former).chain(&self.local_ports);
         all.copied().filter(move |at| self.attempts(at).is_none_or(|attempts| attempts.is_due(now)))
     }
 
-    /// Of the members that `is_free` accepts and whose last call has not failed, the one that was
-    /// not called for the longest time. So the node knows all of them after a while.
+    /// Picks the least recently tried member that passes `is_free` and has an address that has not
+    /// failed. Returns that address. Over time, this rotates through all members.
     pub(crate) fn next_healthy(
         &self,
         is_free: impl Fn(&Contact) -> bool,
@@ -209,8 +211,8 @@ impl AddressBook {
         rng.choice(all).copied()
     }
 
-    /// The address that was not called for the longest time: either of a member that answers
-    /// nowhere, or of an earlier member.
+    /// Returns the least recently tried address of either the unreachable members or the former
+    /// members. The group is chosen at random.
     pub(crate) fn next_lost(
         &self,
         is_free: impl Fn(&Contact) -> bool,
@@ -223,12 +225,12 @@ impl AddressBook {
         if rng.bool() { lost.or(former) } else { former.or(lost) }
     }
 
-    /// The seed that was not called for the longest time.
+    /// Returns the least recently tried seed.
     pub(crate) fn next_seed(&self) -> Option<SocketAddr> {
         self.least_recently_tried(&self.seeds)
     }
 
-    /// The port of this machine that was not called for the longest time.
+    /// Returns the least recently tried local port.
     pub(crate) fn next_local_port(&self) -> Option<SocketAddr> {
         self.least_recently_tried(&self.local_ports)
     }

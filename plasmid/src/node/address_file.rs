@@ -1,7 +1,7 @@
-//! The file with the addresses of all members, also of earlier ones.
+//! The address file, which lists the addresses of current and former members.
 //!
-//! It lies beside the file of the host. With it, a node finds its cluster again after everything
-//! was stopped, even if it was evicted meanwhile.
+//! It is stored next to the host's state file. It lets a node find its cluster after all nodes were
+//! stopped, even if the node was evicted meanwhile.
 
 use std::ffi::OsString;
 use std::fs;
@@ -15,23 +15,22 @@ use crate::host::Host;
 use crate::node::control::Control;
 use crate::node::maintenance::ignore_nonfatal;
 
-/// The host's clock is set so often. New addresses are stored then, too.
 const TICK_EVERY: Duration = Duration::from_secs(1);
 
-/// The path of the file, for a host with the file `host`.
+/// Returns the path of the address file for the state file `host`.
 pub(crate) fn path_beside(host: &Path) -> PathBuf {
     let mut path = OsString::from(host);
     path.push(".peers");
     path.into()
 }
 
-/// Read the addresses. A file that is missing or damaged contains none.
+/// Reads the addresses, skipping malformed lines. A missing or unreadable file counts as empty.
 pub(crate) fn read(path: &Path) -> Vec<SocketAddr> {
     let text = fs::read_to_string(path).unwrap_or_default();
     text.lines().filter_map(|line| line.parse().ok()).collect()
 }
 
-/// Store the addresses, one on each line. A crash leaves the old file or the new one.
+/// Writes one address per line. The file is replaced atomically, but not synced.
 fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
     let mut new = OsString::from(path);
@@ -40,7 +39,8 @@ fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     fs::rename(&new, path)
 }
 
-/// Do the regular work that can wait for the disk, until the node is closed.
+/// Ticks the host and updates the address file at `path` until the node is closed. Both can block
+/// on the disk, so they run outside the event loop.
 pub(crate) fn keep(host: &Host, control: &Control, path: Option<&Path>) -> Result<(), Error> {
     let mut stored = path.map(read).unwrap_or_default();
     loop {
@@ -58,7 +58,7 @@ pub(crate) fn keep(host: &Host, control: &Control, path: Option<&Path>) -> Resul
             return Ok(());
         }
         if let Err(error) = host.tick() {
-            // Without its file, the host still gossips.
+            // Log the error. A host whose file has failed can still gossip.
             control.add_event(error.to_string());
             ignore_nonfatal(Err(error))?;
         }

@@ -1,10 +1,10 @@
-//! The card of a node: everything that it tells the other nodes about itself and the cluster.
+//! The card: membership data that each node publishes to all other nodes.
 //!
-//! A host keeps the card beside its map, where programs do not see it. All other hosts get a copy.
-//! A card is a text, so that later versions can add lines:
+//! A card is replicated with the host's map, but is hidden from programs. It is line-based text, so
+//! that later versions can add new kinds of lines:
 //!
 //! ```text
-//! at 10.0.0.7:7527               others can call the node here; the best address comes first
+//! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! stopped                        the node was closed, and keeps its state in a file
 //! lost 7765622d31 1766558400 17  the node cannot reach the member `web-1`, whose last known update
 //!                                has this generation and version
@@ -13,34 +13,34 @@
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
-/// A reader takes at most this many addresses of a node.
+/// The maximum number of addresses that are parsed from a card.
 const MAX_ADDRESSES: usize = 4;
 
-/// The largest size of a card, in bytes.
+/// The maximum size of an encoded card.
 const MAX_BYTES: usize = 4096;
 
-/// The card of a node.
+/// The membership data that a node publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Card {
-    /// The addresses at which others can call the node, the best one first.
+    /// The addresses at which the node accepts connections, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
-    /// The node was closed. Its state is in a file, so it can come back.
+    /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
     /// The members that the node cannot reach.
     pub(crate) lost: Vec<LostMember>,
 }
 
-/// A member that a node cannot reach.
+/// A report that a member is unreachable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LostMember {
     pub(crate) id: Vec<u8>,
-    /// The generation and the version of the member's last update that the node knows. If another
-    /// host knows a newer one, the member was alive later, so this line does not count.
+    /// The member's latest generation and version known to the reporting node. Any newer update
+    /// proves that the member was alive afterwards, and invalidates the report.
     pub(crate) last: (u64, u64),
 }
 
 impl Card {
-    /// Read a card. Lines that this version does not know are left out.
+    /// Parses a card, skipping unknown and malformed lines.
     pub(crate) fn parse(text: &[u8]) -> Card {
         let mut card = Card::default();
         for line in String::from_utf8_lossy(text).lines() {
@@ -73,7 +73,7 @@ impl Card {
         for LostMember { id, last: (generation, version) } in &self.lost {
             let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
             let line = format!("lost {id} {generation} {version}\n");
-            // After a great failure, the card has no room for all. Other nodes name the rest.
+            // After a large outage, not all reports fit. Other nodes report the remaining members.
             if text.len() + line.len() <= MAX_BYTES {
                 text.push_str(&line);
             }

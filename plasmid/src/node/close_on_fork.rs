@@ -1,28 +1,27 @@
-//! The sockets that a forked child closes.
+//! Closes the sockets of all nodes in the child of a fork.
 //!
-//! A child inherits the sockets of its parent's nodes. If it kept them open, the port would stay in
-//! use after the end of the parent. The other hosts would also not notice that end, because the
-//! connections would not close.
+//! If a child kept the inherited sockets open, the port would stay in use after the parent exits.
+//! Peers would also not notice the exit, because the connections would stay open.
 
 use std::os::fd::{AsRawFd, RawFd};
 use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 
-/// The number of sockets that the table holds. Children keep the others open.
+/// The capacity of `SOCKETS`. Any further sockets stay open in a forked child.
 const MAX_SOCKETS: usize = 1 << 14;
 
-/// A place without a socket. The other numbers are one more than that of a socket, so that the
-/// table takes no room in the file of a program.
+/// Marks an empty slot. A used slot contains the descriptor plus one, so that the table starts as
+/// all zeros and uses no space in the executable.
 const FREE: i32 = 0;
 
-/// The sockets of all nodes of this process. The child of a fork reads them without a lock, because
-/// another thread of the parent may have held any lock.
+/// The sockets of all nodes in this process. The table is lock-free, because a lock that is held
+/// during a fork is never released in the child.
 static SOCKETS: [AtomicI32; MAX_SOCKETS] = [const { AtomicI32::new(FREE) }; MAX_SOCKETS];
 
-/// The place where the search for a free one begins.
+/// The index at which the next search for a free slot starts.
 static NEXT: AtomicUsize = AtomicUsize::new(0);
 
-/// An open socket that children close. Drop this before the socket is closed: afterwards, the
-/// number can belong to another file.
+/// Registers a socket to be closed in forked children. Drop this guard before closing the socket,
+/// because the descriptor can then be reused for another file.
 #[derive(Debug)]
 pub(crate) struct CloseOnFork {
     slot: Option<usize>,
@@ -48,8 +47,8 @@ impl Drop for CloseOnFork {
     }
 }
 
-/// Close the sockets of the parent's nodes. Only the child of a fork calls this. The threads that
-/// used these sockets do not exist there.
+/// Closes all registered sockets. Call this only in the child of a fork, where the threads that own
+/// them do not exist.
 pub(crate) fn close_all() {
     for slot in &SOCKETS {
         let number = slot.swap(FREE, Ordering::AcqRel);

@@ -1,4 +1,4 @@
-//! One connection of a node.
+//! A non-blocking TCP connection that carries gossip rounds.
 
 use std::io::{ErrorKind, Read, Write};
 use std::net::SocketAddr;
@@ -10,30 +10,30 @@ use crate::error::Error;
 use crate::node::close_on_fork::CloseOnFork;
 use crate::stream::{Exchange, Stream};
 
-/// The largest number of bytes that the node passes to a socket at once.
+/// The maximum size of one write to a socket.
 const MAX_WRITE_BYTES: usize = 64 << 10;
 
-/// The largest number of reads from a connection before the node looks after the others.
+/// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
 const MAX_READS: usize = 16;
 
-/// One end of a connection.
+/// The protocol state of this node's end of a connection.
 #[derive(Debug)]
 pub(crate) enum Endpoint {
-    /// This node has opened the connection, and begins the rounds.
+    /// This node opened the connection, and starts the rounds.
     Initiator(Stream),
-    /// Another host has opened the connection.
+    /// The peer opened the connection.
     Responder(Exchange),
 }
 
-/// The reason why a connection is over.
+/// The reason why a connection was closed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CloseReason {
-    /// The other end has closed it, or the network has failed.
+    /// The peer closed the connection, or the network failed.
     Disconnected,
-    /// This host has refused a message. [`Conflict`](plasmid_core::Error::Conflict): it comes from
-    /// another process with the id of this host.
+    /// This host refused a message. The error is [`Conflict`](plasmid_core::Error::Conflict) if the
+    /// sender has this host's id.
     Refused(plasmid_core::Error),
-    /// Nothing has arrived for too long.
+    /// No data arrived before the deadline.
     TimedOut,
 }
 
@@ -41,7 +41,7 @@ impl From<Error> for CloseReason {
     fn from(error: Error) -> Self {
         match error {
             Error::Host(error) => CloseReason::Refused(error),
-            // This host is closed or defective, which ends the thread of the node.
+            // The host is closed or has panicked, so the event loop is about to exit anyway.
             _ => CloseReason::Disconnected,
         }
     }
@@ -50,15 +50,15 @@ impl From<Error> for CloseReason {
 /// A connection to another host.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    /// This must be dropped before the socket.
+    /// Declared first, because it must be dropped before the socket.
     _close_on_fork: CloseOnFork,
     socket: TcpStream,
     endpoint: Endpoint,
-    /// Bytes that the socket did not take yet.
+    /// Bytes that the socket has not accepted yet.
     unsent: Vec<u8>,
-    /// The host has sent something after the first message of the present round.
+    /// Whether this host has sent anything after the Syn of the current round.
     has_sent_more: bool,
-    /// If nothing arrives until this time, the connection has failed.
+    /// The time at which the connection times out unless data arrives.
     pub(crate) deadline: Duration,
     bytes_in: u64,
     bytes_out: u64,
@@ -83,13 +83,13 @@ impl Connection {
         }
     }
 
-    /// The number of bytes that were received and sent.
+    /// The total numbers of bytes, as `(received, sent)`.
     pub(crate) const fn traffic(&self) -> (u64, u64) {
         (self.bytes_in, self.bytes_out)
     }
 
-    /// Whether the host has sent anything after the first message of its last round. If not, the
-    /// peer lacked nothing but this node's own changes.
+    /// Whether this host has sent anything after the Syn of its last round. If not, the peer lacked
+    /// at most the local writes that the Syn carried.
     pub(crate) const fn has_sent_more(&self) -> bool {
         self.has_sent_more
     }
@@ -98,9 +98,9 @@ impl Connection {
         &mut self.socket
     }
 
-    /// The addresses of the other end and of this one.
+    /// The addresses of the two ends, as `(remote, local)`.
     pub(crate) fn addresses(&self) -> Option<(SocketAddr, SocketAddr)> {
-        // A socket for both kinds of addresses shows an IPv4 address as an IPv6 address.
+        // A dual-stack socket reports IPv4 addresses as IPv4-mapped IPv6 addresses.
         let plain = |address: SocketAddr| (address.ip().to_canonical(), address.port()).into();
         Some((plain(self.socket.peer_addr().ok()?), plain(self.socket.local_addr().ok()?)))
     }
@@ -110,7 +110,7 @@ impl Connection {
         matches!(self.endpoint, Endpoint::Initiator(_))
     }
 
-    /// The id of the host at the other end, after its first message.
+    /// The peer's id, or `None` before its first message.
     pub(crate) fn peer(&self) -> Option<&[u8]> {
         match &self.endpoint {
             Endpoint::Initiator(stream) => stream.peer(),
@@ -126,7 +126,6 @@ impl Connection {
         }
     }
 
-    /// Begin a round.
     pub(crate) fn start_round(&mut self) -> Result<(), CloseReason> {
         if let Endpoint::Initiator(stream) = &mut self.endpoint {
             stream.gossip();
@@ -136,8 +135,8 @@ impl Connection {
         Ok(())
     }
 
-    /// Read what has arrived, and answer it. Returns whether there may be more. A fast sender must
-    /// not keep the node from its other connections.
+    /// Reads the available data and sends the answers. Returns `true` if it stopped at `MAX_READS`,
+    /// so that more data may be available.
     pub(crate) fn read(&mut self, buffer: &mut [u8]) -> Result<bool, CloseReason> {
         for _ in 0..MAX_READS {
             let len = match self.socket.read(buffer) {
@@ -163,7 +162,7 @@ impl Connection {
         Ok(true)
     }
 
-    /// Write everything that waits, as far as the socket takes it.
+    /// Writes pending data until none is left or the socket would block.
     pub(crate) fn write(&mut self) -> Result<(), CloseReason> {
         loop {
             if self.unsent.is_empty() {

@@ -1,4 +1,4 @@
-//! The part of a node that its thread shares with the threads of the program.
+//! Communication between a node's background threads and the program's threads.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -13,10 +13,10 @@ use crate::node::refusal_log::RefusalLog;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
-/// The part of a node that its thread shares with the threads of the program.
+/// The state through which the program's threads control and observe a node's background threads.
 #[derive(Debug)]
 pub(crate) struct Control {
-    /// Wakes the thread of the node.
+    /// Wakes the event loop.
     pub(crate) news: News,
     pub(crate) own_card: OwnCard,
     state: Mutex<State>,
@@ -26,19 +26,19 @@ pub(crate) struct Control {
 #[derive(Debug, Default)]
 struct State {
     is_closing: bool,
-    /// A round with another host was complete.
+    /// Whether any round with another host has completed.
     has_joined: bool,
-    /// The node has looked everywhere for its cluster.
+    /// Whether the node has tried all its initial addresses.
     is_discovery_done: bool,
-    /// The error that has ended the node's thread.
+    /// The error that stopped a background thread.
     failure: Option<Error>,
-    /// Seeds that the program has added, and that the thread has not taken yet.
+    /// Seeds from `Node::join` that the event loop has not taken yet.
     new_seeds: Vec<Seed>,
-    /// The reason why each seed has not answered.
+    /// The current error message for each failing seed.
     problems: BTreeMap<String, String>,
     refusals: RefusalLog,
     events: Events,
-    /// The addresses of all members, for the file.
+    /// The addresses of current and former members, to be saved in the address file.
     member_addresses: Vec<SocketAddr>,
     stats: Stats,
 }
@@ -61,11 +61,11 @@ impl Control {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        // Each change is complete before anything can panic.
+        // Poisoning is harmless, because no panic can leave the state partly updated.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// End the threads of the node.
+    /// Asks the background threads to exit.
     pub(crate) fn close(&self) {
         self.state().is_closing = true;
         self.changed.notify_all();
@@ -76,14 +76,14 @@ impl Control {
         self.state().is_closing
     }
 
-    /// Sleep for so long, or until the node is closed. Returns whether it is closed.
+    /// Sleeps for `time`, or until the node is closing. Returns whether it is closing.
     pub(crate) fn sleep(&self, time: Duration) -> bool {
         let state = self.state();
         let wait = self.changed.wait_timeout_while(state, time, |state| !state.is_closing);
         wait.map_or(true, |(state, _)| state.is_closing)
     }
 
-    /// Record the error that has ended the node's thread.
+    /// Records the error that stopped a background thread.
     pub(crate) fn fail(&self, error: Error) {
         let mut state = self.state();
         state.events.add(format!("the node has stopped: {error}"));
@@ -92,18 +92,18 @@ impl Control {
         self.changed.notify_all();
     }
 
-    /// Add seeds that the program has named.
+    /// Passes new seeds to the event loop.
     pub(crate) fn add_seeds(&self, seeds: Vec<Seed>) {
         self.state().new_seeds.extend(seeds);
         self.news.wake();
     }
 
-    /// The seeds that the program has added since the last call.
+    /// Takes the seeds that were added since the last call.
     pub(crate) fn take_new_seeds(&self) -> Vec<Seed> {
         std::mem::take(&mut self.state().new_seeds)
     }
 
-    /// A round with another host is complete.
+    /// Counts a completed round. The first one wakes the callers of `wait_joined`.
     pub(crate) fn note_round(&self) {
         let mut state = self.state();
         state.stats.rounds += 1;
@@ -113,7 +113,7 @@ impl Control {
         }
     }
 
-    /// Count the bytes that a connection has received and sent.
+    /// Adds the growth of a connection's `(received, sent)` byte counts to the statistics.
     pub(crate) fn add_traffic(&self, before: (u64, u64), after: (u64, u64)) {
         let stats = &mut self.state().stats;
         stats.bytes_in += after.0 - before.0;
@@ -128,7 +128,7 @@ impl Control {
         self.state().stats
     }
 
-    /// The node has looked everywhere for its cluster.
+    /// Records that the node has tried all its initial addresses.
     pub(crate) fn note_discovery_done(&self) {
         let mut state = self.state();
         if !std::mem::replace(&mut state.is_discovery_done, true) {
@@ -137,7 +137,7 @@ impl Control {
         }
     }
 
-    /// Wait until the node has looked everywhere for its cluster, but no longer than `timeout`.
+    /// Waits up to `timeout` until the node has found a peer, tried all addresses, or stopped.
     pub(crate) fn wait_discovery(&self, timeout: Duration) {
         let is_looking = |state: &mut State| {
             !state.is_discovery_done
@@ -148,7 +148,7 @@ impl Control {
         drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
     }
 
-    /// Wait until the node has met another host.
+    /// Waits until the node has completed a round with another host.
     pub(crate) fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         let deadline = Instant::now().checked_add(timeout);
         let mut state = self.state();
@@ -179,7 +179,7 @@ impl Control {
         }
     }
 
-    /// Record the reason why a seed has not answered. `None`: it has answered.
+    /// Sets and logs the error message of a seed, or clears it if `problem` is `None`.
     pub(crate) fn note_problem(&self, seed: &str, problem: Option<String>) {
         let mut state = self.state();
         match problem {
@@ -194,7 +194,7 @@ impl Control {
         }
     }
 
-    /// Record the reason why a host that has called this node was refused.
+    /// Logs the refusal of an inbound connection, subject to a rate limit.
     pub(crate) fn note_refusal(&self, reason: plasmid_core::Error, text: String) {
         let mut state = self.state();
         if let Some(text) = state.refusals.record(reason, text) {
@@ -203,23 +203,22 @@ impl Control {
         }
     }
 
-    /// Record an event.
     pub(crate) fn add_event(&self, text: String) {
         self.state().events.add(text);
         self.changed.notify_all();
     }
 
-    /// Forget the problems of seeds that are not in the list any more, or have an address now.
+    /// Clears the error messages of all seeds that are not in `seeds`.
     pub(crate) fn retain_problems(&self, seeds: &[String]) {
         self.state().problems.retain(|seed, _| seeds.contains(seed));
     }
 
-    /// The reasons why seeds have not answered, and why callers were refused.
+    /// Returns the current messages about failing seeds and refused connections.
     pub(crate) fn problems(&self) -> Vec<String> {
         self.state().all_problems()
     }
 
-    /// The events after the one with this number. If there is none, wait for one.
+    /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.
     pub(crate) fn wait_events(&self, after: u64, timeout: Duration) -> Vec<Event> {
         let is_quiet = |state: &mut State| {
             !state.is_closing && state.failure.is_none() && state.events.after(after).is_empty()

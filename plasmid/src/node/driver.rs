@@ -1,6 +1,7 @@
-//! The thread of a node: it moves bytes between the host and the network.
+//! The event loop of a node, which moves bytes between the host and the network.
 //!
-//! [`peers`](super::peers) decides whom to call and when. This module obeys, and reports back.
+//! [`Peers`] decides when to connect and to start rounds. The driver performs these actions and
+//! reports the results. All times are relative to the start of the node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, ErrorKind};
@@ -21,38 +22,40 @@ use crate::node::connection::{CloseReason, Connection, Endpoint};
 use crate::node::maintenance::Maintenance;
 use crate::node::peers::{Action, Peers};
 
-/// A connection that takes longer to open has failed.
+/// The time limit for establishing a TCP connection.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A round in which nothing arrives for this time has failed.
+/// A round fails if no data arrives for this long.
 pub(crate) const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The node closes a connection of another host if no message arrives for this time.
+/// An inbound connection is closed after being idle for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The shortest time between two searches for connections on which nothing arrives.
+/// The minimum interval between two scans for timed-out connections.
 const TIMEOUT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// If the thread wakes later than planned by more than this, the process was paused.
+/// If the event loop wakes more than this much too late, the process is assumed to have been
+/// paused.
 const MAX_DELAY: Duration = Duration::from_millis(250);
 
-/// If the system's clock has gained more than this, it was set.
+/// A larger gain of the system clock over the monotonic clock means that the system clock jumped.
 const MAX_CLOCK_JUMP: Duration = Duration::from_secs(1);
 
-/// The largest number of hosts that the node answers at the same time.
+/// The maximum number of inbound connections.
 const MAX_INBOUND: usize = 256;
 
-/// At most this many of them have not completed a round yet. They can be strangers.
+/// The maximum number of inbound connections that have not completed a round, and so may come from
+/// strangers.
 const MAX_UNVERIFIED: usize = 64;
 
-/// The largest number of connections that the node accepts before it looks after the others.
+/// The maximum number of connections accepted per iteration, so that open ones are not starved.
 const MAX_ACCEPTED: usize = 16;
 
 const LISTENER: Token = Token(0);
 const NEWS: Token = Token(1);
 const FIRST_CONNECTION: usize = 2;
 
-/// The thread of a node.
+/// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
     host: Host,
     maintenance: Maintenance,
@@ -65,25 +68,25 @@ pub(crate) struct Driver {
     pending: BTreeMap<usize, PendingConnection>,
     connections: BTreeMap<usize, Connection>,
     buffer: Vec<u8>,
-    /// The number of changes that this host has made itself.
+    /// The host's count of local writes when it was last checked.
     written: u64,
-    /// The thread had to be awake at this time, at the latest.
+    /// The time by which the last poll should have returned.
     awake_at: Duration,
-    /// The time since 1970 when the node started, by the system's clock.
+    /// The Unix time minus the node's uptime. It changes when the system clock jumps.
     clock_offset: Duration,
-    /// The node looks for late connections at this time.
+    /// The time of the next scan for timed-out connections.
     timeout_check_at: Duration,
-    /// More connections may wait to be accepted.
+    /// Whether the listener may have more connections to accept.
     has_backlog: bool,
-    /// The node could not accept a connection, for example because too many files are open.
+    /// Whether the last `accept` failed, for example because too many files are open.
     must_retry_accept: bool,
-    /// The connections on which more may have arrived.
+    /// The connections that reached their read limit, and may have more data.
     unread: BTreeSet<usize>,
 }
 
-/// A connection that this node opens.
+/// An outbound connection whose TCP handshake is in progress.
 struct PendingConnection {
-    /// This must be dropped before the socket.
+    /// Declared first, because it must be dropped before the socket.
     _close_on_fork: CloseOnFork,
     socket: TcpStream,
     address: SocketAddr,
@@ -91,9 +94,7 @@ struct PendingConnection {
 }
 
 impl Driver {
-    /// # Errors
-    ///
-    /// The process has too many open files.
+    /// Creates the event loop. Fails if the process has too many open files.
     pub(crate) fn new(
         maintenance: Maintenance,
         peers: Peers,
@@ -128,11 +129,11 @@ impl Driver {
         })
     }
 
-    /// Gossip until the program closes the node.
+    /// Runs the event loop until the node is closed.
     ///
     /// # Errors
     ///
-    /// The host is closed or defective.
+    /// Fails if the host is closed or has panicked.
     pub(crate) fn run(mut self) -> Result<(), Error> {
         let mut events = Events::with_capacity(256);
         while !self.maintenance.control.is_closing() {
@@ -151,8 +152,7 @@ impl Driver {
             let pause = next.saturating_sub(self.started.elapsed());
             let is_busy = self.has_backlog || !self.unread.is_empty();
             let pause = if is_busy { Duration::ZERO } else { pause };
-            // A signal can end the pause early. Other errors mean a defect, and the pause prevents
-            // that they take the whole processor.
+            // Any error except an interruption by a signal is a bug. Sleep to avoid a busy loop.
             if let Err(error) = self.poll.poll(&mut events, Some(pause))
                 && error.kind() != ErrorKind::Interrupted
             {
@@ -185,7 +185,7 @@ impl Driver {
         }
     }
 
-    /// The program has changed something, or wants something else.
+    /// Handles a wakeup from another thread: schedules rounds for local writes and for `wait_seen`.
     fn on_news(&mut self) -> Result<(), Error> {
         self.maintenance.control.news.rearm()?;
         let written = self.host.read(|host| host.written_count())?;
@@ -239,7 +239,7 @@ impl Driver {
         }
     }
 
-    /// A connection is open, or could not be opened.
+    /// Handles an event on a pending connection, whose handshake may have succeeded or failed.
     fn finish_connect(&mut self, id: usize, now: Duration) -> Result<(), Error> {
         let Some(pending) = self.pending.get(&id) else { return Ok(()) };
         let error = pending.socket.take_error().and_then(|error| error.map_or(Ok(()), Err));
@@ -262,7 +262,7 @@ impl Driver {
         Ok(())
     }
 
-    /// Accept some connections.
+    /// Accepts up to `MAX_ACCEPTED` waiting connections.
     fn accept(&mut self, now: Duration) -> Result<(), Error> {
         self.has_backlog |= std::mem::take(&mut self.must_retry_accept);
         let Some(listener) = self.listener.as_ref().filter(|_| self.has_backlog) else {
@@ -274,7 +274,7 @@ impl Driver {
                 Ok((socket, _)) => accepted.push((CloseOnFork::new(&socket), socket)),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Err(_) => {
-                    // The next regular work tries again.
+                    // Retry at the next wakeup. Retrying immediately could spin.
                     self.must_retry_accept = true;
                     break;
                 }
@@ -299,7 +299,8 @@ impl Driver {
         Ok(())
     }
 
-    /// Make room for another caller. The oldest stranger goes first, then the oldest member.
+    /// Closes one inbound connection if a limit is reached: the oldest that has not completed a
+    /// round, or else the oldest of all.
     fn enforce_inbound_limits(&mut self) {
         let inbound =
             || self.connections.iter().filter(|(_, connection)| !connection.is_outbound());
@@ -324,12 +325,12 @@ impl Driver {
         endpoint: Endpoint,
         deadline: Duration,
     ) {
-        // Without this, a small message can wait for the confirmation of an earlier one.
+        // Disable Nagle's algorithm, which would delay small messages.
         let _ = socket.set_nodelay(true);
         self.connections.insert(id, Connection::new(close_on_fork, socket, endpoint, deadline));
     }
 
-    /// Read and write on a connection, and report what has happened.
+    /// Writes and reads on a connection, and reports completed rounds and changes to [`Peers`].
     fn transfer(&mut self, id: usize, now: Duration) {
         let Some(connection) = self.connections.get_mut(&id) else { return };
         let (rounds, traffic) = (connection.rounds(), connection.traffic());
@@ -343,7 +344,8 @@ impl Driver {
             Ok(true) => drop(self.unread.insert(id)),
             Err(reason) => return self.close(id, reason, now),
         }
-        // A stranger cannot keep its connection by sending one byte now and then.
+        // Extend the deadline only after a valid message, so that a stranger cannot hold the
+        // connection open by trickling bytes.
         if connection.peer().is_some() {
             let time = if is_complete && !is_outbound { IDLE_TIMEOUT } else { ROUND_TIMEOUT };
             connection.deadline = connection.deadline.max(now + time);
@@ -357,7 +359,8 @@ impl Driver {
                 connection.deadline = Duration::MAX;
             } else {
                 self.peers.on_alive(peer, now);
-                // A member has reached the node at this address. A stranger proves nothing.
+                // Learn the local address only after a complete round, which proves that members
+                // can reach it.
                 if self.maintenance.own_addresses.addresses().is_empty()
                     && let Ok(address) = connection.socket().local_addr()
                 {
@@ -374,10 +377,10 @@ impl Driver {
         }
     }
 
-    /// If this process was paused, the answers of others may wait to be read. So all deadlines are
-    /// moved, and nobody is called lost because of the pause.
+    /// Detects that the process was paused, and extends all deadlines by the pause. Otherwise peers
+    /// would time out although their answers are waiting in the sockets.
     fn compensate_for_pause(&mut self, now: Duration) {
-        // The clock of the system can jump, and so can the ages that the host computes with it.
+        // Treat a forward jump of the system clock as a pause: it makes all members look silent.
         let clock = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let clock_offset = clock.saturating_sub(now);
         if clock_offset > self.clock_offset.saturating_add(MAX_CLOCK_JUMP) {
@@ -396,7 +399,7 @@ impl Driver {
         }
     }
 
-    /// End the connections on which nothing arrives.
+    /// Closes the connections whose deadline has passed.
     fn close_timed_out(&mut self, now: Duration) {
         if now < self.timeout_check_at {
             return;
@@ -414,7 +417,7 @@ impl Driver {
         }
     }
 
-    /// A connection is over.
+    /// Closes a connection, and reports the reason.
     fn close(&mut self, id: usize, reason: CloseReason, now: Duration) {
         let Some(connection) = self.connections.remove(&id) else { return };
         if connection.is_outbound() {
@@ -430,7 +433,7 @@ impl Driver {
         }
         let CloseReason::Refused(reason) = reason else { return };
         let Some((remote, local)) = connection.addresses() else { return };
-        // The node can have called itself. Then both ends of the connection are here.
+        // If the other end is one of the outbound connections, the node has connected to itself.
         let mut own = self.connections.iter().filter(|(_, connection)| connection.is_outbound());
         let own = own.find(|(_, connection)| connection.addresses() == Some((local, remote)));
         if let Some(id) = own.map(|(id, _)| *id) {
@@ -441,14 +444,13 @@ impl Driver {
         }
     }
 
-    /// Nobody could be reached at an address.
     fn on_connect_failed(&mut self, address: SocketAddr, error: &io::Error, now: Duration) {
         self.peers.on_connect_failed(address, error.kind(), now);
         self.maintenance.report_unreachable(&self.peers, address, error);
     }
 }
 
-/// The number of changes that peers have brought. A host that has panicked has none.
+/// Returns the number of changes received from peers, or `None` if the host has panicked.
 fn learned_count(host: &Host) -> Option<u64> {
     host.read(plasmid_core::Host::learned_count).ok()
 }

@@ -1,27 +1,26 @@
-//! The last events of a node, as texts for people.
+//! The log of a node's recent events.
 
 use std::collections::VecDeque;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-/// The largest number of events that a node remembers.
+/// The maximum number of events that are kept.
 const MAX_EVENTS: usize = 256;
 
-/// The same text is recorded again after this time.
+/// The minimum interval between two events with the same text.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
-/// Something that happened to a node, and that people should know: usually a problem, and how to
-/// solve it.
+/// A log message of a node. It usually describes a problem and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Event {
-    /// The first event of a node has the number 1, and each later one the next number.
+    /// The sequence number, starting at 1.
     pub number: u64,
-    /// The time since 1970.
+    /// The time of the event, since the Unix epoch.
     pub at: Duration,
-    /// One sentence.
+    /// The human-readable message.
     pub text: String,
 }
 
-/// The last events, the oldest one first.
+/// The most recent events, oldest first.
 #[derive(Debug, Default)]
 pub(crate) struct Events {
     events: VecDeque<Event>,
@@ -29,7 +28,7 @@ pub(crate) struct Events {
 }
 
 impl Events {
-    /// Record an event, unless the same text was recorded a short time ago.
+    /// Records an event, unless the same text was recorded within `REPEAT_AFTER`.
     pub(crate) fn add(&mut self, text: String) {
         let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let is_recent = |event: &Event| at.saturating_sub(event.at) < REPEAT_AFTER;
@@ -43,7 +42,7 @@ impl Events {
         }
     }
 
-    /// The events after the one with this number.
+    /// Returns the events with a sequence number greater than `number`.
     pub(crate) fn after(&self, number: u64) -> Vec<Event> {
         self.events.iter().filter(|event| event.number > number).cloned().collect()
     }

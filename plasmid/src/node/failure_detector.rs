@@ -1,8 +1,9 @@
-//! Decides which members are alive.
+//! The failure detector, which decides whether each member is alive.
 //!
-//! A node that cannot reach a member says so on its card. One such node makes the member suspect,
-//! and two are enough to call it failed. When the member sees that, it changes its own card, and
-//! everybody knows better.
+//! A node that cannot reach a member reports it as *lost* on its card, and is then a *witness*. One
+//! witness makes the member suspect, and two make it failed. A report contains the member's last
+//! known version. A live member refutes it by republishing its own card, which increases its
+//! version.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,45 +14,44 @@ use plasmid_core::MemberState;
 
 use crate::node::card::{Card, LostMember};
 
-/// A member counts as failed when this many nodes have lost it.
+/// The number of nodes that must report a member as lost before it counts as failed.
 const REQUIRED_WITNESSES: usize = 2;
 
-/// A member whose calls were not answered so often in a row is lost. If the system refuses the
-/// connection, once is enough, because only a process that has ended does that.
+/// The number of consecutive unanswered attempts after which a member is lost. One refused
+/// connection is enough, because it shows that the process has exited.
 const REQUIRED_MISSES: u32 = 2;
 
-/// A node waits up to this time before it names a lost member. Most nodes then see that others have
-/// done so already.
+/// The maximum random delay before a node reports a lost member. Most nodes see enough reports from
+/// other nodes in the meantime, and omit their own.
 const MAX_REPORT_DELAY: Duration = Duration::from_millis(200);
 
-/// If others have named the member already, the node looks again after this time.
+/// The interval at which a node that omitted its report checks that enough other reports remain.
 const RECHECK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A member can be alive although this node cannot call it: it has written something since then, or
-/// has called this node. Then the node ignores its silence for this time, and calls it again. Each
-/// further pause is four times as long, up to the last one.
+/// The first grace period for a member that is unreachable but has shown that it is alive, by
+/// writing or by connecting to this node. Failed attempts are ignored for this period, and then the
+/// member is probed again. Each further period is four times as long, up to `MAX_GRACE`.
 const MIN_GRACE: Duration = Duration::from_secs(1);
 const MAX_GRACE: Duration = Duration::from_secs(64);
 
-/// A member of which nobody has heard for this time, plus a second for each member, has failed,
-/// even if no node has ever called it. News about living members takes less time.
+/// A member counts as failed, even without reports, if no host has heard from it for this long plus
+/// one second per member. A live member's signs of life spread faster than that.
 const MAX_SILENCE: Duration = Duration::from_secs(60);
 
-/// Everything that a host knows about the life of a member.
+/// The failure detector's input about one member.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberInfo<'a> {
     pub(crate) id: &'a [u8],
     pub(crate) card: Cow<'a, Card>,
-    /// The generation and the version of the last update that this host knows.
+    /// The generation and version of the member's latest update that this host has.
     pub(crate) last: (u64, u64),
-    /// The time since anybody has heard of the member. `None`: nobody has, as far as this host
-    /// knows.
+    /// The time since any host last heard from the member, or `None` if it is unknown.
     pub(crate) silent_for: Option<Duration>,
-    /// The last verdict of this host.
+    /// The state that this host last assigned to the member.
     pub(crate) state: MemberState,
 }
 
-/// The number of nodes that have lost each member.
+/// Counts, for each member, the nodes that currently report it as lost. Omits members without any.
 pub(crate) fn count_witnesses<'a>(members: &[MemberInfo<'a>]) -> BTreeMap<&'a [u8], usize> {
     let mut reports: BTreeMap<&[u8], Vec<(u64, u64)>> = BTreeMap::new();
     for witness in members.iter().filter(|member| !member.card.is_stopped) {
@@ -63,21 +63,22 @@ pub(crate) fn count_witnesses<'a>(members: &[MemberInfo<'a>]) -> BTreeMap<&'a [u
         return BTreeMap::new();
     }
     let count = |member: &MemberInfo<'a>| {
-        // Otherwise the member was alive later, or this host has not caught up yet.
+        // A report counts only for the current version. An older report has been refuted, and a
+        // newer one must wait until this host has caught up.
         let valid = reports.get(member.id)?.iter().filter(|last| **last == member.last);
         Some((member.id, valid.count())).filter(|(_, count)| *count > 0)
     };
     members.iter().filter_map(count).collect()
 }
 
-/// Decide for each member whether it is alive. `witnesses` is the number of nodes that have lost
-/// each one, and `own` is the id of this node.
+/// Returns the state of each member, in the order of `members`. `witnesses` is the result of
+/// [`count_witnesses`], and `own` is this node's id.
 pub(crate) fn member_states(
     members: &[MemberInfo<'_>],
     witnesses: &BTreeMap<&[u8], usize>,
     own: &[u8],
 ) -> Vec<MemberState> {
-    // The members that this node has lost itself cannot be witnesses.
+    // Expect no reports from members that this node cannot reach.
     let lost = members.iter().filter(|member| member.id == own).flat_map(|own| &own.card.lost);
     let lost: BTreeSet<&[u8]> = lost.map(|lost| &*lost.id).collect();
     let can_witness = |member: &MemberInfo<'_>| {
@@ -89,7 +90,7 @@ pub(crate) fn member_states(
     let state = |member: &MemberInfo<'_>| {
         let count = witnesses.get(member.id).copied().unwrap_or(0);
         let is_silent = member.silent_for.is_some_and(|time| time > max_silence);
-        // The member itself is no witness.
+        // Require no more witnesses than are available, not counting the member itself.
         let needed = REQUIRED_WITNESSES.min(possible - usize::from(can_witness(member))).max(1);
         match count {
             _ if member.card.is_stopped => MemberState::Stopped,
@@ -101,28 +102,31 @@ pub(crate) fn member_states(
     members.iter().map(state).collect()
 }
 
-/// The calls of this node that have failed.
+/// Tracks this node's failed attempts to reach members, and decides which to report as lost.
 #[derive(Debug, Default)]
 pub(crate) struct FailureDetector {
     suspicions: BTreeMap<Vec<u8>, Suspicion>,
 }
 
+/// The state of one member that this node has failed to reach.
 #[derive(Debug, Default)]
 struct Suspicion {
     misses: u32,
-    /// The member's newest update that this node knew when the calls began to fail. A newer one
-    /// shows that the member is alive.
+    /// The member's generation and version when the attempts started to fail. A newer update shows
+    /// that the member is alive.
     last: Option<(u64, u64)>,
-    /// The node names the member from this time on.
+    /// The earliest time at which to report the member as lost.
     report_at: Duration,
     is_reported: bool,
-    /// The member is alive, so the node does not call it before this time.
+    /// The end of the grace period, during which failed attempts are ignored.
     grace_until: Option<Duration>,
+    /// The length of the last grace period.
     grace: Duration,
 }
 
 impl Suspicion {
-    /// The member is alive, so only the way from this node to it can be broken.
+    /// Withdraws the suspicion and starts a grace period, unless one is running. The member is
+    /// known to be alive, so only the route to it can be broken.
     fn start_grace(&mut self, now: Duration) {
         if self.grace_until.is_none() {
             let grace = (4 * self.grace).clamp(MIN_GRACE, MAX_GRACE);
@@ -132,20 +136,20 @@ impl Suspicion {
 }
 
 impl FailureDetector {
-    /// A member has answered.
+    /// Clears the suspicion of a member that answered on an outbound connection.
     pub(crate) fn on_answered(&mut self, id: &[u8]) {
         self.suspicions.remove(id);
     }
 
-    /// A member has called this node.
+    /// Starts a grace period if a suspected member has connected to this node.
     pub(crate) fn on_alive(&mut self, id: &[u8], now: Duration) {
         if let Some(suspicion) = self.suspicions.get_mut(id) {
             suspicion.start_grace(now);
         }
     }
 
-    /// A member that used to answer has not done so. `is_refused`: the system has refused the
-    /// connection. Returns whether that is enough. Otherwise, the node must call the member again.
+    /// Records a failed attempt to reach a member that used to answer. `is_refused` means
+    /// `ECONNREFUSED`. Returns `false` if another attempt is needed to decide whether it is lost.
     pub(crate) fn on_missed(
         &mut self,
         id: &[u8],
@@ -164,14 +168,14 @@ impl FailureDetector {
         suspicion.grace_until.is_some() || suspicion.misses >= REQUIRED_MISSES
     }
 
-    /// Others cannot reach a member either, so its silence counts from now on.
+    /// Ends a member's grace period, for example because another node also reports it as lost.
     pub(crate) fn cancel_grace(&mut self, id: &[u8]) {
         if let Some(suspicion) = self.suspicions.get_mut(id) {
             suspicion.grace_until = None;
         }
     }
 
-    /// The time at which the next member must be named, or called again.
+    /// The next time at which a report is due or a grace period ends.
     pub(crate) fn next_at(&self) -> Option<Duration> {
         let report_at = |suspicion: &Suspicion| {
             (suspicion.misses >= REQUIRED_MISSES).then_some(suspicion.report_at)
@@ -180,7 +184,8 @@ impl FailureDetector {
         open.filter_map(|suspicion| suspicion.grace_until.or_else(|| report_at(suspicion))).min()
     }
 
-    /// The lines for the card of this node. Returns the members that the node must call again, too.
+    /// Advances all suspicions to `now`. Returns the reports for this node's card, and the ids of
+    /// the members to probe because their grace period has ended.
     pub(crate) fn update(
         &mut self,
         members: &[MemberInfo<'_>],
@@ -212,7 +217,8 @@ impl FailureDetector {
             {
                 suspicion.is_reported =
                     witnesses.get(&**id).is_none_or(|count| *count < REQUIRED_WITNESSES);
-                // If others have named the member already, they can still take it back.
+                // If enough other nodes report the member, recheck later: they may withdraw their
+                // reports.
                 suspicion.report_at = now + RECHECK_INTERVAL;
             }
             if suspicion.is_reported {

@@ -6,23 +6,24 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 use crate::error::Error;
 use crate::node::seeds::FIRST_PORT;
 
-/// The number of ports at which nodes of one machine look for each other.
+/// The size of the port range that nodes scan to discover each other on one machine.
 const PORTS: u16 = 256;
 
-/// The ports at which nodes of this machine listen.
+/// The port range for local discovery.
 fn ports() -> impl Iterator<Item = u16> {
     FIRST_PORT..FIRST_PORT + PORTS
 }
 
-/// The addresses at which nodes of this machine look for each other.
+/// The loopback addresses that nodes scan to discover each other on one machine.
 pub(crate) fn local_ports() -> impl Iterator<Item = SocketAddr> {
     ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
 }
 
-/// Open the port on which the node accepts connections. `None`: it only calls others.
+/// Opens the node's listening socket.
 ///
-/// `wanted` is the option `listen`: an address, with a port or without one, or an empty text.
-/// `is_open`: by default, other machines can connect too.
+/// `wanted` is the `listen` option: an IP address with an optional port. An empty string disables
+/// listening, and `None` is returned. Without the option, the node listens on all interfaces if
+/// `allows_remote` is set, and otherwise on loopback.
 pub(crate) fn listen(
     wanted: Option<&str>,
     allows_remote: bool,
@@ -31,7 +32,7 @@ pub(crate) fn listen(
         Some("") => return Ok(None),
         Some(text) => listen_at(text),
         None if allows_remote => {
-            // On most systems, this accepts IPv4 too. Some machines have no IPv6.
+            // An IPv6 socket usually accepts IPv4 too. Fall back to IPv4 on machines without IPv6.
             bind_any(Ipv6Addr::UNSPECIFIED.into())
                 .or_else(|_| bind_any(Ipv4Addr::UNSPECIFIED.into()))
         }
@@ -72,8 +73,7 @@ fn bind(address: SocketAddr) -> Result<TcpListener, Error> {
     })
 }
 
-/// Open the first free port at which nodes look for each other, or any free port if they are all in
-/// use.
+/// Binds the first free port of the discovery range, or an ephemeral port if all are in use.
 fn bind_any(ip: IpAddr) -> Result<TcpListener, Error> {
     for port in ports() {
         match TcpListener::bind((ip, port)) {

@@ -1,4 +1,5 @@
-//! The regular work of a node: it looks up names, follows the members, and keeps its id.
+//! The periodic tasks of a node: ticks, seed lookups, member scans and the handling of id
+//! conflicts. Also the diagnostics for failed connections.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
@@ -15,25 +16,26 @@ use crate::node::peers::Peers;
 use crate::node::refusal_log;
 use crate::node::resolver::{Resolution, Resolver};
 
-/// The time between two turns of the regular work.
+/// The interval between two ticks of the host.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// If another process still uses the id of this node after this time, the node takes another one.
+/// If an id conflict lasts this long, the node changes its generated id or reports the conflict.
 const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The regular work of a node.
+/// The periodic tasks that run in a node's event loop.
 pub(crate) struct Maintenance {
     pub(crate) host: Host,
     pub(crate) control: Arc<Control>,
     resolver: Resolver,
     pub(crate) own_addresses: OwnAddresses,
-    /// Another thread calls [`Host::tick`], because that can wait for the disk.
+    /// Whether the host has a file. If so, [`Host::tick`] can block and is left to the disk thread.
     has_file: bool,
-    /// The id that the node has chosen by itself. If another running node has the same one, the
-    /// node takes another.
+    /// The node's default id, which it may change once after a conflict. `None` if the program
+    /// chose the id, or if it has already been changed.
     generated_id: Option<Vec<u8>>,
-    /// The number of conflicts at the last turn, and the time of the first one.
+    /// The host's count of id conflicts at the last tick.
     conflicts: u64,
+    /// The time at which the first id conflict was noticed.
     conflict_at: Option<Duration>,
     next_at: Duration,
 }
@@ -60,12 +62,12 @@ impl Maintenance {
         }
     }
 
-    /// The time of the next regular work.
+    /// The time of the next tick.
     pub(crate) const fn next_at(&self) -> Duration {
         self.next_at
     }
 
-    /// Do what is due now.
+    /// Runs the tasks that are due.
     pub(crate) fn run(&mut self, peers: &mut Peers, now: Duration) -> Result<(), Error> {
         self.resolve_seeds(peers, now);
         if peers.scan_at() <= now {
@@ -91,7 +93,7 @@ impl Maintenance {
         Ok(())
     }
 
-    /// Tell the threads of the program when this node has looked everywhere for its cluster.
+    /// Notifies waiting threads if all seeds have been looked up and all addresses tried.
     pub(crate) fn note_discovery_done(&self, peers: &Peers) {
         if self.resolver.has_resolved() && peers.is_discovery_done() {
             self.control.note_discovery_done();
@@ -121,19 +123,21 @@ impl Maintenance {
         }
     }
 
-    /// Learn from a connection: this is its address at this node's end.
+    /// Records the local IP address of a connection as an address of this node.
     pub(crate) fn learn_address(&mut self, peers: &mut Peers, ip: IpAddr, now: Duration) {
         if self.own_addresses.learn(ip) {
-            // The next card contains it.
+            // The scan publishes a card with the new address.
             peers.schedule_scan(now);
         }
     }
 
-    /// Take another id if a running node has the same one.
+    /// Handles a conflict with another process that uses this node's id. A generated id gets a
+    /// random suffix. For an id that the program chose, the conflict is only reported.
     fn resolve_id_conflict(&mut self, now: Duration) -> Result<(), Error> {
         let (should_rename, conflicts) =
             self.host.read(|host| (host.should_rename(), host.conflicts()))?;
-        // Usually one of the two nodes gives way. But the other one may not have chosen its id.
+        // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
+        // other node also acts if the conflict persists.
         let has_grown = conflicts > std::mem::replace(&mut self.conflicts, conflicts);
         let is_stuck = has_grown && now >= *self.conflict_at.get_or_insert(now) + CONFLICT_TIMEOUT;
         if !should_rename && !is_stuck {
@@ -156,7 +160,7 @@ impl Maintenance {
         Ok(())
     }
 
-    /// Report why this node has refused a host that has called it.
+    /// Logs why this node refused an inbound connection.
     pub(crate) fn report_refusal(
         &self,
         reason: plasmid_core::Error,
@@ -170,7 +174,7 @@ impl Maintenance {
         }
     }
 
-    /// Report that another process has the id of this node, unless this node can take another one.
+    /// Logs that another process uses this node's id, unless this node can still change its id.
     fn report_duplicate_id(&self, other: Option<IpAddr>) {
         if self.generated_id.is_none()
             && let Ok(text) =
@@ -180,13 +184,13 @@ impl Maintenance {
         }
     }
 
-    /// Whether the program has named the address. All nodes can have the same seeds, so one of them
-    /// can be this node.
+    /// Whether `address` is a seed other than this node. Nodes often share one list of seeds, so a
+    /// node can be its own seed.
     fn is_seed(&self, peers: &Peers, address: SocketAddr) -> bool {
         peers.book.seeds.contains(&address) && !self.own_addresses.addresses().contains(&address)
     }
 
-    /// Report that the host at an address has not completed a round.
+    /// Logs that a connection closed before completing a round, if `address` is a seed.
     pub(crate) fn report_failed_round(
         &self,
         peers: &Peers,
@@ -212,7 +216,7 @@ impl Maintenance {
         self.control.note_problem(&address.to_string(), Some(text));
     }
 
-    /// Report that nobody could be reached at an address.
+    /// Logs a failed connection attempt, if `address` is a seed.
     pub(crate) fn report_unreachable(&self, peers: &Peers, address: SocketAddr, error: &io::Error) {
         if !self.is_seed(peers, address) {
             return;
@@ -230,8 +234,8 @@ impl Maintenance {
     }
 }
 
-/// Ignore an error after which the host still gossips: it has left, or its file has failed. The
-/// others must learn of that.
+/// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
+/// The node must keep running, so that peers receive the host's last changes.
 pub(crate) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
     match result {
         Err(Error::Host(_) | Error::File { .. }) => Ok(()),

@@ -14,7 +14,7 @@ use crate::node::failure_detector::MemberInfo;
 use crate::node::peers::Peers;
 use crate::node::peers::scan::ScanResult;
 
-/// All present members, as a host sees them.
+/// Collects the failure detector's input for each member that has not left or been evicted.
 pub(crate) fn member_infos(view: &View) -> Vec<MemberInfo<'_>> {
     let all = view.participants().into_iter();
     let present = all.filter(|one| one.status() == Status::Present);
@@ -35,7 +35,7 @@ pub(crate) struct OwnCard {
 }
 
 impl OwnCard {
-    /// Publish new addresses and lost members. `again`: even if nothing has changed.
+    /// Publishes the card with these addresses and reports, if it has changed or `force` is set.
     pub(crate) fn update(
         &self,
         host: &Host,
@@ -43,7 +43,8 @@ impl OwnCard {
         lost: Vec<LostMember>,
         force: bool,
     ) -> Result<(), Error> {
-        // This thread must not wait for the disk. The next tick stores the card.
+        // Bypass `Host::change`, because the event loop must not block on the disk. The next tick
+        // stores the card.
         let write = |card: &[u8]| {
             host.check_open()?;
             host.lock().write(|host| host.set_card(card))
@@ -51,7 +52,7 @@ impl OwnCard {
         self.change(force, |card| (card.addresses, card.lost) = (addresses, lost), write)
     }
 
-    /// Tell the others that the node is closed, and may come back.
+    /// Publishes that the node has stopped and may resume later.
     pub(crate) fn stop(&self, host: &Host) -> Result<(), Error> {
         self.change(
             false,
@@ -70,7 +71,8 @@ impl OwnCard {
         change: impl FnOnce(&mut Card),
         write: impl FnOnce(&[u8]) -> Result<Result<u64, plasmid_core::Error>, Error>,
     ) -> Result<(), Error> {
-        // Two threads can do this. The lock keeps their changes in order.
+        // Hold the mutex while writing: the event loop and a closing thread can both change the
+        // card.
         let mut card = self.card.lock().unwrap_or_else(PoisonError::into_inner);
         let mut new = card.clone();
         change(&mut new);
@@ -82,7 +84,8 @@ impl OwnCard {
     }
 }
 
-/// Read the cards of all members, and publish the own one with these addresses.
+/// Runs the failure detector on the cards of all members, records their new states in the host, and
+/// updates this node's card.
 pub(crate) fn scan_members(
     host: &Host,
     own_card: &OwnCard,

@@ -9,32 +9,34 @@ use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::node::seeds::Seed;
 
-/// Silent members are evicted after an hour. They come back by themselves if they were only cut
-/// off.
+/// The default time after which a silent member is evicted. A member that was only partitioned
+/// rejoins automatically.
 const EVICT_AFTER: Duration = Duration::from_secs(3600);
 
 /// The options of a node. The defaults suit a cluster on one machine.
 #[derive(Debug)]
 pub struct NodeOptions {
-    /// The id of the node, unique in the cluster. `None`: the node keeps the id from its file, or
-    /// uses the name of the machine and its port, as in `web-1:7527`.
+    /// The node's id, which must be unique in the cluster. The default is the id stored in its
+    /// file, or else the hostname and port, as in `web-1:7527`.
     pub id: Option<Vec<u8>>,
-    /// The places where the node looks for its cluster, besides this machine: an address
-    /// (`10.0.0.7:7527`), a name, of which all addresses count (`plasmid.default.svc`), or a file
-    /// with one of these on each line (`file:/etc/plasmid/seeds`). Without a port, it is 7527.
+    /// The seeds through which the node finds members on other machines. Each is an address
+    /// (`10.0.0.7:7527`), a DNS name whose addresses are all used (`plasmid.default.svc`), or a
+    /// file with one of these per line (`file:/etc/plasmid/seeds`). The default port is 7527.
     pub seeds: Vec<String>,
-    /// The address on which the node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
-    /// it is the first free one from 7527 on. An empty text: the node only calls others.
+    /// The address to listen on, such as `0.0.0.0` or `10.0.0.7:7527`. The default port is the
+    /// first free one from 7527 upwards. With an empty string, the node opens only outbound
+    /// connections.
     ///
-    /// `None`: a node with secrets listens on all addresses. A node without secrets only accepts
-    /// connections from its own machine.
+    /// By default, a node with secrets listens on all interfaces. A node without secrets accepts
+    /// connections only from its own machine.
     pub listen: Option<String>,
-    /// The address at which others can call the node, such as `203.0.113.7:7527`. Only needed if
-    /// the node cannot know it, for example behind a router that forwards a port.
+    /// The address that peers should connect to, such as `203.0.113.7:7527`. Only needed if the
+    /// node cannot detect it, for example behind NAT with port forwarding.
     pub advertise: Option<String>,
-    /// The file in which the node keeps its state. `None`: the state is lost when the node ends.
+    /// The file in which the node keeps its state. By default, the state is kept only in memory.
     pub state: Option<DurableState>,
-    /// The options of the node's host. The cluster in it does not count.
+    /// The configuration of the node's host. Its `cluster` is replaced by the argument of
+    /// [`Node::start`](crate::Node::start).
     pub config: Config,
 }
 
@@ -53,17 +55,17 @@ impl Default for NodeOptions {
     }
 }
 
-/// The id of a node that has no other one.
+/// Returns the default id of a node, `hostname:port`.
 pub(super) fn default_id(port: Option<u16>) -> Vec<u8> {
     let name = nix::unistd::gethostname().unwrap_or_default();
     let name = name.to_string_lossy().into_owned();
     let name = if name.is_empty() { "node".to_owned() } else { name };
-    // A node that does not listen has no port. The number of its process is as good.
+    // A node that does not listen has no port, so use the process id.
     let number = port.map_or_else(std::process::id, u32::from);
     format!("{}:{number}", name.chars().take(64).collect::<String>()).into_bytes()
 }
 
-/// Read the option `advertise`. Without a port, it is the one on which the node listens.
+/// Parses the `advertise` option. Its port defaults to `port`, on which the node listens.
 pub(super) fn parse_advertised(
     text: Option<&str>,
     port: Option<u16>,

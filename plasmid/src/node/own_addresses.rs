@@ -1,19 +1,19 @@
-//! The addresses at which other hosts can call a node.
+//! The addresses that a node advertises to its peers.
 
 use std::net::{IpAddr, SocketAddr};
 
-/// A node publishes at most so many addresses.
+/// The maximum number of addresses that a node advertises.
 const MAX_ADDRESSES: usize = 4;
 
-/// The own addresses of a node.
+/// The addresses at which this node accepts connections.
 #[derive(Debug)]
 pub(crate) enum OwnAddresses {
-    /// Nobody can call the node.
+    /// The node does not listen.
     None,
-    /// The program has named the address, or the node listens on exactly this one.
+    /// The address from the `advertise` option, or the single address that the node listens on.
     Fixed(SocketAddr),
-    /// The node listens on every address of the machine. It learns them from its connections, so it
-    /// notices new ones. The newest one comes first.
+    /// The node listens on a wildcard address. It learns its IP addresses from its connections, and
+    /// so notices when they change. `ips` is sorted newest first.
     Learned { port: u16, ips: Vec<IpAddr> },
 }
 
@@ -29,22 +29,21 @@ impl OwnAddresses {
         }
     }
 
-    /// Learn from a connection: this is its address at this node's end. Returns whether the list of
-    /// addresses has changed.
+    /// Records the local IP address of a connection. Returns whether the list of addresses changed.
     pub(crate) fn learn(&mut self, ip: IpAddr) -> bool {
         let OwnAddresses::Learned { ips, .. } = self else { return false };
         let ip = ip.to_canonical();
         if ips.contains(&ip) || ip.is_loopback() && !ips.is_empty() {
             return false;
         }
-        // A loopback address is only good for this machine.
+        // Drop any loopback address, which is useless to other machines.
         ips.retain(|known| !known.is_loopback());
         ips.insert(0, ip);
         ips.truncate(MAX_ADDRESSES);
         true
     }
 
-    /// The addresses, the best one first.
+    /// The addresses, in order of preference.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         match self {
             OwnAddresses::None => Vec::new(),

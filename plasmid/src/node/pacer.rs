@@ -1,42 +1,41 @@
-//! Decides when a node begins rounds.
+//! Decides when a node starts rounds.
 //!
-//! A quiet node begins one round a second. After a change, it begins more at once, so that the
-//! change spreads fast. A budget limits these calls. So the nodes never spend all their time on
-//! gossip, however much they write.
+//! An idle node starts one round per second. After a change, it starts extra rounds to spread the
+//! change quickly. A token bucket limits them, so the rate of rounds is bounded however often
+//! programs write. Tokens are measured in time: the bucket refills by one second per second.
 
 use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The time between two rounds of a quiet node.
+/// The mean interval between the rounds of an idle node.
 const IDLE_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The price of a round. A node can spend one second each second, so it begins 50 rounds a second
-/// for long.
+/// The refill time that one round takes from the token bucket. This sustains 50 rounds per second.
 const ROUND_COST: Duration = Duration::from_millis(20);
 
-/// The savings of a node that was quiet. They pay for 25 rounds at once.
+/// The capacity of the token bucket, which allows a burst of 25 rounds.
 const BUCKET_CAPACITY: Duration = Duration::from_millis(500);
 
-/// The part of its savings that a node keeps for its own changes: ten rounds.
+/// The part of the token bucket that is reserved for local writes: ten rounds.
 const RESERVE: Duration = Duration::from_millis(200);
 
-/// The mean time between two calls that pass on the changes of other hosts.
+/// The mean interval between rounds that forward changes received from peers.
 const FORWARD_INTERVAL: Duration = Duration::from_millis(10);
 
-/// A node stops passing on changes when so many peers in a row knew them already.
+/// A node stops forwarding changes after this many consecutive rounds found the peer in sync.
 const MAX_IN_SYNC_STREAK: u32 = 5;
 
-/// The times of a node's next rounds. All times count from the start of the node.
+/// The schedule and rate limit of a node's rounds. Times are relative to the start of the node.
 #[derive(Debug)]
 pub(crate) struct Pacer {
-    /// Every round so far is paid for at this time.
+    /// The time at which the token bucket will be full again.
     full_at: Duration,
-    /// The next regular round begins at this time.
+    /// The time of the next periodic round.
     regular_at: Duration,
-    /// The next call that passes on changes of other hosts. `None`: there is nothing to pass on.
+    /// The time of the next round that forwards received changes, if there are any to forward.
     forward_at: Option<Duration>,
-    /// The number of peers in a row that knew everything already.
+    /// The number of consecutive rounds in which the peer was already in sync.
     in_sync_streak: u32,
 }
 
@@ -50,14 +49,14 @@ impl Pacer {
         }
     }
 
-    /// Other hosts have brought changes, which this node must pass on.
+    /// Schedules rounds to forward a change that was received from a peer.
     pub(crate) fn on_remote_change(&mut self, now: Duration, rng: &mut Rng) {
         self.in_sync_streak = 0;
         let next = now + FORWARD_INTERVAL.mul_f64(rng.f64());
         self.forward_at = Some(self.forward_at.map_or(next, |at| at.min(next)));
     }
 
-    /// A round is complete. `is_informed`: nothing differed between the two hosts.
+    /// Records a completed round. Stops forwarding once enough peers in a row were already in sync.
     pub(crate) fn on_round_completed(&mut self, was_in_sync: bool) {
         self.in_sync_streak = if was_in_sync { self.in_sync_streak + 1 } else { 0 };
         if self.in_sync_streak >= MAX_IN_SYNC_STREAK {
@@ -65,27 +64,27 @@ impl Pacer {
         }
     }
 
-    /// Whether the node can begin a round that carries its own changes.
+    /// Whether the rate limit allows a round for local writes.
     pub(crate) fn can_start(&self, now: Duration) -> bool {
         self.allowed_at() <= now
     }
 
-    /// Whether another call is due: the regular one, or one that passes on changes of other hosts.
+    /// Whether a periodic round or a forwarding round is due.
     pub(crate) fn is_due(&self, now: Duration) -> bool {
         self.due_at() <= now
     }
 
-    /// A round begins now.
+    /// Charges a round to the token bucket, and schedules the next rounds.
     pub(crate) fn on_round_started(&mut self, now: Duration, rng: &mut Rng) {
         self.full_at = self.full_at.max(now) + ROUND_COST;
-        // Nodes that start together must not call at the same times for ever, so the pauses differ.
+        // Add jitter, so that nodes that start together do not stay in lockstep.
         self.regular_at = now + IDLE_INTERVAL.mul_f64(0.75 + rng.f64() / 2.0);
         if let Some(at) = self.forward_at.as_mut().filter(|at| **at <= now) {
             *at = now + FORWARD_INTERVAL.mul_f64(0.5 + rng.f64());
         }
     }
 
-    /// The time of the next call. `has_own`: the node has changes of its own to tell.
+    /// The time at which the next round should start.
     pub(crate) fn next_at(&self, has_local_writes: bool) -> Duration {
         if has_local_writes { self.allowed_at().min(self.due_at()) } else { self.due_at() }
     }
@@ -94,8 +93,8 @@ impl Pacer {
         (self.full_at + ROUND_COST).saturating_sub(BUCKET_CAPACITY)
     }
 
-    /// The time at which the next regular call is due, or the next one that passes on changes. The
-    /// latter keep some savings for the node's own changes.
+    /// The time of the next periodic or forwarding round. Forwarding waits until it can leave
+    /// `RESERVE` in the token bucket.
     fn due_at(&self) -> Duration {
         let forward = self.forward_at.map(|at| at.max(self.allowed_at() + RESERVE));
         forward.map_or(self.regular_at, |at| at.min(self.regular_at))

@@ -1,7 +1,8 @@
-//! Decides which hosts a node calls, and learns from these calls which of them are alive.
+//! Peer selection: decides which connections a node keeps, and on which it starts rounds.
 //!
-//! This module only decides. The [`driver`](super::driver) opens the connections and reports what
-//! happens. So tests can run many nodes on a simulated network.
+//! This module does no I/O, so tests can run many nodes on a simulated network. The
+//! [`driver`](super::driver) performs each [`Action`] and reports the result to an `on_*` method.
+//! The results also feed the failure detector.
 
 pub(crate) mod scan;
 
@@ -17,91 +18,93 @@ use crate::node::card::LostMember;
 use crate::node::failure_detector::FailureDetector;
 use crate::node::pacer::Pacer;
 
-/// The number of connections that a node opens and keeps. In a cluster of up to 11 nodes, every
-/// node is connected to all others, so a change needs only one step.
+/// The number of outbound connections that a node keeps open. A cluster of up to 11 nodes is fully
+/// connected, so a change needs only one hop.
 pub(crate) const TARGET_CONNECTIONS: usize = 10;
 
-/// The number of addresses that a node calls at the same time while it looks for its cluster.
+/// The maximum number of concurrent connection attempts.
 const MAX_CONNECTING: usize = 64;
 
-/// The time between two replacements of a connection. The connections of a cluster change all the
-/// time, so no part of it stays on its own.
+/// The mean interval at which one connection is replaced. The topology keeps changing, so no group
+/// of nodes stays isolated.
 const REPLACE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The time between two calls of failed members. The node makes these calls even if all is well.
+/// The mean interval between attempts to reach a lost or former member, even in a healthy cluster.
 const LOST_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The time between two calls of seeds. The node makes these calls even if all is well. When a
-/// cluster has split, each half can look complete, and the halves can only meet at a seed.
+/// The mean interval between connections to a seed, even in a healthy cluster. After a partition,
+/// each half can look complete, and only a seed can reunite them.
 const SEED_INTERVAL: Duration = Duration::from_secs(30);
 
-/// A node is alone if it has completed no round for this time.
+/// A node counts as alone if it has completed no round for this long.
 const ALONE_AFTER: Duration = Duration::from_secs(5);
 
-/// The node does not open a new connection to the same address before this time is over. So a host
-/// that closes every connection at once costs little.
+/// The minimum time from opening a connection to probing its address after it closes. This limits
+/// the cost of a peer that keeps closing connections.
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The number of further calls, and the pause before each, if a member closes new connections
-/// without an answer.
+/// The number of retries, `RETRY_DELAY` apart, if a member closes new connections without
+/// answering.
 const MAX_RETRIES: u32 = 3;
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// The pause of a node that is alone, before it looks for addresses to call again.
+/// The interval at which a node without peers checks for addresses whose backoff has expired.
 const DISCOVERY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Identifies a connection that this node has opened.
+/// Identifies an outbound connection.
 pub(crate) type ConnectionId = usize;
 
-/// Something that the node should do now.
+/// An action for the driver to perform.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Action {
     /// Open a connection to this address.
     Connect(SocketAddr),
-    /// Begin a round on this connection.
+    /// Start a round on this connection.
     StartRound(ConnectionId),
     /// Close this connection.
     Close(ConnectionId),
 }
 
-/// A connection that this node has opened.
+/// The scheduling state of a connection that this node has opened.
 #[derive(Debug)]
 struct Outbound {
     address: SocketAddr,
-    /// The id of the host at the other end, after its first message.
+    /// The peer's id, or `None` until the first round completes.
     peer: Option<Vec<u8>>,
     opened_at: Duration,
     last_round_at: Option<Duration>,
-    /// A round is running.
+    /// Whether a round is in progress.
     is_busy: bool,
-    /// The node has changed something since the last round began.
+    /// Whether a round should start as soon as the rate limit allows, such as after a local write.
     needs_round: bool,
-    /// The node closes the connection after its round: there is another one to the same host, or
-    /// there are too many.
+    /// Whether to close the connection after its round, because it is a duplicate or there are too
+    /// many.
     is_surplus: bool,
 }
 
-/// The connections of a node, and its plans for them. All times count from the start of the node.
+/// The state machine that manages a node's outbound connections. Times are relative to the start of
+/// the node.
 #[derive(Debug)]
 pub(crate) struct Peers {
     pub(crate) book: AddressBook,
     connections: BTreeMap<ConnectionId, Outbound>,
     connecting: BTreeSet<SocketAddr>,
-    /// The addresses to call from some time on, because something has happened to the hosts there.
+    /// Scheduled connection attempts that test whether a member is alive, each with its earliest
+    /// time.
     probes: Vec<(Duration, SocketAddr)>,
     pacer: Pacer,
     detector: FailureDetector,
-    /// The members that this node has named as lost.
+    /// The members that this node currently reports as unreachable.
     lost: Vec<LostMember>,
-    /// The next time to read the cards of all members.
+    /// The time of the next scan of all members' cards.
     scan_at: Duration,
-    /// The members of which nobody has ever heard, and since when this node knows of them.
+    /// For each member without a last-heard time, the time at which this node first saw it.
     unheard: BTreeMap<Vec<u8>, Duration>,
-    /// This process was not paused since that time.
+    /// The time at which the process last resumed from a pause.
     awake_since: Duration,
-    /// The time of the last complete round with any host, whoever began it.
+    /// The time of the last completed round, inbound or outbound.
     last_contact_at: Option<Duration>,
-    /// The next time to look for new connections.
+    /// The next time to consider opening a connection.
     connect_at: Duration,
     replace_at: Duration,
     try_lost_at: Duration,
@@ -131,13 +134,13 @@ impl Peers {
         }
     }
 
-    /// The next thing to do now. Call this until it returns `None`, and then again at
-    /// [`next_at`](Peers::next_at), or when something has happened.
+    /// Returns the next action that is due. Call this until it returns `None`, and then again at
+    /// [`next_at`](Peers::next_at) or after any event.
     pub(crate) fn next_action(&mut self, now: Duration) -> Option<Action> {
         self.connect(now).or_else(|| self.close()).or_else(|| self.start_round(now))
     }
 
-    /// The time at which `next_action` has something to do, if nothing happens until then.
+    /// The time at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
         let can_connect = self.connecting.len() < MAX_CONNECTING;
         let connect_at = if can_connect { self.connect_at } else { Duration::MAX };
@@ -149,12 +152,13 @@ impl Peers {
         self.pacer.next_at(idle.any(|connection| connection.needs_round)).min(connect_at)
     }
 
-    /// Whether the node has no contact to its cluster.
+    /// Whether the node has completed no round within `ALONE_AFTER`.
     pub(crate) fn is_alone(&self, now: Duration) -> bool {
         self.last_contact_at.is_none_or(|at| now > at + ALONE_AFTER)
     }
 
-    /// Look for new connections without waiting, because the book has new addresses.
+    /// Makes the next call of `next_action` consider opening connections, without waiting for a
+    /// timer.
     pub(crate) fn reconsider(&mut self) {
         self.connect_at = Duration::ZERO;
     }
@@ -178,7 +182,9 @@ impl Peers {
         address.map(Action::Connect)
     }
 
-    /// Choose an address to connect to.
+    /// Chooses the next address to connect to. Due probes come first. A node that is alone then
+    /// tries all known addresses. Any other node fills up its connections, and periodically tries
+    /// another member, a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let Peers { book, connections, connecting, .. } = self;
         let is_free = |at: &SocketAddr| {
@@ -226,11 +232,11 @@ impl Peers {
         None
     }
 
-    /// Close a connection that the node does not need any more.
+    /// Chooses a surplus connection to close.
     fn close(&mut self) -> Option<Action> {
-        // The node chooses after all hosts that it has called have answered. So each connection has
-        // the same chance to stay. Otherwise most nodes would keep the same peers, and nobody would
-        // call the others.
+        // Choose only after all new connections have answered, so that each is equally likely to
+        // stay. Otherwise most nodes would keep the same peers, and some members would get no
+        // connections.
         let has_all = self.connecting.is_empty()
             && self.connections.values().all(|connection| connection.peer.is_some());
         if has_all && self.connections.len() > TARGET_CONNECTIONS {
@@ -253,7 +259,7 @@ impl Peers {
         Some(Action::Close(id))
     }
 
-    /// Choose the connection for the next round.
+    /// Chooses the connection for the next round, if one is due.
     fn start_round(&mut self, now: Duration) -> Option<Action> {
         let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
         let idle = self.connections.iter_mut().filter(|(_, connection)| !connection.is_busy);
@@ -266,21 +272,21 @@ impl Peers {
         Some(Action::StartRound(*id))
     }
 
-    /// The program has changed something. All connections carry the change at once.
+    /// Schedules a round on every connection, to spread a local write.
     pub(crate) fn on_local_write(&mut self) {
         self.connections.values_mut().for_each(|connection| connection.needs_round = true);
     }
 
-    /// The program waits until others have what this node holds. So the node calls all members, one
-    /// after the other, also those without a connection.
+    /// Speeds up replication for a pending `wait_seen`: schedules a round on every connection, and
+    /// connects to one more member. Repeated calls reach all members.
     pub(crate) fn hand_over(&mut self) {
         self.on_local_write();
         self.replace_at = Duration::ZERO;
         self.reconsider();
     }
 
-    /// Other hosts have brought changes. In a small cluster, the host that made them has told all
-    /// others already.
+    /// Handles changes received from a peer. They are forwarded only in a large cluster, because in
+    /// a small one the writer is connected to every member.
     pub(crate) fn on_remote_change(&mut self, now: Duration) {
         self.schedule_scan(now);
         if self.book.members().len() > TARGET_CONNECTIONS {
@@ -288,7 +294,7 @@ impl Peers {
         }
     }
 
-    /// A connection is open.
+    /// Registers a newly established outbound connection.
     pub(crate) fn on_connected(&mut self, id: ConnectionId, address: SocketAddr, now: Duration) {
         self.connecting.remove(&address);
         let connection = Outbound {
@@ -303,7 +309,7 @@ impl Peers {
         self.connections.insert(id, connection);
     }
 
-    /// A connection could not be opened.
+    /// Records a failed connection attempt.
     pub(crate) fn on_connect_failed(
         &mut self,
         address: SocketAddr,
@@ -312,7 +318,8 @@ impl Peers {
     ) {
         self.connecting.remove(&address);
         self.book.on_failed(address);
-        // After other errors, the reason may be on this machine, such as too many open files.
+        // Only these errors count against the member. Others may be local, such as too many open
+        // files.
         let is_missing = matches!(
             error,
             ErrorKind::ConnectionRefused
@@ -326,9 +333,8 @@ impl Peers {
         self.reconsider();
     }
 
-    /// A round that this node began is complete. `is_informed`: the two hosts differed in nothing
-    /// but this node's own changes. Returns the address if this was the first round of the
-    /// connection.
+    /// Records a completed outbound round. `was_in_sync` means that the hosts differed at most in
+    /// this node's own writes. Returns the peer's address if this was the connection's first round.
     pub(crate) fn on_round_completed(
         &mut self,
         id: ConnectionId,
@@ -356,7 +362,7 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// A member has completed a round with this node.
+    /// Records that `peer` is alive, because it completed an inbound or outbound round.
     pub(crate) fn on_alive(&mut self, peer: &[u8], now: Duration) {
         self.last_contact_at = Some(now);
         self.detector.on_alive(peer, now);
@@ -365,8 +371,8 @@ impl Peers {
         }
     }
 
-    /// A connection has ended. `is_late`: the host did not answer in time. `has_answered`: it had
-    /// completed a round before. Returns the address.
+    /// Records that an outbound connection was closed, and returns its address. `has_answered` is
+    /// whether it had completed a round.
     pub(crate) fn on_closed(
         &mut self,
         id: ConnectionId,
@@ -379,15 +385,15 @@ impl Peers {
             self.book.on_failed(connection.address);
         }
         if has_answered {
-            // The host may have ended. The next call shows it.
+            // Reconnect to find out whether the peer's process has exited.
             self.probes.push((connection.opened_at + RECONNECT_INTERVAL, connection.address));
         } else if self.book.failures(connection.address) <= MAX_RETRIES
             && self.book.member_at(connection.address).is_some()
         {
-            // A process that ends accepts connections until its last moment.
+            // Retry shortly: an exiting process can still accept connections without answering.
             self.probes.push((now + RETRY_DELAY, connection.address));
         }
-        // Perhaps somebody else listens there by now.
+        // If all retries go unanswered, another program has probably taken over the port.
         let is_other = !has_answered && self.book.failures(connection.address) > MAX_RETRIES;
         if timed_out || is_other {
             self.on_missed(connection.address, false, now);
@@ -396,7 +402,7 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// Find out at once whether a member answers.
+    /// Schedules an immediate round or connection attempt, to test whether a member is alive.
     pub(crate) fn probe(&mut self, id: &[u8]) {
         let connection =
             self.connections.values_mut().find(|connection| connection.peer.as_deref() == Some(id));
@@ -411,8 +417,8 @@ impl Peers {
         }
     }
 
-    /// The node has called itself on this connection. Another member may have published the
-    /// address: in some networks, each machine has it.
+    /// Records that a connection led back to this node. This counts as a failed attempt for any
+    /// member that publishes the address, since some networks give every machine the same one.
     pub(crate) fn on_self_connection(&mut self, id: ConnectionId, now: Duration) {
         if let Some(connection) = self.connections.remove(&id) {
             self.book.mark_own(connection.address);
@@ -421,13 +427,13 @@ impl Peers {
         }
     }
 
-    /// Whether the node has called every address that it knows, and all answers are there.
+    /// Whether no address is left to try now, and every attempt has succeeded or failed.
     pub(crate) fn is_discovery_done(&self) -> bool {
         let is_waiting = self.connections.values().any(|connection| connection.peer.is_none());
         self.connect_at > Duration::ZERO && self.connecting.is_empty() && !is_waiting
     }
 
-    /// The number of hosts that have answered on a connection of this node.
+    /// The number of outbound connections that have completed a round.
     pub(crate) fn count(&self) -> usize {
         self.connections.values().filter(|connection| connection.peer.is_some()).count()
     }

@@ -1,8 +1,8 @@
-//! The hosts that have called a node and were refused, as texts for people.
+//! Diagnostic messages about inbound connections that a node has refused.
 //!
-//! The caller only sees that its connection closes, because it may be a stranger. So the node that
-//! refuses it names the reason. Strangers can call often and from many addresses, so there is at
-//! most one text a minute for each reason.
+//! The client may be a stranger, so its connection is closed without an explanation. The refusing
+//! node logs the reason instead. To prevent flooding from many addresses, it logs at most one
+//! message per minute for each reason.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};
@@ -11,20 +11,21 @@ use plasmid_core::Error;
 
 use crate::node::listen;
 
-/// The node names another caller with the same problem after this time.
+/// The minimum interval between two messages with the same reason.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
-/// A problem is over if nobody has called with it for this time. A node calls its seeds more often.
+/// The time for which a logged refusal counts as a current problem. A misconfigured node retries
+/// its seeds more often than this, so its problem stays listed.
 const EXPIRE_AFTER: Duration = Duration::from_secs(120);
 
-/// The last callers that were refused, one for each reason.
+/// The most recently logged refusal for each reason, with its time and message.
 #[derive(Debug, Default)]
 pub(crate) struct RefusalLog {
     refused: Vec<(Error, Instant, String)>,
 }
 
 impl RefusalLog {
-    /// Note that a caller was refused. Returns the text if people should see it now.
+    /// Records a refusal. Returns `text` for logging, or `None` if the rate limit suppresses it.
     pub(crate) fn record(&mut self, reason: Error, text: String) -> Option<String> {
         let is_recent = |at: &Instant| at.elapsed() < REPEAT_AFTER;
         if self.refused.iter().any(|(known, at, _)| *known == reason && is_recent(at)) {
@@ -35,17 +36,17 @@ impl RefusalLog {
         Some(text)
     }
 
-    /// The problems that are not over.
+    /// Returns the messages that have not expired.
     pub(crate) fn problems(&self) -> impl Iterator<Item = &str> {
         let present = self.refused.iter().filter(|(_, at, _)| at.elapsed() < EXPIRE_AFTER);
         present.map(|(.., text)| text.as_str())
     }
 }
 
-/// The problem of a caller that was refused, and how to solve it. `called` is the address of this
-/// node that it has called. `None`: the caller is no node, or it only looks for its neighbours.
+/// Describes why a connection from `remote` to `local` was refused, and how to fix it. Returns
+/// `None` if the client is not a node, or is only scanning the local ports.
 pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Option<String> {
-    // Every node calls these addresses of its machine, also those of other clusters.
+    // Nodes of all clusters on this machine scan these ports, so refusals there are normal.
     if listen::local_ports().any(|port| port == local) {
         return None;
     }
@@ -67,8 +68,8 @@ pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Optio
     })
 }
 
-/// The problem that another process has the id of this node. The address of the process may be
-/// unknown.
+/// Returns the message for another process that uses this node's id. `other` is its address, if
+/// known.
 pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> String {
     let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
     let id = id.escape_ascii();

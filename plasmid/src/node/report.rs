@@ -1,4 +1,4 @@
-//! Describes a node as JSON.
+//! The diagnostic report of a node, as JSON.
 
 use std::fmt::Write as _;
 use std::time::Duration;
@@ -49,7 +49,7 @@ fn list(items: impl Iterator<Item = String>) -> String {
     format!("[{}]", items.collect::<Vec<_>>().join(","))
 }
 
-/// An id. Bytes that are no text appear as `\u{fffd}`.
+/// Encodes an id as a JSON string. Invalid UTF-8 is replaced by U+FFFD.
 fn bytes(id: &[u8]) -> String {
     text(&String::from_utf8_lossy(id))
 }

@@ -1,7 +1,6 @@
-//! Looks up the seeds of a node again and again, because names and files change.
+//! Resolves seeds to addresses, periodically because DNS records and seed files change.
 //!
-//! The system's resolver can take half a minute, so it runs in a thread of its own. The thread ends
-//! with its answer.
+//! A DNS lookup can block for half a minute, so each lookup runs in a short-lived thread.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -11,40 +10,40 @@ use std::time::Duration;
 
 use crate::node::seeds::Seed;
 
-/// The pause after the first lookup of a node that is alone. Each further pause is twice as long,
-/// up to the last one.
+/// The initial interval between lookups while the node has no peers. It doubles with each lookup,
+/// up to `MAX_BACKOFF`.
 const MIN_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
-/// The pause of a node that is in contact with its cluster.
+/// The interval between lookups while the node is in contact with its cluster.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The addresses of each seed, or the reason why it has none.
 pub(crate) type LookupResults = Vec<(Seed, Result<Vec<SocketAddr>, String>)>;
 
-/// The answer of a lookup.
+/// The result of resolving all seeds.
 #[derive(Debug, Default)]
 pub(crate) struct Resolution {
     /// The addresses of all seeds.
     pub(crate) seeds: Vec<SocketAddr>,
-    /// The seeds that have no address now, and the reason.
+    /// The seeds that could not be resolved, each with an error message.
     pub(crate) missing: Vec<(Seed, String)>,
 }
 
-/// The lookups of a node.
+/// Schedules the lookups of a node's seeds, and caches the results.
 #[derive(Debug, Default)]
 pub(crate) struct Resolver {
     seeds: Vec<Seed>,
     running: Option<Receiver<LookupResults>>,
     started_at: Option<Duration>,
-    /// The number of lookups since the last new seed.
+    /// The number of lookups since seeds were last added, for the backoff.
     lookups: u32,
-    /// The addresses that were found last. They stay when a later lookup fails.
+    /// The last successful result for each seed, which is used if a later lookup fails.
     cache: BTreeMap<String, Vec<SocketAddr>>,
 }
 
 impl Resolver {
-    /// Add seeds. They are looked up at once.
+    /// Adds seeds, and makes the next lookup due immediately.
     pub(crate) fn add(&mut self, seeds: impl IntoIterator<Item = Seed>) {
         for seed in seeds {
             if !self.seeds.contains(&seed) {
@@ -54,7 +53,7 @@ impl Resolver {
         (self.started_at, self.lookups) = (None, 0);
     }
 
-    /// The time of the next lookup. `None`: there is nothing to look up.
+    /// The time of the next lookup, or `None` if there are no seeds or a lookup is running.
     pub(crate) fn next_at(&self, is_alone: bool) -> Option<Duration> {
         let is_needed = !self.seeds.is_empty() && self.running.is_none();
         let pause = if is_alone {
@@ -65,19 +64,19 @@ impl Resolver {
         is_needed.then(|| self.started_at.map_or(Duration::ZERO, |at| at + pause))
     }
 
-    /// Whether every seed was looked up once.
+    /// Whether every seed has been looked up, successfully or not, and no lookup is running.
     pub(crate) fn has_resolved(&self) -> bool {
         self.running.is_none() && (self.seeds.is_empty() || self.started_at.is_some())
     }
 
-    /// Begin a lookup. `done` runs when the answer is there.
+    /// Starts resolving all seeds. Calls `done` when the result is ready.
     pub(crate) fn start(&mut self, now: Duration, done: impl FnOnce() + Send + 'static) {
         self.started_at = Some(now);
         self.lookups = self.lookups.saturating_add(1);
         let (seeds, (sender, receiver)) = (self.seeds.clone(), channel());
         let look_up = move || {
             let found = seeds.into_iter().map(|seed| (seed.clone(), seed.look_up())).collect();
-            // Nobody waits for the answer if the node was closed meanwhile.
+            // The receiver is gone if the node has been closed.
             let _ = sender.send(found);
             done();
         };
@@ -89,7 +88,7 @@ impl Resolver {
         }
     }
 
-    /// The answer of the running lookup, if it is there.
+    /// Takes the result of the current lookup, if it has finished.
     pub(crate) fn take(&mut self) -> Option<Resolution> {
         let found = match self.running.as_ref()?.try_recv() {
             Ok(found) => found,

@@ -1,4 +1,4 @@
-//! The places that a program names, so that its node finds the cluster.
+//! Seeds: the configured addresses, DNS names and files through which a node finds its cluster.
 
 use std::fmt;
 use std::fs;
@@ -6,22 +6,22 @@ use std::io;
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, ToSocketAddrs};
 use std::path::PathBuf;
 
-/// The first port at which nodes listen. It is P-L-A-S on a telephone.
+/// The default port, and the start of the local discovery range. It spells PLAS on a phone keypad.
 pub(crate) const FIRST_PORT: u16 = 7527;
 
-/// A place where a node looks for its cluster.
+/// A configured source of addresses through which a node finds its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Seed {
     /// `10.0.0.7`, `10.0.0.7:7527`, `fd00::7` or `[fd00::7]:7527`.
     Address(SocketAddr),
-    /// `plasmid.default.svc` or `plasmid.default.svc:7527`. All addresses of the name count.
+    /// `plasmid.default.svc` or `plasmid.default.svc:7527`. All addresses of the name are used.
     Name(String, u16),
     /// `file:/etc/plasmid/seeds`: a file with a seed on each line.
     File(PathBuf),
 }
 
 impl Seed {
-    /// Read a seed. `None`: the text is none.
+    /// Parses a seed. Returns `None` if `text` is malformed.
     pub(crate) fn parse(text: &str) -> Option<Seed> {
         let text = text.trim();
         if let Some(path) = text.strip_prefix("file:") {
@@ -30,7 +30,8 @@ impl Seed {
         if let Ok(address) = text.parse::<SocketAddr>() {
             return (address.port() > 0).then_some(Seed::Address(address));
         }
-        // This is an IPv6 address without a port, but its author meant `[fd00::7]:7527`.
+        // Reject `fd00::7:7527`. It is a valid IPv6 address, but the user probably meant
+        // `[fd00::7]:7527`.
         if text.parse::<Ipv6Addr>().is_ok() && text.ends_with(&format!(":{FIRST_PORT}")) {
             return None;
         }
@@ -47,7 +48,8 @@ impl Seed {
         is_name.then(|| Seed::Name(name.to_owned(), port))
     }
 
-    /// Whether the seed can be on another machine. The lines of a file are not read for this.
+    /// Whether the seed may be on another machine. Always `false` for a file, which is not read
+    /// here.
     pub(crate) fn is_remote(&self) -> bool {
         match self {
             Seed::Address(address) => !address.ip().to_canonical().is_loopback(),
@@ -56,11 +58,11 @@ impl Seed {
         }
     }
 
-    /// Look up all addresses. This can wait for the network or for a disk.
+    /// Resolves the seed to its addresses. This can block on DNS or the disk.
     ///
     /// # Errors
     ///
-    /// There is no address. The text says why, and how to solve it.
+    /// If no address is found, returns a message with the reason and a suggested fix.
     pub(crate) fn look_up(&self) -> Result<Vec<SocketAddr>, String> {
         match (self, self.find()) {
             (_, Ok(found)) if !found.is_empty() => Ok(found),
@@ -87,7 +89,7 @@ impl Seed {
                 let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
                 let seeds = lines.filter_map(Seed::parse);
                 let seeds = seeds.filter(|seed| !matches!(seed, Seed::File(_)));
-                // The other lines still count if one name is unknown.
+                // Skip names that do not resolve.
                 Ok(seeds.filter_map(|seed| seed.find().ok()).flatten().collect())
             }
         }

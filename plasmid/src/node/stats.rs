@@ -1,11 +1,11 @@
-//! Numbers for monitoring.
+//! Statistics for monitoring a node.
 
 use plasmid_core::RefusedMessages;
 
-/// Numbers that tell how a node is doing. All except `peers` only grow.
+/// The statistics of a node. All fields except `peers` are cumulative counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// The number of hosts to which this node has an open connection.
+    /// The number of open outbound connections on which a peer has answered.
     pub peers: u64,
     /// The number of complete rounds.
     pub rounds: u64,

@@ -1,4 +1,4 @@
-//! Follows the members of the cluster: their addresses, and whether they are alive.
+//! The member scan, which updates the address book and the failure detector from all cards.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -11,43 +11,43 @@ use crate::node::card::LostMember;
 use crate::node::failure_detector::{MemberInfo, count_witnesses, member_states};
 use crate::node::peers::{Peers, TARGET_CONNECTIONS};
 
-/// The longest time between two readings of all cards.
+/// The maximum interval between two scans of the members' cards.
 const SCAN_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The time between a change and the next reading, and the time that is added for each member.
-/// There can be many cards, and changes often come together.
+/// The base delay between a change and the next scan, so that one scan covers a burst of changes.
+/// The delay grows with the number of members, as does the cost of a scan.
 const SCAN_DELAY: Duration = Duration::from_millis(20);
 const SCAN_DELAY_PER_MEMBER: Duration = Duration::from_micros(100);
 
-/// The result of reading the cards of all members.
+/// The result of scanning the cards of all members.
 #[derive(Debug, Default)]
 pub(crate) struct ScanResult {
     /// The members whose state has changed, and their new states.
     pub(crate) states: Vec<(Vec<u8>, MemberState)>,
-    /// The members that this node cannot reach, for its own card.
+    /// The unreachable members to report on this node's card.
     pub(crate) lost: Vec<LostMember>,
-    /// Others cannot reach this node. A new card shows them that it is alive.
+    /// Whether a peer reports this node as lost. Republishing its card refutes the report.
     pub(crate) must_refute: bool,
 }
 
 impl Peers {
-    /// The time of the next reading of all cards, by `scan_members`.
+    /// The time at which [`scan_members`](Peers::scan_members) is next due.
     pub(crate) fn scan_at(&self) -> Duration {
         self.detector.next_at().map_or(self.scan_at, |at| at.min(self.scan_at))
     }
 
-    /// The host has changed, or has a new address.
+    /// Schedules a scan soon, after the host's state or this node's addresses have changed.
     pub(crate) fn schedule_scan(&mut self, now: Duration) {
         let pause = SCAN_DELAY + SCAN_DELAY_PER_MEMBER * self.book.members().len() as u32;
         self.scan_at = self.scan_at.min(now + pause);
     }
 
-    /// This process was paused until now, so it has heard of nobody.
+    /// Records that the process has resumed from a pause. The silence of members counts from now.
     pub(crate) const fn on_resumed(&mut self, now: Duration) {
         self.awake_since = now;
     }
 
-    /// Read the cards of all members. `own` is the id of this node.
+    /// Updates the address book and the failure detector from `members`. `own` is this node's id.
     pub(crate) fn scan_members(
         &mut self,
         mut members: Vec<MemberInfo<'_>>,
@@ -61,7 +61,7 @@ impl Peers {
         let (lost, to_probe) = self.detector.update(&members, &witnesses, now);
         to_probe.iter().for_each(|id| self.probe(id));
         if lost != self.lost {
-            // The next verdict counts this node as a witness.
+            // Scan again soon, to count the new reports on this node's own card.
             self.lost.clone_from(&lost);
             self.schedule_scan(now);
         }
@@ -74,9 +74,10 @@ impl Peers {
         ScanResult { states, lost, must_refute: witnesses.contains_key(own) }
     }
 
-    /// Nobody may ever have heard of a member that ended long ago, for example before all others
-    /// were started again. Then its silence begins when this node learns of it. It does not include
-    /// the time in which this process was paused.
+    /// Sets each member's `silent_for`, capped at the time since this process last resumed.
+    ///
+    /// A member may have no last-heard time, for example if it exited before the whole cluster was
+    /// restarted. Its silence then counts from when this node first saw it.
     fn measure_silence(&mut self, members: &mut [MemberInfo<'_>], now: Duration) {
         let mut unheard = BTreeMap::new();
         for member in members.iter_mut() {
@@ -100,8 +101,8 @@ impl Peers {
             addresses: member.card.addresses.clone(),
         };
         let members: Vec<Contact> = members.map(contact).collect();
-        // In a large cluster, some nodes call a new member at once. Otherwise nobody would notice
-        // if it ended soon.
+        // Connect to each new member with such a probability that about `TARGET_CONNECTIONS` nodes
+        // do. Otherwise a large cluster would not notice if the member exited soon after joining.
         let new = members.iter().filter(|member| self.book.member(&member.id).is_none());
         let to_probe = new.filter(|_| self.rng.usize(..members.len()) < TARGET_CONNECTIONS);
         let to_probe = to_probe.filter_map(|member| member.addresses.first());
@@ -110,7 +111,9 @@ impl Peers {
         self.reconsider();
     }
 
-    /// Nobody has answered at an address. `is_refused`: the system has refused the connection.
+    /// Handles a failed attempt to reach the member at `address`. Tries the member's other
+    /// addresses first, and informs the failure detector when none is left. `is_refused` means
+    /// `ECONNREFUSED`.
     pub(super) fn on_missed(&mut self, address: SocketAddr, is_refused: bool, now: Duration) {
         let Some(member) = self.book.member_at(address) else { return };
         let mut next = self.book.viable_addresses(member);
