@@ -161,7 +161,7 @@ impl Node {
         if has_file {
             let (host, control) = (node.host.clone(), node.control.clone());
             node.spawn("plasmid-disk", move || {
-                address_file::keep(&host, &control, path.as_deref())
+                maintenance::run_disk_thread(&host, &control, path.as_deref())
             })?;
         }
         Ok(node)

@@ -13,8 +13,8 @@
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
-/// The maximum number of addresses that are parsed from a card.
-const MAX_ADDRESSES: usize = 4;
+/// The maximum number of addresses on a card. Any further ones are ignored.
+pub(crate) const MAX_ADDRESSES: usize = 4;
 
 /// The maximum size of an encoded card.
 const MAX_BYTES: usize = 4096;

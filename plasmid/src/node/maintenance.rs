@@ -3,11 +3,13 @@
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::address_file;
 use crate::node::connection::CloseReason;
 use crate::node::control::Control;
 use crate::node::members;
@@ -231,6 +233,36 @@ impl Maintenance {
             _ => format!("{address} cannot be reached: {error}"),
         };
         self.control.note_problem(&address.to_string(), Some(text));
+    }
+}
+
+/// Ticks the host and updates the address file at `path` until the node is closed. Both can block
+/// on the disk, so they run outside the event loop.
+pub(crate) fn run_disk_thread(
+    host: &Host,
+    control: &Control,
+    path: Option<&Path>,
+) -> Result<(), Error> {
+    let mut stored = path.map(address_file::read).unwrap_or_default();
+    loop {
+        let is_closing = control.sleep(TICK_INTERVAL);
+        let known = control.member_addresses();
+        if let Some(path) = path.filter(|_| known != stored && !known.is_empty()) {
+            match address_file::write(path, &known) {
+                Ok(()) => stored = known,
+                Err(error) => {
+                    control.add_event(format!("cannot write {}: {error}", path.display()));
+                }
+            }
+        }
+        if is_closing {
+            return Ok(());
+        }
+        if let Err(error) = host.tick() {
+            // Log the error. A host whose file has failed can still gossip.
+            control.add_event(error.to_string());
+            ignore_nonfatal(Err(error))?;
+        }
     }
 }
 

@@ -2,8 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-/// The maximum number of addresses that a node advertises.
-const MAX_ADDRESSES: usize = 4;
+use crate::node::card::MAX_ADDRESSES;
 
 /// The addresses at which this node accepts connections.
 #[derive(Debug)]

@@ -186,6 +186,7 @@ impl Peers {
     /// tries all known addresses. Any other node fills up its connections, and periodically tries
     /// another member, a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
+        let is_alone = self.is_alone(now);
         let Peers { book, connections, connecting, .. } = self;
         let is_free = |at: &SocketAddr| {
             !connecting.contains(at)
@@ -204,7 +205,7 @@ impl Peers {
             }
         }
         let is_full = connections.len() >= TARGET_CONNECTIONS;
-        if self.last_contact_at.is_none_or(|at| now > at + ALONE_AFTER) {
+        if is_alone {
             return if is_full { None } else { book.due_addresses(now).find(is_free) };
         }
         if connections.len() + connecting.len() < TARGET_CONNECTIONS
