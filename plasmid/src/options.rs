@@ -163,7 +163,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_unknown_name_is_answered_with_the_known_ones() {
+    fn the_error_for_an_unknown_option_lists_all_options() {
         let error = Options::default().set("keybytes", 1).expect_err("no such option").to_string();
         assert!(error.starts_with("there is no option \"keybytes\"; there are history, "));
         assert!(OPTIONS.iter().all(|(name, _)| error.contains(name)), "{error}");
@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_that_is_no_choice_changes_nothing() {
+    fn an_invalid_choice_changes_nothing() {
         let mut options = Options::default();
         let before = format!("{options:?}");
         let error = options.set("digests", 3).expect_err("there are three kinds").to_string();

@@ -1,5 +1,5 @@
-//! The hosts of a parent process in its child. There is only one test here, because the library
-//! counts the forks of the whole process.
+//! Tests of hosts that are inherited through a fork. This file has only one test, because the fork
+//! counter is global to the process.
 
 use std::fs;
 use std::sync::mpsc::channel;
@@ -8,15 +8,15 @@ use std::time::Duration;
 
 use plasmid::{Config, DurableState, Error, Filter, Host, Mode, Process, Rounds};
 
-/// Run `work` while another thread uses the host. In a child, nobody would ever unlock the host, so
-/// no call may wait for that.
+/// Runs `work` while another thread holds the host's read lock. In a real child, that lock would
+/// never be released, so `work` must not block on it.
 fn while_in_use(host: &Host, work: impl FnOnce()) {
     let ((started, begins), (done, ends)) = (channel(), channel::<()>());
     thread::scope(|scope| {
         scope.spawn(move || {
             let use_it = |_: &plasmid::core::Host| {
                 started.send(()).expect("the test waits for this");
-                // If `work` waits for this thread, it fails after this time.
+                // Time out, so that the test fails instead of hanging if `work` blocks.
                 let _ = ends.recv_timeout(Duration::from_secs(10));
             };
             host.read(use_it).expect("a host");
@@ -30,7 +30,7 @@ fn while_in_use(host: &Host, work: impl FnOnce()) {
 #[test]
 fn a_child_only_reads_the_hosts_of_its_parent() {
     let directory = std::env::temp_dir().join(format!("plasmid-forks-{}", std::process::id()));
-    fs::create_dir_all(&directory).expect("a folder");
+    fs::create_dir_all(&directory).expect("a directory");
     let path = directory.join("state");
     let open = |nonce| {
         let process = Process { generation: 1, nonce, seed: nonce };
@@ -40,11 +40,11 @@ fn a_child_only_reads_the_hosts_of_its_parent() {
     let parents = [Host::new("a", Config::default()).expect("a host"), open(1)];
     let (mut streams, mut news) = (Vec::new(), Vec::new());
     for host in &parents {
-        host.set("k", "v").expect("room");
+        host.set("k", "v").expect("within the limits");
         streams.push(host.create_stream(Rounds::One, Mode::Pull).expect("a host"));
         news.push(host.news().expect("a pipe"));
     }
-    parents[1].tick().expect("a sound disk");
+    parents[1].tick().expect("a working disk");
 
     plasmid::was_forked();
     for ((host, stream), news) in parents.iter().zip(&mut streams).zip(&news) {
@@ -64,12 +64,12 @@ fn a_child_only_reads_the_hosts_of_its_parent() {
     let child = Host::new("b", Config::default()).expect("a host");
     assert_eq!(child.set("k", "v"), Ok(1));
 
-    // The child must not close the file of its parent. If it did, the generation would stay the
-    // same.
+    // Dropping the host in the child must not close the parent's file. A relaxed host starts a new
+    // generation only if its file was not closed, so check the generation.
     drop((parents, streams, news));
     let host = open(2);
     assert_eq!(host.get("k"), Ok(Some(b"v".to_vec())));
     assert!(host.view().expect("a host").generation() > 1);
     drop(host);
-    fs::remove_dir_all(&directory).expect("a folder");
+    fs::remove_dir_all(&directory).expect("a directory");
 }

@@ -1,4 +1,4 @@
-//! Hosts that gossip, on several threads and with compression.
+//! Tests of concurrent gossip and of compression.
 
 use std::thread;
 
@@ -8,7 +8,6 @@ fn host(id: &str, compression: Option<Compression>) -> Host {
     Host::new(id, Config { compression, ..Config::default() }).expect("a host")
 }
 
-/// One round of datagrams.
 fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
     let mut message = Some(initiator.initiate(1200)?);
     for host in [responder, initiator].into_iter().cycle() {
@@ -18,7 +17,7 @@ fn datagram_round(initiator: &Host, responder: &Host) -> Result<(), Error> {
     Ok(())
 }
 
-/// One round on a stream. Returns the number of transmitted bytes.
+/// Runs one round on a stream. Returns the number of transmitted bytes.
 fn stream_round(initiator: &Host, responder: &Host) -> Result<usize, Error> {
     let mut stream = initiator.create_stream(Rounds::One, Mode::PushPull)?;
     let mut exchange = responder.exchange(Rounds::One)?;
@@ -34,8 +33,7 @@ fn stream_round(initiator: &Host, responder: &Host) -> Result<usize, Error> {
     Ok(transmitted)
 }
 
-/// Every thread uses several hosts, and every host is used by several threads. No call fails, and
-/// in the end all hosts hold the same.
+/// Every host is used by several threads at once. No call may fail, and the hosts must converge.
 #[test]
 fn threads_gossip_and_write_at_the_same_time() {
     let hosts = ["a", "b", "c"].map(|id| host(id, None));
@@ -44,7 +42,7 @@ fn threads_gossip_and_write_at_the_same_time() {
             let next = &hosts[(at + 1) % hosts.len()];
             scope.spawn(move || {
                 for n in 0..1000u32 {
-                    host.set([n as u8 % 50], n.to_be_bytes()).expect("room");
+                    host.set([n as u8 % 50], n.to_be_bytes()).expect("within the limits");
                 }
             });
             scope.spawn(move || {
@@ -72,13 +70,13 @@ fn threads_gossip_and_write_at_the_same_time() {
     }
 }
 
-/// Messages are compressed only if both ends can do it.
+/// Messages are compressed only if both ends enable compression.
 #[test]
 fn large_messages_on_streams_are_compressed() {
     let value = b"state of a process ".repeat(1000);
     for (ours, theirs) in [(Some(ZSTD), Some(ZSTD)), (Some(ZSTD), None), (None, Some(ZSTD))] {
         let (a, b) = (host("a", ours), host("b", theirs));
-        b.set("k", &value).expect("room");
+        b.set("k", &value).expect("within the limits");
         let transmitted = stream_round(&a, &b).expect("a message");
         assert_eq!(a.get_from("b", "k"), Ok(Some(value.clone())));
         let is_compressed = ours.is_some() && theirs.is_some();
@@ -86,7 +84,7 @@ fn large_messages_on_streams_are_compressed() {
     }
 }
 
-/// The bytes come from a peer, so they can be anything.
+/// Compressed data comes from a peer, so it is untrusted.
 #[test]
 fn only_one_frame_of_the_right_length_is_decompressed() {
     let message = b"state of a process ".repeat(100);

@@ -1,4 +1,4 @@
-//! Programs that wait until a host has changed.
+//! Tests of change notifications (`News`).
 
 use std::thread;
 use std::time::Duration;
@@ -12,7 +12,7 @@ fn host(id: &str) -> Host {
     Host::new(id, Config::default()).expect("a host")
 }
 
-/// The changes since `cursor`, page by page.
+/// Reads all changes since `cursor`, advances it, and returns the number of changes.
 fn read(host: &Host, cursor: &mut Option<Vec<u8>>) -> usize {
     let mut count = 0;
     loop {
@@ -25,7 +25,7 @@ fn read(host: &Host, cursor: &mut Option<Vec<u8>>) -> usize {
     }
 }
 
-/// The host receives everything that the peer holds.
+/// Pulls the state of `peer` into `host`.
 fn receive(host: &Host, peer: &Host) {
     let syn = host.initiate(1200).expect("a message");
     let answer = peer.receive(&syn, 1200).expect("an answer").message.expect("an answer");
@@ -33,7 +33,7 @@ fn receive(host: &Host, peer: &Host) {
 }
 
 #[test]
-fn every_kind_of_change_is_news_once() {
+fn every_kind_of_change_notifies_once() {
     let (host, peer) = (host("a"), host("b"));
     let tick = |host: &Host, seconds: u64| {
         host.tick_at(Duration::from_secs(1_800_000_000 + seconds)).expect("a host");
@@ -51,11 +51,11 @@ fn every_kind_of_change_is_news_once() {
         ("a deleted key", &|| assert!(host.delete("k").is_ok())),
         ("a shared key", &|| assert!(host.shared().set("s", "v").is_ok())),
         ("a peer that joins", &|| {
-            peer.set("k", "v").expect("room");
+            peer.set("k", "v").expect("within the limits");
             receive(&host, &peer);
         }),
         ("a key of the peer", &|| {
-            peer.set("k", "w").expect("room");
+            peer.set("k", "w").expect("within the limits");
             receive(&host, &peer);
         }),
         ("a peer that leaves", &|| {
@@ -63,7 +63,7 @@ fn every_kind_of_change_is_news_once() {
             receive(&host, &peer);
         }),
         ("an expired key", &|| {
-            host.set_expiring("e", "v", Duration::from_secs(1)).expect("room");
+            host.set_expiring("e", "v", Duration::from_secs(1)).expect("within the limits");
             read(&host, &mut None);
             assert!(is_news());
             tick(&host, 10);
@@ -80,23 +80,23 @@ fn every_kind_of_change_is_news_once() {
         assert!(!is_news(), "before {name}");
         change();
         assert!(is_news() && !is_news(), "{name}");
-        // Until the program has read everything, it knows that there is news.
-        host.set("more", name).expect("room");
+        // There is no further notification until the reader has caught up.
+        host.set("more", name).expect("within the limits");
         host.changes(cursor.as_deref(), 1, Filter::default()).expect("a host");
-        host.set("more", "").expect("room");
+        host.set("more", "").expect("within the limits");
         assert!(!is_news(), "{name}");
         assert!(read(&host, &mut cursor) > 0, "{name}");
         receive(&host, &peer);
         read(&host, &mut cursor);
         news.wait(AT_ONCE).expect("an open host");
-        // Rounds and ticks that change nothing are no news.
+        // Rounds and ticks that change nothing do not notify.
         receive(&host, &peer);
         tick(&host, 3);
         assert!(!is_news(), "after {name}");
     }
 }
 
-/// One thread writes, and another one follows. If a change were missed, this would hang.
+/// One thread writes while two threads wait for news. A lost wakeup makes a reader time out.
 #[test]
 fn a_reader_that_waits_misses_nothing() {
     let host = host("a");
@@ -116,11 +116,11 @@ fn a_reader_that_waits_misses_nothing() {
             scope.spawn(move || follow(news));
         }
         for n in 0..10_000u32 {
-            host.set("n", n.to_be_bytes()).expect("room");
+            host.set("n", n.to_be_bytes()).expect("within the limits");
         }
-        // The readers have probably read everything by then.
+        // Let the readers catch up and block, so that the last write has to wake them.
         thread::sleep(Duration::from_millis(10));
-        host.set("last", "").expect("room");
+        host.set("last", "").expect("within the limits");
     });
 }
 
@@ -138,9 +138,9 @@ fn a_reader_gets_the_last_changes_of_a_closed_host() {
                 }
             }
         });
-        host.set("k", "v").expect("room");
+        host.set("k", "v").expect("within the limits");
         host.close().expect("a host");
-        // The host joins, and sets a key.
+        // The two changes are the host's `Join` and the `Set`.
         assert_eq!(reader.join().expect("the reader ends"), (Err(Error::Closed), 2));
     });
     let late = host.news().expect("a pipe");
@@ -163,12 +163,12 @@ fn a_descriptor_is_readable_while_there_is_news() {
         read(&host, &mut cursor);
         let nothing = descriptor.read(&mut bytes).expect_err("reading never blocks");
         assert_eq!(nothing.kind(), ErrorKind::WouldBlock);
-        host.set("k", "v").expect("room");
-        host.set("k", "w").expect("room");
+        host.set("k", "v").expect("within the limits");
+        host.set("k", "w").expect("within the limits");
     }
-    // A program that reads only the changes, and not the bytes, stops nobody.
+    // Writes must not block if the program never drains the descriptor and the pipe fills up.
     for _ in 0..100_000 {
-        host.set("k", "v").expect("room");
+        host.set("k", "v").expect("within the limits");
         let page = host.changes(cursor.as_deref(), 100, Filter::default()).expect("a host");
         assert!(matches!(page.get(0), Some(Change::Set { .. })));
         cursor = Some(page.cursor);

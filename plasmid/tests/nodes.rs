@@ -1,7 +1,6 @@
-//! Nodes find each other, and share what they write.
+//! Tests of real nodes in one process: discovery, replication and diagnostics.
 //!
-//! All nodes of a machine with the same cluster name find each other. So each test has a cluster of
-//! its own.
+//! Nodes on one machine with the same cluster name find each other, so each test uses its own name.
 #![cfg(all(feature = "node", unix))]
 
 use std::io::{Read as _, Write as _};
@@ -10,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use plasmid::{DurableState, Error, Node, NodeOptions, Secret, new_secret};
 
-/// Nothing takes so long, not even on a busy machine.
+/// A timeout that is long enough even on a heavily loaded machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 fn cluster(test: &str) -> String {
@@ -25,11 +24,11 @@ fn with_id(id: &str) -> NodeOptions {
     NodeOptions { id: Some(id.into()), ..NodeOptions::default() }
 }
 
-/// Wait until something is so.
+/// Polls `condition` until it is true. Panics after `TIMEOUT`.
 fn wait_until(what: &str, condition: impl Fn() -> Result<bool, Error>) -> Result<(), Error> {
     let start = Instant::now();
     while !condition()? {
-        assert!(start.elapsed() < TIMEOUT, "not so after a minute: {what}");
+        assert!(start.elapsed() < TIMEOUT, "timed out waiting until: {what}");
         std::thread::sleep(Duration::from_millis(1));
     }
     Ok(())
@@ -67,7 +66,7 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
         writer.host().set("mine", &value)?;
         writer.host().shared().set("flag", &value)?;
         writer.close()?;
-        // The witness has both facts already when `close` returns.
+        // The write and the departure must both have arrived by the time `close` returns.
         assert!(knows_flag(&witness, &value)?);
         assert_eq!(witness.members()?.len(), 1, "the writer has left");
     }
@@ -77,7 +76,7 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
 #[test]
 fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> {
     let directory = std::env::temp_dir().join(cluster("plasmid-nodes"));
-    std::fs::create_dir_all(&directory).expect("a folder");
+    std::fs::create_dir_all(&directory).expect("a directory");
     let path = directory.join("a.state");
     let open = || {
         let state = Some(DurableState::new(&path));
@@ -91,24 +90,24 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     drop(node);
     assert_eq!(other.host().get_from(&id, "color")?.as_deref(), Some(&b"red"[..]));
 
-    // Another node takes the port of the first one, so its default id would be another one.
+    // Occupy the freed port, so that the reopened node's default id differs from its stored id.
     let _port =
         other.addresses().first().map(|_| start("else", NodeOptions::default())).transpose()?;
     let node = open()?;
     assert_eq!(node.host().read(|host| host.id().to_vec())?, id);
     assert_eq!(node.host().get("color")?.as_deref(), Some(&b"red"[..]));
     drop(node);
-    std::fs::remove_dir_all(&directory).expect("no folder");
+    std::fs::remove_dir_all(&directory).expect("a removable directory");
     Ok(())
 }
 
-/// A port of this machine at which nodes do not look for each other.
+/// Returns a free loopback address outside the port range for local discovery.
 fn free_port() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     listener.local_addr().expect("an address")
 }
 
-/// The options of a node at an address where other nodes do not look for neighbours.
+/// Returns the options for a node that listens outside the port range for local discovery.
 fn undiscoverable(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
     let mut options = NodeOptions {
         listen: Some(free_port().to_string()),
@@ -120,7 +119,7 @@ fn undiscoverable(secret: Option<&str>, seeds: &[&str]) -> NodeOptions {
     options
 }
 
-/// Wait until a node knows why it does not find its cluster.
+/// Waits until `wait_joined` fails with a specific reason, and returns that reason.
 fn reason(node: &Node) -> String {
     let start = Instant::now();
     loop {
@@ -139,7 +138,7 @@ fn has_event(node: &Node, text: &str) -> bool {
 }
 
 #[test]
-fn a_node_says_why_a_seed_does_not_answer() -> Result<(), Error> {
+fn a_node_reports_why_a_seed_does_not_answer() -> Result<(), Error> {
     let secret = new_secret()?;
     let seed = start("seeds", undiscoverable(Some(&secret), &[]))?;
     let address = seed.addresses()[0].to_string();
@@ -161,16 +160,17 @@ fn a_node_says_why_a_seed_does_not_answer() -> Result<(), Error> {
     let address = server.local_addr().expect("an address").to_string();
     let lost = start("seeds", undiscoverable(Some(&secret), &[&address]))?;
     let (mut client, _) = server.accept().expect("a connection");
-    client.read_exact(&mut [0]).expect("a question");
+    client.read_exact(&mut [0]).expect("a Syn");
     let answer = b"HTTP/1.1 400 Bad Request\r\n\r\n".repeat(3);
-    client.write_all(&answer).expect("the caller reads the answer");
+    client.write_all(&answer).expect("the client reads the answer");
     assert_eq!(reason(&lost), format!("{address} does not answer like a node: check the port"));
     Ok(())
 }
 
-/// The caller can be a stranger, so it learns nothing.
+/// Only the refusing node has the exact reason. It is not sent to the client, which may be a
+/// stranger.
 #[test]
-fn a_node_says_why_it_refuses_a_caller() -> Result<(), Error> {
+fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
     let (secret, other) = (new_secret()?, new_secret()?);
     let sealed = start("called", undiscoverable(Some(&secret), &[]))?;
     let open = start("called", undiscoverable(None, &[]))?;
@@ -204,7 +204,7 @@ fn a_node_says_why_it_refuses_a_caller() -> Result<(), Error> {
 }
 
 #[test]
-fn a_node_says_that_the_name_of_a_seed_is_wrong() -> Result<(), Error> {
+fn a_node_reports_invalid_seeds() -> Result<(), Error> {
     let seeds = vec!["loclahost.invalid".to_owned()];
     let closed = start("names", NodeOptions { seeds, ..NodeOptions::default() }).map(drop);
     let is_clear =
@@ -223,20 +223,22 @@ fn a_node_says_that_the_name_of_a_seed_is_wrong() -> Result<(), Error> {
 }
 
 #[test]
-fn nodes_with_the_same_id_name_each_other() -> Result<(), Error> {
+fn nodes_with_the_same_id_report_the_conflict() -> Result<(), Error> {
     let text = "another process on this machine has the id a, too: give each node an id of its own";
     let pair = [start("pair", with_id("a"))?, start("pair", with_id("a"))?];
     for node in &pair {
-        wait_until("the other one is named", || Ok(has_event(node, text)))?;
+        wait_until("the conflict is reported", || Ok(has_event(node, text)))?;
         assert_eq!(reason(node), text);
     }
 
-    // These two cannot call each other, but a third node knows both.
+    // These two nodes do not listen, so they detect the conflict only through a third node.
     let text = "another process has the id a, too: give each node an id of its own";
     let _witness = start("hidden", with_id("witness"))?;
     let hidden = || NodeOptions { listen: Some(String::new()), ..with_id("a") };
     let pair = [start("hidden", hidden())?, start("hidden", hidden())?];
-    wait_until("one of them knows", || Ok(pair.iter().any(|node| has_event(node, text))))
+    wait_until("one node reports the conflict", || {
+        Ok(pair.iter().any(|node| has_event(node, text)))
+    })
 }
 
 #[test]
@@ -260,7 +262,7 @@ fn a_node_starts_without_its_seeds_and_joins_later() -> Result<(), Error> {
 }
 
 #[test]
-fn a_wrong_address_is_an_error_that_says_what_to_do() {
+fn address_errors_suggest_a_fix() {
     let text = |options| match start("wrong", options) {
         Err(Error::Address(text)) => text,
         other => panic!("no error: {other:?}"),
@@ -277,10 +279,10 @@ fn a_wrong_address_is_an_error_that_says_what_to_do() {
 }
 
 #[test]
-fn a_node_that_meets_another_one_with_its_id_takes_a_new_one() -> Result<(), Error> {
+fn a_node_changes_its_default_id_after_a_conflict() -> Result<(), Error> {
     let id = |node: &Node| node.host().read(|host| String::from_utf8_lossy(host.id()).into_owned());
     let witness = start("twins", with_id("witness"))?;
-    // A node without an id is named after its port.
+    // The default id contains the port, so reusing the port gives the same id.
     let port = free_port().to_string();
     let unnamed = || NodeOptions { listen: Some(port.clone()), ..NodeOptions::default() };
     let taken = id(&start("twins", unnamed())?)?;

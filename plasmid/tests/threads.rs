@@ -1,4 +1,4 @@
-//! Threads that share a host in memory.
+//! Tests of the host's lock: fairness, non-blocking calls and poisoning.
 
 use std::hint::spin_loop;
 use std::sync::Barrier;
@@ -8,12 +8,12 @@ use std::time::{Duration, Instant};
 
 use plasmid::{Config, Error, Filter, Host};
 
-/// If a thread waits for the host for so long in all, it starves.
+/// A thread counts as starved if its calls take this long in total.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 fn host() -> Host {
     let host = Host::new("a", Config::default()).expect("a host");
-    host.set("k", "v").expect("room");
+    host.set("k", "v").expect("within the limits");
     host
 }
 
@@ -24,8 +24,8 @@ fn work_for(time: Duration) {
     }
 }
 
-/// Three threads use the host again and again, without a pause. Another thread must be able to use
-/// it twenty times.
+/// Asserts that `patient` completes twenty times within `TIMEOUT` while three threads run `greedy`
+/// in a loop.
 fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
     let (is_over, started, start) = (AtomicBool::new(false), Instant::now(), Barrier::new(4));
     thread::scope(|scope| {
@@ -39,7 +39,7 @@ fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
         }
         start.wait();
         for _ in 0..20 {
-            // So the others are certainly there first.
+            // Give the greedy threads time to take the lock first.
             thread::sleep(Duration::from_micros(300));
             patient();
         }
@@ -48,7 +48,7 @@ fn does_not_starve(greedy: impl Fn() + Sync, patient: impl Fn()) {
     });
 }
 
-/// The readers overlap, so there is always one that uses the host.
+/// The readers overlap, so the read lock is never free unless they yield to the writer.
 #[test]
 fn readers_do_not_starve_a_writer() {
     let host = host();
@@ -64,7 +64,7 @@ fn writers_do_not_starve_a_reader() {
 }
 
 #[test]
-fn a_call_that_must_not_wait_returns_its_work() {
+fn try_calls_return_their_closure_instead_of_blocking() {
     let host = host();
     let other = host.clone();
     host.read(|_| {
@@ -88,7 +88,7 @@ fn a_host_refuses_every_call_after_a_panic_in_a_change() {
     let host = host();
     let other = host.clone();
     let panicked = thread::spawn(move || {
-        other.change::<()>(|_| panic!("a panic that the test wants")).expect("the panic goes on")
+        other.change::<()>(|_| panic!("intentional panic")).expect("the panic propagates")
     });
     panicked.join().expect_err("the thread has panicked");
     assert_eq!(host.get("k"), Err(Error::Panicked));
@@ -102,13 +102,13 @@ fn a_host_refuses_every_call_after_a_panic_in_a_change() {
     assert!(format!("{host:?}").contains("panicked"));
 }
 
-/// A read changes nothing, so the host is as it was.
+/// A read cannot leave the host inconsistent, so its panic must not poison the lock.
 #[test]
 fn a_panic_in_a_read_does_no_harm() {
     let host = host();
     let other = host.clone();
     let panicked = thread::spawn(move || {
-        other.read::<()>(|_| panic!("a panic that the test wants")).expect("the panic goes on")
+        other.read::<()>(|_| panic!("intentional panic")).expect("the panic propagates")
     });
     panicked.join().expect_err("the thread has panicked");
     assert_eq!(host.set("k", "w"), Ok(2));

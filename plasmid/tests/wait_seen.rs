@@ -1,4 +1,4 @@
-//! Hosts that wait until others have what they hold.
+//! Tests of `Host::wait_seen`.
 
 use std::thread;
 use std::time::Duration;
@@ -11,7 +11,7 @@ fn host(id: &str) -> Host {
     Host::new(id, Config::default()).expect("a host")
 }
 
-/// A connection of two hosts, over which any number of rounds can take place.
+/// An in-memory stream between two hosts, for any number of rounds.
 struct Connection {
     stream: Stream,
     exchange: Exchange,
@@ -23,16 +23,16 @@ impl Connection {
         Connection { stream, exchange: responder.exchange(Rounds::Many).expect("an open host") }
     }
 
-    /// Move some bytes in both directions. Returns whether there were any.
+    /// Transfers up to `max` bytes in each direction. Returns whether there were any.
     fn pass(&mut self, max: usize) -> bool {
         let there = self.stream.transmit(max).expect("an open host");
-        self.exchange.receive(&there).expect("sound bytes");
+        self.exchange.receive(&there).expect("valid bytes");
         let back = self.exchange.transmit(max).expect("an open host");
-        self.stream.receive(&back).expect("sound bytes");
+        self.stream.receive(&back).expect("valid bytes");
         !(there.is_empty() && back.is_empty())
     }
 
-    /// A whole round.
+    /// Runs a complete round.
     fn gossip(&mut self) {
         self.stream.gossip();
         while self.pass(usize::MAX) {}
@@ -47,11 +47,11 @@ fn text(waiting: &WaitSeen) -> String {
     waiting.timed_out().expect("a host").to_string()
 }
 
-/// One round on a stream, or two datagrams.
+/// Both datagrams and streams can confirm a version.
 #[test]
 fn other_hosts_confirm_a_version() {
     let (a, b) = (host("a"), host("b"));
-    let version = a.set("k", "v").expect("room");
+    let version = a.set("k", "v").expect("within the limits");
     let waiting = a.begin_wait_seen(Some(version), None).expect("a pipe");
     assert!(!is_seen(&waiting));
     for _ in 0..2 {
@@ -63,22 +63,22 @@ fn other_hosts_confirm_a_version() {
     a.wait_seen(Some(version), None, Duration::ZERO).expect("b has it");
     a.wait_seen(Some(version), Some(2), Duration::ZERO).expect_err("b is alone");
 
-    a.set("k", "w").expect("room");
+    a.set("k", "w").expect("within the limits");
     let waiting = a.begin_wait_seen(Some(version + 1), None).expect("a pipe");
     Connection::new(&a, &b, Mode::PushPull).gossip();
     Connection::new(&b, &a, Mode::PushPull).gossip();
     assert!(is_seen(&waiting));
 }
 
-/// Whenever a host is told that a peer has everything, the peer really has it. The bytes move in
-/// small pieces, and both hosts write meanwhile.
+/// A wait must never succeed before the peer has the data, even if the bytes arrive in random
+/// chunks and both hosts keep writing.
 #[test]
 fn a_peer_that_confirms_has_everything() {
     for (seed, mode) in (1..20u64).flat_map(|seed| [(seed, Mode::PushPull), (seed, Mode::Pull)]) {
         let (a, b, other) = (host("a"), host("b"), host("other"));
-        other.set("k", vec![b'x'; 300_000]).expect("room");
+        other.set("k", vec![b'x'; 300_000]).expect("within the limits");
         Connection::new(&a, &other, Mode::Pull).gossip();
-        // In every other case, the waiting host is the one that answers.
+        // The waiting host `a` is the initiator for even seeds, and the responder for odd ones.
         let mut connection = match seed % 2 {
             0 => Connection::new(&a, &b, mode),
             _ => Connection::new(&b, &a, mode),
@@ -107,7 +107,7 @@ fn a_peer_that_confirms_has_everything() {
                         let value = value.as_ref().expect("a host").as_ref()?;
                         String::from_utf8_lossy(value).parse().ok()
                     };
-                    // A newer value is right too.
+                    // The peer may already have a newer value.
                     assert!(number(&b.get_from("a", "k")) >= number(own), "{seed}, {mode:?}");
                     assert!(number(&b.shared().get("k")) >= number(shared), "{seed}, {mode:?}");
                     let copy = b.get_from("other", "k").expect("a host");
@@ -121,13 +121,13 @@ fn a_peer_that_confirms_has_everything() {
     }
 }
 
-/// The last message of a round can get lost.
+/// The last message of a round can be lost, so sending it is not enough.
 #[test]
 fn a_peer_confirms_the_last_message_with_its_next_one() {
     let (a, b) = (host("a"), host("b"));
     let mut connection = Connection::new(&a, &b, Mode::PushPull);
     assert_eq!((connection.stream.peer(), connection.exchange.peer()), (None, None));
-    a.shared().set("k", "v").expect("room");
+    a.shared().set("k", "v").expect("within the limits");
     let waiting = a.begin_wait_seen(None, None).expect("a pipe");
     connection.gossip();
     assert_eq!(b.shared().get("k"), Ok(Some(b"v".to_vec())));
@@ -148,7 +148,7 @@ fn three_hosts_are_enough_and_one_is_needed() {
     let peers = ["b", "c", "d", "e"].map(host);
     let mut connections: Vec<_> =
         peers.iter().map(|peer| Connection::new(peer, &a, Mode::PushPull)).collect();
-    a.set("k", "v").expect("room");
+    a.set("k", "v").expect("within the limits");
 
     let alone = a.begin_wait_seen(None, None).expect("a pipe");
     let none = a.begin_wait_seen(Some(1), Some(0)).expect("a pipe");
@@ -158,7 +158,7 @@ fn three_hosts_are_enough_and_one_is_needed() {
         "this host knows 0 other hosts, but 1 must have version 1: connect it to more hosts"
     );
     for peer in &peers {
-        peer.set("k", "v").expect("room");
+        peer.set("k", "v").expect("within the limits");
     }
     connections.iter_mut().for_each(Connection::gossip);
     drop((alone, none));
@@ -181,13 +181,13 @@ fn three_hosts_are_enough_and_one_is_needed() {
 #[test]
 fn a_waiting_thread_wakes_up() {
     let (a, b) = (&host("a"), &host("b"));
-    let version = a.set("k", "v").expect("room");
+    let version = a.set("k", "v").expect("within the limits");
     let news = a.news().expect("a pipe");
     assert_eq!(news.wait(Some(TIMEOUT)), Ok(true));
     thread::scope(|scope| {
         let waits = [None, Some(version)];
         let waits = waits.map(|version| scope.spawn(move || a.wait_seen(version, None, TIMEOUT)));
-        // A program that carries the messages learns that somebody waits.
+        // `wait_seen` signals `News`, so that a gossip thread can start rounds.
         assert_eq!(news.wait(Some(TIMEOUT)), Ok(true));
         let mut connection = Connection::new(a, b, Mode::PushPull);
         while !waits.iter().all(|wait| wait.is_finished()) {

@@ -15,7 +15,7 @@ fn frame(bytes: &[u8], previous: u32, len: usize, payload: &[u8]) -> Vec<u8> {
 
 /// Each frame claims to extend to the end of the file, so verifying them all would be quadratic.
 #[test]
-fn the_work_for_a_file_grows_no_faster_than_the_file() {
+fn parsing_a_crafted_file_takes_linear_time() {
     for frames in [100, 1_600] {
         let header = header(0, 1);
         let start = checksum(&[&header]);

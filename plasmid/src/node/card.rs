@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_card_is_read_as_it_was_written() {
+    fn a_card_round_trips() {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
         let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
         let card = Card { addresses: addresses.to_vec(), is_stopped: true, lost };
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn a_card_names_as_many_lost_members_as_it_has_room_for() {
+    fn a_card_omits_reports_beyond_its_size_limit() {
         let lost = (0..99).map(|id| LostMember { id: vec![id; 128], last: (1, 1) });
         let card = Card { lost: lost.collect(), ..Card::default() };
         let text = card.encode();
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_and_damaged_lines_are_left_out() {
+    fn unknown_and_malformed_lines_are_skipped() {
         let text =
             b"at nowhere\nat 10.0.0.7:7527\nzone a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
         let addresses = vec!["10.0.0.7:7527".parse().expect("an address")];

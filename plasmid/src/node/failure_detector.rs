@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn two_nodes_must_have_lost_a_member_that_has_failed() {
+    fn a_member_fails_after_reports_from_two_nodes() {
         let one = [member("a", &[("c", 5)]), member("b", &[]), member("c", &[])];
         assert_eq!(names(&one), ["alive", "alive", "suspect"]);
         let two = [member("a", &[("c", 5)]), member("b", &[("c", 5)]), member("c", &[])];
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_was_alive_later_is_not_lost() {
+    fn a_newer_update_refutes_a_report() {
         let late = [member("a", &[("c", 4)]), member("b", &[("c", 4)]), member("c", &[])];
         assert_eq!(names(&late), ["alive", "alive", "alive"]);
     }
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_of_which_nobody_hears_has_failed() {
+    fn a_silent_member_fails_without_reports() {
         let mut all = [member("a", &[]), member("b", &[])];
         all[1].silent_for = Some(Duration::from_secs(62));
         assert_eq!(names(&all), ["alive", "alive"]);
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_names_a_member_after_two_misses_or_a_refusal() {
+    fn a_member_is_reported_after_two_misses_or_a_refusal() {
         let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let members = [member("a", &[]), member("b", &[]), member("c", &[])];
         let lost = |detector: &mut FailureDetector, now| {
@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_waits_before_it_doubts_again_that_a_living_member_is_alive() {
+    fn a_live_but_unreachable_member_gets_growing_grace_periods() {
         let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let mut members = [member("a", &[]), member("b", &[]), member("c", &[])];
         detector.on_missed(b"c", true, Duration::ZERO, &mut rng);
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[test]
-    fn a_node_does_not_repeat_what_two_others_have_said() {
+    fn a_node_omits_its_report_if_two_others_exist() {
         let (mut detector, mut rng) = (FailureDetector::default(), Rng::with_seed(1));
         let members = [
             member("a", &[("d", 5)]),

@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_of_other_clusters_are_no_problem() {
+    fn local_discovery_by_other_clusters_is_not_logged() {
         let explain_for = |local: &str| {
             let remote = "127.0.0.1".parse().expect("an address");
             explain(Error::Foreign, remote, local.parse().expect("an address"))

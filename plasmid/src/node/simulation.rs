@@ -1,8 +1,8 @@
-//! Many nodes on a simulated network, in virtual time.
+//! A deterministic simulation of many nodes and their network, in virtual time.
 //!
-//! The real [`Peers`](crate::node::peers::Peers) of each node decide whom it calls and who is
-//! alive. The rest is a model: a round makes the states of two hosts the same, and a state is only
-//! the number of the newest change of each member. The same seed always gives the same run.
+//! Each node runs the real peer selection and failure detector
+//! ([`Peers`](crate::node::peers::Peers)). The protocol is simplified: a host's state is a version
+//! vector, and a round merges two vectors. The same random seed always gives the same run.
 
 mod basic_tests;
 mod cluster;

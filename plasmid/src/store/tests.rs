@@ -54,7 +54,7 @@ impl HookedDisk {
     /// The sequence number of the current file.
     fn number(&self) -> u64 {
         let bytes = lock(&self.current).clone().expect("a file");
-        Contents::read(&lock(&bytes)).expect("a sound file").number
+        Contents::read(&lock(&bytes)).expect("a valid file").number
     }
 }
 
@@ -107,7 +107,7 @@ fn has_lease(host: &Lock) -> bool {
 
 fn tick(host: &Lock, store: &mut Store, at: Duration) {
     host.write(|host| host.tick(START + at)).expect("a host");
-    store.maintain(host).expect("a sound disk");
+    store.maintain(host).expect("a working disk");
 }
 
 /// A change that is accepted during `close` must be in the file. The host is relaxed, so peers may
@@ -123,8 +123,8 @@ fn a_change_during_a_close_is_stored_or_refused() {
             *lock(&accepted) = version;
         }
     });
-    host.write(|host| host.set(b"color", b"blue")).expect("a host").expect("room");
-    store.close(&host).expect("a sound disk");
+    host.write(|host| host.set(b"color", b"blue")).expect("a host").expect("within the limits");
+    store.close(&host).expect("a working disk");
     assert!(*lock(&last) > 1);
     let (host, _store) = disk.open(2, Durability::Relaxed);
     let own = |host: &Host| host.participant(b"a").map(|own| (own.generation(), own.max_version()));
@@ -138,13 +138,13 @@ fn the_first_tick_can_come_while_the_file_is_written() {
     let (host, mut store) = disk.open(1, Durability::Full);
     host.write(|host| host.set_expiring(b"lease", b"mine", 2 * HOUR))
         .expect("a host")
-        .expect("room");
+        .expect("within the limits");
     let mut now = START;
     disk.at_each_call(&host, move |host| {
         now += 10 * MS;
         host.tick(now);
     });
-    store.maintain(&host).expect("a sound disk");
+    store.maintain(&host).expect("a working disk");
     let (host, mut store) = disk.open(2, Durability::Full);
     tick(&host, &mut store, HOUR);
     assert!(has_lease(&host));
@@ -164,7 +164,7 @@ fn a_tick_can_come_at_any_step_of_a_close() {
         }
         let (host, mut store) = disk.open(2, Durability::Full);
         let lease = host.write(|host| host.set_expiring(b"lease", b"mine", HOUR));
-        lease.expect("a host").expect("room");
+        lease.expect("a host").expect("within the limits");
         let mut steps = 0;
         disk.at_each_call(&host, move |host| {
             if steps == step {
@@ -172,7 +172,7 @@ fn a_tick_can_come_at_any_step_of_a_close() {
             }
             steps += 1;
         });
-        store.close(&host).expect("a sound disk");
+        store.close(&host).expect("a working disk");
         let (host, _store) = disk.open(3, Durability::Full);
         assert!(has_lease(&host), "step {step}, had a clock: {had_clock}");
     }
@@ -180,7 +180,7 @@ fn a_tick_can_come_at_any_step_of_a_close() {
 
 /// Covers ticks and writes directly after `persist::end`, where no disk hook can run.
 #[test]
-fn a_closed_host_makes_no_more_records() {
+fn a_closed_host_produces_no_more_records() {
     let recovery = |nonce| {
         let process = Process { generation: 1, nonce, seed: nonce };
         Recovery::new(b"a", process, Config::default(), Durability::Full).expect("a host")
@@ -193,7 +193,7 @@ fn a_closed_host_makes_no_more_records() {
             persist::saved(host, unsaved);
         }
     };
-    host.set_expiring(b"lease", b"mine", HOUR).expect("room");
+    host.set_expiring(b"lease", b"mine", HOUR).expect("within the limits");
     save(&mut host);
     persist::end(&mut host);
     host.tick(START);
@@ -203,7 +203,7 @@ fn a_closed_host_makes_no_more_records() {
     save(&mut host);
 
     let mut recovery = recovery(2);
-    stored.iter().for_each(|records| recovery.read(records).expect("sound records"));
+    stored.iter().for_each(|records| recovery.read(records).expect("valid records"));
     let host = recovery.finish().expect("a host");
     assert_eq!(host.get(b"lease"), Some(&b"mine"[..]));
 }
@@ -223,14 +223,14 @@ fn no_value_outlives_its_deadline_because_the_file_was_replaced() {
     let (before, mut round) = (disk.number(), 0);
     while disk.number() == before {
         let write = |host: &mut Host| {
-            host.set(b"k", &[1; 300]).expect("room");
+            host.set(b"k", &[1; 300]).expect("within the limits");
             for n in 1..5 {
                 let key = format!("lease {n} {round}");
-                host.set_expiring(key.as_bytes(), b"mine", n * 10 * MS).expect("room");
+                host.set_expiring(key.as_bytes(), b"mine", n * 10 * MS).expect("within the limits");
             }
         };
         host.write(write).expect("a host");
-        store.commit(&host).expect("a sound disk");
+        store.commit(&host).expect("a working disk");
         round += 1;
     }
     let (host, mut store) = disk.open(2, Durability::Full);

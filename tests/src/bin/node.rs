@@ -1,14 +1,15 @@
-//! A process that runs a node: `member CLUSTER ID [secret=TEXT] [listen=ADDRESS] [seed=PLACE]...
-//! [file=PATH]`.
+//! A test program that runs one node.
 //!
-//! It answers each line of its input with one line:
+//! Usage: `node CLUSTER ID [secret=TEXT] [listen=ADDRESS] [seed=SEED]... [file=PATH]`
 //!
-//! * `write KEY LENGTH`: write an own value and a shared value of this length. The answer is `ok`.
-//! * `held`: the number of values of all members, and of shared values.
-//! * `report`: everything about the node, as JSON.
-//! * `failed`: the ids of all members that this node has ever called failed.
+//! It reads one command per line, and prints one line in response:
 //!
-//! When its input is closed, the process ends without closing the node.
+//! * `write KEY LENGTH`: sets the key in its own map and in the shared map, and prints `ok`.
+//! * `held`: prints the total number of values in all maps, including the shared map.
+//! * `report`: prints the node's diagnostic report as JSON.
+//! * `failed`: prints the ids of all members that this node has ever marked as failed.
+//!
+//! At the end of its input, the process exits without closing the node.
 
 use std::collections::BTreeSet;
 use std::env;
@@ -19,7 +20,7 @@ use std::time::Duration;
 
 use plasmid::{DurableState, Error, MemberState, Node, NodeOptions, Secret};
 
-/// The process looks for failed members so often.
+/// The interval between checks for failed members.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 fn main() -> Result<(), Error> {
@@ -67,11 +68,11 @@ fn main() -> Result<(), Error> {
             break;
         }
     }
-    // This drops nothing. So the node ends as if the process had been killed.
+    // `exit` runs no destructors, so to its peers the node appears to have been killed.
     std::process::exit(0)
 }
 
-/// The number of values that a node holds.
+/// Counts the values in all maps of a node, including the shared map.
 fn held(node: &Node) -> Result<usize, Error> {
     let view = node.host().view()?;
     let own: usize = view.participants().iter().map(|one| one.entries().len()).sum();

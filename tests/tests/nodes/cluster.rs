@@ -1,4 +1,4 @@
-//! A cluster of processes, and what a test expects of it.
+//! A cluster of node processes, with assertions about its state.
 
 use std::collections::BTreeMap;
 use std::process::{self, Command};
@@ -9,17 +9,17 @@ use plasmid_tests::seeds::number;
 
 use crate::process::{PROGRAM, Process};
 
-/// A secret for the nodes of a cluster. Nodes on several machines need one.
+/// The command-line argument that sets a secret. Nodes on several machines need one.
 pub(crate) const SECRET: &str =
     "secret=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
-/// After a fault, a cluster must be whole within this time.
+/// The time limit for a cluster to converge after a fault.
 const CONVERGE_WITHIN: Duration = Duration::from_secs(30);
 
-/// The pause between two looks at a cluster.
+/// The interval between polls of a cluster, and between periodic writes.
 const PAUSE: Duration = Duration::from_millis(200);
 
-/// The time for which each fault lasts. `None`: only the short tests run.
+/// The duration of each fault, from the environment variable `FAULT`. `None` skips the long tests.
 pub(crate) fn fault_duration() -> Option<Duration> {
     Some(Duration::from_secs(number("FAULT", 0))).filter(|time| !time.is_zero())
 }
@@ -27,7 +27,7 @@ pub(crate) fn fault_duration() -> Option<Duration> {
 /// The processes of one cluster.
 #[derive(Debug)]
 pub(crate) struct Cluster {
-    /// No other test uses this name.
+    /// The cluster name, which is unique to the test.
     name: String,
     pub(crate) processes: Vec<Process>,
     /// The number of values that the processes have written.
@@ -40,12 +40,12 @@ impl Cluster {
         Cluster { name, processes: Vec::new(), written: 0 }
     }
 
-    /// Start a node on this machine.
+    /// Starts a node on this machine.
     pub(crate) fn start(&mut self, id: &str, arguments: &[&str]) {
         self.start_with(id, Command::new(PROGRAM), arguments);
     }
 
-    /// Start a node with a command that runs [`PROGRAM`].
+    /// Starts a node with a command that runs [`PROGRAM`].
     pub(crate) fn start_with(&mut self, id: &str, mut command: Command, arguments: &[&str]) {
         command.args([&self.name, id]).args(arguments);
         self.processes.push(Process::start(id, command));
@@ -55,12 +55,12 @@ impl Cluster {
         &self.name
     }
 
-    /// Every process writes two values: one of its own, and a shared one.
+    /// Makes every process write one new key to its own map and one to the shared map.
     pub(crate) fn write(&mut self) {
         self.write_large(1);
     }
 
-    /// The same, with values of so many bytes.
+    /// Like [`write`](Cluster::write), but with values of `length` bytes.
     pub(crate) fn write_large(&mut self, length: usize) {
         for process in &mut self.processes {
             let command = format!("write {}-{} {length}", process.id, self.written);
@@ -70,7 +70,7 @@ impl Cluster {
         }
     }
 
-    /// All processes write now and then, for so long.
+    /// Makes all processes write periodically for `time`.
     pub(crate) fn write_for(&mut self, time: Duration) {
         let end = Instant::now() + time;
         while Instant::now() < end {
@@ -79,7 +79,7 @@ impl Cluster {
         }
     }
 
-    /// Wait until every node calls all nodes alive, and holds every value that was ever written.
+    /// Waits until every node sees all nodes as alive, and has every value that was written.
     #[track_caller]
     pub(crate) fn wait_converged(&mut self) {
         let alive = self.processes.iter().map(|one| (one.id.clone(), "alive".to_owned())).collect();
@@ -90,7 +90,7 @@ impl Cluster {
         self.wait_values();
     }
 
-    /// Wait until every node holds every value that was ever written.
+    /// Waits until every node has every value that was written.
     #[track_caller]
     pub(crate) fn wait_values(&mut self) {
         let written = self.written.to_string();
@@ -100,16 +100,17 @@ impl Cluster {
         });
     }
 
-    /// Wait until every node calls this member failed.
+    /// Waits until every node has marked the member `id` as failed.
     #[track_caller]
     pub(crate) fn wait_failed(&mut self, id: &str, within: Duration) {
         self.wait(within, |process| match states(process).get(id).map(String::as_str) {
             Some("failed") => Ok(()),
-            state => Err(format!("calls {id} {state:?}")),
+            state => Err(format!("sees {id} as {state:?}")),
         });
     }
 
-    /// Wait until a check of every process succeeds.
+    /// Polls each process until `check` succeeds. Panics if that takes longer than `within` in
+    /// total.
     #[track_caller]
     pub(crate) fn wait(
         &mut self,
@@ -129,20 +130,20 @@ impl Cluster {
     }
 }
 
-/// Check that none of these nodes has ever called another one of them failed.
+/// Asserts that no node in `processes` has ever marked another of them as failed.
 #[track_caller]
 pub(crate) fn assert_none_failed(processes: &mut [Process]) {
     let ids: Vec<String> = processes.iter().map(|process| process.id.clone()).collect();
     for process in processes {
         let failed = process.ask("failed");
         let wrong: Vec<&str> = failed.split(' ').filter(|id| ids.iter().any(|i| i == id)).collect();
-        assert!(wrong.is_empty(), "{} has called {wrong:?} failed", process.id);
+        assert!(wrong.is_empty(), "{} marked {wrong:?} as failed", process.id);
     }
 }
 
 /// The state of each member, as one node sees it.
 fn states(process: &mut Process) -> BTreeMap<String, String> {
-    let text = |value: &serde_json::Value| value.as_str().expect("a text").to_owned();
+    let text = |value: &serde_json::Value| value.as_str().expect("a string").to_owned();
     let report = process.report();
     let members = report["members"].as_array().expect("a list");
     members.iter().map(|member| (text(&member["id"]), text(&member["state"]))).collect()

@@ -1,14 +1,14 @@
-//! A process that is killed.
+//! Tests that peers detect a killed node and its restart.
 
 use std::time::Duration;
 
 use crate::cluster::Cluster;
 
-/// Others notice a killed process within a second. This test allows much more, for slow machines.
+/// Peers notice a killed process within a second. The test allows much longer, for slow machines.
 const NOTICED_WITHIN: Duration = Duration::from_secs(30);
 
 #[test]
-fn all_others_call_a_killed_node_failed_until_it_comes_back() {
+fn a_killed_node_is_marked_as_failed_until_it_restarts() {
     let mut cluster = Cluster::new("killed");
     for id in ["a", "b", "c", "d", "e"] {
         cluster.start(id, &[]);

@@ -1,5 +1,4 @@
-//! Nodes in real processes: some are killed or stopped, their network fails, and strangers attack
-//! them.
+//! Tests of nodes in real processes, under crashes, pauses, network faults and attacks.
 //!
 //! `make test` runs the short tests. `make test-deep` and `make soak` run the others too. They set
 //! `FAULT` to the number of seconds for which each fault lasts.

@@ -1,5 +1,5 @@
-//! A network of several machines, made of network namespaces and a bridge. Tests break it with the
-//! rules of a firewall. This needs Linux, root, iproute2 and nftables.
+//! A virtual network of machines, built from network namespaces and a bridge. Tests inject faults
+//! with firewall rules. Requires Linux, root, iproute2 and nftables.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -13,16 +13,15 @@ use crate::process::PROGRAM;
 /// the last part of its addresses.
 #[derive(Debug)]
 pub(crate) struct Network {
-    /// The first part of the names of all namespaces.
+    /// The prefix of all namespace names.
     name: String,
     machines: BTreeSet<u8>,
-    /// The time for which each fault lasts.
     pub(crate) fault_duration: Duration,
 }
 
 impl Network {
-    /// Make a network with the machines 1 to `machines`. `None`: this machine cannot do that,
-    /// or only the short tests run.
+    /// Creates a network with the machines 1 to `machines`. Returns `None` if namespaces or
+    /// nftables are unavailable, or if the long tests are disabled.
     pub(crate) fn new(test: &str, machines: u8) -> Option<Network> {
         let name = format!("{test}-{}", process::id());
         let mut network =
@@ -33,7 +32,7 @@ impl Network {
             .and_then(|()| run(&format!("ip -n {bridge} link set bridge up")))
             .and_then(|()| run(&format!("ip netns exec {bridge} nft list ruleset")));
         if let Err(problem) = made {
-            // The test runner would hide what `eprintln!` prints.
+            // The test runner would capture the output of `eprintln!`.
             let _ = writeln!(std::io::stderr(), "SKIPPED: {test}: no network: {problem}");
             return None;
         }
@@ -61,7 +60,7 @@ impl Network {
         self.heal(machine);
     }
 
-    /// Replace all addresses of a machine.
+    /// Replaces all IP addresses of a machine.
     pub(crate) fn set_addresses(&self, machine: u8, addresses: &[&str]) {
         let name = self.namespace(machine);
         run_or_panic(&format!("ip -n {name} address flush dev eth0"));
@@ -71,14 +70,14 @@ impl Network {
         }
     }
 
-    /// A command that runs a node on a machine.
+    /// Returns a command that runs a node in a machine's namespace.
     pub(crate) fn command(&self, machine: u8) -> Command {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.namespace(machine), PROGRAM]);
         command
     }
 
-    /// Apply a rule to everything that arrives at a machine.
+    /// Adds an nftables rule for a machine's incoming packets.
     pub(crate) fn filter(&self, machine: u8, rule: &str) {
         let name = self.namespace(machine);
         run_or_panic(&format!(
@@ -86,7 +85,7 @@ impl Network {
         ));
     }
 
-    /// Remove all rules of a machine.
+    /// Removes all firewall rules of a machine.
     pub(crate) fn heal(&self, machine: u8) {
         let name = self.namespace(machine);
         let chain = "inet faults input { type filter hook input priority 0; }";
@@ -113,7 +112,7 @@ pub(crate) fn v6(machine: u8) -> String {
     format!("fd75:27::{machine}")
 }
 
-/// Run a command, which is given as words with spaces between them.
+/// Runs a command line, split at spaces. On failure, returns its error output.
 fn run(command: &str) -> Result<(), String> {
     let mut words = command.split(' ');
     let output = Command::new(words.next().unwrap_or_default()).args(words).output();

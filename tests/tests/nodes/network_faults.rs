@@ -1,5 +1,4 @@
-//! Clusters whose network fails. Afterwards, they are whole again without a call by the program.
-//! Nothing that was written meanwhile is lost.
+//! Tests that clusters recover automatically from network faults, without losing any write.
 
 use std::fs;
 use std::time::Duration;
@@ -12,7 +11,7 @@ use crate::network::{Network, v4, v6};
 /// The number of machines, and of nodes: one on each machine.
 const MACHINES: u8 = 6;
 
-/// Start a node on each machine. All know only the first machine.
+/// Starts a node on each machine, with the first machine as the only seed.
 fn start(test: &str, network: &Network) -> Cluster {
     let (mut cluster, seed) = (Cluster::new(test), format!("seed={}", v4(1)));
     for machine in 1..=MACHINES {
@@ -21,12 +20,13 @@ fn start(test: &str, network: &Network) -> Cluster {
     cluster
 }
 
-/// Let the machines fail by these rules while all nodes write, and then heal the network.
+/// Applies each `(machine, firewall rule)` while all nodes write. Then removes the rules, and
+/// asserts that the cluster converges.
 fn recovers_from(test: &str, rules: &[(u8, String)]) {
     let Some(network) = Network::new(test, MACHINES) else { return };
     let mut cluster = start(test, &network);
     cluster.wait_converged();
-    // All have reached their seed. That of the first node is the node itself.
+    // No node may report a problem with its seed, not even the first node, which is its own seed.
     cluster.wait(network.fault_duration, |process| match &process.report()["problems"] {
         Value::Array(problems) if problems.is_empty() => Ok(()),
         problems => Err(format!("has problems: {problems}")),
@@ -38,7 +38,7 @@ fn recovers_from(test: &str, rules: &[(u8, String)]) {
 }
 
 #[test]
-fn a_cluster_that_was_split_is_whole_again() {
+fn a_cluster_recovers_from_a_partition() {
     let from_others = |machine: u8| {
         let others = (1..=MACHINES).filter(|other| other % 2 != machine % 2).map(v4);
         format!("ip saddr {{ {} }} drop", others.collect::<Vec<_>>().join(", "))
@@ -48,19 +48,19 @@ fn a_cluster_that_was_split_is_whole_again() {
 }
 
 #[test]
-fn a_cluster_whose_packets_go_in_one_direction_only_is_whole_again() {
-    // The first two machines can send, but nothing arrives at them.
+fn a_cluster_recovers_from_a_one_way_partition() {
+    // The first two machines can send, but not receive.
     recovers_from("oneway", &[(1, "drop".into()), (2, "drop".into())]);
 }
 
 #[test]
-fn two_nodes_that_cannot_reach_each_other_do_not_call_each_other_failed() {
+fn one_broken_route_marks_no_node_as_failed() {
     let Some(network) = Network::new("pair", MACHINES) else { return };
     let mut cluster = start("pair", &network);
     cluster.wait_converged();
     network.filter(1, &format!("ip saddr {} drop", v4(2)));
     cluster.write_for(network.fault_duration);
-    // The others pass on what the two write.
+    // The other nodes relay the writes between nodes 1 and 2.
     cluster.wait_values();
     assert_none_failed(&mut cluster.processes);
     network.heal(1);
@@ -68,7 +68,7 @@ fn two_nodes_that_cannot_reach_each_other_do_not_call_each_other_failed() {
 }
 
 #[test]
-fn a_cluster_that_loses_every_fifth_packet_is_whole() {
+fn a_cluster_converges_with_20_percent_packet_loss() {
     let Some(network) = Network::new("loss", MACHINES) else { return };
     let rule = "numgen random mod 100 < 20 drop";
     (1..=MACHINES).for_each(|machine| network.filter(machine, rule));
@@ -83,7 +83,7 @@ fn nodes_can_get_new_addresses_while_they_run() {
     let Some(network) = Network::new("moved", MACHINES) else { return };
     let mut cluster = start("moved", &network);
     cluster.wait_converged();
-    // This includes the seed. Nobody knows the new addresses.
+    // Change the addresses of all machines but the last, including that of the seed.
     for machine in 1..MACHINES {
         network.set_addresses(machine, &[&v4(machine + 100)]);
     }
@@ -99,9 +99,9 @@ fn nodes_can_get_new_addresses_while_they_run() {
 }
 
 #[test]
-fn nodes_that_nobody_can_call_take_part() {
+fn nodes_behind_nat_converge() {
     let Some(network) = Network::new("nat", MACHINES) else { return };
-    // As behind a router that translates addresses: only the first machine can be called.
+    // Simulate NAT: only the first machine accepts inbound connections.
     for machine in 2..=MACHINES {
         network.filter(machine, "ct state new drop");
     }

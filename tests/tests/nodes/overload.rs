@@ -1,4 +1,4 @@
-//! Many nodes, of which some stop again and again, and others get hardly any processor time.
+//! Tests the failure detector while some nodes are repeatedly suspended or starved of CPU time.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -10,7 +10,7 @@ use plasmid_tests::seeds::number;
 use crate::cluster::{Cluster, assert_none_failed, fault_duration};
 
 const NODES: usize = 50;
-/// The number of nodes that stop for one to twelve seconds, again and again.
+/// The number of nodes that are repeatedly suspended for one to twelve seconds.
 const STOPPING: usize = 8;
 /// The number of nodes that run for only 5 of each 100 milliseconds.
 const SLOW: usize = 8;
@@ -19,7 +19,7 @@ const RUN: Duration = Duration::from_millis(5);
 const WAIT: Duration = Duration::from_millis(95);
 
 #[test]
-fn healthy_nodes_never_call_each_other_failed() {
+fn healthy_nodes_never_mark_each_other_as_failed() {
     let Some(fault) = fault_duration() else { return };
     let mut cluster = Cluster::new("busy");
     for number in 0..NODES {
@@ -32,7 +32,7 @@ fn healthy_nodes_never_call_each_other_failed() {
     let (slow, healthy) = others.split_at_mut(SLOW);
     let mut rng = Rng::with_seed(number("SEED", 1));
     let start = Instant::now();
-    // Whether each of them is stopped, and until when it stays like that.
+    // For each process in `stopping`: whether it is suspended, and when that next changes.
     let mut stops = [(false, start); STOPPING];
     while start.elapsed() < 3 * fault {
         slow.iter().for_each(|process| process.signal(Signal::SIGCONT));

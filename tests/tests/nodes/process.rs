@@ -1,4 +1,4 @@
-//! A process that runs a node: a test sends commands to it, and reads its answers.
+//! A child process that runs a node, controlled through its standard input and output.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -12,13 +12,13 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::Value;
 
-/// If a process does not answer for so long, the test fails.
+/// The time limit for a process to answer a command.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The program that runs a node.
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_node");
 
-/// A running process.
+/// A running node process, which is killed when dropped.
 #[derive(Debug)]
 pub(crate) struct Process {
     pub(crate) id: String,
@@ -28,7 +28,7 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Start a node. `command` runs [`PROGRAM`], and has all arguments.
+    /// Spawns `command`, which must run [`PROGRAM`] with all its arguments.
     pub(crate) fn start(id: &str, mut command: Command) -> Process {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("a process");
@@ -41,7 +41,7 @@ impl Process {
         Process { id: id.to_owned(), child, commands, answers }
     }
 
-    /// Send a command, and wait for the answer.
+    /// Sends a command, and waits for the answer.
     #[track_caller]
     pub(crate) fn ask(&mut self, command: &str) -> String {
         let id = &self.id;
@@ -51,7 +51,7 @@ impl Process {
         answer.unwrap_or_else(|error| panic!("{id} does not answer {command:?}: {error}"))
     }
 
-    /// Everything that the node tells about itself.
+    /// Returns the node's diagnostic report.
     #[track_caller]
     pub(crate) fn report(&mut self) -> Value {
         serde_json::from_str(&self.ask("report")).expect("a report is JSON")

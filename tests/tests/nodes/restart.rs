@@ -1,4 +1,4 @@
-//! All nodes of a cluster are stopped, and start again.
+//! Tests a restart of the whole cluster.
 
 use std::fs;
 use std::time::Duration;
@@ -8,13 +8,13 @@ use crate::network::{Network, v4};
 
 const MACHINES: u8 = 6;
 
-/// Most nodes have new addresses, which nobody knows, and there are no seeds. The nodes meet at the
-/// old addresses of the others, which are in their files.
+/// The nodes restart without seeds, and most have new addresses. They must find each other through
+/// the two unchanged addresses in their address files.
 #[test]
-fn a_cluster_finds_itself_again_after_all_nodes_were_stopped() {
+fn a_cluster_reconnects_after_all_nodes_restart() {
     let Some(network) = Network::new("restart", MACHINES) else { return };
     let directory = std::env::temp_dir().join(format!("plasmid-restart-{}", std::process::id()));
-    fs::create_dir_all(&directory).expect("a folder");
+    fs::create_dir_all(&directory).expect("a directory");
     let mut cluster = Cluster::new("restart");
     let start = |cluster: &mut Cluster, seeds: &[&str]| {
         for machine in 1..=MACHINES {
@@ -26,7 +26,7 @@ fn a_cluster_finds_itself_again_after_all_nodes_were_stopped() {
     start(&mut cluster, &[&format!("seed={}", v4(1))]);
     cluster.write();
     cluster.wait_converged();
-    // The nodes store new addresses every second.
+    // Give the nodes time to write their address files, which they do once a second.
     cluster.write_for(Duration::from_secs(3));
 
     // Dropping the processes kills them. Only the last two machines keep their addresses.

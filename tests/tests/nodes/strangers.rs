@@ -1,5 +1,4 @@
-//! Strangers open many connections to a node. They do not belong to the cluster, and only want to
-//! keep the node from its work.
+//! Denial-of-service tests, in which clients outside the cluster flood a node with connections.
 
 use std::collections::VecDeque;
 use std::io::Write as _;
@@ -14,22 +13,22 @@ use plasmid_tests::craft::{prefixed, varint};
 
 use crate::cluster::{Cluster, SECRET};
 
-/// An attacker keeps so many connections open. Then it closes the oldest one for each new one.
+/// The number of connections that an attacker keeps open. Each further one replaces the oldest.
 const MAX_OPEN: usize = 300;
 
-/// The nodes write so often while a test counts their rounds.
+/// The number of writes per node, `PAUSE` apart, in one measurement of the round rate.
 const WRITES: u32 = 20;
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// A test counts the rounds up to so often, and the best result counts, because other programs can
-/// slow down the nodes for a moment.
+/// The maximum number of measurements of the round rate. The best one counts, because other
+/// programs can briefly slow the nodes down.
 const TRIES: u32 = 4;
 
-/// An attack can make the node open so many descriptors more, and use so many KiB more.
+/// The limits on the additional descriptors and memory that a node may use under attack.
 const MAX_EXTRA_DESCRIPTORS: usize = 100;
 const MAX_EXTRA_KIB: usize = 64 << 10;
 
-/// An attack: the bytes that each connection begins with, and the pause between two connections.
+/// An attack: the bytes to send on each connection, and the pause between two connections.
 struct Attack {
     name: &'static str,
     bytes: Vec<u8>,
@@ -40,10 +39,10 @@ fn attacks(cluster: &str) -> Vec<Attack> {
     let attack = |name, bytes, pause| Attack { name, bytes, pause: Duration::from_millis(pause) };
     let mut garbage = vec![0; 1000];
     Rng::with_seed(1).fill(&mut garbage);
-    // The largest frame, without its last byte.
+    // A frame of the maximum size, without its last byte.
     let longest = 256 << 10;
     let part = [prefixed(&[0]), varint(longest), vec![1; longest as usize - 1]].concat();
-    // This asks for everything that the node holds. The attacker never reads the answer.
+    // A Syn that requests the node's whole state. The attacker never reads the answer.
     let config = Config { cluster: cluster.into(), ..Config::default() };
     let stranger = Host::new("stranger", config).expect("a host");
     let mut stream = stranger.create_stream(Rounds::Many, Mode::PushPull).expect("a stream");
@@ -53,12 +52,12 @@ fn attacks(cluster: &str) -> Vec<Attack> {
         attack("silence", Vec::new(), 1),
         attack("garbage", garbage, 1),
         attack("a part of a frame", part, 10),
-        // Each answer takes as much work as an answer to a member.
-        attack("a question", syn, 100),
+        // Use a lower rate, because each answer costs as much as an answer to a member.
+        attack("a Syn", syn, 100),
     ]
 }
 
-/// Open connections until the test drops the sender of `end`.
+/// Opens connections until the test drops the sender of `end`.
 fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
     let mut held = VecDeque::new();
     while end.recv_timeout(attack.pause) == Err(RecvTimeoutError::Timeout) {
@@ -74,7 +73,7 @@ fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
     }
 }
 
-/// The number of rounds that the first node completes in a second, while all nodes write.
+/// Measures the rounds per second of the first node, while all nodes write.
 fn rate(cluster: &mut Cluster) -> f64 {
     let (start, before) = (Instant::now(), cluster.processes[0].rounds());
     for _ in 0..WRITES {
@@ -103,7 +102,7 @@ fn attack(test: &str, arguments: &[&str]) {
         thread::scope(|scope| {
             let (_running, end) = mpsc::channel();
             scope.spawn(move || run(attack, address, &end));
-            // The attack needs some time before it has its full effect.
+            // Discard the first measurement, while the attack ramps up.
             rate(&mut cluster);
             let is_fast = (0..TRIES).any(|_| 2.0 * rate(&mut cluster) >= normal);
             let (name, now) = (attack.name, usage(&cluster));
@@ -116,11 +115,11 @@ fn attack(test: &str, arguments: &[&str]) {
 }
 
 #[test]
-fn strangers_cannot_keep_a_node_from_its_work() {
+fn a_node_withstands_connection_floods() {
     attack("strangers", &[]);
 }
 
 #[test]
-fn strangers_cannot_keep_a_node_with_a_secret_from_its_work() {
+fn a_node_with_a_secret_withstands_connection_floods() {
     attack("strangers-secret", &[SECRET]);
 }

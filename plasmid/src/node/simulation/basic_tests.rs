@@ -1,4 +1,4 @@
-//! Nodes on a network that works, or loses some packets.
+//! Tests of round rates and latencies, with at most packet loss or a single crash.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::node::simulation::process::RunState;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// A world whose nodes have found each other.
+/// Starts `count` nodes, and runs them until they have converged and settled.
 pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
     let mut cluster = Cluster::new(count, seed);
     cluster.advance(SECOND);
@@ -28,7 +28,7 @@ fn rounds(cluster: &Cluster) -> u64 {
 }
 
 #[test]
-fn quiet_nodes_begin_about_one_round_a_second() {
+fn idle_nodes_start_about_one_round_per_second() {
     for count in [2, 10, 100] {
         let mut cluster = converged_cluster(count, 1);
         let before = rounds(&cluster);
@@ -56,7 +56,7 @@ fn a_change_is_known_everywhere_within_two_seconds() {
 }
 
 #[test]
-fn changes_spread_fast_although_the_calls_are_limited() {
+fn changes_spread_fast_despite_the_rate_limit() {
     let mut cluster = converged_cluster(50, 3);
     for at in 0..50 {
         let start = Duration::from_millis(cluster.rng.u64(..1000));
@@ -84,7 +84,7 @@ fn lost_packets_only_delay_changes() {
 }
 
 #[test]
-fn all_nodes_notice_the_end_of_a_process_within_a_second() {
+fn all_nodes_detect_a_crash_within_a_second() {
     for (count, seed) in (0..20).map(|seed| (12, seed)).chain([(50, 1), (100, 1)]) {
         let mut cluster = converged_cluster(count, seed);
         cluster.end(count - 1, RunState::Exited);
@@ -97,7 +97,7 @@ fn all_nodes_notice_the_end_of_a_process_within_a_second() {
 }
 
 #[test]
-fn most_changes_reach_all_nodes_at_once() {
+fn most_changes_reach_all_nodes_within_200_ms() {
     for count in [20, 50, 100] {
         let (mut cluster, mut late) = (converged_cluster(count, 2), 0);
         for _ in 0..50 {

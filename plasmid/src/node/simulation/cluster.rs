@@ -1,6 +1,7 @@
-//! All simulated nodes, and everything that is still to happen.
+//! The simulated cluster and its event queue.
 //!
-//! This does for each node what its thread does: it obeys the node's [`Peers`], and reports back.
+//! The cluster replaces each node's driver: it performs the actions of the node's `Peers`, and
+//! reports the results. Throughout the simulation, a parameter `at` is the index of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -15,37 +16,37 @@ use crate::node::simulation::network::Network;
 use crate::node::simulation::process::{Connection, OpenConnection, Process, RunState};
 use crate::node::simulation::state::{Change, State};
 
-/// The first nodes are the seeds of all.
+/// The number of seed nodes. They have the lowest indices.
 pub(super) const SEEDS: usize = 3;
 
-/// Something that happens to a node.
+/// A scheduled event at one node.
 #[derive(Clone, Debug)]
 pub(super) enum Event {
-    /// The program changes something, once a second from now on.
+    /// The node writes, and schedules its next write in one second.
     Write,
-    /// The node starts again.
+    /// The process starts or restarts.
     Start,
-    /// The process ends.
+    /// The process exits.
     End,
-    /// The process with this number has tried to open a connection.
+    /// A connection attempt finishes. The first field is the number of the process that made it.
     Connected(u64, SocketAddr, Result<Connection, ErrorKind>),
-    /// A message arrives from another node. If it gets lost, it comes again after this time.
+    /// A message arrives. The duration is the retransmission timeout in case it is lost.
     Message(Connection, Message, Duration),
 }
 
 /// A message on a connection.
 #[derive(Clone, Debug)]
 pub(super) enum Message {
-    /// The caller begins a round.
+    /// The client starts a round.
     Syn(State),
     SynAck(State),
-    /// The caller sends what the other end lacks.
+    /// The client sends the changes that the server lacks.
     Ack(State),
-    /// The other end is closed.
+    /// The server's end of the connection is closed.
     Closed,
 }
 
-/// All nodes, and everything that is still to happen.
+/// The simulated nodes, their network and the pending events.
 pub(super) struct Cluster {
     pub(super) now: Duration,
     pub(super) rng: Rng,
@@ -53,17 +54,17 @@ pub(super) struct Cluster {
     pub(super) nodes: Vec<Process>,
     /// All changes that each member has made so far.
     pub(super) history: Vec<Vec<Change>>,
-    /// The members that another node has called failed since the last look.
+    /// The members that any node has marked as failed since a test last cleared this set.
     pub(super) failed: BTreeSet<usize>,
-    /// The changes that are on their way: the writer, the change, its time, and the number of nodes
-    /// that know it.
+    /// The writes that have not reached half of the nodes yet, as (writer, sequence number, time of
+    /// the write, number of nodes reached).
     pub(super) spreading: Vec<(usize, u32, Duration, usize)>,
-    /// The time after which half of the nodes knew a change.
+    /// For each measured write, the time it took to reach half of the nodes.
     pub(super) medians: Vec<Duration>,
-    /// The events in their order, and the nodes to which they happen.
+    /// The pending events with their nodes, ordered by time and then by insertion.
     events: BTreeMap<(Duration, u64), (usize, Event)>,
     pub(super) wakes: BTreeSet<(Duration, usize)>,
-    /// The last number of an event, a connection or a process.
+    /// The counter from which events, connections and processes get unique numbers.
     last_number: u64,
 }
 
@@ -76,7 +77,7 @@ pub(super) fn node(id: &[u8]) -> usize {
 }
 
 impl Cluster {
-    /// Start some nodes at about the same time.
+    /// Creates `count` nodes, which start within the first 100 ms.
     pub(super) fn new(count: usize, seed: u64) -> Self {
         let mut rng = Rng::with_seed(seed);
         let network = Network::new(count);
@@ -117,7 +118,7 @@ impl Cluster {
         self.events.insert((self.now + after, number), (node, event));
     }
 
-    /// Let time pass.
+    /// Runs the simulation for `time`.
     pub(super) fn advance(&mut self, time: Duration) {
         let end = self.now + time;
         loop {
@@ -143,7 +144,7 @@ impl Cluster {
         self.now = end;
     }
 
-    /// Let time pass until `is_over`, but not longer than `time`. Returns whether `is_over`.
+    /// Runs the simulation until `is_over` returns `true`. Returns `false` if `time` passes first.
     pub(super) fn run_until(&mut self, time: Duration, is_over: impl Fn(&Cluster) -> bool) -> bool {
         let end = self.now + time;
         while !is_over(self) {
@@ -188,7 +189,7 @@ impl Cluster {
         }
     }
 
-    /// Do what the thread of a node does after each event.
+    /// Runs one iteration of a node's event loop.
     fn step(&mut self, at: usize) {
         if !self.nodes[at].is_running() {
             return;

@@ -10,13 +10,13 @@ use crate::node::simulation::cluster::{Cluster, Event, Message, id};
 use crate::node::simulation::process::{Connection, Process, RunState};
 use crate::node::simulation::state::{State, learn};
 
-/// The system of a machine sends a lost packet again after this time. Each further pause is twice
-/// as long, up to the last one.
+/// The initial TCP retransmission timeout. It doubles with each loss. Once it exceeds
+/// `MAX_BACKOFF`, the packet is dropped.
 const RETRANSMIT_TIMEOUT: Duration = Duration::from_millis(200);
 const MAX_BACKOFF: Duration = Duration::from_secs(60);
 
 impl Cluster {
-    /// Do what a node has decided.
+    /// Performs an action for the node `at`, as the real driver would.
     pub(super) fn perform(&mut self, at: usize, action: Action) {
         match action {
             Action::Connect(address) => self.connect(at, address),
@@ -43,7 +43,7 @@ impl Cluster {
         });
         let mut time = server.map_or(CONNECT_TIMEOUT, |server| 2 * self.network.delay(at, server));
         if self.network.drops_packet(&mut self.rng) {
-            // The system waits so long before it tries again.
+            // TCP retransmits a lost handshake packet after one second.
             time += Duration::from_secs(1);
         }
         let result = match server.filter(|_| time < CONNECT_TIMEOUT) {
@@ -65,7 +65,7 @@ impl Cluster {
         self.schedule(delay, to, Event::Message(connection, message, RETRANSMIT_TIMEOUT));
     }
 
-    /// A packet arrives, or gets lost on its way.
+    /// Delivers a message to the node `at`. If the packet is lost, retransmits it after `pause`.
     pub(super) fn deliver(
         &mut self,
         at: usize,
@@ -98,7 +98,7 @@ impl Cluster {
         }
     }
 
-    /// A message for the node that has accepted the connection.
+    /// Handles a message at the node that accepted the connection.
     fn receive_at_server(&mut self, at: usize, connection: Connection, message: Message) {
         let (Message::Syn(state) | Message::Ack(state)) = &message else { return };
         let is_complete = matches!(message, Message::Ack(_)) || self.nodes[at].state == *state;
@@ -122,7 +122,7 @@ impl Cluster {
         }
     }
 
-    /// A message for the node that has opened the connection.
+    /// Handles a message at the node that opened the connection.
     fn receive_at_client(&mut self, at: usize, connection: Connection, message: Message) {
         let Message::SynAck(state) = message else { return self.close(at, connection.id, false) };
         let was_in_sync = self.nodes[at].state == state;
@@ -144,7 +144,7 @@ impl Cluster {
         }
     }
 
-    /// A connection is over.
+    /// Closes an outbound connection of the node `at`.
     pub(super) fn close(&mut self, at: usize, id: ConnectionId, timed_out: bool) {
         let node = &mut self.nodes[at];
         if let Some(opened) = node.connections.remove(&id) {
@@ -152,7 +152,7 @@ impl Cluster {
         }
     }
 
-    /// A node knows that another one is alive, and everything that the other one knew about that.
+    /// Records that the node `at` has heard from `peer`, and merges the peer's last-heard times.
     fn merge_liveness(&mut self, at: usize, peer: usize) {
         let theirs = std::mem::take(&mut self.nodes[peer].heard_at);
         let own = self.nodes[at].heard_at.iter_mut();

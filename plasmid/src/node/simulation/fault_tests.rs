@@ -1,4 +1,4 @@
-//! Nodes whose processes and network fail.
+//! Tests that clusters recover from random process and network faults.
 
 use std::time::Duration;
 
@@ -6,15 +6,16 @@ use crate::node::simulation::basic_tests::converged_cluster;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Run `test` with some seeds. The environment can ask for more of them, or for others.
+/// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
+/// `STORMS` multiplies `count`.
 fn with_seeds(count: u64, test: impl Fn(u64)) {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let first: u64 = number("SEED");
     (first..first + count * number("STORMS")).for_each(test);
 }
 
-/// Let some random faults happen, each of which hits at most so many nodes. Afterwards, every node
-/// must see all running ones as alive, and all others as failed or stopped.
+/// Injects `faults` random faults into `count` nodes, each affecting at most `max_nodes`.
+/// Afterwards, every node must see all running nodes as alive, and the rest as failed or stopped.
 fn survive(count: usize, max_nodes: usize, faults: usize, seed: u64) {
     let mut cluster = converged_cluster(count, seed);
     for _ in 0..faults {
@@ -26,10 +27,9 @@ fn survive(count: usize, max_nodes: usize, faults: usize, seed: u64) {
         }
     }
     cluster.network.heal();
-    // After this time, all pauses are over, and all nodes have started again.
+    // Wait until all pauses have ended and all scheduled restarts have happened.
     cluster.advance(12 * SECOND);
-    // A member of which nobody has heard counts as failed after a minute, and a second for each
-    // member.
+    // Allow for the slowest case: a silent member fails after a minute plus a second per member.
     let time = Duration::from_secs(90 + count as u64);
     let has_converged = cluster.run_until(time, |cluster| cluster.problem().is_none());
     assert!(has_converged, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
@@ -65,7 +65,7 @@ fn a_thousand_nodes_survive_all_faults() {
 }
 
 #[test]
-fn nobody_calls_a_healthy_node_failed_while_others_pause_and_the_network_is_slow() {
+fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
     with_seeds(5, |seed| {
         let mut cluster = converged_cluster(30, seed);
         let sick = 20..30;
@@ -74,7 +74,7 @@ fn nobody_calls_a_healthy_node_failed_while_others_pause_and_the_network_is_slow
             for at in 0..30 {
                 cluster.network.lags[at] = Duration::from_millis(cluster.rng.u64(..400));
             }
-            // One node cannot reach anybody in time, so it believes that all others have ended.
+            // All connection attempts of this node time out, so it suspects every other node.
             cluster.network.lags[29] = 4 * SECOND;
             let victims: Vec<usize> = sick.clone().filter(|_| cluster.rng.bool()).collect();
             cluster.pause_each(&victims);

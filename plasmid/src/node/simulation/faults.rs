@@ -1,4 +1,4 @@
-//! The faults of the simulated nodes and their network.
+//! Fault injection for the simulated nodes and their network.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -9,11 +9,11 @@ use crate::node::simulation::cluster::{Cluster, Event, Message, SEEDS};
 use crate::node::simulation::network::PARTITIONS;
 use crate::node::simulation::process::{Process, RunState};
 
-/// A process is paused for so many milliseconds.
+/// The range of the duration of a process pause, in milliseconds.
 const PAUSE_MS: std::ops::Range<u64> = 1_000..12_000;
 
 impl Cluster {
-    /// Start the process of a node. Every second node has its state in a file.
+    /// Starts or restarts a node. Odd-numbered nodes keep their state, as if they had a file.
     pub(super) fn start(&mut self, at: usize) {
         let (count, number, rng) = (self.nodes.len(), self.next_number(), self.rng.fork());
         let before = &self.nodes[at];
@@ -27,14 +27,14 @@ impl Cluster {
         self.publish(at, Vec::new(), true);
     }
 
-    /// End the process of a node.
+    /// Terminates a node's process, or powers off its machine.
     pub(super) fn end(&mut self, at: usize, run_state: RunState) {
         self.nodes[at].run_state = run_state;
         self.nodes[at].connections.clear();
         if run_state == RunState::PoweredOff {
             return;
         }
-        // The system closes the connections.
+        // The operating system closes the connections of an exited process.
         let connections = self.nodes.iter().flat_map(|node| node.connections.values());
         let connections: Vec<_> = connections
             .map(|opened| opened.connection)
@@ -45,7 +45,7 @@ impl Cluster {
             .for_each(|connection| self.send(connection.client, connection, Message::Closed));
     }
 
-    /// Close a node in an orderly way: it first tells the others.
+    /// Shuts a node down gracefully: it publishes that it has stopped, and exits two seconds later.
     fn stop(&mut self, at: usize) {
         self.nodes[at].is_stopped = true;
         self.publish(at, Vec::new(), false);
@@ -53,18 +53,18 @@ impl Cluster {
         self.schedule(Duration::from_secs(2), at, Event::End);
     }
 
-    /// The process of a node does nothing for this time.
+    /// Suspends a node's process for `time`.
     pub(super) fn pause(&mut self, at: usize, time: Duration) {
         let node = &mut self.nodes[at];
         node.paused_until = self.now + time;
-        // The thread of the node notices the pause, and forgives it.
+        // Extend the deadlines, as the real driver does when it detects a pause.
         node.peers.on_resumed(node.paused_until - node.started_at);
         for connection in node.connections.values_mut() {
             connection.deadline = connection.deadline.saturating_add(time);
         }
     }
 
-    /// The names of the seeds always lead to their present addresses.
+    /// Returns the current addresses of the seed nodes, as if DNS were always up to date.
     fn seeds(&self) -> Vec<std::net::SocketAddr> {
         (0..SEEDS.min(self.nodes.len())).map(|seed| self.network.address(seed)).collect()
     }
@@ -77,7 +77,8 @@ impl Cluster {
         }
     }
 
-    /// Draw some nodes that are running: a few, or up to `most`.
+    /// Picks random running nodes: up to three in half of the calls, and otherwise up to
+    /// `max_nodes`.
     fn pick_running(&mut self, max_nodes: usize) -> Vec<usize> {
         let mut running: Vec<usize> =
             (0..self.nodes.len()).filter(|at| self.nodes[*at].is_running()).collect();
@@ -87,7 +88,7 @@ impl Cluster {
         running
     }
 
-    /// Draw a fault, and let it begin. It hits at most so many nodes.
+    /// Injects a random fault into the network, or into at most `max_nodes` nodes.
     pub(super) fn inject_fault(&mut self, max_nodes: usize) {
         let victims = self.pick_running(max_nodes);
         match self.rng.u8(..12) {
@@ -145,7 +146,8 @@ impl Cluster {
         }
     }
 
-    /// The first thing that is not as it must be after all faults.
+    /// Describes the first running node whose view of a member is wrong or stale. Returns `None` if
+    /// the cluster has converged.
     pub(super) fn problem(&self) -> Option<String> {
         let running = || (0..self.nodes.len()).filter(|at| self.nodes[*at].is_running());
         let look = |at: usize, member: usize| {
@@ -161,8 +163,8 @@ impl Cluster {
             };
             let name = state.name();
             (!is_right).then(|| {
-                let lives = if is_running { "is running" } else { "has ended" };
-                format!("{at} calls {member} {name}, which {lives}: it knows {knows} of {newest}")
+                let lives = if is_running { "running" } else { "exited" };
+                format!("{at} sees {member} ({lives}) as {name}, at change {knows} of {newest}")
             })
         };
         running().find_map(|at| (0..self.nodes.len()).find_map(|member| look(at, member)))

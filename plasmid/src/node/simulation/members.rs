@@ -1,4 +1,4 @@
-//! The cards of the simulated nodes, and their verdicts about each other.
+//! The cards, writes and member scans of the simulated nodes.
 
 use std::borrow::Cow;
 use std::rc::Rc;
@@ -13,7 +13,7 @@ use crate::node::simulation::cluster::{Cluster, id, node};
 use crate::node::simulation::state::Change;
 
 impl Cluster {
-    /// A node reads the cards of all members, and publishes its own one.
+    /// Runs the failure detector of the node `at`, and updates its card.
     pub(super) fn scan_members(&mut self, at: usize) {
         let ids: Vec<[u8; 2]> = (0..self.nodes.len()).map(id).collect();
         let own = &mut self.nodes[at];
@@ -42,20 +42,20 @@ impl Cluster {
         self.publish(at, lost, must_refute);
     }
 
-    /// Publish a new card. `again`: even if nothing has changed.
+    /// Publishes the card of the node `at`, if it has changed or `force` is set.
     pub(super) fn publish(&mut self, at: usize, lost: Vec<LostMember>, force: bool) {
         let node = &mut self.nodes[at];
         let card =
             Card { addresses: node.own_addresses.addresses(), is_stopped: node.is_stopped, lost };
         if force || node.card != card {
-            // A card has little room.
+            // Encode and parse the card to apply its size limit.
             let short = Rc::new(Card::parse(&card.encode()));
             node.card = card;
             self.add(at, short);
         }
     }
 
-    /// The program of a node changes something. Returns the number of the change.
+    /// Simulates a local write at the node `at`. Returns the sequence number of the change.
     pub(super) fn write(&mut self, at: usize) -> u32 {
         let card = self.change(at, at).map(|change| change.card.clone());
         self.add(at, card.unwrap_or_default())
@@ -64,7 +64,7 @@ impl Cluster {
     fn add(&mut self, at: usize, card: Rc<Card>) -> u32 {
         let node = &mut self.nodes[at];
         let last = self.history[at].last().filter(|_| node.state[at] > 0);
-        // A host that has forgotten everything takes a new generation.
+        // A node that restarted without its state starts a new generation.
         let generation = last.map_or(node.number, |change| change.generation);
         let version = last.map_or(0, |change| change.version) + 1;
         self.history[at].push(Change { generation, version, card });
@@ -75,12 +75,12 @@ impl Cluster {
         change
     }
 
-    /// The newest change of a member that a node knows.
+    /// Returns the latest change of `member` that the node `at` has received.
     pub(super) fn change(&self, at: usize, member: usize) -> Option<&Change> {
         self.history[member].get((self.nodes[at].state[member] as usize).checked_sub(1)?)
     }
 
-    /// The verdict of a node about a member.
+    /// Returns the state of `member` as seen by the node `at`.
     pub(super) fn member_state(&self, at: usize, member: usize) -> MemberState {
         let recorded = self.nodes[at].member_states[member];
         self.change(at, member).map_or(MemberState::Alive, |change| change.member_state(recorded))

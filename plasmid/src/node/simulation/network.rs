@@ -6,26 +6,27 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The time that a packet takes if all is well.
+/// The one-way latency without faults.
 const DELAY: Duration = Duration::from_micros(200);
 
-/// The number of parts into which the network can fall.
+/// The maximum number of partitions.
 pub(super) const PARTITIONS: usize = 3;
 
 /// All nodes listen on this port.
 pub(super) const PORT: u16 = 7527;
 
-/// The network. It loses packets, and the systems of the two machines send them again.
+/// The addresses of the simulated nodes, and the current network faults.
 pub(super) struct Network {
-    /// The part of the network to which each node belongs.
+    /// The partition of each node.
     pub(super) partitions: Vec<usize>,
-    /// Whether packets from the first part reach the second one.
+    /// `is_blocked[from][to]` is true if packets from partition `from` to partition `to` are
+    /// dropped.
     pub(super) is_blocked: [[bool; PARTITIONS]; PARTITIONS],
-    /// Nobody can open a connection to these nodes. Open ones still work.
+    /// For each node, whether new inbound connections are blocked. Established ones still work.
     pub(super) has_firewall: Vec<bool>,
-    /// The additional time that each packet from or to the node takes.
+    /// For each node, the extra latency of packets from or to it.
     pub(super) lags: Vec<Duration>,
-    /// The number of packets that get lost, of 100.
+    /// The packet loss, in percent.
     pub(super) loss: u8,
     ips: Vec<IpAddr>,
     nodes: BTreeMap<IpAddr, usize>,
@@ -48,7 +49,7 @@ impl Network {
         network
     }
 
-    /// Give a node a new address.
+    /// Assigns a new IP address to a node.
     pub(super) fn move_node(&mut self, node: usize) {
         let ip = Ipv4Addr::from(self.next_ip).into();
         self.next_ip += 1;
@@ -57,7 +58,7 @@ impl Network {
         self.ips[node] = ip;
     }
 
-    /// Let two nodes swap their addresses.
+    /// Swaps the IP addresses of two nodes.
     pub(super) fn swap(&mut self, a: usize, b: usize) {
         self.ips.swap(a, b);
         self.nodes.extend([a, b].map(|node| (self.ips[node], node)));
@@ -85,12 +86,12 @@ impl Network {
         !self.is_blocked[self.partitions[from]][self.partitions[to]]
     }
 
-    /// Whether the next packet gets lost.
+    /// Decides at random whether a packet is lost.
     pub(super) fn drops_packet(&self, rng: &mut Rng) -> bool {
         self.loss > 0 && rng.u8(..100) < self.loss
     }
 
-    /// End all faults of the network. The nodes keep their addresses.
+    /// Removes all network faults. The nodes keep their current addresses.
     pub(super) fn heal(&mut self) {
         self.is_blocked = Default::default();
         self.has_firewall.fill(false);

@@ -19,13 +19,13 @@ pub(super) struct Connection {
     pub(super) id: ConnectionId,
     pub(super) client: usize,
     pub(super) server: usize,
-    /// The process that has accepted the connection.
+    /// The number of the server's process, which changes when the server restarts.
     pub(super) process: u64,
-    /// The addresses of the two ends.
+    /// The IP addresses of the client and the server when the connection was opened.
     pub(super) ips: [IpAddr; 2],
 }
 
-/// A connection, as the node sees it that has opened it.
+/// The client's state of a connection.
 #[derive(Debug)]
 pub(super) struct OpenConnection {
     pub(super) connection: Connection,
@@ -33,19 +33,19 @@ pub(super) struct OpenConnection {
     pub(super) has_answered: bool,
 }
 
-/// The process of a node, or nothing after its end.
+/// Whether a node's process and machine are running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum RunState {
     Running,
-    /// The process has ended. Its system refuses connections.
+    /// The process has exited, so its machine refuses connections.
     Exited,
-    /// The whole machine is off.
+    /// The machine is off, so connections time out.
     PoweredOff,
 }
 
 /// The process of one node.
 pub(super) struct Process {
-    /// No two processes have the same number.
+    /// A number that is unique across all nodes and restarts.
     pub(super) number: u64,
     pub(super) started_at: Duration,
     pub(super) run_state: RunState,
@@ -53,14 +53,14 @@ pub(super) struct Process {
     pub(super) paused_until: Duration,
     pub(super) peers: Peers,
     pub(super) own_addresses: OwnAddresses,
-    /// The program has closed the node, which may come back.
+    /// Whether the node was closed gracefully.
     pub(super) is_stopped: bool,
     /// The card that the node has published.
     pub(super) card: Card,
     pub(super) state: State,
-    /// The verdict about each member, and the generation to which it belongs.
+    /// For each member, the generation that was last assessed and the resulting state.
     pub(super) member_states: Vec<(u64, MemberState)>,
-    /// The last time at which each member was known to be alive, in milliseconds. 0: never.
+    /// For each member, the last time it was known to be alive, in milliseconds, or 0 for never.
     pub(super) heard_at: Vec<u32>,
     pub(super) connections: BTreeMap<ConnectionId, OpenConnection>,
     pub(super) wakes_at: Duration,
@@ -100,7 +100,7 @@ impl Process {
         self.run_state == RunState::Running
     }
 
-    /// The node learns its own address from a connection.
+    /// Records the local IP address of a connection as an address of this node.
     pub(super) fn learn_address(&mut self, ip: IpAddr, now: Duration) {
         if self.own_addresses.learn(ip) {
             self.peers.schedule_scan(now);

@@ -1,4 +1,4 @@
-//! The state of a simulated host: the changes of all members that it knows.
+//! The state of a simulated host, as a version vector.
 
 use std::rc::Rc;
 
@@ -6,8 +6,8 @@ use plasmid_core::MemberState;
 
 use crate::node::card::Card;
 
-/// The number of the newest change of each member that a host knows. 0: it does not know the
-/// member. Hosts in sync share one list.
+/// For each member, the sequence number of its latest change that a host has, or 0 for none. Hosts
+/// that are in sync share one allocation.
 pub(super) type State = Rc<Vec<u32>>;
 
 /// A change that a member has made.
@@ -20,13 +20,14 @@ pub(super) struct Change {
 }
 
 impl Change {
-    /// Whether the member is alive. A verdict about an earlier generation does not count.
+    /// Returns `state` if it was recorded for this change's generation. A new generation starts as
+    /// alive.
     pub(super) fn member_state(&self, (generation, state): (u64, MemberState)) -> MemberState {
         if generation == self.generation { state } else { MemberState::Alive }
     }
 }
 
-/// Learn everything that another host knows. Returns whether there was any news.
+/// Merges `theirs` into `own`. Returns whether `own` gained any change.
 pub(super) fn learn(own: &mut State, theirs: &State) -> bool {
     let (mut has_news, mut has_more) = (false, false);
     if !Rc::ptr_eq(own, theirs) {
