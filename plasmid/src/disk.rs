@@ -99,7 +99,7 @@ impl FileDisk {
             .iter()
             .any(|suffix| path.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes()))
         {
-            let text = "this name is reserved: choose another ending";
+            let text = "this name is reserved: choose another suffix";
             return Err(failed(io::Error::new(io::ErrorKind::InvalidFilename, text)));
         }
         let options = OpenOptions::new().write(true).create(true).truncate(false).to_owned();

@@ -86,12 +86,12 @@ impl Error {
 impl FileError {
     pub(crate) fn io(doing: &'static str, error: &io::Error) -> Self {
         let text = match error.kind() {
-            io::ErrorKind::NotFound => "its folder does not exist".to_owned(),
-            io::ErrorKind::NotADirectory => "a part of its path is not a folder".to_owned(),
-            io::ErrorKind::IsADirectory => "it is a folder, not a file".to_owned(),
+            io::ErrorKind::NotFound => "its directory does not exist".to_owned(),
+            io::ErrorKind::NotADirectory => "a part of its path is not a directory".to_owned(),
+            io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
             io::ErrorKind::PermissionDenied => "this process has no permission".to_owned(),
             io::ErrorKind::StorageFull => {
-                "the disk is full; make room, and open the file again".to_owned()
+                "the disk is full; free some space, and open the file again".to_owned()
             }
             // The path is invalid, so do not suggest opening it again.
             io::ErrorKind::InvalidFilename | io::ErrorKind::InvalidInput => error.to_string(),
@@ -106,7 +106,7 @@ impl FileError {
             FileError::Io { doing, text, .. } => write!(f, "cannot {doing} {path}: {text}"),
             FileError::InUse => write!(f, "another host has {path} open: close that host first"),
             FileError::NotAState => {
-                write!(f, "{path} is not a file of plasmid: choose another path")
+                write!(f, "{path} is not a plasmid state file: choose another path")
             }
             FileError::Foreign => write!(
                 f,
@@ -138,16 +138,16 @@ impl fmt::Display for Error {
             }
             Error::File { path: None, error } => error.fmt("the host's file", f),
             Error::Forked => f.write_str(
-                "the host belongs to the parent process; make a host with another id after a fork",
+                "the host belongs to the parent process; create a host with a new id after a fork",
             ),
-            Error::Closed => f.write_str("the host is closed: make another host to write"),
+            Error::Closed => f.write_str("the host is closed: create a new host to write"),
             Error::Panicked => f.write_str("an earlier call has panicked, so the host is unusable"),
-            Error::Entropy => f.write_str("the system has no random numbers"),
+            Error::Entropy => f.write_str("the operating system cannot provide random numbers"),
             Error::Descriptors => {
                 f.write_str("too many open files: close some, or raise the limit (ulimit -n)")
             }
             Error::Threads => {
-                f.write_str("too many threads: end some, or raise the limit (ulimit -u)")
+                f.write_str("too many threads: stop some, or raise the limit (ulimit -u)")
             }
             Error::Address(text) | Error::TimedOut(text) => f.write_str(text),
         }

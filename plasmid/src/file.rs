@@ -108,7 +108,7 @@ impl File {
             file.initialize([&header[..], &checksum.to_le_bytes()].concat(), payloads);
         initialized.inspect_err(|_| file.disk.discard())?;
         let synced = file.disk.sync_place();
-        synced.map_err(|error| file.io_error("sync the folder of", &error))?;
+        synced.map_err(|error| file.io_error("sync the directory of", &error))?;
         Ok(file)
     }
 

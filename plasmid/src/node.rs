@@ -360,8 +360,8 @@ fn parse_seeds(texts: &[impl AsRef<str>], allows_remote: bool) -> Result<Vec<See
         let text = text.as_ref();
         let Some(seed) = Seed::parse(text) else {
             return Err(Error::Address(format!(
-                "{text:?} is no address: write it as 10.0.0.7:7527, [fd00::7]:7527 or NAME:7527, \
-                 with a port up to 65535, or as file:PATH"
+                "{text:?} is not an address: write it as 10.0.0.7:7527, [fd00::7]:7527 or \
+                 NAME:7527, with a port up to 65535, or as file:PATH"
             )));
         };
         if seed.is_remote() && !allows_remote {

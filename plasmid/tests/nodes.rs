@@ -174,21 +174,21 @@ fn a_node_reports_why_it_refuses_a_connection() -> Result<(), Error> {
     let (secret, other) = (new_secret()?, new_secret()?);
     let sealed = start("called", undiscoverable(Some(&secret), &[]))?;
     let open = start("called", undiscoverable(None, &[]))?;
-    let unknown = "a node on this machine has called, but with a secret that this node does not \
+    let unknown = "a node on this machine connected, but with a secret that this node does not \
                    have: if it should join, give both the same secret";
     for (server, cluster, secret, text) in [
         (
             &sealed,
             "others",
             Some(&secret),
-            "a node on this machine has called, but it belongs to another cluster: if it should \
+            "a node on this machine connected, but it belongs to another cluster: if it should \
              join, give it the cluster name of this node",
         ),
         (
             &sealed,
             "called",
             None,
-            "a node on this machine has called, but it has no secret: if it should join, give it \
+            "a node on this machine connected, but it has no secret: if it should join, give it \
              the secret of this node",
         ),
         (&sealed, "called", Some(&other), unknown),
@@ -216,7 +216,7 @@ fn a_node_reports_invalid_seeds() -> Result<(), Error> {
     assert_eq!(reason(&open), text);
     for seed in ["", "localhost:", "localhost:0", "localhost:70000", "::1:7527", "[::1]:x"] {
         let error = open.join(&[seed]);
-        let is_clear = |text: &str| text.contains("is no address: write it as 10.0.0.7:7527");
+        let is_clear = |text: &str| text.contains("is not an address: write it as 10.0.0.7:7527");
         assert!(matches!(error, Err(Error::Address(text)) if is_clear(&text)), "{seed}");
     }
     Ok(())

@@ -162,7 +162,7 @@ def flipped(data: bytes) -> bytes:
 
 
 INVALID_FILES: list[tuple[Callable[[bytes], bytes], type[plasmid.Error], str]] = [
-    (lambda _: b"GET / HTTP/1.1\r\n\r\n" * 9, plasmid.DamagedError, "not a file of plasmid"),
+    (lambda _: b"GET / HTTP/1.1\r\n\r\n" * 9, plasmid.DamagedError, "not a plasmid state file"),
     (
         lambda _: b"",
         plasmid.DamagedError,
@@ -231,9 +231,9 @@ def test_io_errors_are_os_errors(path: Path) -> None:
     file = path.parent / "file"
     file.touch()
     places = {
-        path.parent / "missing" / "a.state": (errno.ENOENT, "open", "its folder does not exist"),
-        file / "a.state": (errno.ENOTDIR, "open", "a part of its path is not a folder"),
-        path.parent: (errno.EISDIR, "read", "it is a folder, not a file"),
+        path.parent / "missing" / "a.state": (errno.ENOENT, "open", "its directory does not exist"),
+        file / "a.state": (errno.ENOTDIR, "open", "a part of its path is not a directory"),
+        path.parent: (errno.EISDIR, "read", "it is a directory, not a file"),
     }
     for place, (number, doing, reason) in places.items():
         with pytest.raises(OSError, match="cannot") as caught:

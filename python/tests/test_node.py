@@ -252,7 +252,7 @@ def test_addresses_that_cannot_be_used_are_refused(cluster: str) -> None:
     with pytest.raises(plasmid.AddressError, match='cannot listen on "x y"') as caught:
         plasmid.Node(cluster, listen="x y")
     assert isinstance(caught.value, ValueError)
-    with pytest.raises(plasmid.AddressError, match='"a b" is no address'):
+    with pytest.raises(plasmid.AddressError, match='"a b" is not an address'):
         plasmid.Node(cluster, seeds=["a b"])
     with pytest.raises(plasmid.AddressError, match="give all nodes the same secret"):
         plasmid.Node(cluster, seeds=["10.0.0.7"])
@@ -264,7 +264,10 @@ def test_addresses_that_cannot_be_used_are_refused(cluster: str) -> None:
         port = server.getsockname()[1]
         with pytest.raises(OSError, match="another program uses the port"):
             plasmid.Node(cluster, listen=f"127.0.0.1:{port}")
-    with plasmid.Node(cluster) as node, pytest.raises(plasmid.AddressError, match="is no address"):
+    with (
+        plasmid.Node(cluster) as node,
+        pytest.raises(plasmid.AddressError, match="is not an address"),
+    ):
         node.join("127.0.0.1", "a b")
 
 

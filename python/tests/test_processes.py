@@ -88,7 +88,7 @@ def use(number: int) -> str:
 def test_a_forked_child_can_only_read_the_host_of_its_parent() -> None:
     with FORK.Pool(2) as pool:
         texts = set(pool.map(use, range(len(USES))))
-    text = "the host belongs to the parent process; make a host with another id after a fork"
+    text = "the host belongs to the parent process; create a host with a new id after a fork"
     assert texts == {text}
     # The parent can still use its host.
     assert HOST.receive(plasmid.Host("other").initiate())

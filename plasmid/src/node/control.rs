@@ -167,7 +167,7 @@ impl Control {
                 let problems = state.all_problems();
                 let reason = if problems.is_empty() {
                     "no other node was found: start another one with the same cluster name and \
-                     secrets, or name the address of one as a seed"
+                     secrets, or add the address of one as a seed"
                         .to_owned()
                 } else {
                     problems.join("; ")

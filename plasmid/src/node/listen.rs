@@ -52,7 +52,7 @@ fn listen_at(text: &str) -> Result<TcpListener, Error> {
     match text.parse() {
         Ok(address) => bind(address),
         Err(_) => Err(Error::Address(format!(
-            "cannot listen on {text:?}: name an IP address of this machine, such as 0.0.0.0 or \
+            "cannot listen on {text:?}: give an IP address of this machine, such as 0.0.0.0 or \
              0.0.0.0:{FIRST_PORT}"
         ))),
     }

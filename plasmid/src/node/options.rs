@@ -78,7 +78,7 @@ pub(super) fn parse_advertised(
             Ok(Some((address.ip(), port).into()))
         }
         _ => Err(Error::Address(format!(
-            "cannot advertise {text:?}: name an IP address, such as 203.0.113.7:7527"
+            "cannot advertise {text:?}: give an IP address, such as 203.0.113.7:7527"
         ))),
     }
 }

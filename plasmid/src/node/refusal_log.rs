@@ -53,15 +53,15 @@ pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Optio
     let location = location(remote);
     Some(match reason {
         Error::Foreign => format!(
-            "a node {location} has called, but it belongs to another cluster: if it should join, give \
-             it the cluster name of this node"
+            "a node {location} connected, but it belongs to another cluster: if it should join, \
+             give it the cluster name of this node"
         ),
         Error::Unsealed => format!(
-            "a node {location} has called, but it has no secret: if it should join, give it the \
+            "a node {location} connected, but it has no secret: if it should join, give it the \
              secret of this node"
         ),
         Error::UnknownSecret => format!(
-            "a node {location} has called, but with a secret that this node does not have: if it \
+            "a node {location} connected, but with a secret that this node does not have: if it \
              should join, give both the same secret"
         ),
         _ => return None,

@@ -220,9 +220,9 @@ fn errors_name_the_file() {
     let folder = Folder::new("names");
     let text = |path: &Path| open(path).expect_err("the file is refused").to_string();
     let missing = folder.0.join("no/such/folder");
-    let expected = format!("cannot open '{}': its folder does not exist", missing.display());
+    let expected = format!("cannot open '{}': its directory does not exist", missing.display());
     assert_eq!(text(&missing), expected);
-    let expected = format!("cannot read '{}': it is a folder, not a file", folder.0.display());
+    let expected = format!("cannot read '{}': it is a directory, not a file", folder.0.display());
     assert_eq!(text(&folder.0), expected);
     let path = folder.file();
     let host = open(&path).expect("the file opens");
@@ -230,6 +230,6 @@ fn errors_name_the_file() {
     assert_eq!(text(&path), expected);
     drop(host);
     fs::write(&path, "key = value").expect("a file");
-    let expected = format!("'{}' is not a file of plasmid: choose another path", path.display());
+    let expected = format!("'{}' is not a plasmid state file: choose another path", path.display());
     assert_eq!(text(&path), expected);
 }
