@@ -36,14 +36,23 @@
  *     return 1;
  *   }
  *
- * Each process has a node with a map that only it writes. The nodes find each other, and bring each
- * other up to date. So every node soon holds a copy of every map. There is also a shared map, which
+ * Each process runs a node, and owns a key-value map that only it can write. Nodes discover each
+ * other and gossip, so every node soon has a copy of every map. There is also one shared map, which
  * every node can write.
  *
- * This file begins with the functions that most programs need, under "Start here". Then follow the
- * status numbers, the rules for all functions, and the other functions, grouped by subject. A
- * program can also use plasmid without nodes, and carry the messages by itself. The functions for
- * this are under "Your own transport".
+ * Terms:
+ * - participant: the owner of a map, identified by a unique id.
+ * - host: the object that stores one participant's map, copies of all other maps, and the shared
+ *   map.
+ * - node: a host with a background thread that does the networking.
+ * - round: one exchange of messages between a host and another host, its peer.
+ * - version: the sequence number of a change to a map.
+ * - generation: a number that increases when a participant starts over, for example after losing
+ *   its state. A map with a newer generation replaces all older copies.
+ *
+ * Most programs need only the section "Start here". It is followed by "Status codes", "Rules for
+ * all functions", and the remaining functions by subject. To use hosts without nodes and deliver
+ * their messages yourself, see "Your own transport".
  */
 
 #ifndef PLASMID_H
@@ -63,7 +72,7 @@
 #define PLASMID_API
 #endif
 
-/* If a program ignores the result of these functions, it may lose data. */
+/* Marks functions whose status must be checked, because ignoring an error can lose data. */
 #if defined(__GNUC__)
 #define PLASMID_NODISCARD __attribute__((warn_unused_result))
 #else
@@ -77,66 +86,68 @@ extern "C" {
 /*
  * ---- Start here ---------------------------------------------------------------------------------
  *
- * Every function returns PLASMID_OK, which is 0, or another status. Keys, values and ids are any
- * bytes, passed as a pointer and a length. Free each handle with the `_free` function of its type,
- * also if the call that made it has failed.
+ * Functions that can fail return `PLASMID_OK`, which is 0, or an error code. Keys, values and ids
+ * are arbitrary bytes, passed as a pointer and a length. Free each handle with the `_free` function
+ * of its type, even if the call that created it failed.
  */
 
 /**
- * The result of a function: `PLASMID_OK`, or one of the errors below. Treat a number that you do
- * not know as an error, because later versions add some. A number never changes its meaning.
+ * The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
+ * an unknown code as an error. The meaning of a code never changes.
  */
 typedef int32_t plasmid_status;
 
 /**
- * The name of a status, such as `"PLASMID_NOT_FOUND"`. For a number that this version does not
- * know, it is `"unknown status"`. The text is static and ends with a zero byte.
+ * Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
+ * static and NUL-terminated.
  */
 PLASMID_API const char *plasmid_status_name(plasmid_status status);
 
 /**
- * Bytes: where they are, and how many. There is no zero byte at the end, so print text with
+ * A borrowed byte string. It is not NUL-terminated, so print it with
  * `printf("%.*s", (int)slice.len, slice.data)`.
  *
- * If the library returns a slice, it owns the bytes. Do not change or free them.
+ * The library owns the bytes of every slice that it returns. Do not modify or free them.
  */
 typedef struct {
-  /** The first byte. It is NULL if there is no value. An empty value is not NULL. */
+  /** A pointer to the first byte. In results, NULL means "absent", which differs from "empty". */
   const char *data;
   /** The number of bytes. */
   size_t len;
 } plasmid_slice;
 
 /**
- * A text that ends with a zero byte, as two arguments: the pointer and the length. For example:
- * `plasmid_host_set(host, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL)`.
+ * Expand a NUL-terminated string into two arguments, its pointer and its length. `text` is
+ * evaluated twice. For example:
+ *
+ * `plasmid_host_set(host, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL)`
  */
 #define PLASMID_TEXT(text) (text), strlen(text)
 
-/* The options of a node. */
+/* Configuring a node. */
 
 /**
- * The options of a node, or of a host without a node. They are copied when it is made. So a config
- * can make several nodes, and can be changed or freed afterwards. Any thread can use a config at
- * any time.
+ * The options for a node, or for a host without a node. A config is thread-safe.
  *
- * If the config refuses an option, it makes no nodes and no hosts any more: `plasmid_node_new` and
- * `plasmid_host_new` return the same error. So a program can set all options, and check only the
- * status of that call.
+ * A new node or host copies the options, so the config can then be reused, changed or freed.
+ *
+ * Errors are sticky: once a setter has failed, `plasmid_node_new` and `plasmid_host_new` return
+ * the same error for this config. So you can set all options, and check only the final call.
  */
 typedef struct plasmid_config plasmid_config;
 
-/** Make a config. Every option has its default. Free `*config` with `plasmid_config_free`. */
+/** Create a config with the default options. Free `*config` with `plasmid_config_free`. */
 PLASMID_API plasmid_status plasmid_config_new(plasmid_config **config);
 
 /** Free a config. NULL is allowed. */
 PLASMID_API void plasmid_config_free(plasmid_config *config);
 
 /**
- * Set the name of the cluster. Any bytes are allowed. All nodes with the same name that can reach
- * each other form one cluster. A host refuses messages from other clusters (`PLASMID_FOREIGN`).
+ * Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and can
+ * reach each other form one cluster. A host refuses messages from other clusters with
+ * `PLASMID_FOREIGN`.
  *
- * A node needs a name. For a host without a node, it can be empty, which is the default.
+ * Default: empty. A node requires a name. A host without a node does not.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_cluster(plasmid_config *config,
@@ -144,12 +155,15 @@ plasmid_status plasmid_config_set_cluster(plasmid_config *config,
                                           size_t name_len);
 
 /**
- * Add a place where a node looks for its cluster. A node finds the others of its own machine by
- * itself. For other machines, one seed is enough, and it need not run yet. Default: none.
+ * Add a seed: an address at which the node looks for its cluster. Default: none.
  *
- * A seed is an address (`10.0.0.7:7527`), a name, of which all addresses count
- * (`plasmid.default.svc`), or a file with one of these on each line (`file:/etc/plasmid/seeds`).
- * Without a port, it is 7527.
+ * Nodes on the same machine find each other without seeds. To reach other machines, one seed is
+ * enough, and the node at that address need not be running yet. The default port is 7527.
+ *
+ * `address` is one of:
+ * - An IP address, such as `10.0.0.7:7527`.
+ * - A DNS name, such as `plasmid.default.svc`. All of its addresses are used.
+ * - A file with one address or name per line, such as `file:/etc/plasmid/seeds`.
  */
 PLASMID_API
 plasmid_status plasmid_config_add_seed(plasmid_config *config,
@@ -157,14 +171,15 @@ plasmid_status plasmid_config_add_seed(plasmid_config *config,
                                        size_t address_len);
 
 /**
- * Add a secret that the hosts of the cluster share: 32 random bytes, or the 64 hexadecimal digits
- * of these bytes. Default: none.
+ * Add a secret that all hosts of the cluster share: 32 random bytes, either raw or as 64
+ * hexadecimal digits (see `plasmid_new_secret`). Default: none.
  *
- * The host seals its messages with the first secret, and opens messages that were sealed with any
- * of them. It refuses all other messages (`PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`), and never
- * answers them. The smallest budget is 545 bytes then.
+ * The host seals (encrypts and authenticates) its messages with the first secret, and accepts
+ * messages sealed with any of its secrets. It refuses all other messages with `PLASMID_UNSEALED`
+ * or `PLASMID_UNKNOWN_SECRET`, and never answers them. Sealing raises the minimum budget of a
+ * message to 545 bytes.
  *
- * Returns `PLASMID_INVALID_ARGUMENT` if this is not a secret.
+ * Returns `PLASMID_INVALID_ARGUMENT` if `secret` is not a valid secret.
  */
 PLASMID_API
 plasmid_status plasmid_config_add_secret(plasmid_config *config,
@@ -172,52 +187,53 @@ plasmid_status plasmid_config_add_secret(plasmid_config *config,
                                          size_t secret_len);
 
 /**
- * Set the path of the file in which the host keeps its map and its copies of other participants.
- * Default: empty, which means that the host lives in memory.
+ * Set the file in which the host stores its state. Default: empty, which keeps the state in memory
+ * only.
  *
- * If there is no file, `plasmid_host_new` makes one. Otherwise the host continues where the
- * earlier one stopped, in the same generation. Its copies of other participants can be a few
- * seconds old. The file can also be a snapshot (`plasmid_host_snapshot`).
+ * If the file does not exist, it is created with the node or host. Otherwise the host resumes from
+ * the file, in the same generation. The stored copies of other participants' maps can be a few
+ * seconds out of date. The file may also contain a snapshot from `plasmid_host_snapshot`.
  *
- * When a function that changes the host returns, the change is on the disk. Only then do readers
- * and peers see it. Changes of several threads share one write to the disk.
+ * A change is synced to disk before the writing function returns, and before readers or peers see
+ * it. Concurrent changes from several threads share one disk write.
  *
- * Only one host at a time can use a file. The host makes a lock file beside it, with the ending
- * `.plasmid-lock`, and sometimes a new version of the file, with the ending `.plasmid-new`. So the
- * directory must allow new files, and the path itself must not end like that.
+ * Only one host at a time can use a file. Next to it, the host creates a lock file with the suffix
+ * `.plasmid-lock`, and sometimes a temporary file with the suffix `.plasmid-new`. So the directory
+ * must be writable, and `path` must not end in either suffix.
  *
- * On Unix, the path can have any bytes except 0. Elsewhere it must be UTF-8. Returns
- * `PLASMID_INVALID_ARGUMENT` if it is not valid.
+ * Returns `PLASMID_INVALID_ARGUMENT` if the path contains a NUL byte or, on systems other than
+ * Unix, is not UTF-8.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_path(plasmid_config *config,
                                        const void *path,
                                        size_t path_len);
 
-/* The node of this process. */
+/* Starting and stopping a node. */
 
 /**
- * A member of a cluster. It finds the other members, and keeps up to date with them, in a thread
- * of its own.
- *
- * Any thread can use a node at any time.
+ * A running member of a cluster. Its background thread discovers the other members and stays in
+ * sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
  */
 typedef struct plasmid_node plasmid_node;
 
 /**
- * Start a node. This waits for no other node, so it succeeds even if there is none. `config` must
- * name the cluster. Free `*node` with `plasmid_node_free`, also if this fails.
+ * Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
+ * succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
  *
- * `id` has 1 to `PLASMID_MAX_ID_BYTES` bytes, and is unique in the cluster. With (NULL, 0), the
- * node keeps the id from its file, or uses the name of the machine and its port, as in
+ * `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
+ * the default: the id stored in the node's file, or else the hostname and port, as in
  * `web-1:7527`.
  *
- * By default, a node only talks to nodes of its own machine. If it has a secret
- * (`plasmid_config_add_secret`) or an address to listen on (`plasmid_config_set_listen`), it also
- * talks to other machines.
+ * By default, a node communicates only with nodes on the same machine. To include other machines,
+ * give it a secret (`plasmid_config_add_secret`) or a listen address
+ * (`plasmid_config_set_listen`).
  *
- * Returns `PLASMID_ADDRESS` if the node cannot listen, or cannot use a seed. Otherwise as
- * `plasmid_host_new`.
+ * Errors:
+ * - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
+ *   allowed for nodes.
+ * - The errors of `plasmid_host_new`.
  */
 PLASMID_API
 plasmid_status plasmid_node_new(const void *id,
@@ -226,14 +242,12 @@ plasmid_status plasmid_node_new(const void *id,
                                 plasmid_node **node);
 
 /**
- * Free a node. NULL is allowed. If the node is not closed yet, this closes it as
- * `plasmid_node_close` does, but reports no errors.
+ * Free a node. NULL is allowed. If the node is still running, this closes it like
+ * `plasmid_node_close`, but ignores errors.
  */
 PLASMID_API void plasmid_node_free(plasmid_node *node);
 
-/**
- * Copy the text of the node's last error with that status to `out`, as `plasmid_host_error` does.
- */
+/** Copy the node's latest error text for `status` to `out`. See `plasmid_host_error`. */
 PLASMID_API
 plasmid_status plasmid_node_error(const plasmid_node *node,
                                   plasmid_status status,
@@ -242,61 +256,68 @@ plasmid_status plasmid_node_error(const plasmid_node *node,
                                   size_t *out_len);
 
 /**
- * Wait until the node has met another one. It then has everything that the other one had.
- * `UINT64_MAX` waits without end.
+ * Block until the node has found another node and received that node's entire state, for at most
+ * `timeout_ms`. `UINT64_MAX` means no timeout.
  *
- * Returns `PLASMID_TIMED_OUT` after `timeout_ms`. The error text says why, for example that a seed
- * does not answer. The node goes on looking. Returns `PLASMID_CLOSED` if the node was closed.
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
+ *   unreachable seed. The node keeps trying in the background.
+ * - `PLASMID_CLOSED`: the node is closed.
  */
 PLASMID_API plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t timeout_ms);
 
 /**
- * Close a node, to come back later or not at all. Before, it hands over everything that it holds
- * to three other nodes, or to all if there are fewer. This takes at most two seconds.
+ * Shut down a node. The node first sends its state to three other nodes, or to all if there are
+ * fewer, which takes at most two seconds. Closing it again does nothing.
  *
- * A node with a file (`plasmid_config_set_path`) continues when another one opens the file. A node
- * without a file leaves the cluster, and its keys disappear. A second call does nothing.
+ * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
+ * file. A node without a file leaves the cluster, and its keys disappear.
  *
- * Returns `PLASMID_STORE` if the file cannot be written. The node is closed all the same.
+ * Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
  */
 PLASMID_API PLASMID_NODISCARD plasmid_status plasmid_node_close(plasmid_node *node);
 
-/* The map of this process, and the copies of all others. */
+/* Reading and writing this process's own map. */
 
 /**
- * One participant's map, copies of the maps of all other participants, and the shared map. Only
- * this host can write its own map, and every host can write the shared one.
+ * The state of one participant: its own map, copies of the maps of all other participants, and the
+ * shared map. Only this host can write its own map. Every host can write the shared map.
  *
- * Any thread can use a host at any time. Readers do not wait for each other, except for
- * `plasmid_changes_next`. A message locks the host only while it is applied. Everything that was
- * made from a host, such as a stream, can outlive it.
+ * A host is thread-safe. Reads run concurrently, except for `plasmid_changes_next`. An incoming
+ * message locks the host only while its updates are applied. Handles that were created from a
+ * host, such as streams, can outlive it.
  */
 typedef struct plasmid_host plasmid_host;
 
 /**
- * Make a handle for the host of a node: it reads and writes the state that the cluster shares. All
- * functions on hosts work with it. The node calls `plasmid_host_tick` by itself.
+ * Create a handle to the node's host, for reading and writing the cluster's state. It works with
+ * every function that takes a host. The node calls `plasmid_host_tick` automatically.
  *
- * Free `*host` with `plasmid_host_free`, before or after the node. When the node is closed, its
- * host is closed too, and only answers reads.
+ * Free `*host` with `plasmid_host_free`. The host can outlive the node, but becomes read-only when
+ * the node is closed.
  */
 PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_host **host);
 
 /**
  * Free a host. NULL is allowed.
  *
- * If the host has a file, this closes it as `plasmid_host_close` does, but reports no errors. If
- * streams, exchanges, batches or readers of changes are left, the file closes when the last of
- * them is freed.
+ * This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
+ * exchange, batch or reader of changes still refers to the host, the file stays open until the
+ * last of them is freed.
  */
 PLASMID_API void plasmid_host_free(plasmid_host *host);
 
 /**
- * Copy an error text to `out`: one English sentence, without a zero byte at the end. `status` is
- * the status that a function has returned for this host. The host keeps one text for each status,
- * so the text belongs to the status even if several threads use the host. It is empty if the host
- * has never returned that status. A text that is longer than the buffer is cut. A buffer of 512
- * bytes is enough for most texts. Batches, streams and exchanges have their own function for this.
+ * Copy the host's latest error text for `status` to `out`. Pass the status that the failed call
+ * returned.
+ *
+ * The text is one English sentence, and is not NUL-terminated. It is truncated if it does not fit;
+ * 512 bytes are enough for most texts. It is empty if no call on this handle has returned
+ * `status`.
+ *
+ * The handle stores one text per status, so an error with a different status in another thread
+ * does not overwrite it. Configs, nodes, batches, streams and exchanges have their own `_error`
+ * functions.
  */
 PLASMID_API
 plasmid_status plasmid_host_error(const plasmid_host *host,
@@ -306,19 +327,23 @@ plasmid_status plasmid_host_error(const plasmid_host *host,
                                   size_t *out_len);
 
 /**
- * Set a key of the host's own map.
+ * Set a key in the host's own map.
  *
- * `*version` is the version of this change, which is one more than that of the last change. The
- * first one is 1. `version` can be NULL. Setting a key to the value that it has is a change too.
+ * `version` may be NULL. It receives the version of this change. Versions start at 1, and increase
+ * by one with each change. Setting a key to its current value also counts as a change.
  *
- * If the host has a file, this waits for the disk, often for some milliseconds
- * (`plasmid_config_set_relaxed`). Threads that write at the same time wait together.
+ * If the host has a file, the call blocks until the change is synced to disk, often for a few
+ * milliseconds. Concurrent writers share one sync. To avoid the wait, see
+ * `plasmid_config_set_relaxed`.
  *
- * If this returns an error, nothing has changed. But after `PLASMID_STORE`, the change can be in
- * the file, and is then there when the file is opened again. `PLASMID_LIMIT`: the key is empty, or
- * a limit would be crossed. `PLASMID_CONFLICT`: another process runs under this participant's id.
- * `PLASMID_LEFT`: the host has left. `PLASMID_CLOSED` and `PLASMID_STORE`: the host never writes
- * again.
+ * Errors:
+ * - `PLASMID_LIMIT`: the key is empty, or a limit would be exceeded.
+ * - `PLASMID_CONFLICT`: another process is using this host's id.
+ * - `PLASMID_LEFT`: the host has left the cluster.
+ * - `PLASMID_CLOSED`: the host is closed.
+ * - `PLASMID_STORE`: the file cannot be written, and the host is now permanently read-only. Unlike
+ *   with the other errors, the change may have reached the file, and may appear when the file is
+ *   reopened.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -330,13 +355,13 @@ plasmid_status plasmid_host_set(plasmid_host *host,
                                 uint64_t *version);
 
 /**
- * Set a key that the host deletes by itself after `ttl_ms` milliseconds. Any later change of the
- * key cancels this. Only the clock of this host counts.
+ * Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
+ * later change to the key cancels the expiry. Only this host's clock is used.
  *
- * Without a node, the host does so at the first `plasmid_host_tick` after that time. Before the
- * first one, the time begins with that one.
+ * Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
+ * has been no tick yet, the TTL counts from the first tick.
  *
- * `*version` and errors: as for `plasmid_host_set`.
+ * `version` and errors: as for `plasmid_host_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -349,11 +374,13 @@ plasmid_status plasmid_host_set_expiring(plasmid_host *host,
                                          uint64_t *version);
 
 /**
- * Delete a key of the host's own map, for all participants. If the key has no value, nothing
- * changes.
+ * Delete a key from the host's own map. The deletion spreads to all hosts. If the key has no
+ * value, nothing changes.
  *
- * `*version` is the version of this change, or of the last one if nothing has changed. It can be
- * NULL. Errors: as for `plasmid_host_set`.
+ * `version` may be NULL. It receives the version of the deletion, or the map's current version if
+ * nothing changed.
+ *
+ * Errors: as for `plasmid_host_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -363,7 +390,7 @@ plasmid_status plasmid_host_delete(plasmid_host *host,
                                    uint64_t *version);
 
 /**
- * Copy the newest value of one of the host's own keys to `out`.
+ * Copy the value of a key in the host's own map to `out`.
  *
  * Returns `PLASMID_NOT_FOUND` if the key has no value.
  */
@@ -375,28 +402,28 @@ plasmid_status plasmid_host_get(const plasmid_host *host,
                                 size_t out_cap,
                                 size_t *out_len);
 
-/* The shared map. */
+/* Reading and writing the shared map. */
 
 /**
- * Set a key of the shared map. Every host can write every key of it, and the newest write wins at
- * every host. The value stays when its writer leaves. The shared map serves what belongs to no
- * single process, such as feature flags.
+ * Set a key in the shared map. Every host can write every shared key, and a value remains after
+ * its writer leaves. Use the shared map for data that belongs to no single process, such as
+ * feature flags.
  *
- * A key has 1 to 128 bytes. `*version` is the version of this write. It can be NULL.
+ * `key` must be 1 to 128 bytes long. `version` may be NULL. It receives the version of this write.
+ * If the host has a file, the call blocks on disk I/O like `plasmid_host_set`.
  *
- * The clocks of the hosts decide which write is the newest. So without a node, call
- * `plasmid_host_tick` before the first write. A write always wins over the writes that its host
- * has seen. If two hosts write a key at the same time, one of the two values wins at every host.
- * There are no locks, and there is no compare-and-set.
+ * The last writer wins, according to the hosts' clocks. Without a node, call `plasmid_host_tick`
+ * before the first write to set the clock. A write always wins over the writes that its host has
+ * already seen. After concurrent writes, all hosts agree on the same winner. There are no locks
+ * and no compare-and-set.
  *
- * A host that starts without a file knows no shared key until it has met another host. So do not
- * write defaults at the start: they would replace the values of the other hosts.
+ * A host without a file starts with an empty shared map, until it has synced with a peer. So do
+ * not write default values at startup: they would overwrite the cluster's current values.
  *
- * If the host has a file, this waits for the disk, as `plasmid_host_set` does. If this returns an
- * error, nothing has changed. But after `PLASMID_STORE`, the change can be in the file.
- * `PLASMID_LIMIT`: the key is empty, or a limit would be crossed
- * (`plasmid_config_set_max_shared_keys`). `PLASMID_CLOSED` and `PLASMID_STORE`: the host never
- * writes again.
+ * Errors:
+ * - `PLASMID_LIMIT`: the key is empty, or a limit such as `plasmid_config_set_max_shared_keys`
+ *   would be exceeded.
+ * - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -408,15 +435,14 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
                                   uint64_t *version);
 
 /**
- * Set a key of the shared map whose value ends after `ttl_ms` milliseconds. Each host stops
- * showing the value at that time, by its own clock. Any later write of the key replaces the end
- * too.
+ * Set a key in the shared map that expires after `ttl_ms` milliseconds. Use this for short-lived
+ * keys. Each host hides the value when its own clock reaches the deadline. A later write to the
+ * key replaces both the value and the deadline.
  *
- * Use this for keys that come and go. The end is counted from the time of the last
- * `plasmid_host_tick`. So without a node, call that before. Otherwise the first tick ends the
- * value at once.
+ * The TTL counts from the latest `plasmid_host_tick`. Without a node, call that function first. If
+ * the clock has never been set, the value expires at the first tick.
  *
- * `*version` and errors: as for `plasmid_shared_set`.
+ * `version` and errors: as for `plasmid_shared_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -429,14 +455,15 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
                                            uint64_t *version);
 
 /**
- * Delete a key of the shared map, for all hosts. If the key has no value, nothing changes.
+ * Delete a key from the shared map, at all hosts. If the key has no value, nothing changes.
  *
- * `*version` is the version of this write, or 0 if nothing has changed. It can be NULL. Errors: as
- * for `plasmid_shared_set`.
+ * Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
+ * missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
+ * separately: hosts remember the 65,536 most recently written ones, whether deleted or not.
  *
- * Every host remembers the newest 65,536 deletes. A deleted key can come back only if a host that
- * missed the delete returns after so many newer ones. If the key was to expire, newer keys that
- * expire count instead of deletes.
+ * `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
+ *
+ * Errors: as for `plasmid_shared_set`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -446,7 +473,7 @@ plasmid_status plasmid_shared_delete(plasmid_host *host,
                                      uint64_t *version);
 
 /**
- * Copy the value of a key of the shared map to `out`.
+ * Copy the value of a key in the shared map to `out`.
  *
  * Returns `PLASMID_NOT_FOUND` if the key has no value.
  */
@@ -458,15 +485,14 @@ plasmid_status plasmid_shared_get(const plasmid_host *host,
                                   size_t out_cap,
                                   size_t *out_len);
 
-/* What other participants have written. */
+/* Reading the maps of other participants. */
 
 /**
- * Copy the newest value of a participant's key to `out`, as far as this host knows. The
- * participant can be the host's own. If you do not know how long the value can be, use
+ * Copy the value of a participant's key to `out`. This reads the host's local copy, which can lag
+ * behind the owner. `participant` may be the host's own id. For values of unknown length, see
  * `plasmid_host_get_bytes_from`.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant, or if the key has no
- * value.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown, or if the key has no value.
  */
 PLASMID_API
 plasmid_status plasmid_host_get_from(const plasmid_host *host,
@@ -479,12 +505,12 @@ plasmid_status plasmid_host_get_from(const plasmid_host *host,
                                      size_t *out_len);
 
 /**
- * An iterator over the values of one key, from all participants. Later changes of the host do not
- * affect it.
+ * An iterator over each participant's value for one key. Later changes to the host do not affect
+ * it.
  */
 typedef struct plasmid_values plasmid_values;
 
-/** The value that one participant has set. */
+/** One participant's value for a key, as returned by `plasmid_values_next`. */
 typedef struct {
   /** The id of the participant. */
   plasmid_slice participant;
@@ -493,9 +519,9 @@ typedef struct {
 } plasmid_value;
 
 /**
- * Iterate over the newest values of one key from every participant that has this key, sorted by
- * the id of the participant. The host's own participant is one of them. Dead ones stay until they
- * are evicted (`plasmid_config_set_evict_after_ms`).
+ * Create an iterator over the current value of `key` in every participant's map, sorted by
+ * participant id. Participants without the key are skipped. The host's own map is included. So are
+ * the maps of failed participants, until they are evicted (`plasmid_config_set_evict_after_ms`).
  *
  * Free `*values` with `plasmid_values_free`.
  */
@@ -506,7 +532,7 @@ plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
                                          plasmid_values **values);
 
 /**
- * Read the next value, and the id of its participant. Both stay valid until the next call on this
+ * Get the next value, and the id of its participant. Both stay valid until the next call on this
  * iterator.
  *
  * Returns `PLASMID_NOT_FOUND` at the end.
@@ -519,52 +545,49 @@ PLASMID_API void plasmid_values_free(plasmid_values *values);
 /* Following changes. */
 
 /**
- * A reader of changes. It remembers which changes it has returned.
+ * A reader of a host's change feed. It tracks its own position in the feed.
  *
- * There can be any number of readers, and the host keeps nothing for them. A reader keeps the file
- * of its host open, as a stream does.
+ * The host stores nothing per reader, so there can be any number of readers. A reader keeps its
+ * host's file open after `plasmid_host_free`, until the reader is freed too.
  */
 typedef struct plasmid_changes plasmid_changes;
 
 /**
- * Which changes a reader returns. Initialise all fields that you do not need with 0, for example
- * with `plasmid_changes_options options = {0};`.
+ * Options for `plasmid_host_changes`. A zeroed field selects its default, so start with
+ * `plasmid_changes_options options = {0};`.
  */
 typedef struct {
   /**
-   * Only keys that begin with this. Changes of participants are always included. Empty: all
-   * keys.
+   * Return only keys with this prefix. Changes without a key, such as joins, are not filtered.
+   * Default: all keys.
    */
   plasmid_slice prefix;
   /**
-   * Only changes of the participant with this id, and shared keys that it has written. Empty:
-   * all participants.
+   * Return only changes of the participant with this id, and the shared keys that it wrote.
+   * Default: all participants.
    */
   plasmid_slice participant;
   /**
-   * Continue where another reader of this host has stopped (`plasmid_changes_cursor`). Empty:
-   * begin with everything that the host holds.
+   * Resume from this position, obtained with `plasmid_changes_cursor` from another reader of the
+   * same host. Default: start with the host's entire state.
    */
   plasmid_slice cursor;
   /**
-   * The reader copies about so many changes from the host at a time. Meanwhile, other threads
-   * wait for the host. 0: 1,024.
+   * The approximate number of changes that the reader copies from the host at a time. The host
+   * is locked during each copy. Default: 1,024.
    */
   size_t page_size;
 } plasmid_changes_options;
 
-/** One change. */
+/** One change, as returned by `plasmid_changes_next`. */
 typedef struct {
-  /**
-   * The kind of the change: one of the numbers `PLASMID_CHANGE_...`. Ignore a number that you
-   * do not know.
-   */
+  /** One of the `PLASMID_CHANGE_*` constants. Ignore changes of an unknown kind. */
   uint32_t kind;
   /** 1 if a key of the shared map was set or deleted. Otherwise 0. */
   uint32_t is_shared;
   /**
-   * The id of the participant that has changed. For a shared key, it is the one that has written
-   * the key. It is empty after `PLASMID_CHANGE_RESET`.
+   * The id of the participant that changed or, for a shared key, of the writer. Empty for
+   * `PLASMID_CHANGE_RESET`.
    */
   plasmid_slice participant;
   /** The key. `key.data` is NULL unless a key was set or deleted. */
@@ -572,11 +595,11 @@ typedef struct {
   /** The value. `value.data` is NULL unless a key was set. */
   plasmid_slice value;
   /**
-   * The version of the change. If no key has changed, it is the version that the copy of the
-   * participant has reached, or 0 if that is not known.
+   * The version of the set or delete. For other kinds, the version of the host's copy of the
+   * participant, or 0 if unknown.
    */
   uint64_t version;
-  /** The generation of the participant. For a shared key, it is 0. */
+  /** The generation of the participant, or 0 for a shared key. */
   uint64_t generation;
 } plasmid_change;
 
@@ -587,8 +610,8 @@ typedef struct {
 #define PLASMID_CHANGE_DELETE 2
 
 /**
- * The host has learnt about a participant, or the participant has come back after it left or was
- * evicted. Its keys follow.
+ * The host has discovered a participant, or a departed participant has returned. The participant's
+ * keys follow as `PLASMID_CHANGE_SET` changes.
  */
 #define PLASMID_CHANGE_JOIN 3
 
@@ -599,50 +622,50 @@ typedef struct {
 #define PLASMID_CHANGE_EVICT 5
 
 /**
- * Forget all keys of this participant. Those that it has now follow. This happens when the
- * participant starts again without its earlier state, and when the reader or this host has missed
- * too much.
+ * Discard all keys that you have read for this participant. Its current keys follow as
+ * `PLASMID_CHANGE_SET` changes. This happens when the participant restarts without its earlier
+ * state, or when the reader or its host is too far behind for incremental changes.
  */
 #define PLASMID_CHANGE_REPLACE 6
 
 /**
- * Another process writes, or wrote, under the id of the host's own participant
- * (`plasmid_host_conflicts`).
+ * Another process is writing, or has written, under this host's id. See `plasmid_host_conflicts`.
  */
 #define PLASMID_CHANGE_CONFLICT 7
 
 /**
- * Forget all participants, their keys and the shared keys. Everything that the host holds follows.
- * This happens when the reader has missed so much that the host no longer knows what, and when the
- * cursor in the options does not come from this host.
+ * Discard everything that you have read: all participants, their keys and the shared keys. The
+ * host's entire state follows. This happens when the reader is so far behind that the host cannot
+ * determine which changes it missed, or when the reader was given a cursor from another host.
  */
 #define PLASMID_CHANGE_RESET 8
 
 /**
- * Another host cannot reach this participant.
+ * The participant may have failed: one host has reported it unreachable.
  *
- * A reader is told only about the present state. After `PLASMID_CHANGE_JOIN` and
- * `PLASMID_CHANGE_REPLACE`, a participant is alive unless the next change says otherwise.
+ * A reader reports only the current liveness of a participant, not every transition. After
+ * `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless
+ * the next change reports otherwise.
  */
 #define PLASMID_CHANGE_SUSPECT 9
 
-/** Several hosts cannot reach this participant. Its process has probably ended. */
+/** Several hosts have reported the participant unreachable. Its process has probably exited. */
 #define PLASMID_CHANGE_FAIL 10
 
-/** The participant was stopped on purpose. It can come back. */
+/** The participant was shut down deliberately, and may restart later. */
 #define PLASMID_CHANGE_STOP 11
 
-/** The participant is alive again, or it has never failed. */
+/** A participant that was reported as suspect, failed or stopped is alive. */
 #define PLASMID_CHANGE_RECOVER 12
 
 /**
- * Follow the changes that a host makes or receives. A new reader begins with everything that the
- * host holds. After that, it returns what has changed since. So read until `PLASMID_NOT_FOUND`,
- * and continue with the same reader when something may have happened, for example after each
- * message.
+ * Create a reader of all changes to a host, both local and received from peers.
  *
- * If `options` is NULL, the reader returns all changes. Free `*changes` with
- * `plasmid_changes_free`.
+ * A new reader first returns the host's entire state, and then later changes. Call
+ * `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. Keep the reader, and read again
+ * whenever the host may have changed: after `plasmid_news_wait`, or after receiving a message.
+ *
+ * `options` may be NULL, which selects all changes. Free `*changes` with `plasmid_changes_free`.
  */
 PLASMID_API
 plasmid_status plasmid_host_changes(const plasmid_host *host,
@@ -650,11 +673,12 @@ plasmid_status plasmid_host_changes(const plasmid_host *host,
                                     plasmid_changes **changes);
 
 /**
- * Read the next change. Each key comes once, with its newest value, or as deleted. The bytes of
- * the change stay valid until the next call on this reader.
+ * Get the next change. Its slices stay valid until the next call on this reader.
  *
- * Returns `PLASMID_NOT_FOUND` if there are no more changes now. Call again later. If something
- * changes while the program reads, a reader may return it twice.
+ * Unread changes to the same key are merged: the reader returns only the newest value or the
+ * deletion. A change that happens while the program is reading may be returned twice.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the reader has caught up. Later calls return new changes.
  */
 PLASMID_API plasmid_status plasmid_changes_next(plasmid_changes *changes, plasmid_change *change);
 
@@ -662,88 +686,89 @@ PLASMID_API plasmid_status plasmid_changes_next(plasmid_changes *changes, plasmi
 PLASMID_API void plasmid_changes_free(plasmid_changes *changes);
 
 /**
- * Tells a program when its host has changed, so that it need not ask again and again. Use this
- * together with `plasmid_changes`:
+ * A notifier that signals "news" when a host has changed, so that the program need not poll. Use
+ * it in a loop with a `plasmid_changes` reader:
  *
- *   1. Wait for news (`plasmid_news_wait`). At first, this returns at once.
- *   2. Read all changes, until `plasmid_changes_next` returns `PLASMID_NOT_FOUND`. From then on,
- *      the next change is news.
+ * 1. Call `plasmid_news_wait`. The first call returns immediately.
+ * 2. Call `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. This rearms the notifier
+ *    for the next change.
  *
- * This includes the changes that this process makes itself. Sometimes there is news although
- * nothing has changed. Each thread that waits needs its own `plasmid_news`. It can outlive its
- * host.
+ * Local writes are news too. Spurious wakeups are possible. Each waiting thread needs its own
+ * notifier. A notifier can outlive its host.
  */
 typedef struct plasmid_news plasmid_news;
 
-/** Learn when a host changes. Free `*news` with `plasmid_news_free`. */
+/** Create a notifier for changes to `host`. Free `*news` with `plasmid_news_free`. */
 PLASMID_API plasmid_status plasmid_news_new(const plasmid_host *host, plasmid_news **news);
 
 /**
- * Wait until there is news, but no longer than `timeout_ms`. `UINT64_MAX` waits for ever.
+ * Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
  *
- * Returns `PLASMID_TIMED_OUT` if there is none, and also after a signal handler has run in this
- * thread. So a program can react to Ctrl-C, and call again. After the host was closed, this
- * returns `PLASMID_OK` once more, so that the program reads the last changes, and then
- * `PLASMID_CLOSED`.
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The latter
+ *   lets the program react to Ctrl-C and then call again.
+ * - `PLASMID_CLOSED`: the host is closed. The first call after closing still returns `PLASMID_OK`,
+ *   so that the program reads the final changes.
  */
 PLASMID_API plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
 
 /**
- * Read the descriptor that becomes readable when there is news, for event loops and `poll`. Then
- * call `plasmid_news_wait` with a timeout of 0, and read all changes. An event loop can also read
- * the bytes from the descriptor by itself, which never blocks. Do not close the descriptor:
- * `plasmid_news_free` does that.
+ * Get a file descriptor for `poll` and event loops that becomes readable when the host may have
+ * changed. The notifier owns the descriptor, so do not close it.
  *
- * Returns `PLASMID_NOT_FOUND` on Windows, where there is none.
+ * When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
+ * then read all changes. The descriptor is non-blocking, so an event loop can also drain it
+ * directly.
+ *
+ * Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor.
  */
 PLASMID_API plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 
-/** Free news. NULL is allowed. */
+/** Free a notifier. NULL is allowed. */
 PLASMID_API void plasmid_news_free(plasmid_news *news);
 
-/* Who is there. */
+/* Listing the members of the cluster. */
 
 /** An iterator over the members of a cluster. Later changes do not affect it. */
 typedef struct plasmid_members plasmid_members;
 
-/** A member of a cluster. */
+/** One member of a cluster, as returned by `plasmid_members_next`. */
 typedef struct {
-  /** The id. The functions on hosts call it a participant. */
+  /** The id of the member. Host functions take it as their `participant` argument. */
   plasmid_slice id;
   /**
-   * Whether the member is alive: one of the numbers `PLASMID_MEMBER_...`. Treat a number that
-   * you do not know as `PLASMID_MEMBER_SUSPECT`.
+   * One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
    */
   uint32_t state;
   /**
-   * The address at which others can call the member, such as `10.0.0.7:7527`. `address.data` is
-   * NULL if the member only calls others.
+   * The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
+   * is NULL if the member does not listen.
    */
   plasmid_slice address;
 } plasmid_member;
 
-/** Nothing is wrong with the member. */
+/** The member is running and reachable, as far as this node knows. */
 #define PLASMID_MEMBER_ALIVE 1
 
-/** Another node cannot reach the member. */
+/** The member may have failed: one node has reported it unreachable. */
 #define PLASMID_MEMBER_SUSPECT 2
 
-/** Several nodes cannot reach the member. Its process has probably ended. */
+/** Several nodes have reported the member unreachable. Its process has probably exited. */
 #define PLASMID_MEMBER_FAILED 3
 
-/** The member was closed. It keeps its state in a file, so it can come back. */
+/** The member was closed, but may restart from its file. */
 #define PLASMID_MEMBER_STOPPED 4
 
 /**
- * Iterate over all members that are present, including the node itself. Free `*members` with
- * `plasmid_members_free`.
+ * Create an iterator over all members that have not left or been evicted, including this node.
+ * Free `*members` with `plasmid_members_free`.
  */
 PLASMID_API
 plasmid_status plasmid_node_members(const plasmid_node *node,
                                     plasmid_members **members);
 
 /**
- * Read the next member. Its id and its address stay valid until the next call on this iterator.
+ * Get the next member. Its id and its address stay valid until the next call on this iterator.
  *
  * Returns `PLASMID_NOT_FOUND` at the end.
  */
@@ -753,18 +778,18 @@ PLASMID_API plasmid_status plasmid_members_next(plasmid_members *members, plasmi
 PLASMID_API void plasmid_members_free(plasmid_members *members);
 
 /*
- * ---- Status numbers -----------------------------------------------------------------------------
+ * ---- Status codes -------------------------------------------------------------------------------
  */
 
-/** The function has succeeded. */
+/** Success. */
 #define PLASMID_OK 0
 
 /** There is no such key or participant, or an iterator has reached its end. */
 #define PLASMID_NOT_FOUND 1
 
 /**
- * The output buffer is too short. `*out_len` is the capacity that it needs. Nothing else was
- * written, and nothing has changed.
+ * The output buffer is too short. `*out_len` is set to the required capacity. The call has no
+ * other effect.
  */
 #define PLASMID_BUFFER_TOO_SHORT 2
 
@@ -772,13 +797,12 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
 #define PLASMID_INVALID_ARGUMENT 3
 
 /**
- * The bytes are not a message, a snapshot or a file of this library, or they are damaged. The host
- * has not changed, and neither has the file. If a stream or an exchange returns this, close the
- * connection.
+ * A message, snapshot or file is corrupt, or is not in plasmid's format. The host and the file are
+ * unchanged. If a stream or an exchange returns this status, close the connection.
  */
 #define PLASMID_MALFORMED 4
 
-/** A limit would be crossed. The error text names it. Nothing has changed. */
+/** A limit would be exceeded. The error text names the limit. Nothing has changed. */
 #define PLASMID_LIMIT 5
 
 /**
@@ -794,39 +818,40 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
 #define PLASMID_FOREIGN 7
 
 /**
- * Another process runs under this participant's id, so the host does not write. Nothing has
- * changed.
+ * The host refuses writes because another process is using its id. Nothing has changed.
  *
- * Two processes with one id are an error of configuration. Stop one of them. The host writes again
- * when the other process has been silent for a minute, or at once after `plasmid_host_renew`.
- * After a fork, the hosts of the parent process return this in the child. There, make a new host
- * with another id.
+ * This is a configuration error: stop one of the two processes. The host accepts writes again once
+ * the other process has been silent for a minute, or immediately after `plasmid_host_renew`.
+ *
+ * A host that was inherited through fork() also returns this status. In the child, create a new
+ * host with a different id.
  */
 #define PLASMID_CONFLICT 8
 
 /**
- * The library has a defect (a panic), or the system has no random numbers, or no memory or
- * descriptor for a new handle. If a panic has interrupted a change, every later call on the handle
- * and on its host returns this too. Read the error text, and free the handle.
+ * The library has a bug (a Rust panic), or the operating system could not provide random numbers,
+ * memory, a thread or a file descriptor.
+ *
+ * If a panic interrupted a change, every later call on the handle and on its host also returns
+ * this status. Read the error text, and free the handle.
  */
 #define PLASMID_INTERNAL 9
 
 /**
- * The system has refused to read or write the host's file. The error text contains the system's
- * error.
+ * An I/O error occurred on the host's file. The error text includes the operating system's error.
  *
- * If the host was open, it never writes again, because nobody knows whether the last change is on
- * the disk. Reading still works. To continue, free the host and open the file again.
+ * A host that was already open becomes permanently read-only, because it cannot tell whether its
+ * last change reached the disk. To recover, free the host and open the file again.
  */
 #define PLASMID_STORE 10
 
 /**
- * The host has left (`plasmid_host_leave`), so it does not write its own map. Nothing has changed.
- * Call `plasmid_host_renew` to come back.
+ * The host has left the cluster (`plasmid_host_leave`), so it refuses writes to its own map.
+ * Nothing has changed. Call `plasmid_host_renew` to rejoin.
  */
 #define PLASMID_LEFT 11
 
-/** The host was closed (`plasmid_host_close`). It only answers reads. Nothing has changed. */
+/** The host or its node has been closed, so the host is read-only. Nothing has changed. */
 #define PLASMID_CLOSED 12
 
 /** Another host has the file open, in this process or in another one. Nothing has changed. */
@@ -840,78 +865,92 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
 
 /**
  * The message is sealed with a secret that this host does not have. Nothing has changed. If the
- * sender belongs to this cluster, compare the secrets of both.
+ * sender belongs to this cluster, check that both hosts have the same secrets.
  */
 #define PLASMID_UNKNOWN_SECRET 15
 
-/** The time is over, and what the function waits for has not happened. */
+/** The timeout of a blocking call expired. */
 #define PLASMID_TIMED_OUT 16
 
 /**
- * A node cannot use an address: it cannot listen there, or it cannot look for its cluster there.
- * The error text says why. Nothing has changed.
+ * A node cannot listen on an address, or cannot use it as a seed. The error text gives the reason.
+ * Nothing has changed.
  */
 #define PLASMID_ADDRESS 17
 
 /*
  * ---- Rules for all functions --------------------------------------------------------------------
  *
- * Handles. A function that makes a handle always sets it, also if it fails. Such a handle only
- * reports the error: its `_error` function returns the text, and every other function returns the
- * same status. So a program can make several handles, and check the last status. Only if there is
- * no memory for the handle, it is NULL. Free every handle once. `_free(NULL)` does nothing. Handles
- * can be freed in any order.
+ * Handles
+ * - A function that creates a handle sets it even on failure. A failed handle holds only the error:
+ *   its `_error` function returns the text, and other functions return the original status. So you
+ *   can create a chain of handles, each from the previous one, and check only the last status.
+ * - A new handle is NULL only if there was no memory for it.
+ * - Free every handle exactly once, in any order. Freeing NULL does nothing.
  *
- * Bytes. (NULL, 0) is empty. Texts need no zero byte at the end, and get none. The exceptions are
- * the results of plasmid_version and plasmid_status_name. The library does not keep pointers to the
- * arguments of a call.
+ * Arguments
+ * - Pointers must be valid for the duration of the call, and must not be NULL unless documented.
+ *   The library does not retain them.
+ * - (NULL, 0) is a valid empty byte string.
+ * - Input strings need no terminating NUL, and output strings have none. Only `plasmid_version` and
+ *   `plasmid_status_name` return NUL-terminated strings.
  *
- * Buffers. The caller owns the output buffer `out`, which has room for `out_cap` bytes. The
- * function writes `*out_len` of them. If the buffer is too short, the function returns
- * PLASMID_BUFFER_TOO_SHORT, writes the needed length to `*out_len`, and changes nothing. So (NULL,
- * 0) asks for the length. Another thread can make the value longer before the next call. So repeat
- * the call while it returns PLASMID_BUFFER_TOO_SHORT. There are three exceptions. In
- * plasmid_host_initiate and plasmid_host_receive, the capacity is the budget of the message. The
- * functions with the ending `_transmit` write what fits, and the next call writes the rest. The
- * functions with the ending `_error` cut a text that is too long.
+ * Output buffers
+ * - The caller provides the buffer `out`, with a capacity of `out_cap` bytes. The function sets
+ *   `*out_len` to the number of bytes written.
+ * - If the buffer is too short, the function only sets `*out_len` to the required capacity, and
+ *   returns `PLASMID_BUFFER_TOO_SHORT`. So you can pass (NULL, 0) to query the length. Retry in a
+ *   loop, because another thread can make the value longer between two calls.
+ * - There are three exceptions. `plasmid_host_initiate` and `plasmid_host_receive` size their
+ *   message to fit the buffer. The `_transmit` functions keep excess bytes for the next call. The
+ *   `_error` functions truncate their text.
  *
- * Iterators. The functions with the ending `_next` write the next row to a struct, and return
- * PLASMID_NOT_FOUND at the end. The bytes of a row stay valid until the next call on that iterator.
+ * Iterators
+ * - The `_next` functions write the next item to a struct, or return `PLASMID_NOT_FOUND` at the
+ *   end.
+ * - The slices in an item stay valid until the next call on that iterator.
  *
- * Errors. Unless the description of a function says otherwise, an error means that nothing has
- * changed and that no output was written, except new handles, and `*out_len` as described above.
- * Pointers must not be NULL unless the description allows it. The functions with the ending
- * `_error` return the last text for a status. If an iterator cannot be made, the host or the node
- * for which it was made has the text.
+ * Errors
+ * - Unless documented otherwise, a failed call changes nothing. It writes no outputs, except for
+ *   new handles and `*out_len` as described above.
+ * - The `_error` functions return the latest error text for a status. Iterators have no `_error`
+ *   function: if creating one fails, get the text from its host or node.
  *
- * Threads. Any thread can call any function, but a signal handler must not call any except
- * plasmid_version, plasmid_abi_version and plasmid_status_name. Threads can share nodes, hosts and
- * configs. Readers see all changes of an update or a batch, or none. Only one thread at a time can
- * use a stream, an exchange, a batch or an iterator. A second one gets PLASMID_BUSY. Do not free a
- * handle while another thread uses it. The threads of a node never run the program's signal
- * handlers.
+ * Threads and signals
+ * - Any thread can call any function. Nodes, hosts and configs can be used concurrently. Readers
+ *   see each update or batch atomically.
+ * - Only one thread at a time can use a stream, exchange, batch or iterator. A concurrent call
+ *   returns `PLASMID_BUSY`.
+ * - Do not free a handle while another thread is using it.
+ * - Only `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name` are async-signal-safe.
+ *   The threads of a node never run the program's signal handlers.
  *
- * Time. Most calls take some microseconds. The descriptions name those that can take longer. If a
- * host has a file, and is not relaxed, every function that changes it waits for the disk.
+ * Blocking
+ * - Calls take a few microseconds unless documented otherwise.
+ * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
  *
- * Forks. In the child, the nodes of the parent process do not run, and their connections are
- * closed. The hosts of the parent only answer reads, because two processes must not write under one
- * id. Functions that change them, or make or receive messages, return PLASMID_CONFLICT. Make a new
- * node or host with another id there. In the child, free the nodes and hosts of the parent, and
- * everything that was made from them. Until then, the child keeps their files locked, even if the
- * parent has ended. If another thread used a handle during the fork, the child must neither use nor
- * free that handle. Only fork() is noticed, not vfork(), _Fork() or clone().
+ * Forks
+ * - In the child, inherited nodes do not run, and their connections are closed.
+ * - Inherited hosts are read-only, because two processes must not write under one id. Functions
+ *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
+ *   node or host with a different id instead.
+ * - The child should free inherited nodes and hosts, and all handles created from them. Until it
+ *   does, their files stay locked, even after the parent exits.
+ * - If another thread was using a handle during the fork, the child must neither use nor free it.
+ * - The library detects only fork(), not vfork(), _Fork() or clone().
  *
- * Defects. If the library panics, the function returns PLASMID_INTERNAL. If the panic has
- * interrupted a change, every later call on that handle and on its host returns it too, except
- * `_error` and `_free`. The library writes a line to standard error. If the system has no memory
- * left, the process aborts. The limits of plasmid_config bound the memory that peers can claim.
+ * Panics and memory exhaustion
+ * - If a bug makes the library panic, it prints a line to standard error, and the call returns
+ *   `PLASMID_INTERNAL`. If the panic interrupted a change, so does every later call on that handle
+ *   and on its host, except `_error` and `_free`.
+ * - If memory runs out, the process aborts. The options under "Limits" bound the memory that peers
+ *   can make a host use.
  */
 
 /*
  * ---- Nodes --------------------------------------------------------------------------------------
  *
- * A node reports problems as events. This is a complete log, for a thread of its own:
+ * A node reports problems as events. To log them, run this loop in a dedicated thread:
  *
  *   char text[512];
  *   size_t len;
@@ -921,14 +960,13 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  */
 
 /**
- * Wait for an event: usually a problem, and how to solve it. Copy its text to `out`, and its
- * number to `*number`. The first event has the number 1, and each later one the next number.
+ * Wait for the node's next event, and copy its text to `out` and its sequence number to `*number`.
+ * An event is a log message, usually about a problem and how to fix it.
  *
- * `after` is the number of the last event that the program knows, or 0. A node remembers its last
- * 256 events.
+ * Events are numbered consecutively from 1. `after` is the number of the last event that you have
+ * read, or 0 at first. A node keeps its latest 256 events.
  *
- * Returns `PLASMID_NOT_FOUND` if there is no event after `timeout_ms`, and when the node is
- * closed.
+ * Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
  */
 PLASMID_API
 plasmid_status plasmid_node_event(const plasmid_node *node,
@@ -940,8 +978,8 @@ plasmid_status plasmid_node_event(const plasmid_node *node,
                                   uint64_t *number);
 
 /**
- * Copy everything about a node that people need to find a problem to `out`, as JSON: its id and
- * addresses, its numbers, the members, its problems, and the last events.
+ * Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
+ * members, current problems and latest events.
  */
 PLASMID_API
 plasmid_status plasmid_node_report(const plasmid_node *node,
@@ -950,13 +988,13 @@ plasmid_status plasmid_node_report(const plasmid_node *node,
                                    size_t *out_len);
 
 /**
- * Numbers for monitoring. Initialise this struct with 0, for example with
- * `plasmid_stats stats = {0};`. All numbers except `peers` only grow.
+ * The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct
+ * before use: `plasmid_stats stats = {0};`.
  */
 typedef struct {
   /** The number of nodes to which this one has an open connection. */
   uint64_t peers;
-  /** The number of complete rounds. */
+  /** The number of completed rounds. */
   uint64_t rounds;
   /** The number of bytes that the node has received. */
   uint64_t bytes_in;
@@ -965,10 +1003,10 @@ typedef struct {
 } plasmid_stats;
 
 /**
- * Read numbers for monitoring. `size` is `sizeof *stats`. Later versions add numbers at the end of
- * the struct, and the library writes only those for which the program has room.
+ * Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
+ * to the struct, and the library writes at most `size` bytes.
  *
- * `plasmid_host_refused_messages` has more numbers.
+ * See also `plasmid_host_refused_messages`.
  */
 PLASMID_API
 plasmid_status plasmid_node_stats(const plasmid_node *node,
@@ -976,10 +1014,10 @@ plasmid_status plasmid_node_stats(const plasmid_node *node,
                                   size_t size);
 
 /**
- * Copy the address at which others can call this node to `out`, such as `10.0.0.7:7527`.
+ * Copy the address at which this node accepts connections, such as `10.0.0.7:7527`, to `out`.
  *
- * Returns `PLASMID_NOT_FOUND` if the node only calls others. A node that listens on all addresses
- * of its machine has none before its first connection.
+ * Returns `PLASMID_NOT_FOUND` if the node does not listen, or does not know its address yet. A
+ * node that listens on all interfaces learns its address from its first connection.
  */
 PLASMID_API
 plasmid_status plasmid_node_address(const plasmid_node *node,
@@ -988,10 +1026,10 @@ plasmid_status plasmid_node_address(const plasmid_node *node,
                                     size_t *out_len);
 
 /**
- * Add a place where the node looks for its cluster, while it runs. Returns at once. The text is as
- * in `plasmid_config_add_seed`.
+ * Add a seed to a running node, without waiting for a connection. See `plasmid_config_add_seed`
+ * for the format of `address`.
  *
- * Returns `PLASMID_ADDRESS` if the node cannot use it.
+ * Returns `PLASMID_ADDRESS` if the node cannot use the seed.
  */
 PLASMID_API
 plasmid_status plasmid_node_join(plasmid_node *node,
@@ -999,21 +1037,22 @@ plasmid_status plasmid_node_join(plasmid_node *node,
                                  size_t address_len);
 
 /**
- * Leave the cluster for good, and close the node. Before, this waits until three other nodes know
- * that it has left, or all if there are fewer. Only a node with a file needs this, because the
- * others leave when they are closed.
+ * Leave the cluster permanently, and close the node. This blocks until three other nodes, or all
+ * if there are fewer, have confirmed the departure. Only a node with a file needs this function: a
+ * node without one leaves when it is closed.
  *
- * Returns `PLASMID_TIMED_OUT` if too few nodes know after `timeout_ms`. The node is closed all the
- * same.
+ * Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
+ * even then.
  */
 PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
 
 /**
  * Set the address on which a node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
- * it is the first free one from 7527 on. If the text is empty, the node only calls others.
+ * the node uses the first free port from 7527 upwards. With an empty address, the node does not
+ * listen, and only opens outbound connections.
  *
- * Default: a node with secrets listens on all addresses of its machine. A node without secrets
- * only accepts connections from its own machine.
+ * By default, a node with secrets listens on all interfaces, and a node without secrets accepts
+ * connections only from its own machine.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_listen(plasmid_config *config,
@@ -1021,9 +1060,9 @@ plasmid_status plasmid_config_set_listen(plasmid_config *config,
                                          size_t address_len);
 
 /**
- * Set the address at which others can call a node, such as `203.0.113.7:7527`. Default: empty,
- * which means that the node finds it out. This is only needed if the node cannot know it, for
- * example behind a router that forwards a port.
+ * Set the address that other nodes use to connect to this node, such as `203.0.113.7:7527`.
+ * Default: empty, which detects the address automatically. Set it only where detection cannot
+ * work, for example behind a router with port forwarding.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_advertise(plasmid_config *config,
@@ -1041,14 +1080,14 @@ plasmid_status plasmid_host_id(const plasmid_host *host,
                                size_t out_cap,
                                size_t *out_len);
 
-/** Bytes that the library owns until they are freed. Any thread can read them at any time. */
+/** An immutable byte buffer that the library has allocated. It is thread-safe. */
 typedef struct plasmid_bytes plasmid_bytes;
 
 /**
- * Copy the newest value of a participant's key, as `plasmid_host_get_from` does, but to memory of
- * the library. So the program need not know how long the value is.
+ * Like `plasmid_host_get_from`, but copy the value to a buffer that the library allocates, so that
+ * you need not know its length in advance.
  *
- * Read `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
+ * Access `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
  */
 PLASMID_API
 plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
@@ -1058,19 +1097,19 @@ plasmid_status plasmid_host_get_bytes_from(const plasmid_host *host,
                                            size_t key_len,
                                            plasmid_bytes **value);
 
-/** Read where the bytes are, and how many. They stay valid until `plasmid_bytes_free`. */
+/** Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`. */
 PLASMID_API plasmid_status plasmid_bytes_data(const plasmid_bytes *bytes, plasmid_slice *data);
 
-/** Free bytes. NULL is allowed. */
+/** Free a buffer. NULL is allowed. */
 PLASMID_API void plasmid_bytes_free(plasmid_bytes *bytes);
 
 /**
- * An iterator over entries of one participant, or of the shared map. Later changes of the host do
+ * An iterator over entries of one participant or of the shared map. Later changes to the host do
  * not affect it.
  */
 typedef struct plasmid_entries plasmid_entries;
 
-/** One value of a key, or its deletion. */
+/** One value or deletion of a key, as returned by `plasmid_entries_next`. */
 typedef struct {
   /** The key. */
   plasmid_slice key;
@@ -1080,24 +1119,23 @@ typedef struct {
   uint64_t version;
 } plasmid_entry;
 
-/** An order of entries: the newest value of every key that has one, sorted by key. */
+/** For `plasmid_host_entries`: the current value of each key, sorted by key. */
 #define PLASMID_BY_KEY 0
 
 /**
- * An order of entries: all changes that the host holds, replaced values and deletions included,
- * the oldest first. The changes of a batch have the same version, and are sorted by key.
+ * For `plasmid_host_entries`: all stored changes, including replaced values and deletions, oldest
+ * first. The changes of a batch share one version, and are sorted by key.
  */
 #define PLASMID_BY_VERSION 1
 
 /**
- * Iterate over the entries of a participant, in the order `PLASMID_BY_KEY` or
- * `PLASMID_BY_VERSION`.
+ * Create an iterator over a participant's entries. `order` is `PLASMID_BY_KEY` or
+ * `PLASMID_BY_VERSION`. Free `*entries` with `plasmid_entries_free`.
  *
- * This copies the entries, which takes about a millisecond for 10,000 keys. Other threads can use
- * the host meanwhile. To learn about changes only, use `plasmid_host_changes`.
+ * This copies the entries, which takes about a millisecond per 10,000 keys but does not block
+ * other threads. To read only the changed keys, use `plasmid_host_changes`.
  *
- * Free `*entries` with `plasmid_entries_free`. Returns `PLASMID_NOT_FOUND` if the host does not
- * know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_entries(const plasmid_host *host,
@@ -1107,11 +1145,10 @@ plasmid_status plasmid_host_entries(const plasmid_host *host,
                                     plasmid_entries **entries);
 
 /**
- * Iterate over all values and deletions of one key that the host holds, the newest first. If it
- * holds none, the iterator is empty.
+ * Create an iterator over all stored values and deletions of a participant's key, newest first.
+ * The iterator is empty if there are none. Free `*entries` with `plasmid_entries_free`.
  *
- * Free `*entries` with `plasmid_entries_free`. Returns `PLASMID_NOT_FOUND` if the host does not
- * know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_history(const plasmid_host *host,
@@ -1122,7 +1159,7 @@ plasmid_status plasmid_host_history(const plasmid_host *host,
                                     plasmid_entries **entries);
 
 /**
- * Read the next entry. Its bytes stay valid until the next call on this iterator.
+ * Get the next entry. Its bytes stay valid until the next call on this iterator.
  *
  * Returns `PLASMID_NOT_FOUND` at the end.
  */
@@ -1131,17 +1168,16 @@ PLASMID_API plasmid_status plasmid_entries_next(plasmid_entries *entries, plasmi
 /** Free an iterator over entries. NULL is allowed. */
 PLASMID_API void plasmid_entries_free(plasmid_entries *entries);
 
-/** The greatest length of a cursor, in bytes. */
+/** The maximum length of a cursor, in bytes. */
 #define PLASMID_MAX_CURSOR_BYTES 128
 
 /**
- * Copy a cursor to `out`: bytes with which a new reader of the same host continues after the
- * changes that this one has returned (`plasmid_changes_options`). It may return some of the last
- * ones again. A cursor has at most `PLASMID_MAX_CURSOR_BYTES`. Before the first change, it is
- * empty.
+ * Copy the reader's position to `out`, as an opaque cursor of at most `PLASMID_MAX_CURSOR_BYTES`.
+ * The cursor is empty at the start of the feed.
  *
- * Most programs keep their reader, and need no cursor. It is valid for as long as the process
- * runs.
+ * To resume from this position, pass the cursor in `plasmid_changes_options` to a new reader of
+ * the same host. The new reader may repeat some of the latest changes. A cursor does not survive a
+ * restart of the process. Most programs keep their reader instead, and need no cursor.
  */
 PLASMID_API
 plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
@@ -1153,19 +1189,20 @@ plasmid_status plasmid_changes_cursor(const plasmid_changes *changes,
  * ---- Writing ------------------------------------------------------------------------------------
  */
 
-/** An argument of `plasmid_host_compact`: everything that the participant has written so far. */
+/** For `plasmid_host_compact`: compact up to the latest version. */
 #define PLASMID_ALL UINT64_MAX
 
 /**
- * Remove the replaced values and the tombstones of the host's own map up to the version `up_to`,
- * here and at all other hosts. `PLASMID_ALL` removes all of them. Hosts do this by themselves,
- * unless `plasmid_config_set_auto_compact` is 0.
+ * Remove replaced values and tombstones (records of deleted keys) from the host's own map, up to
+ * version `up_to`. Pass `PLASMID_ALL` to remove them all. Other hosts then compact their copies
+ * too. Compaction is automatic unless `plasmid_config_set_auto_compact` is disabled.
  *
- * `*version` is the version up to which the map is compacted now. It can be NULL. It can be below
- * `up_to`, because a batch stays whole while one of its values is still the newest of its key.
- * With `PLASMID_ALL`, the host first writes such values again, so that nothing is in the way.
+ * `version` may be NULL. It receives the version up to which the map is now compacted. This can be
+ * lower than `up_to`, because a batch is kept whole while any of its values is still current. With
+ * `PLASMID_ALL`, the host first rewrites such values under new versions, so that their batches can
+ * be removed.
  *
- * Returns `PLASMID_LIMIT` if `up_to` is above the last version. Other errors: as for
+ * Returns `PLASMID_LIMIT` if `up_to` exceeds the map's current version. Other errors: as for
  * `plasmid_host_set`.
  */
 PLASMID_API
@@ -1174,25 +1211,24 @@ plasmid_status plasmid_host_compact(plasmid_host *host,
                                     uint64_t *version);
 
 /**
- * Changes of several keys that are made at once, with one version. No reader, at any host, ever
- * sees only some of them.
+ * A set of changes to the host's own map that are committed atomically, under one version. Readers
+ * at every host see either all of the changes or none.
  *
- * One thread at a time can use a batch. A second one gets `PLASMID_BUSY`.
+ * Only one thread at a time can use a batch. A concurrent call returns `PLASMID_BUSY`.
  */
 typedef struct plasmid_batch plasmid_batch;
 
 /**
- * Make an empty batch. The host changes when `plasmid_batch_commit` is called. Free `*batch` with
- * `plasmid_batch_free`, before or after the host.
+ * Create an empty batch for `host`. The host does not change until `plasmid_batch_commit`.
+ *
+ * Free `*batch` with `plasmid_batch_free`. A batch can outlive its host.
  */
 PLASMID_API plasmid_status plasmid_batch_new(plasmid_host *host, plasmid_batch **batch);
 
-/** Free a batch. NULL is allowed. Changes that were not committed are lost. */
+/** Free a batch and discard its uncommitted changes. NULL is allowed. */
 PLASMID_API void plasmid_batch_free(plasmid_batch *batch);
 
-/**
- * Copy the text of the batch's last error with that status to `out`, as `plasmid_host_error` does.
- */
+/** Copy the batch's latest error text for `status` to `out`. See `plasmid_host_error`. */
 PLASMID_API
 plasmid_status plasmid_batch_error(const plasmid_batch *batch,
                                    plasmid_status status,
@@ -1201,8 +1237,8 @@ plasmid_status plasmid_batch_error(const plasmid_batch *batch,
                                    size_t *out_len);
 
 /**
- * Add a new value of a key to the batch. It replaces an earlier change of that key in the batch.
- * `plasmid_batch_commit` checks the limits.
+ * Add a write of `key` to the batch, replacing any earlier change to that key in the batch. Limits
+ * are not checked until `plasmid_batch_commit`.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -1213,8 +1249,8 @@ plasmid_status plasmid_batch_set(plasmid_batch *batch,
                                  size_t value_len);
 
 /**
- * Add the deletion of a key to the batch. It replaces an earlier change of that key in the batch.
- * If the key has no value when the batch is committed, the deletion has no effect.
+ * Add a deletion of `key` to the batch, replacing any earlier change to that key in the batch. The
+ * deletion has no effect if the key has no value at the time of the commit.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -1223,13 +1259,13 @@ plasmid_status plasmid_batch_delete(plasmid_batch *batch,
                                     size_t key_len);
 
 /**
- * Make all changes of the batch at once. Then the batch is empty, and can be used again.
+ * Apply all changes in the batch atomically. On success, the batch is empty and can be reused.
  *
- * `*version` is the version of this change, or of the last one if nothing has changed. It can be
- * NULL.
+ * `version` may be NULL. It receives the version of the batch, or the map's current version if the
+ * batch changed nothing.
  *
- * Errors: as for `plasmid_host_set`, for the batch as a whole. The host and the batch have not
- * changed then. `plasmid_batch_error` has the text.
+ * Errors: as for `plasmid_host_set`, with the whole batch counting as one update. After an error,
+ * the host and the batch are unchanged, and `plasmid_batch_error` has the error text.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -1241,30 +1277,30 @@ plasmid_status plasmid_batch_commit(plasmid_batch *batch,
  */
 
 /**
- * Iterate over all keys of the shared map that have a value, sorted by key.
+ * Create an iterator over the keys and values of the shared map, sorted by key.
  *
- * This copies the entries, as `plasmid_host_entries` does. Read them with `plasmid_entries_next`,
- * and free `*entries` with `plasmid_entries_free`.
+ * Like `plasmid_host_entries`, this copies the entries. Read them with `plasmid_entries_next`, and
+ * free `*entries` with `plasmid_entries_free`.
  */
 PLASMID_API
 plasmid_status plasmid_shared_entries(const plasmid_host *host,
                                       plasmid_entries **entries);
 
-/** Read how many keys of the shared map have a value. */
+/** Get the number of keys in the shared map, not counting deleted or expired keys. */
 PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
 
 /**
- * Read how many times a write of a shared key was refused because the clock of its writer is too
- * far ahead: by this host, or by another host that this one has written to. One write can be
- * refused several times.
+ * Get the number of times that a write to the shared map was refused because the writer's clock
+ * was too far ahead. This counts both writes that this host refused and writes of this host that a
+ * peer refused. One write can be counted several times.
  */
 PLASMID_API plasmid_status plasmid_shared_refusals(const plasmid_host *host, uint64_t *count);
 
 /**
- * Copy a text about the last of these refusals to `out`. It names the writer whose clock is wrong,
- * and says what to do.
+ * Copy a description of the latest refused write to `out` (see `plasmid_shared_refusals`). It
+ * names the writer whose clock is wrong, and explains how to fix the problem.
  *
- * Returns `PLASMID_NOT_FOUND` if no write was refused.
+ * Returns `PLASMID_NOT_FOUND` if no write has been refused.
  */
 PLASMID_API
 plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
@@ -1274,15 +1310,17 @@ plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
 
 /*
  * ---- Participants -------------------------------------------------------------------------------
+ *
+ * Functions that query a participant also accept the host's own id.
  */
 
-/** The greatest length of a participant's id, in bytes. */
+/** The maximum length of a participant's id, in bytes. */
 #define PLASMID_MAX_ID_BYTES 128
 
-/** An iterator over participants. Later changes of the host do not affect it. */
+/** An iterator over participants. Later changes to the host do not affect it. */
 typedef struct plasmid_participants plasmid_participants;
 
-/** An argument of `plasmid_host_participants`: all participants that the host knows. */
+/** For `plasmid_host_participants`: all known participants, whether present or not. */
 #define PLASMID_PARTICIPANT_ANY 0
 
 /** The participant is present: it has neither left nor been evicted. */
@@ -1294,30 +1332,29 @@ typedef struct plasmid_participants plasmid_participants;
 /** The participant was evicted (`plasmid_host_evict`), and its keys are gone. */
 #define PLASMID_PARTICIPANT_EVICTED 3
 
-/** A participant that the host knows. */
+/** One participant, as returned by `plasmid_participants_next`. */
 typedef struct {
-  /** The id. */
+  /** The id of the participant. */
   plasmid_slice id;
   /**
    * `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT` or `PLASMID_PARTICIPANT_EVICTED`.
-   * Treat a number that you do not know as absent.
+   * Treat an unknown value as not present.
    */
   uint32_t presence;
   /**
-   * The time since the participant was last known to be alive, in milliseconds. UINT64_MAX: it
-   * is not known (`plasmid_host_last_heard`).
+   * The milliseconds since the participant was last known to be alive, or `UINT64_MAX` if
+   * unknown. See `plasmid_host_last_heard`.
    */
   uint64_t last_heard_ms;
 } plasmid_participant;
 
 /**
- * Iterate over the participants that the host knows, sorted by the bytes of their ids. The host's
- * own is one of them. Before its first round, a host knows no others. Other hosts do not know a
- * participant that has not written anything yet.
+ * Create an iterator over the known participants, including the host's own, sorted bytewise by id.
+ * A host discovers another participant through gossip, and only after that participant's first
+ * write.
  *
- * `presence` selects them: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT`,
- * `PLASMID_PARTICIPANT_EVICTED`, or `PLASMID_PARTICIPANT_ANY` for all. Most programs want those
- * that are present.
+ * `presence` filters the result: `PLASMID_PARTICIPANT_PRESENT` (the usual choice),
+ * `PLASMID_PARTICIPANT_LEFT`, `PLASMID_PARTICIPANT_EVICTED` or `PLASMID_PARTICIPANT_ANY`.
  *
  * Free `*participants` with `plasmid_participants_free`.
  */
@@ -1327,7 +1364,7 @@ plasmid_status plasmid_host_participants(const plasmid_host *host,
                                          plasmid_participants **participants);
 
 /**
- * Read the next participant. Its id stays valid until the next call on this iterator.
+ * Get the next participant. Its id stays valid until the next call on this iterator.
  *
  * Returns `PLASMID_NOT_FOUND` at the end.
  */
@@ -1339,11 +1376,10 @@ plasmid_status plasmid_participants_next(plasmid_participants *participants,
 PLASMID_API void plasmid_participants_free(plasmid_participants *participants);
 
 /**
- * Read whether a participant is present: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT`
- * or `PLASMID_PARTICIPANT_EVICTED`. Treat a number that you do not know as absent.
+ * Get the presence of a participant: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT` or
+ * `PLASMID_PARTICIPANT_EVICTED`. Treat an unknown value as not present.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant. This and the functions
- * below also accept the id of the host's own participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_presence(const plasmid_host *host,
@@ -1352,15 +1388,15 @@ plasmid_status plasmid_host_presence(const plasmid_host *host,
                                      uint32_t *presence);
 
 /**
- * Read the time since a participant was last known to be alive, in milliseconds: it sent a message
- * to this host, or to a host that said so. It is 0 for the host's own participant. It only grows
- * when `plasmid_host_tick` is called.
+ * Get the milliseconds since a participant was last known to be alive. The evidence is a message
+ * from the participant, either to this host or to another host that reported it. The result is 0
+ * for the host's own participant. Time advances only with `plasmid_host_tick`.
  *
- * This news takes some rounds to arrive. In a cluster of N hosts, a participant that is alive can
- * look silent for as long as N/2 rounds take. A new one can be unknown for a while.
+ * Such reports take several rounds to spread. In a cluster of N hosts, a live participant can
+ * appear silent for up to N/2 rounds, and a new one may have no evidence at first.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant, if the participant has
- * left or was evicted, if there is no evidence that it is alive, or if the host has no clock.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown, has left or was evicted, if there is
+ * no evidence yet, or if the host's clock has not been set.
  */
 PLASMID_API
 plasmid_status plasmid_host_last_heard(const plasmid_host *host,
@@ -1369,12 +1405,12 @@ plasmid_status plasmid_host_last_heard(const plasmid_host *host,
                                        uint64_t *ms);
 
 /**
- * Read the staleness of the host's copy of a participant: the time since the copy was last known
- * to be complete, in milliseconds. What readers see is at most that old. It is 0 for the host's
- * own participant.
+ * Get the staleness of the host's copy of a participant's map: the milliseconds since the copy was
+ * last known to be complete. Reads from the copy are out of date by at most this time. The result
+ * is 0 for the host's own participant.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant, if the copy was never
- * known to be complete, or if the host has no clock (`plasmid_host_tick`).
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown, if the copy was never known to be
+ * complete, or if the host's clock has not been set (`plasmid_host_tick`).
  */
 PLASMID_API
 plasmid_status plasmid_host_staleness(const plasmid_host *host,
@@ -1383,13 +1419,13 @@ plasmid_status plasmid_host_staleness(const plasmid_host *host,
                                       uint64_t *ms);
 
 /**
- * Read the version of this host's own map that a peer holds. When it is not below the version that
- * `plasmid_host_set` returned, the peer has that change.
+ * Get the version of this host's own map that `peer` has acknowledged. The peer has a change if
+ * this is at least the version that `plasmid_host_set` returned for the change.
  *
- * The peer says so in its messages to this host. So it takes one more round than the change
- * itself.
+ * Acknowledgements travel in the peer's messages to this host, so they lag one round behind the
+ * change.
  *
- * Returns `PLASMID_NOT_FOUND` if the peer has not said anything yet, or has started again since.
+ * Returns `PLASMID_NOT_FOUND` if the peer has not acknowledged any version since it last started.
  */
 PLASMID_API
 plasmid_status plasmid_host_acked_version(const plasmid_host *host,
@@ -1398,20 +1434,22 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
                                           uint64_t *version);
 
 /**
- * Wait until other hosts have what this host holds, so that it survives the end of this process.
- * Another thread must gossip meanwhile.
+ * Block until this host's state has been replicated to other hosts, so that it survives the exit
+ * of this process. A node or another thread must keep gossiping during the call.
  *
- * With a `version`, they have the host's own map up to that version. If `version` is 0, they have
- * everything that this host held when the call began, including shared keys and the maps of
- * others. Only rounds on streams show that. A stream that this host has made must have the mode
- * `PLASMID_PUSH_PULL`, and the next message on it confirms a round.
+ * If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
+ * 0, wait until they have the host's entire state as of this call, including shared keys and
+ * copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
+ * initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
+ * arrives on that stream.
  *
- * `peers` is the number of other hosts that must have it. If it is 0, these are three, or all
- * present ones if there are fewer, but at least one.
+ * `peers` is the number of hosts to wait for. 0 means three, or all other present participants if
+ * there are fewer, but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
  *
- * Returns `PLASMID_TIMED_OUT` after `timeout_ms` (`UINT64_MAX`: never), and also after a signal
- * handler has run in this thread. The error text names a host that may not have it. Returns
- * `PLASMID_CLOSED` if the host was closed, also meanwhile.
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
+ *   text names a host that has not confirmed the state.
+ * - `PLASMID_CLOSED`: the host was closed before or during the call.
  */
 PLASMID_API
 plasmid_status plasmid_host_wait_seen(const plasmid_host *host,
@@ -1420,9 +1458,9 @@ plasmid_status plasmid_host_wait_seen(const plasmid_host *host,
                                       uint64_t timeout_ms);
 
 /**
- * Read how many keys of a participant have a value.
+ * Get the number of keys in a participant's map, not counting deleted keys.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_key_count(const plasmid_host *host,
@@ -1431,10 +1469,10 @@ plasmid_status plasmid_host_key_count(const plasmid_host *host,
                                       size_t *count);
 
 /**
- * Read the version that the host's copy of a participant has reached. It is 0 if the participant
- * has not written anything, or was evicted.
+ * Get the latest version in the host's copy of a participant's map. It is 0 if the participant has
+ * not written anything, or was evicted.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_max_version(const plasmid_host *host,
@@ -1443,10 +1481,10 @@ plasmid_status plasmid_host_max_version(const plasmid_host *host,
                                         uint64_t *version);
 
 /**
- * Read the version up to which the host's copy of a participant is compacted: it holds no replaced
- * values and no tombstones up to there.
+ * Get the version up to which the host's copy of a participant's map is compacted. Replaced values
+ * and tombstones up to that version have been removed.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_compacted_version(const plasmid_host *host,
@@ -1455,9 +1493,9 @@ plasmid_status plasmid_host_compacted_version(const plasmid_host *host,
                                               uint64_t *version);
 
 /**
- * Read the generation of a participant.
+ * Get the generation of a participant.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+ * Returns `PLASMID_NOT_FOUND` if the participant is unknown.
  */
 PLASMID_API
 plasmid_status plasmid_host_generation_of(const plasmid_host *host,
@@ -1466,35 +1504,41 @@ plasmid_status plasmid_host_generation_of(const plasmid_host *host,
                                           uint64_t *generation);
 
 /**
- * Read the generation of the host's own participant.
+ * Get the generation of the host's own participant.
  *
- * It grows when `plasmid_host_renew` is called, when another host has evicted the participant, and
- * when another process is found to have written under this id.
+ * It increases after `plasmid_host_renew`, after another host has evicted the participant, and
+ * when the host detects that another process has written under its id.
  */
 PLASMID_API plasmid_status plasmid_host_generation(const plasmid_host *host, uint64_t *generation);
 
 /**
- * Take a new generation, above all that were ever seen of this participant. The host keeps its
- * entries and versions.
+ * Start a new generation, higher than any that the host has seen for its id. The host keeps its
+ * entries and their versions.
  *
- * This ends `PLASMID_CONFLICT` and `PLASMID_LEFT`: the host writes again. After a conflict, this
- * happens by itself when the other process has been silent for a minute. Call this if you know
- * before that it has stopped. After `plasmid_host_leave`, the host comes back with an empty map.
+ * This clears `PLASMID_CONFLICT` and `PLASMID_LEFT`, so the host accepts writes again. A conflict
+ * also clears automatically once the other process has been silent for a minute. Call this to skip
+ * the wait if you know that the other process has stopped. After `plasmid_host_leave`, the host
+ * rejoins with an empty map.
  *
- * `*generation` is the new generation. It can be NULL. Returns `PLASMID_LIMIT` if no greater
- * generation is left. `PLASMID_CLOSED` and `PLASMID_STORE`: the host never writes again.
+ * `generation` may be NULL. It receives the new generation.
+ *
+ * Errors:
+ * - `PLASMID_LIMIT`: there is no higher generation.
+ * - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
  */
 PLASMID_API plasmid_status plasmid_host_renew(plasmid_host *host, uint64_t *generation);
 
 /**
- * Evict a participant that does not come back: all hosts drop its map, at the latest after a
- * minute. A participant that is still running comes back by itself, in a new generation.
+ * Evict a participant that is permanently gone. All hosts drop its map within a minute. If the
+ * participant is in fact still running, it rejoins automatically with a new generation.
  *
- * `*version` is the version of this change of the host's own map, or of the last change if the
- * participant is evicted already. It can be NULL.
+ * An eviction counts as a change to this host's own map. `version` may be NULL. It receives the
+ * version of that change, or the map's current version if the participant was already evicted.
  *
- * Returns `PLASMID_NOT_FOUND` if the host does not know the participant, and
- * `PLASMID_INVALID_ARGUMENT` if it is the host's own. Other errors: as for `plasmid_host_set`.
+ * Errors:
+ * - `PLASMID_NOT_FOUND`: the participant is unknown.
+ * - `PLASMID_INVALID_ARGUMENT`: `participant` is the host's own id.
+ * - The errors of `plasmid_host_set`.
  */
 PLASMID_API
 plasmid_status plasmid_host_evict(plasmid_host *host,
@@ -1505,23 +1549,27 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
 /*
  * ---- Your own transport -------------------------------------------------------------------------
  *
- * A host without a node opens no connections and starts no threads. It makes messages and reads
- * them, and the program carries them from host to host. examples/two_hosts.c is such a program.
+ * A host without a node opens no connections and starts no threads. It only produces and consumes
+ * messages, which your program delivers. See examples/two_hosts.c.
  */
 
 /**
- * Make a host. `id` is the id of its participant: 1 to `PLASMID_MAX_ID_BYTES` bytes, unique in the
- * cluster. If `config` is NULL, every option has its default. Free `*host` with
- * `plasmid_host_free`, also if this fails. Then `plasmid_host_error` says why.
+ * Create a host without a node.
  *
- * If the config names a file (`plasmid_config_set_path`) that contains a host, this is that host.
- * This call reads the whole file.
+ * `id` identifies the host's participant. It must be 1 to `PLASMID_MAX_ID_BYTES` bytes long, and
+ * unique in the cluster. `config` may be NULL, which selects the default options. If the config
+ * has the path of an existing file (`plasmid_config_set_path`), this call reads the whole file and
+ * resumes the host stored in it.
  *
- * If the config has refused an option, this returns the same error. Returns `PLASMID_LIMIT` if the
- * id or an option is out of range. If there is a problem with the file, it returns
- * `PLASMID_IN_USE`, `PLASMID_STORE`, `PLASMID_FOREIGN` or `PLASMID_MALFORMED` (the file is
- * damaged, comes from a newer version, or is not a file of this library), and does not change the
- * file.
+ * Free `*host` with `plasmid_host_free`, even on failure. `plasmid_host_error` has the error text.
+ *
+ * Errors, none of which changes the file:
+ * - The error of the first setter that failed on `config`, if any.
+ * - `PLASMID_LIMIT`: the id or an option is out of range.
+ * - `PLASMID_IN_USE`: another host has the file open.
+ * - `PLASMID_STORE`: the file cannot be read or written.
+ * - `PLASMID_FOREIGN`: the file belongs to another cluster or participant.
+ * - `PLASMID_MALFORMED`: the file is corrupt, has a newer format, or is not a plasmid file.
  */
 PLASMID_API
 plasmid_status plasmid_host_new(const void *id,
@@ -1530,26 +1578,27 @@ plasmid_status plasmid_host_new(const void *id,
                                 plasmid_host **host);
 
 /**
- * The budget to use for datagrams, in bytes. Larger ones get lost on many networks. If all members
- * use it, a buffer of this size can also receive every message.
+ * The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+ * all hosts use this budget, it is also a sufficient size for receive buffers.
  */
 #define PLASMID_DATAGRAM_BYTES 1200
 
 /**
- * Begin a round: write a message for any peer to `out`. The peer passes it to
- * `plasmid_host_receive`, and sends the answer back.
+ * Start a round by writing its first message to `out`. Send the message to any peer, which passes
+ * it to `plasmid_host_receive` and sends the answer back. The host does not track the message, so
+ * losing it is harmless.
  *
- * `out_cap` is the budget: the message has at most so many bytes. Use `PLASMID_DATAGRAM_BYTES` for
- * datagrams. On a connection, use `plasmid_stream_new` instead. The host does not remember the
- * message, so it may get lost. An update that is larger than the budget is sent in pieces, over
- * several rounds.
+ * `out_cap` is the budget: the maximum length of the message. Use `PLASMID_DATAGRAM_BYTES` for
+ * datagrams. An update that exceeds the budget is sent in fragments over several rounds. For byte
+ * streams such as TCP, use `plasmid_stream_new` instead.
  *
- * About once a second, begin a round with a random member. To make changes spread fast, also begin
- * rounds with three random members after each change, of this host or of another one
- * (`plasmid_host_changes` returns both).
+ * Start a round with a random peer about once a second. To spread changes faster, also start
+ * rounds with three random peers after every local or received change (`plasmid_host_changes`
+ * reports both).
  *
- * Returns `PLASMID_BUFFER_TOO_SHORT` if the budget is below `PLASMID_MIN_BUDGET`, and
- * `PLASMID_CLOSED` if the host was closed.
+ * Errors:
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_CLOSED`: the host is closed.
  */
 PLASMID_API
 plasmid_status plasmid_host_initiate(plasmid_host *host,
@@ -1558,23 +1607,25 @@ plasmid_status plasmid_host_initiate(plasmid_host *host,
                                      size_t *out_len);
 
 /**
- * Receive a message, and write the answer to `out`. Send the answer back to the peer. If
- * `*out_len` is 0, there is no answer, and the round is over. A round has two to four messages.
+ * Process a message from a peer, and write the answer to `out`. If `*out_len` > 0, send the answer
+ * back to that peer. Otherwise the round is over. A round has two to four messages, which may be
+ * delayed, duplicated or reordered.
  *
- * `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host only
- * applies the message. `out` may overlap `data`. Messages may arrive late, twice or in any order.
+ * `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host
+ * applies the message without answering. `out` may overlap `data`. An empty message is ignored and
+ * has no answer, so you can pass on every answer without checking its length.
  *
- * `*again` is 1 if the peer has more updates than fit into this message. Then begin another round
- * with this peer at once. If no answer comes within some milliseconds, a message was lost: begin
- * the round again. Otherwise `*again` is 0. `again` can be NULL.
+ * `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
+ * otherwise. If it is 1, start another round with that peer immediately, and retry that round if
+ * no answer arrives within a few milliseconds.
  *
- * If `data_len` is 0, nothing happens, and there is no answer. So a program can pass every answer
- * on without looking at its length.
- *
- * Returns `PLASMID_MALFORMED`, `PLASMID_FOREIGN` or `PLASMID_LIMIT` if these bytes are not a
- * message of this cluster, or are more than `plasmid_config_set_max_message_bytes` allows. The
- * host has not changed then. Returns `PLASMID_BUFFER_TOO_SHORT` if the budget is between 1 and
- * 511, and `PLASMID_CLOSED` if the host was closed.
+ * Errors, none of which changes the host's state:
+ * - `PLASMID_MALFORMED`: `data` is not a valid message.
+ * - `PLASMID_FOREIGN`: the message belongs to another cluster.
+ * - `PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`: the sender's secrets do not match.
+ * - `PLASMID_LIMIT`: the message exceeds `plasmid_config_set_max_message_bytes`.
+ * - `PLASMID_BUFFER_TOO_SHORT`: the budget is not 0, but below `PLASMID_MIN_BUDGET`.
+ * - `PLASMID_CLOSED`: the host is closed.
  */
 PLASMID_API
 plasmid_status plasmid_host_receive(plasmid_host *host,
@@ -1586,46 +1637,48 @@ plasmid_status plasmid_host_receive(plasmid_host *host,
                                     uint32_t *again);
 
 /**
- * Do the regular work, and set the host's clock to `now_ms`: the milliseconds since 1970. Call
- * this about once a second. The host has no other clock.
+ * Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
+ * Call this about once a second. A host without a node has no other source of time.
  *
- * The host deletes expired values, compacts its map, and evicts silent participants. A host with a
- * file stores its copies of other participants now and then. If the program's clock is set back,
- * the host's clock continues from where it was.
+ * Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
+ * a file also saves its copies of other maps periodically.
  *
- * Do not use a clock that begins when the machine starts. The generations of all other hosts would
- * be too far ahead of it (`plasmid_config_set_generation_ahead_ms`).
+ * Use wall-clock time. With the time since boot, the host would refuse the generations of all
+ * other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
+ * backwards, the host's clock continues from its previous value.
  *
- * If the host has a file, this can wait for the disk, often for some milliseconds. A relaxed host
- * waits whenever it has changed since the last call. A program that must not wait calls this in a
- * thread of its own.
+ * If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
+ * host blocks whenever it has changed since the last tick. If your program must not block, tick
+ * from a separate thread.
  *
- * Returns `PLASMID_STORE` if the file cannot be written, now or earlier. The clock is set all the
- * same. Returns `PLASMID_CLOSED` if the host was closed.
+ * Errors:
+ * - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
+ * - `PLASMID_CLOSED`: the host is closed.
  */
 PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
 
 /**
- * Leave the cluster. The host's map becomes empty, and all other hosts learn that it has left. The
- * host does not write its map until `plasmid_host_renew` is called. The shared map stays as it is.
+ * Leave the cluster. This empties the host's own map, and refuses writes to it until
+ * `plasmid_host_renew`. The shared map is not affected.
  *
- * `*version` is the version of this change. It can be NULL. Keep gossiping for some seconds, until
- * some peers know: `plasmid_host_acked_by` returns how many.
+ * `version` may be NULL. It receives the version of the departure. Other hosts learn of the
+ * departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
+ * shows that some peers have this version.
  *
- * Do not leave if the next process will continue from this host's file. A host that has left is
- * still so after a restart, until `plasmid_host_renew` is called.
+ * The departure persists across restarts. So do not leave if another process will resume from this
+ * host's file.
  *
- * A second call changes nothing, and returns `PLASMID_OK` and the same version. Other errors: as
- * for `plasmid_host_set`.
+ * A repeated call changes nothing, and succeeds with the same version. Other errors: as for
+ * `plasmid_host_set`.
  */
 PLASMID_API plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
 
 /**
- * Read how many peers hold a version of this host's own map, or a later one. For example, pass the
- * version that `plasmid_host_set` or `plasmid_host_leave` returned.
+ * Get the number of peers that have acknowledged this host's own map up to at least `version`,
+ * such as a version from `plasmid_host_set` or `plasmid_host_leave`.
  *
- * The peers say so in their messages to this host. So it takes one more round than the change
- * itself. Peers that have left or were evicted do not count.
+ * Acknowledgements travel in the peers' messages to this host, so they lag one round behind the
+ * change. Peers that have left or were evicted do not count.
  */
 PLASMID_API
 plasmid_status plasmid_host_acked_by(const plasmid_host *host,
@@ -1633,33 +1686,33 @@ plasmid_status plasmid_host_acked_by(const plasmid_host *host,
                                      uint64_t *count);
 
 /*
- * On a byte stream, such as a TCP connection, a round brings everything, whatever its size. The
- * initiator has a plasmid_stream, and the responder has a plasmid_exchange. Both do the same with
- * it, until it is finished:
+ * On a byte stream, such as a TCP connection, one round transfers all missing updates, regardless
+ * of their size. The initiator uses a `plasmid_stream`, and the responder uses a
+ * `plasmid_exchange`. Each end repeats these steps until `_is_finished` reports 1:
  *
- *   1. Transmit until there are no more bytes, and send them.
- *   2. Wait for bytes from the connection, and receive them.
+ * 1. Call `_transmit` until it produces no more bytes, and write them to the connection.
+ * 2. Read bytes from the connection, and pass them to `_receive`.
  */
 
 /**
  * The initiator's end of a connection, such as a TCP connection. The other end is a
  * `plasmid_exchange`.
  *
- * A round on a stream is complete: it ends when the initiator has received everything that the
- * responder held when the round began. With `PLASMID_PUSH_PULL`, this applies in both directions.
+ * A round on a stream continues until the initiator has received all state that the responder had
+ * when the round started. With `PLASMID_PUSH_PULL`, this applies in both directions.
  *
- * Write the bytes of `plasmid_stream_transmit` to the connection, and pass the bytes from the
- * connection to `plasmid_stream_receive`. Each connection needs its own stream. One thread at a
- * time can use a stream. A second one gets `PLASMID_BUSY`.
+ * A stream does no I/O. Write the output of `plasmid_stream_transmit` to the connection, and pass
+ * incoming bytes to `plasmid_stream_receive`. Each connection needs its own stream. Only one
+ * thread at a time can use a stream. A concurrent call returns `PLASMID_BUSY`.
  */
 typedef struct plasmid_stream plasmid_stream;
 
 /**
- * Make the initiator's end of a connection. If `one_round` is 1, the stream has one round, which
- * begins by itself. If it is 0, the stream has a round for each `plasmid_stream_gossip`, until the
- * connection ends. Pass the same `one_round` to `plasmid_exchange_new`.
+ * Create the initiator's end of a connection. If `one_round` is 1, the stream runs a single round,
+ * which starts automatically. If it is 0, request each round with `plasmid_stream_gossip`. The
+ * responder must pass the same value to `plasmid_exchange_new`.
  *
- * Free `*stream` with `plasmid_stream_free`, before or after the host.
+ * Free `*stream` with `plasmid_stream_free`. A stream can outlive its host.
  */
 PLASMID_API
 plasmid_status plasmid_stream_new(plasmid_host *host,
@@ -1669,10 +1722,7 @@ plasmid_status plasmid_stream_new(plasmid_host *host,
 /** Free a stream. NULL is allowed. */
 PLASMID_API void plasmid_stream_free(plasmid_stream *stream);
 
-/**
- * Copy the text of the stream's last error with that status to `out`, as `plasmid_host_error`
- * does.
- */
+/** Copy the stream's latest error text for `status` to `out`. See `plasmid_host_error`. */
 PLASMID_API
 plasmid_status plasmid_stream_error(const plasmid_stream *stream,
                                     plasmid_status status,
@@ -1680,25 +1730,26 @@ plasmid_status plasmid_stream_error(const plasmid_stream *stream,
                                     size_t out_cap,
                                     size_t *out_len);
 
-/** The initiator receives what the responder holds. */
+/** One-way sync: only the initiator receives updates. */
 #define PLASMID_PULL 0
 
-/** Both hosts receive what the other one holds. */
+/** Two-way sync: both hosts receive updates. */
 #define PLASMID_PUSH_PULL 1
 
 /**
- * Set which host receives updates: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this
- * before all other functions of the stream.
+ * Set the direction of sync: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this before any
+ * other function on the stream.
  *
- * Returns `PLASMID_INVALID_ARGUMENT` if there is no such mode, or if the stream has begun.
+ * Returns `PLASMID_INVALID_ARGUMENT` if the mode is unknown, or if the stream has already been
+ * used.
  */
 PLASMID_API plasmid_status plasmid_stream_set_mode(plasmid_stream *stream, uint32_t mode);
 
 /**
- * Write the next bytes for the connection to `out`, as many as there are and as fit. If `*out_len`
- * is 0, there are none now. Any capacity will do. If the buffer is full, call again.
+ * Copy pending outgoing bytes to `out`, for you to write to the connection. `*out_len` is 0 if
+ * nothing is pending. The buffer can have any capacity: if it is filled, call again for the rest.
  *
- * Returns `PLASMID_CLOSED` if the host was closed.
+ * Returns `PLASMID_CLOSED` if the host is closed.
  */
 PLASMID_API
 plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
@@ -1707,12 +1758,14 @@ plasmid_status plasmid_stream_transmit(plasmid_stream *stream,
                                        size_t *out_len);
 
 /**
- * Receive bytes from the connection. They can be split anywhere.
+ * Process bytes that were read from the connection. They can arrive in chunks of any size.
  *
- * Returns `PLASMID_MALFORMED`, `PLASMID_FOREIGN` or `PLASMID_LIMIT` if the other end breaks the
- * rules of the protocol. The faulty message has changed nothing. The stream is over, so close the
- * connection: `plasmid_stream_transmit` writes nothing more, and this function returns the same
- * error again. Returns `PLASMID_CLOSED` if the host was closed.
+ * Errors:
+ * - `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED`,
+ *   `PLASMID_UNKNOWN_SECRET`: the host refused a message, and applied none of it. Close the
+ *   connection: from now on, this function returns the same error, and `plasmid_stream_transmit`
+ *   produces no more bytes.
+ * - `PLASMID_CLOSED`: the host is closed.
  */
 PLASMID_API
 plasmid_status plasmid_stream_receive(plasmid_stream *stream,
@@ -1720,35 +1773,35 @@ plasmid_status plasmid_stream_receive(plasmid_stream *stream,
                                       size_t data_len);
 
 /**
- * Read whether the only round of a stream that was made with `one_round` 1 is complete and
- * transmitted. `*flag` is then 1, otherwise 0. With `one_round` 0, it is always 0: use
- * `plasmid_stream_rounds`.
+ * Set `*flag` to 1 if a one-round stream has completed its round and has nothing left to transmit,
+ * and to 0 otherwise. A stream with `one_round` 0 never finishes: use `plasmid_stream_rounds`
+ * instead.
  */
 PLASMID_API plasmid_status plasmid_stream_is_finished(const plasmid_stream *stream, uint32_t *flag);
 
 /**
- * Ask for another round. It begins at the next `plasmid_stream_transmit`, or when the present
- * round is complete. A stream that was made with `one_round` 1 begins its only round by itself.
+ * Request a round. It starts at the next `plasmid_stream_transmit`, or after the current round if
+ * one is in progress. A one-round stream does not need this call.
  */
 PLASMID_API plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
 
-/** Read how many rounds are complete. */
+/** Get the number of rounds that the stream has completed. */
 PLASMID_API plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
 
 /**
  * The responder's end of a connection. The other end is a `plasmid_stream`.
  *
- * Each connection needs its own exchange. One thread at a time can use an exchange. A second one
- * gets `PLASMID_BUSY`.
+ * Each connection needs its own exchange. Only one thread at a time can use an exchange. A
+ * concurrent call returns `PLASMID_BUSY`.
  */
 typedef struct plasmid_exchange plasmid_exchange;
 
 /**
- * Make the responder's end of a connection. If `one_round` is 1, the exchange has one round. If it
- * is 0, it has any number of rounds, until the connection ends. Pass the same `one_round` to
- * `plasmid_stream_new`.
+ * Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
+ * round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
+ * value to `plasmid_stream_new`.
  *
- * Free `*exchange` with `plasmid_exchange_free`, before or after the host.
+ * Free `*exchange` with `plasmid_exchange_free`. An exchange can outlive its host.
  */
 PLASMID_API
 plasmid_status plasmid_exchange_new(plasmid_host *host,
@@ -1758,10 +1811,7 @@ plasmid_status plasmid_exchange_new(plasmid_host *host,
 /** Free an exchange. NULL is allowed. */
 PLASMID_API void plasmid_exchange_free(plasmid_exchange *exchange);
 
-/**
- * Copy the text of the exchange's last error with that status to `out`, as `plasmid_host_error`
- * does.
- */
+/** Copy the exchange's latest error text for `status` to `out`. See `plasmid_host_error`. */
 PLASMID_API
 plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
                                       plasmid_status status,
@@ -1769,7 +1819,7 @@ plasmid_status plasmid_exchange_error(const plasmid_exchange *exchange,
                                       size_t out_cap,
                                       size_t *out_len);
 
-/** Write the next bytes for the connection to `out`, as `plasmid_stream_transmit` does. */
+/** Copy pending outgoing bytes to `out`. See `plasmid_stream_transmit`. */
 PLASMID_API
 plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
                                          void *out,
@@ -1777,10 +1827,10 @@ plasmid_status plasmid_exchange_transmit(plasmid_exchange *exchange,
                                          size_t *out_len);
 
 /**
- * Receive bytes from the connection. They can be split anywhere.
+ * Process bytes that were read from the connection. They can arrive in chunks of any size.
  *
- * Errors: as for `plasmid_stream_receive`. If the other end is another process with the id of this
- * host, it is refused too, but the host notes the conflict (`plasmid_host_conflicts`).
+ * Errors: as for `plasmid_stream_receive`. The call also fails if the initiator is another process
+ * with this host's id. In that case, the host records a conflict: see `plasmid_host_conflicts`.
  */
 PLASMID_API
 plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
@@ -1788,15 +1838,15 @@ plasmid_status plasmid_exchange_receive(plasmid_exchange *exchange,
                                         size_t data_len);
 
 /**
- * Read whether the only round of an exchange that was made with `one_round` 1 is complete and
- * transmitted. `*flag` is then 1, otherwise 0. With `one_round` 0, it is always 0: use
- * `plasmid_exchange_rounds`.
+ * Set `*flag` to 1 if a one-round exchange has completed its round and has nothing left to
+ * transmit, and to 0 otherwise. An exchange with `one_round` 0 never finishes: use
+ * `plasmid_exchange_rounds` instead.
  */
 PLASMID_API
 plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
                                             uint32_t *flag);
 
-/** Read how many rounds are complete. */
+/** Get the number of rounds that the exchange has completed. */
 PLASMID_API
 plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
                                        uint64_t *rounds);
@@ -1806,49 +1856,54 @@ plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
  */
 
 /**
- * 1: changes are visible at once, and on the disk after the next `plasmid_host_tick`. 0 (default):
- * they are on the disk before they are visible. Without `plasmid_config_set_path`, this has no
- * effect.
+ * Enable (1) or disable (0) relaxed durability. Default: 0. This has no effect without
+ * `plasmid_config_set_path`.
  *
- * With 1, a crash can lose the last changes. The host then starts a new generation, so that its
- * peers replace their copies. The same file can be opened either way.
+ * Normally, a change is synced to disk before it becomes visible. A relaxed host shows it
+ * immediately, and syncs it at the next `plasmid_host_tick`, so a crash can lose the latest
+ * changes. After a crash, the host starts a new generation so that peers replace their copies of
+ * its map. The same file can be opened in either mode.
  */
 PLASMID_API plasmid_status plasmid_config_set_relaxed(plasmid_config *config, uint32_t relaxed);
 
 /**
- * Close a host. Its file then contains everything, and another host can open it. From now on, this
- * host only answers reads: functions that change it, or make or receive messages, return
- * `PLASMID_CLOSED`. A second call does nothing.
+ * Close a host. If it has a file, sync all state to the file and release it for other hosts. This
+ * blocks on disk I/O.
  *
- * `plasmid_host_free` closes a host too, but reports no errors.
+ * A closed host is read-only: functions that change it, or that produce or receive messages,
+ * return `PLASMID_CLOSED`. Closing it again does nothing. `plasmid_host_free` also closes the
+ * host, but cannot report errors.
  *
- * If the host has a file, this waits for the disk. Returns `PLASMID_STORE` if the file cannot be
- * written. The host is closed all the same.
+ * Returns `PLASMID_STORE` if the file cannot be written. The host is closed even then.
  */
 PLASMID_API PLASMID_NODISCARD plasmid_status plasmid_host_close(plasmid_host *host);
 
 /**
- * Write the whole host to bytes: its own map, its copies of all other participants, the shared
- * map, the deadlines and the clock. `plasmid_host_restore` makes a host from them. This serves
- * programs with a store of their own; most programs use `plasmid_config_set_path` instead. It
- * takes about a millisecond for 10,000 keys. Other threads can use the host meanwhile.
+ * Serialise the host's entire state for `plasmid_host_restore`: its own map, its copies of other
+ * maps, the shared map, expiry deadlines and the clock. This is for programs that manage their own
+ * storage. Most programs use `plasmid_config_set_path` instead.
  *
- * Read `*bytes` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
+ * The call takes about a millisecond per 10,000 keys, but does not block other threads.
+ *
+ * Access `*bytes` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
  */
 PLASMID_API plasmid_status plasmid_host_snapshot(const plasmid_host *host, plasmid_bytes **bytes);
 
 /**
- * Make a host from the bytes of `plasmid_host_snapshot`. It has the id, the map and the copies of
- * the earlier host, and the options of `config`. If `config` is NULL, every option has its
- * default. Free `*host` with `plasmid_host_free`.
+ * Create an in-memory host from the output of `plasmid_host_snapshot`. The id and the maps come
+ * from the snapshot. The options come from `config`, which may be NULL for the defaults. Free
+ * `*host` with `plasmid_host_free`.
  *
- * The host starts a new generation. Changes after the snapshot are lost, also at other hosts: they
- * replace their copies by this one. Readers of `plasmid_host_changes` start again.
+ * The host starts a new generation, so peers replace their copies with the restored map. Changes
+ * to that map since the snapshot are therefore lost at all hosts, and readers of
+ * `plasmid_host_changes` receive the whole map again.
  *
- * Returns `PLASMID_MALFORMED` if the bytes are not a whole snapshot, `PLASMID_FOREIGN` if they
- * come from another cluster, `PLASMID_LIMIT` if an option is out of range, and
- * `PLASMID_INVALID_ARGUMENT` if the config has a path. To keep a restored host in a file, write
- * the snapshot to that file.
+ * Errors:
+ * - `PLASMID_MALFORMED`: `data` is not a complete, valid snapshot.
+ * - `PLASMID_FOREIGN`: the snapshot belongs to another cluster.
+ * - `PLASMID_LIMIT`: an option is out of range.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has a path. To restore a host with a file, write the
+ *   snapshot to that file and call `plasmid_host_new`.
  */
 PLASMID_API
 plasmid_status plasmid_host_restore(const void *data,
@@ -1859,16 +1914,16 @@ plasmid_status plasmid_host_restore(const void *data,
 /*
  * ---- Secrets ------------------------------------------------------------------------------------
  *
- * Hosts with secrets seal (encrypt and authenticate) their messages. Strangers cannot read them,
- * and get no answers.
+ * Hosts with secrets seal (encrypt and authenticate) their messages. A process without the secret
+ * cannot read these messages, and its own messages are not answered.
  */
 
-/** The number of characters of a new secret. */
+/** The length of a secret from `plasmid_new_secret`, in characters. */
 #define PLASMID_SECRET_CHARS 64
 
 /**
- * Make a new secret for a cluster, and write it to `out`: 64 hexadecimal digits, without a zero
- * byte at the end. Make one secret, and give it to all hosts, for example in an environment
+ * Generate a random secret, and write it to `out` as 64 hexadecimal digits, without a terminating
+ * NUL. Generate one secret per cluster and give it to all hosts, for example in an environment
  * variable.
  */
 PLASMID_API
@@ -1878,14 +1933,14 @@ plasmid_status plasmid_new_secret(void *out,
                                   size_t *out_len);
 
 /**
- * Replace all secrets of a host while it runs. `secrets` points to `count` of them. From now on,
- * the host refuses messages that are not sealed.
+ * Replace all secrets of a running host with the `count` secrets in the array `secrets`. From then
+ * on, the host refuses unsealed messages.
  *
- * To replace an old secret by a new one, call this three times on every host, with (old, new),
- * (new, old) and (new). Finish each step on all hosts before you begin the next one.
+ * To rotate a secret, call this three times on every host: with (old, new), then (new, old), then
+ * (new). Finish each step on all hosts before you start the next.
  *
- * Returns `PLASMID_INVALID_ARGUMENT` if one of them is not a secret, or if there is none. The host
- * keeps its secrets then.
+ * Returns `PLASMID_INVALID_ARGUMENT`, and keeps the current secrets, if a secret is invalid or
+ * `count` is 0.
  */
 PLASMID_API
 plasmid_status plasmid_host_set_secrets(plasmid_host *host,
@@ -1893,10 +1948,12 @@ plasmid_status plasmid_host_set_secrets(plasmid_host *host,
                                         size_t count);
 
 /**
- * 1: a host with secrets also accepts messages that are not sealed. Its answers to them are not
- * sealed either, so strangers can still read and write everything. Use this while a running
- * cluster begins to use secrets. `plasmid_host_set_secrets` ends it. 0 (default): the host refuses
- * these messages.
+ * Set whether a host with secrets also accepts unsealed messages (1) or refuses them (0).
+ * Default: 0.
+ *
+ * Answers to unsealed messages are unsealed too, so a sender without the secret can still read and
+ * write everything. Enable this only while you introduce secrets to a running cluster.
+ * `plasmid_host_set_secrets` disables it.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
@@ -1906,10 +1963,7 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  * ---- More options -------------------------------------------------------------------------------
  */
 
-/**
- * Copy the text of the config's last error with that status to `out`, as `plasmid_host_error`
- * does.
- */
+/** Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`. */
 PLASMID_API
 plasmid_status plasmid_config_error(const plasmid_config *config,
                                     plasmid_status status,
@@ -1918,14 +1972,14 @@ plasmid_status plasmid_config_error(const plasmid_config *config,
                                     size_t *out_len);
 
 /**
- * Set an option by its name, such as `"history"` or `"key_bytes"`. This serves programs that read
- * the names from a file, and bindings to other languages.
+ * Set a numeric option by name, such as `"history"` or `"key_bytes"`. This is intended for
+ * configuration files and for bindings to other languages.
  *
- * Every function below that takes a number has such a name: the part of its own name after `set_`
- * or `set_max_`. It only calls this function.
+ * Every config setter that takes a number is shorthand for this function. The name of the option
+ * is the part of the setter's name after `set_` or `set_max_`.
  *
- * Returns `PLASMID_INVALID_ARGUMENT` if there is no such option, or if the option cannot have that
- * value. The error text lists what is possible.
+ * Returns `PLASMID_INVALID_ARGUMENT` if the name is unknown or the value is invalid. The error
+ * text lists the valid choices.
  */
 PLASMID_API
 plasmid_status plasmid_config_set(plasmid_config *config,
@@ -1934,287 +1988,323 @@ plasmid_status plasmid_config_set(plasmid_config *config,
                                   uint64_t value);
 
 /**
- * 1: keep and send replaced values too, until their owner compacts its map. 0: keep and send only
- * the newest value of each key. Then keys that change often cost much less. Default: 0 for a node,
- * and 1 for a host without a node.
+ * Enable (1) or disable (0) history. Default: 0 for a node, 1 for a host without a node.
+ *
+ * With history, the host stores and sends replaced values until their owner compacts its map.
+ * Without history, it stores and sends only the newest value of each key, which is much cheaper
+ * for keys that change often.
  */
 PLASMID_API plasmid_status plasmid_config_set_history(plasmid_config *config, uint32_t history);
 
 /**
- * Set after how many silent milliseconds a participant is evicted. 0 evicts nobody. A participant
- * that is still running comes back by itself. Default: 3,600,000 for a node, which is an hour, and
- * 0 for a host without a node.
+ * Set how long a participant can be silent before it is evicted, in milliseconds. 0 disables
+ * automatic eviction. Default: 3,600,000 (one hour) for a node, 0 for a host without a node.
  *
- * Without a node, call `plasmid_host_tick` at least four times in that period, at every host. Only
- * time in which this process ran counts. An eviction can take twice as long as this period. If
- * several participants are silent at once, it takes four times as long. In a cluster of N hosts,
- * the period must be many times longer than N/4 rounds take. For example, ten hosts that begin one
- * round a second need at least 30,000, and three hosts that begin five rounds a second need 2,000.
+ * An evicted participant that is still running rejoins automatically. Eviction can take up to
+ * twice this period, or four times if several participants are silent at once. The period is 24
+ * times as long for a stopped member (`PLASMID_MEMBER_STOPPED`). Time during which this process
+ * was not running does not count.
+ *
+ * Without a node, every host must call `plasmid_host_tick` at least four times per period. In a
+ * cluster of N hosts, evidence that a participant is alive is about N/4 rounds old, so the period
+ * must be many times longer than that. For example, ten hosts at one round per second need at
+ * least 30,000, and three hosts at five rounds per second need 2,000.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_evict_after_ms(plasmid_config *config,
                                                  uint64_t silence_ms);
 
 /**
- * If not all updates fit into a message, all updates of the participant with the most pending ones
- * go first.
+ * When not all updates fit in a message, send all updates of one participant before those of the
+ * next, starting with the participant that has the most pending updates.
  */
 #define PLASMID_ORDERING_DEPTH 0
 
 /**
- * If not all updates fit into a message, the oldest pending update of every participant goes
- * first, then the second oldest, and so on.
+ * When not all updates fit in a message, send the oldest pending update of every participant, then
+ * the second oldest, and so on.
  */
 #define PLASMID_ORDERING_BREADTH 1
 
 /**
- * Set which updates go first if not all fit into a message: `PLASMID_ORDERING_DEPTH` (default) or
- * `PLASMID_ORDERING_BREADTH`.
+ * Set which updates are sent first when not all fit in a message: `PLASMID_ORDERING_DEPTH`
+ * (default) or `PLASMID_ORDERING_BREADTH`.
  */
 PLASMID_API plasmid_status plasmid_config_set_ordering(plasmid_config *config, uint32_t ordering);
 
-/** A host describes what it holds as a digest or as a sketch, whichever is smaller. */
+/** Summarise the host's state as a digest or as a sketch, whichever is smaller. */
 #define PLASMID_DIGESTS_SMALLEST 0
 
-/**
- * A host always describes what it holds as a digest, which grows with the number of participants.
- */
+/** Always summarise the host's state as a digest, which grows with the number of participants. */
 #define PLASMID_DIGESTS_PLAIN 1
 
-/** A host describes what it holds as a sketch whenever one fits. This serves tests. */
+/** Summarise the host's state as a sketch whenever one fits in the message. For tests. */
 #define PLASMID_DIGESTS_SKETCH 2
 
 /**
- * Set how a host describes what it holds: `PLASMID_DIGESTS_SMALLEST` (default),
- * `PLASMID_DIGESTS_PLAIN` or `PLASMID_DIGESTS_SKETCH`. Every host understands all of them.
+ * Set how the host summarises its state for peers: `PLASMID_DIGESTS_SMALLEST` (default),
+ * `PLASMID_DIGESTS_PLAIN` or `PLASMID_DIGESTS_SKETCH`.
+ *
+ * A digest lists the version of each participant. A sketch is a compact form whose size depends on
+ * the number of differences between the hosts. Every host can read both.
  */
 PLASMID_API plasmid_status plasmid_config_set_digests(plasmid_config *config, uint32_t digests);
 
 /**
- * 1: compress large messages on streams with Zstandard, if the other end does so too. 0 (default):
- * do not compress. Compression takes time, so it is worth it where bandwidth is expensive.
+ * Enable (1) or disable (0) Zstandard compression of large messages on streams. Default: 0.
+ *
+ * Both ends must enable it. Compression costs CPU time, so use it where bandwidth is expensive.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_compression(plasmid_config *config,
                                               uint32_t compression);
 
 /**
- * 1 (default): the host answers a datagram with at most three times its bytes. Otherwise anybody
- * who can send datagrams in the name of others could flood them with large answers. 0: answers can
- * use the whole budget. This saves bytes if nobody can forge the sender of a message.
+ * Enable (1) or disable (0) protection against amplification attacks. All hosts of a cluster must
+ * use the same value. Default: 1.
  *
- * A message is a datagram if its budget is at most 65,535 bytes. All hosts of the cluster must
- * have the same value. With 1, they pad the datagrams that ask for something, at most to a third
- * of their budget, and do not answer shorter ones.
+ * When enabled, the answer to a datagram is at most three times as long as the datagram. Otherwise
+ * an attacker could forge a sender address to flood a victim with large answers. To leave space
+ * for answers, hosts pad their requests to at most a third of the budget, and do not answer
+ * requests that are too short. A message counts as a datagram if its budget is at most 65,535
+ * bytes.
+ *
+ * When disabled, there is no padding, and answers can use the whole budget. This saves bandwidth
+ * on networks where sender addresses cannot be forged.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_pad_datagrams(plasmid_config *config,
                                                 uint32_t pad_datagrams);
 
 /**
- * 1 (default): the host compacts its own map by itself: it removes replaced values and tombstones
- * when they take more than half of the map, and old tombstones
- * (`plasmid_config_set_tombstone_age_ms`). 0: only `plasmid_host_compact` compacts. Without it,
- * the map grows with every change.
+ * Enable (1) or disable (0) automatic compaction of the host's own map. Default: 1.
+ *
+ * When enabled, the host removes replaced values and tombstones (records of deleted keys) once
+ * they make up more than half of the map. It also removes old tombstones: see
+ * `plasmid_config_set_tombstone_age_ms`. When disabled, the map grows with every change until you
+ * call `plasmid_host_compact`.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_auto_compact(plasmid_config *config,
                                                uint32_t auto_compact);
 
 /**
- * Set the age at which the host removes its own tombstones, in milliseconds. 0 keeps them.
- * Default: 3,600,000, which is an hour. Without `plasmid_config_set_auto_compact`, this has no
- * effect.
+ * Set the age at which automatic compaction removes the host's own tombstones, in milliseconds. 0
+ * disables removal by age. Default: 3,600,000 (one hour).
+ *
+ * This has no effect if `plasmid_config_set_auto_compact` is disabled.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_tombstone_age_ms(plasmid_config *config,
                                                    uint64_t age_ms);
 
 /**
- * Set how far generations of other participants may be ahead of the host's clock, in milliseconds.
- * The host refuses those that are further ahead. They come from a broken clock, and no honest
- * generation could replace them. The same holds for writes of the shared map
- * (`plasmid_shared_refusals`). Default: 31,536,000,000, which is a year.
+ * Set how far the generation of another participant may be ahead of the host's clock, in
+ * milliseconds. Default: 31,536,000,000 (one year).
  *
- * With 0, or without a clock (`plasmid_host_tick`), the host refuses only generations above 2^62,
- * which is the year 4199. Generations must be made from the time, as they are by default.
+ * This assumes that generations are timestamps, as they are by default. The host refuses a
+ * generation that is further ahead, because it comes from a broken clock and no correct generation
+ * could ever replace it. The same limit applies to writes to the shared map: see
+ * `plasmid_shared_refusals`.
+ *
+ * With 0, or before the first `plasmid_host_tick`, the host refuses only generations above 2^62,
+ * which corresponds to the year 4199.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_generation_ahead_ms(plasmid_config *config,
                                                       uint64_t ahead_ms);
 
 /**
- * Set the generation in which the participant starts, below 2^63. Default: the milliseconds since
- * 1970 times 2^16, plus 16 random bits.
+ * Set the participant's initial generation, which must be below 2^63. Default: the Unix time in
+ * milliseconds times 2^16, plus 16 random bits. Not allowed for nodes.
  *
- * The generation must grow each time the participant starts without its earlier state, because a
- * newer generation replaces the older copy everywhere. A host from a file or a snapshot continues
- * in the generation that is stored there, or in a greater one.
+ * The generation must increase each time the participant starts without its earlier state, because
+ * peers replace their old copy only when they see a newer generation. A host loaded from a file or
+ * a snapshot continues with the stored generation or a higher one.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_generation(plasmid_config *config,
                                              uint64_t generation);
 
 /**
- * Set the number that tells this process from another one with the same id and generation.
- * Default: a new random number for each host. Set it only if runs must be repeatable.
+ * Set the nonce, which distinguishes this process from another one with the same id and
+ * generation. Set it only for reproducible runs. Default: random for each host. Not allowed for
+ * nodes.
  */
 PLASMID_API plasmid_status plasmid_config_set_nonce(plasmid_config *config, uint64_t nonce);
 
 /**
- * Set the seed of every random choice in the host. Default: a new random number for each host.
- * With the same generation, nonce, seed and calls, a host makes the same messages. The seeds of a
- * node are something else (`plasmid_config_add_seed`).
+ * Set the seed of the host's random number generator. Default: random for each host. Not allowed
+ * for nodes.
+ *
+ * Given the same generation, nonce, seed and calls, a host produces the same messages. This option
+ * is unrelated to the seed addresses of `plasmid_config_add_seed`.
  */
 PLASMID_API plasmid_status plasmid_config_set_seed(plasmid_config *config, uint64_t seed);
 
 /*
  * ---- Limits -------------------------------------------------------------------------------------
  *
- * plasmid_host_new returns PLASMID_LIMIT if a limit is out of range. A change that crosses a limit
- * is refused with PLASMID_LIMIT. If a peer sends an update that crosses one, the host applies the
- * updates before it, and counts the rest as skipped (plasmid_host_skipped).
+ * The range of a limit is checked by `plasmid_host_new` and `plasmid_node_new`, which return
+ * `PLASMID_LIMIT`. A local write that would exceed a limit also fails with `PLASMID_LIMIT`. If an
+ * update from a peer would exceed a limit, the host applies the updates before it and skips the
+ * rest (`plasmid_host_skipped`).
  *
- * Give all hosts of a cluster the same limits. Peers do not know each other's limits, so they send
- * refused updates again and again.
+ * Give all hosts of a cluster the same limits. Peers do not know each other's limits, so they keep
+ * resending refused updates.
  */
 
-/** Set the greatest length of a key, in bytes: 1 to 65,535. Default: 1,024. */
+/** Set the maximum length of a key, in bytes: 1 to 65,535. Default: 1,024. */
 PLASMID_API plasmid_status plasmid_config_set_max_key_bytes(plasmid_config *config, uint64_t limit);
 
 /**
- * Set the greatest length of a value, in bytes: up to 256 MiB. Default: 1 MiB. A value that does
- * not fit into one message is sent in pieces.
+ * Set the maximum length of a value, in bytes: up to 256 MiB. Default: 1 MiB.
+ *
+ * A value that does not fit in one message is sent in fragments.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_value_bytes(plasmid_config *config,
                                                   uint64_t limit);
 
 /**
- * Set the greatest length of a message that does not travel on a stream, in bytes: 512 to 256 MiB.
- * Default: 16 MiB. An update can have so many bytes too, and a batch is one update.
+ * Set the maximum length of a message, in bytes: 512 to 256 MiB. Default: 16 MiB.
  *
- * This bounds the memory that one message of a peer can claim.
+ * This bounds the memory that one message from a peer can use. It does not apply to messages on
+ * streams. It is also the maximum size of an update, where a batch counts as one update.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_message_bytes(plasmid_config *config,
                                                     uint64_t limit);
 
 /**
- * Set how many participants can be present at the same time, this host included: 1 to 2^32 - 1.
+ * Set the maximum number of present participants, including this host: 1 to 2^32 - 1.
  * Default: 65,536.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_participants(plasmid_config *config,
                                                    uint64_t limit);
 
-/** Set how many keys one participant can have: 1 to 2^31 - 1. Default: 131,072. */
+/** Set the maximum number of keys per participant: 1 to 2^31 - 1. Default: 131,072. */
 PLASMID_API
 plasmid_status plasmid_config_set_max_keys_per_participant(plasmid_config *config,
                                                            uint64_t limit);
 
 /**
- * Set how much memory the updates of one participant can take, replaced values included: up to 1
- * GiB. Default: 256 MiB. An update takes about 35 bytes more than its key and its value.
- * Tombstones of existing keys are accepted beyond this limit.
+ * Set the maximum memory for one participant's updates, including replaced values, in bytes: up to
+ * 1 GiB. Default: 256 MiB.
+ *
+ * An update uses about 35 bytes in addition to its key and value. Deleting an existing key is
+ * allowed even at the limit.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_participant_bytes(plasmid_config *config,
                                                         uint64_t limit);
 
 /**
- * Set how much memory the copies of all other participants and the shared map can take together.
- * Default: 1 GiB. The host's own map does not count, so no peer can take the room for the host's
- * own changes.
+ * Set the maximum total memory for the copies of other participants' maps and the shared map, in
+ * bytes. Default: 1 GiB.
+ *
+ * The host's own map does not count, so peers cannot use up the space for the host's own writes.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_state_bytes(plasmid_config *config,
                                                   uint64_t limit);
 
 /**
- * Set how many participants that left or were evicted the host remembers: up to 2^32 - 1. Default:
- * 16,384. As long as the host remembers such a participant, no peer can bring it back. If there
- * are more, the host forgets those with the lowest generations (`plasmid_host_forgotten`).
+ * Set the maximum number of departed (left or evicted) participants that the host remembers: up to
+ * 2^32 - 1. Default: 16,384.
+ *
+ * While the host remembers a departure, a peer with an outdated copy cannot bring the participant
+ * back. Beyond the limit, the host forgets the participants with the lowest generations: see
+ * `plasmid_host_forgotten`.
  */
 PLASMID_API plasmid_status plasmid_config_set_max_departed(plasmid_config *config, uint64_t limit);
 
 /**
- * Set how many bytes unfinished updates can take, of all participants together. Default: 64 MiB.
- * An update is unfinished while some of its pieces have not arrived. A piece that finds no room
- * counts as skipped (`plasmid_host_skipped`), and is sent again.
+ * Set the maximum total memory for reassembling updates that arrive in fragments, in bytes.
+ * Default: 64 MiB.
+ *
+ * A fragment that would exceed the limit is dropped, counted in `plasmid_host_skipped`, and sent
+ * again later.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_fragment_bytes(plasmid_config *config,
                                                      uint64_t limit);
 
 /**
- * Set how many keys the shared map can have, not counting those that expire. Default: 65,536.
- * Every host holds the whole shared map. So this stops a program that keeps adding keys before it
- * fills the memory of all hosts.
+ * Set the maximum number of keys in the shared map, not counting expiring keys. Default: 65,536.
  *
- * The host only refuses to add a key. Existing keys can still be set, and the host accepts more
- * keys from other hosts (`plasmid_config_set_max_state_bytes`).
+ * Every host stores the whole shared map, so a program that keeps adding keys could otherwise
+ * exhaust the memory of all hosts.
+ *
+ * The limit only stops this host from adding keys. Existing keys can still be set, and keys from
+ * other hosts are accepted up to `plasmid_config_set_max_state_bytes`.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_shared_keys(plasmid_config *config,
                                                   uint64_t limit);
 
 /**
- * Set how many changes the host remembers for readers of `plasmid_host_changes`: up to 2^32 - 1.
- * Default: 65,536, which take about 40 bytes each. A reader that comes back later than that gets
- * `PLASMID_CHANGE_REPLACE` and all keys of every participant that has changed.
+ * Set the number of recent changes that the host tracks for `plasmid_host_changes`: up to
+ * 2^32 - 1. Each uses about 40 bytes. Default: 65,536.
+ *
+ * A reader that falls further behind gets `PLASMID_CHANGE_REPLACE`, followed by all keys, for each
+ * participant that has changed.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_max_change_records(plasmid_config *config,
                                                      uint64_t limit);
 
 /*
- * ---- Numbers for monitoring ---------------------------------------------------------------------
+ * ---- Monitoring ---------------------------------------------------------------------------------
  */
 
 /**
- * Read how many messages brought news of another process under this participant's id.
+ * Get the number of received messages that revealed another process using this host's id.
  *
- * A few can come from an earlier process. If the number keeps growing, two processes share one id,
- * and in one of them, functions that change the host return `PLASMID_CONFLICT`.
+ * A few can be caused by an earlier process with the same id. If the count keeps growing, two
+ * running processes share the id, and writes fail with `PLASMID_CONFLICT` in one of them.
  */
 PLASMID_API plasmid_status plasmid_host_conflicts(const plasmid_host *host, uint64_t *count);
 
 /**
- * Read how many times the host could not apply new updates of some participant, or a write of the
- * shared map: earlier updates were missing, or a limit was reached. The host asks for them again.
+ * Get the number of times that the host could not apply received updates, of a participant or of
+ * the shared map, because earlier updates were missing or a limit was reached. The host requests
+ * skipped updates again.
  */
 PLASMID_API plasmid_status plasmid_host_skipped(const plasmid_host *host, uint64_t *count);
 
 /**
- * Read how many participants that left or were evicted the host has forgotten, because there were
- * more than `plasmid_config_set_max_departed` allows.
+ * Get the number of departed (left or evicted) participants that the host has forgotten to stay
+ * within `plasmid_config_set_max_departed`.
  */
 PLASMID_API plasmid_status plasmid_host_forgotten(const plasmid_host *host, uint64_t *count);
 
 /**
- * Read how many messages the host has refused with that status: `PLASMID_MALFORMED`,
- * `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or `PLASMID_UNKNOWN_SECRET`.
+ * Get the number of messages that the host has refused with `status`, which must be
+ * `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or
+ * `PLASMID_UNKNOWN_SECRET`.
  */
 PLASMID_API
 plasmid_status plasmid_host_refused_messages(const plasmid_host *host,
                                              plasmid_status status,
                                              uint64_t *count);
 
-/** The smallest budget of a message, in bytes. If the host has secrets, it needs 33 more. */
+/** The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more. */
 #define PLASMID_MIN_BUDGET 512
 
 /**
- * Read the length of the largest message that the host accepts, in bytes
- * (`plasmid_config_set_max_message_bytes`). A greater budget has no effect.
+ * Get the maximum length of a message, in bytes (`plasmid_config_set_max_message_bytes`). Larger
+ * budgets are capped to this length.
  */
 PLASMID_API
 plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
                                               uint64_t *bytes);
 
 /**
- * Read the budget that the last answer of this host would have needed for its largest update. 0:
- * no update was too large. A larger update is sent in pieces, over several rounds.
+ * Get the budget that the host's latest answer would have needed to carry its largest update
+ * whole, or 0 if no update exceeded the budget. An update that exceeds the budget is sent in
+ * fragments over several rounds.
  */
 PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
 
@@ -2235,20 +2325,20 @@ PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, si
 #define PLASMID_VERSION_NUMBER 256
 
 /**
- * The version of the library that is running, such as `"0.1.0"`. The text is static and ends with
- * a zero byte.
+ * Return the version of the linked library, such as `"0.1.0"`. The string is static and
+ * NUL-terminated.
  */
 PLASMID_API const char *plasmid_version(void);
 
 /**
- * The version of the ABI that this header describes. It grows with the SONAME. A program that
- * loads the library at run time compares it with `plasmid_abi_version()`.
+ * The ABI version of this header. It increases whenever the SONAME changes. If you load the
+ * library at run time, compare this with `plasmid_abi_version()`.
  */
 #define PLASMID_ABI_VERSION 1
 
 /**
- * The version of the ABI of the library that is running. `PLASMID_ABI_VERSION` is the one that the
- * program was compiled for.
+ * Return the ABI version of the linked library. It should equal `PLASMID_ABI_VERSION`, the version
+ * that the program was compiled against.
  */
 PLASMID_API uint32_t plasmid_abi_version(void);
 

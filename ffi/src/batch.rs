@@ -1,4 +1,4 @@
-//! `plasmid_batch`: several changes that are made at once.
+//! `plasmid_batch`: atomic changes to several keys.
 
 use std::ffi::c_void;
 use std::sync::Mutex;
@@ -10,10 +10,10 @@ use crate::handle::{Held, Ref, free, holds};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
 
-/// Changes of several keys that are made at once, with one version. No reader, at any host, ever
-/// sees only some of them.
+/// A set of changes to the host's own map that are committed atomically, under one version. Readers
+/// at every host see either all of the changes or none.
 ///
-/// One thread at a time can use a batch. A second one gets `PLASMID_BUSY`.
+/// Only one thread at a time can use a batch. A concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_batch {
     held: Held<Mutex<State>>,
 }
@@ -24,8 +24,9 @@ pub(crate) struct State {
     batch: Batch,
 }
 
-/// Make an empty batch. The host changes when `plasmid_batch_commit` is called. Free `*batch` with
-/// `plasmid_batch_free`, before or after the host.
+/// Create an empty batch for `host`. The host does not change until `plasmid_batch_commit`.
+///
+/// Free `*batch` with `plasmid_batch_free`. A batch can outlive its host.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_new(
     host: *mut plasmid_host,
@@ -34,20 +35,20 @@ pub unsafe extern "C" fn plasmid_batch_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, batch) = unsafe { (Ref::new(host), Out::new("batch", batch)) };
     host.make(batch, |host| {
-        // If the host is unusable after a panic, report that now instead of at the commit.
+        // If a panic has poisoned the host, fail now instead of at the commit.
         host.read(|_| ())?;
         Ok(Mutex::new(State { host: host.clone(), batch: Batch::new() }))
     })
 }
 
-/// Free a batch. NULL is allowed. Changes that were not committed are lost.
+/// Free a batch and discard its uncommitted changes. NULL is allowed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_free(batch: *mut plasmid_batch) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(batch) };
 }
 
-/// Copy the text of the batch's last error with that status to `out`, as `plasmid_host_error` does.
+/// Copy the batch's latest error text for `status` to `out`. See `plasmid_host_error`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_error(
     batch: *const plasmid_batch,
@@ -61,8 +62,8 @@ pub unsafe extern "C" fn plasmid_batch_error(
     batch.copy_error(status, out)
 }
 
-/// Add a new value of a key to the batch. It replaces an earlier change of that key in the batch.
-/// `plasmid_batch_commit` checks the limits.
+/// Add a write of `key` to the batch, replacing any earlier change to that key in the batch. Limits
+/// are not checked until `plasmid_batch_commit`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_set(
@@ -82,8 +83,8 @@ pub unsafe extern "C" fn plasmid_batch_set(
     })
 }
 
-/// Add the deletion of a key to the batch. It replaces an earlier change of that key in the batch.
-/// If the key has no value when the batch is committed, the deletion has no effect.
+/// Add a deletion of `key` to the batch, replacing any earlier change to that key in the batch. The
+/// deletion has no effect if the key has no value at the time of the commit.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_delete(
@@ -99,13 +100,13 @@ pub unsafe extern "C" fn plasmid_batch_delete(
     })
 }
 
-/// Make all changes of the batch at once. Then the batch is empty, and can be used again.
+/// Apply all changes in the batch atomically. On success, the batch is empty and can be reused.
 ///
-/// `*version` is the version of this change, or of the last one if nothing has changed. It can be
-/// NULL.
+/// `version` may be NULL. It receives the version of the batch, or the map's current version if the
+/// batch changed nothing.
 ///
-/// Errors: as for `plasmid_host_set`, for the batch as a whole. The host and the batch have not
-/// changed then. `plasmid_batch_error` has the text.
+/// Errors: as for `plasmid_host_set`, with the whole batch counting as one update. After an error,
+/// the host and the batch are unchanged, and `plasmid_batch_error` has the error text.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_batch_commit(

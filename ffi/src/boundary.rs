@@ -1,10 +1,9 @@
-//! Turns what C passes into safe Rust values.
+//! Converts pointer arguments from C into safe Rust values.
 //!
-//! C programs make one promise, which nobody can check: *every pointer is NULL, or it points to
-//! what its type and the length beside it say, for as long as the call runs. A handle comes from
-//! this library and was not freed.* Each `unsafe` constructor in this module and in `handle` relies
-//! on a part of this promise. The safe code after it checks everything else, such as NULL and
-//! absurd lengths.
+//! The library relies on one contract that it cannot check: *every pointer is either NULL or valid
+//! for its type and length until the call returns, and every handle was created by this library and
+//! has not been freed.* Each `unsafe` constructor here and in `handle` relies on part of this
+//! contract. Safe code checks everything else, such as NULL pointers and impossible lengths.
 
 use std::ffi::c_void;
 use std::marker::PhantomData;
@@ -13,7 +12,7 @@ use std::slice;
 
 use crate::status::{Failure, Outcome, PLASMID_BUFFER_TOO_SHORT};
 
-/// Bytes that C lends for one call.
+/// An input argument: bytes borrowed from the C program for the duration of one call.
 pub(crate) struct Input<'a> {
     name: &'static str,
     start: *const u8,
@@ -24,13 +23,13 @@ pub(crate) struct Input<'a> {
 impl<'a> Input<'a> {
     /// # Safety
     ///
-    /// `start` is NULL, or `len` bytes from there can be read during `'a`. Nobody writes to them
-    /// before the last use of [`bytes`](Input::bytes).
+    /// `start` must be NULL, or valid for reads of `len` bytes during `'a`. The bytes must not be
+    /// modified while the slice from [`bytes`](Input::bytes) is in use.
     pub(crate) unsafe fn new(name: &'static str, start: *const c_void, len: usize) -> Self {
         Input { name, start: start.cast(), len, lent: PhantomData }
     }
 
-    /// The bytes. `(NULL, 0)` is the empty slice.
+    /// Validates the pointer and the length, and returns the bytes. `(NULL, 0)` is the empty slice.
     pub(crate) fn bytes(&self) -> Outcome<&'a [u8]> {
         check_extent(self.name, self.start, self.len)?;
         if self.len == 0 {
@@ -42,7 +41,7 @@ impl<'a> Input<'a> {
     }
 }
 
-/// A pointer to which C wants one value written.
+/// An output parameter for one value. It may be NULL.
 pub(crate) struct Out<T> {
     name: &'static str,
     place: *mut T,
@@ -51,12 +50,12 @@ pub(crate) struct Out<T> {
 impl<T> Out<T> {
     /// # Safety
     ///
-    /// `place` is NULL, or a `T` can be written there during the call.
+    /// `place` must be NULL, or valid for a write of a `T` during the call.
     pub(crate) unsafe fn new(name: &'static str, place: *mut T) -> Self {
         Out { name, place }
     }
 
-    /// The pointer, which must not be NULL.
+    /// Checks that the pointer is not NULL.
     pub(crate) fn required(self) -> Outcome<Slot<T>> {
         let name = self.name;
         NonNull::new(self.place)
@@ -64,7 +63,7 @@ impl<T> Out<T> {
             .ok_or_else(|| Failure::invalid(format!("{name} is NULL")))
     }
 
-    /// Write `value`, unless the pointer is NULL.
+    /// Writes `value`, unless the pointer is NULL.
     pub(crate) fn put_if_wanted(self, value: T) {
         if let Some(place) = NonNull::new(self.place) {
             Slot(place).put(value);
@@ -72,8 +71,8 @@ impl<T> Out<T> {
     }
 }
 
-/// A checked [`Out`]. Functions check all outputs before they change anything, so that an error
-/// leaves everything as it was.
+/// An [`Out`] that is known not to be NULL. Functions validate all outputs before they change any
+/// state, so a call with an invalid output has no effect.
 pub(crate) struct Slot<T>(NonNull<T>);
 
 impl<T> Slot<T> {
@@ -84,7 +83,7 @@ impl<T> Slot<T> {
     }
 }
 
-/// A buffer of the C program, and the pointer to which C wants the length of the output written.
+/// An output buffer of the C program: the arguments `out`, `out_cap` and `out_len`.
 pub(crate) struct Buffer {
     start: *mut u8,
     capacity: usize,
@@ -94,15 +93,15 @@ pub(crate) struct Buffer {
 impl Buffer {
     /// # Safety
     ///
-    /// `out` is NULL, or `capacity` bytes from there can be written during the call. `out_len` is
-    /// as [`Out::new`] requires.
+    /// `out` must be NULL, or valid for writes of `capacity` bytes during the call. `out_len` must
+    /// meet the requirements of [`Out::new`].
     pub(crate) unsafe fn new(out: *mut c_void, capacity: usize, out_len: *mut usize) -> Self {
-        // SAFETY: the caller guarantees this.
+        // SAFETY: the caller guarantees that `out_len` is NULL or valid.
         let len = unsafe { Out::new("out_len", out_len) };
         Buffer { start: out.cast(), capacity, len }
     }
 
-    /// The buffer, if it is valid. `(NULL, 0)` is the empty buffer.
+    /// Validates the pointers and the capacity. `(NULL, 0)` is a valid, empty buffer.
     pub(crate) fn check(self) -> Outcome<Room> {
         check_extent("out", self.start, self.capacity)?;
         let len = self.len.required()?;
@@ -110,7 +109,7 @@ impl Buffer {
     }
 }
 
-/// A checked [`Buffer`].
+/// A [`Buffer`] whose pointers and capacity have been validated.
 pub(crate) struct Room {
     start: *mut u8,
     pub(crate) capacity: usize,
@@ -118,7 +117,7 @@ pub(crate) struct Room {
 }
 
 impl Room {
-    /// Copy all of `bytes` to the buffer, or nothing.
+    /// Copies `bytes` to the buffer. Fails without copying if they do not all fit.
     pub(crate) fn put(self, bytes: &[u8]) -> Outcome {
         if bytes.len() > self.capacity {
             return Err(self.too_short(bytes.len()));
@@ -132,13 +131,13 @@ impl Room {
         Ok(())
     }
 
-    /// Copy `bytes` to the buffer, or as many of them as fit.
+    /// Copies `bytes` to the buffer, truncated to its capacity.
     pub(crate) fn put_start(self, bytes: &[u8]) -> Outcome {
         let len = bytes.len().min(self.capacity);
         self.put(&bytes[..len])
     }
 
-    /// Tell C how many bytes the buffer needs.
+    /// Writes the required capacity to `*out_len`, and returns `PLASMID_BUFFER_TOO_SHORT`.
     pub(crate) fn too_short(self, needed: usize) -> Failure {
         let text = format!("the buffer has {} bytes, but needs {needed}", self.capacity);
         self.len.put(needed);
@@ -146,7 +145,7 @@ impl Room {
     }
 }
 
-/// Refuse a pointer and a length that no object can have.
+/// Fails if `len` exceeds `isize::MAX`, or if `start` is NULL and `len` is not 0.
 fn check_extent(name: &str, start: *const u8, len: usize) -> Outcome {
     if isize::try_from(len).is_err() {
         return Err(Failure::invalid(format!("{name} is longer than any object can be: {len}")));

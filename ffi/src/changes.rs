@@ -1,4 +1,4 @@
-//! `plasmid_changes`: a reader that follows the changes of a host.
+//! `plasmid_changes`: a reader of a host's change feed.
 
 use std::ffi::c_void;
 use std::sync::Mutex;
@@ -18,8 +18,8 @@ pub const PLASMID_CHANGE_SET: u32 = 1;
 /// A key was deleted.
 pub const PLASMID_CHANGE_DELETE: u32 = 2;
 
-/// The host has learnt about a participant, or the participant has come back after it left or was
-/// evicted. Its keys follow.
+/// The host has discovered a participant, or a departed participant has returned. The participant's
+/// keys follow as `PLASMID_CHANGE_SET` changes.
 pub const PLASMID_CHANGE_JOIN: u32 = 3;
 
 /// A participant has left, and its keys are gone.
@@ -28,36 +28,36 @@ pub const PLASMID_CHANGE_LEAVE: u32 = 4;
 /// A participant was evicted, and its keys are gone.
 pub const PLASMID_CHANGE_EVICT: u32 = 5;
 
-/// Forget all keys of this participant. Those that it has now follow. This happens when the
-/// participant starts again without its earlier state, and when the reader or this host has missed
-/// too much.
+/// Discard all keys that you have read for this participant. Its current keys follow as
+/// `PLASMID_CHANGE_SET` changes. This happens when the participant restarts without its earlier
+/// state, or when the reader or its host is too far behind for incremental changes.
 pub const PLASMID_CHANGE_REPLACE: u32 = 6;
 
-/// Another process writes, or wrote, under the id of the host's own participant
-/// (`plasmid_host_conflicts`).
+/// Another process is writing, or has written, under this host's id. See `plasmid_host_conflicts`.
 pub const PLASMID_CHANGE_CONFLICT: u32 = 7;
 
-/// Forget all participants, their keys and the shared keys. Everything that the host holds follows.
-/// This happens when the reader has missed so much that the host no longer knows what, and when the
-/// cursor in the options does not come from this host.
+/// Discard everything that you have read: all participants, their keys and the shared keys. The
+/// host's entire state follows. This happens when the reader is so far behind that the host cannot
+/// determine which changes it missed, or when the reader was given a cursor from another host.
 pub const PLASMID_CHANGE_RESET: u32 = 8;
 
-/// Another host cannot reach this participant.
+/// The participant may have failed: one host has reported it unreachable.
 ///
-/// A reader is told only about the present state. After `PLASMID_CHANGE_JOIN` and
-/// `PLASMID_CHANGE_REPLACE`, a participant is alive unless the next change says otherwise.
+/// A reader reports only the current liveness of a participant, not every transition. After
+/// `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless
+/// the next change reports otherwise.
 pub const PLASMID_CHANGE_SUSPECT: u32 = 9;
 
-/// Several hosts cannot reach this participant. Its process has probably ended.
+/// Several hosts have reported the participant unreachable. Its process has probably exited.
 pub const PLASMID_CHANGE_FAIL: u32 = 10;
 
-/// The participant was stopped on purpose. It can come back.
+/// The participant was shut down deliberately, and may restart later.
 pub const PLASMID_CHANGE_STOP: u32 = 11;
 
-/// The participant is alive again, or it has never failed.
+/// A participant that was reported as suspect, failed or stopped is alive.
 pub const PLASMID_CHANGE_RECOVER: u32 = 12;
 
-/// The greatest length of a cursor, in bytes.
+/// The maximum length of a cursor, in bytes.
 pub const PLASMID_MAX_CURSOR_BYTES: usize = 128;
 
 const _: () = assert!(PLASMID_MAX_CURSOR_BYTES == plasmid::MAX_CURSOR_BYTES);
@@ -65,52 +65,51 @@ const _: () = assert!(PLASMID_MAX_CURSOR_BYTES == plasmid::MAX_CURSOR_BYTES);
 /// The default of `page_size`.
 const PAGE_SIZE: usize = 1024;
 
-/// A reader of changes. It remembers which changes it has returned.
+/// A reader of a host's change feed. It tracks its own position in the feed.
 ///
-/// There can be any number of readers, and the host keeps nothing for them. A reader keeps the file
-/// of its host open, as a stream does.
+/// The host stores nothing per reader, so there can be any number of readers. A reader keeps its
+/// host's file open after `plasmid_host_free`, until the reader is freed too.
 pub struct plasmid_changes {
     held: Held<Mutex<Reader>>,
 }
 holds!(plasmid_changes, Mutex<Reader>);
 
-/// One change.
+/// One change, as returned by `plasmid_changes_next`.
 #[repr(C)]
 pub struct plasmid_change {
-    /// The kind of the change: one of the numbers `PLASMID_CHANGE_...`. Ignore a number that you
-    /// do not know.
+    /// One of the `PLASMID_CHANGE_*` constants. Ignore changes of an unknown kind.
     pub kind: u32,
     /// 1 if a key of the shared map was set or deleted. Otherwise 0.
     pub is_shared: u32,
-    /// The id of the participant that has changed. For a shared key, it is the one that has written
-    /// the key. It is empty after `PLASMID_CHANGE_RESET`.
+    /// The id of the participant that changed or, for a shared key, of the writer. Empty for
+    /// `PLASMID_CHANGE_RESET`.
     pub participant: plasmid_slice,
     /// The key. `key.data` is NULL unless a key was set or deleted.
     pub key: plasmid_slice,
     /// The value. `value.data` is NULL unless a key was set.
     pub value: plasmid_slice,
-    /// The version of the change. If no key has changed, it is the version that the copy of the
-    /// participant has reached, or 0 if that is not known.
+    /// The version of the set or delete. For other kinds, the version of the host's copy of the
+    /// participant, or 0 if unknown.
     pub version: u64,
-    /// The generation of the participant. For a shared key, it is 0.
+    /// The generation of the participant, or 0 for a shared key.
     pub generation: u64,
 }
 
-/// Which changes a reader returns. Initialise all fields that you do not need with 0, for example
-/// with `plasmid_changes_options options = {0};`.
+/// Options for `plasmid_host_changes`. A zeroed field selects its default, so start with
+/// `plasmid_changes_options options = {0};`.
 #[repr(C)]
 pub struct plasmid_changes_options {
-    /// Only keys that begin with this. Changes of participants are always included. Empty: all
-    /// keys.
+    /// Return only keys with this prefix. Changes without a key, such as joins, are not filtered.
+    /// Default: all keys.
     pub prefix: plasmid_slice,
-    /// Only changes of the participant with this id, and shared keys that it has written. Empty:
-    /// all participants.
+    /// Return only changes of the participant with this id, and the shared keys that it wrote.
+    /// Default: all participants.
     pub participant: plasmid_slice,
-    /// Continue where another reader of this host has stopped (`plasmid_changes_cursor`). Empty:
-    /// begin with everything that the host holds.
+    /// Resume from this position, obtained with `plasmid_changes_cursor` from another reader of the
+    /// same host. Default: start with the host's entire state.
     pub cursor: plasmid_slice,
-    /// The reader copies about so many changes from the host at a time. Meanwhile, other threads
-    /// wait for the host. 0: 1,024.
+    /// The approximate number of changes that the reader copies from the host at a time. The host
+    /// is locked during each copy. Default: 1,024.
     pub page_size: usize,
 }
 
@@ -119,16 +118,19 @@ pub(crate) struct Reader {
     prefix: Vec<u8>,
     participant: Vec<u8>,
     page_size: usize,
-    /// Where `page` begins, and the next page if there is none. Empty: at the start.
+    /// The position at which `page` starts or, without a page, at which the next one will start.
+    /// Empty at the start of the feed.
     cursor: Vec<u8>,
-    /// `None`: the reader has said that there are no more changes, or has not begun.
+    /// The changes last copied from the host. `None` before the first read, and after the reader
+    /// has reported the end of the feed.
     page: Option<Changes>,
     /// The position of the next change in `page`.
     next: usize,
 }
 
 impl Reader {
-    /// The next change. It lends the bytes of `page`. `Err`: there is none now.
+    /// Returns the next change, whose slices point into `page`. Fails with `PLASMID_NOT_FOUND` at
+    /// the end of the feed.
     fn next(&mut self) -> Outcome<plasmid_change> {
         self.advance()?;
         let page = self.page.as_ref().ok_or_else(end)?;
@@ -146,7 +148,8 @@ impl Reader {
         })
     }
 
-    /// Make sure that `page` has a next change. If there is none now, `page` becomes `None`.
+    /// Fetches pages until `page` has an unread change. Sets `page` to `None` at the end of the
+    /// feed.
     fn advance(&mut self) -> Result<(), Error> {
         loop {
             let more = match &self.page {
@@ -166,28 +169,28 @@ impl Reader {
         }
     }
 
-    /// The page after the cursor.
+    /// Fetches the page that starts at `cursor`.
     fn read(&self) -> Result<Changes, Error> {
         let not_empty = |bytes| Some(bytes).filter(|bytes: &&[u8]| !bytes.is_empty());
         let filter = Filter { prefix: &self.prefix, participant: not_empty(&self.participant) };
         self.host.changes(not_empty(&self.cursor), self.page_size, filter)
     }
 
-    /// Where another reader continues. It gets the changes again that this one has not returned
-    /// yet.
+    /// The position from which another reader can resume. Cursors exist only between pages, so a
+    /// partly read page is repeated from its start.
     fn cursor(&self) -> &[u8] {
         let finished = self.page.as_ref().filter(|page| self.next == page.len());
         finished.map_or(&self.cursor, |page| &page.cursor)
     }
 }
 
-/// Follow the changes that a host makes or receives. A new reader begins with everything that the
-/// host holds. After that, it returns what has changed since. So read until `PLASMID_NOT_FOUND`,
-/// and continue with the same reader when something may have happened, for example after each
-/// message.
+/// Create a reader of all changes to a host, both local and received from peers.
 ///
-/// If `options` is NULL, the reader returns all changes. Free `*changes` with
-/// `plasmid_changes_free`.
+/// A new reader first returns the host's entire state, and then later changes. Call
+/// `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. Keep the reader, and read again
+/// whenever the host may have changed: after `plasmid_news_wait`, or after receiving a message.
+///
+/// `options` may be NULL, which selects all changes. Free `*changes` with `plasmid_changes_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_changes(
     host: *const plasmid_host,
@@ -201,7 +204,7 @@ pub unsafe extern "C" fn plasmid_host_changes(
         (Ref::new(host), options, Out::new("changes", changes))
     };
     host.make(changes, |host| {
-        // If the host is unusable after a panic, report that now.
+        // If a panic has poisoned the host, fail now instead of at the first read.
         host.read(|_| ())?;
         let mut reader = Reader {
             host: host.clone(),
@@ -228,11 +231,12 @@ pub unsafe extern "C" fn plasmid_host_changes(
     })
 }
 
-/// Read the next change. Each key comes once, with its newest value, or as deleted. The bytes of
-/// the change stay valid until the next call on this reader.
+/// Get the next change. Its slices stay valid until the next call on this reader.
 ///
-/// Returns `PLASMID_NOT_FOUND` if there are no more changes now. Call again later. If something
-/// changes while the program reads, a reader may return it twice.
+/// Unread changes to the same key are merged: the reader returns only the newest value or the
+/// deletion. A change that happens while the program is reading may be returned twice.
+///
+/// Returns `PLASMID_NOT_FOUND` if the reader has caught up. Later calls return new changes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_changes_next(
     changes: *mut plasmid_changes,
@@ -264,13 +268,12 @@ const fn kind_of(change: &Change<'_>) -> u32 {
     }
 }
 
-/// Copy a cursor to `out`: bytes with which a new reader of the same host continues after the
-/// changes that this one has returned (`plasmid_changes_options`). It may return some of the last
-/// ones again. A cursor has at most `PLASMID_MAX_CURSOR_BYTES`. Before the first change, it is
-/// empty.
+/// Copy the reader's position to `out`, as an opaque cursor of at most `PLASMID_MAX_CURSOR_BYTES`.
+/// The cursor is empty at the start of the feed.
 ///
-/// Most programs keep their reader, and need no cursor. It is valid for as long as the process
-/// runs.
+/// To resume from this position, pass the cursor in `plasmid_changes_options` to a new reader of
+/// the same host. The new reader may repeat some of the latest changes. A cursor does not survive a
+/// restart of the process. Most programs keep their reader instead, and need no cursor.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_changes_cursor(
     changes: *const plasmid_changes,
@@ -296,9 +299,9 @@ mod tests {
 
     use super::*;
 
-    /// The numbers are a part of the ABI. A C program cannot make all of these changes by itself.
+    /// These numbers are part of the ABI. The C tests cannot trigger all four kinds of change.
     #[test]
-    fn the_kinds_of_marks_have_numbers() {
+    fn liveness_changes_have_stable_numbers() {
         let origin = Origin { participant: b"a", generation: 1, version: 1, is_shared: false };
         let changes = [
             Change::Suspect(origin),

@@ -1,4 +1,4 @@
-//! `plasmid_config`: the options of hosts and nodes. Each has its own function.
+//! `plasmid_config`: the options of hosts and nodes, with one setter per option.
 
 use std::collections::BTreeMap;
 use std::ffi::c_void;
@@ -12,50 +12,50 @@ use crate::fork;
 use crate::handle::{self, Handle, Held, Object, Ref, free, holds};
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// If not all updates fit into a message, all updates of the participant with the most pending ones
-/// go first.
+/// When not all updates fit in a message, send all updates of one participant before those of the
+/// next, starting with the participant that has the most pending updates.
 pub const PLASMID_ORDERING_DEPTH: u32 = 0;
 
-/// If not all updates fit into a message, the oldest pending update of every participant goes
-/// first, then the second oldest, and so on.
+/// When not all updates fit in a message, send the oldest pending update of every participant, then
+/// the second oldest, and so on.
 pub const PLASMID_ORDERING_BREADTH: u32 = 1;
 
-/// A host describes what it holds as a digest or as a sketch, whichever is smaller.
+/// Summarise the host's state as a digest or as a sketch, whichever is smaller.
 pub const PLASMID_DIGESTS_SMALLEST: u32 = 0;
 
-/// A host always describes what it holds as a digest, which grows with the number of participants.
+/// Always summarise the host's state as a digest, which grows with the number of participants.
 pub const PLASMID_DIGESTS_PLAIN: u32 = 1;
 
-/// A host describes what it holds as a sketch whenever one fits. This serves tests.
+/// Summarise the host's state as a sketch whenever one fits in the message. For tests.
 pub const PLASMID_DIGESTS_SKETCH: u32 = 2;
 
-/// The options of a node, or of a host without a node. They are copied when it is made. So a config
-/// can make several nodes, and can be changed or freed afterwards. Any thread can use a config at
-/// any time.
+/// The options for a node, or for a host without a node. A config is thread-safe.
 ///
-/// If the config refuses an option, it makes no nodes and no hosts any more: `plasmid_node_new` and
-/// `plasmid_host_new` return the same error. So a program can set all options, and check only the
-/// status of that call.
+/// A new node or host copies the options, so the config can then be reused, changed or freed.
+///
+/// Errors are sticky: once a setter has failed, `plasmid_node_new` and `plasmid_host_new` return
+/// the same error for this config. So you can set all options, and check only the final call.
 pub struct plasmid_config {
     held: Held<Shared>,
 }
 holds!(plasmid_config, Shared);
 
-/// The options that were set. Threads wait for each other.
+/// The object behind a `plasmid_config`. Concurrent calls block instead of returning
+/// `PLASMID_BUSY`.
 #[derive(Default)]
 pub(crate) struct Shared(Mutex<Settings>);
 
 #[derive(Default)]
 pub(crate) struct Settings {
-    /// The numbers that the program has set, by the names of their options. The other options have
-    /// their defaults, which are not the same for hosts and for nodes.
+    /// The numeric options that the program has set, by name. Defaults are filled in later, because
+    /// they differ between hosts and nodes.
     numbers: BTreeMap<String, u64>,
     pub(crate) cluster: Vec<u8>,
     pub(crate) secrets: Vec<Secret>,
     pub(crate) path: Option<PathBuf>,
     pub(crate) network: Network,
-    /// Why an option was refused. Without that option, a host could silently do something else than
-    /// the program wants.
+    /// The error of the first setter that failed. It is returned instead of a new host or node,
+    /// which would otherwise silently run without the requested option.
     refused: Option<Failure>,
 }
 
@@ -68,7 +68,7 @@ pub(crate) struct Network {
 }
 
 impl Ref<'_, plasmid_config> {
-    /// Set an option.
+    /// Runs the setter `work`, and records its error if it is the config's first.
     pub(crate) fn set(self, work: impl FnOnce(&mut Settings) -> Outcome) -> plasmid_status {
         self.call(|mut settings| {
             work(&mut settings).inspect_err(|failure| {
@@ -87,15 +87,14 @@ impl Object for Shared {
 }
 
 impl Settings {
-    /// Set the option with that name.
     fn set_number(&mut self, name: &str, value: u64) -> Outcome {
-        // This says whether the option can have that value.
+        // Validate the name and the value now, by applying them to scratch options.
         Options::default().set(name, value)?;
         self.numbers.insert(name.to_owned(), value);
         Ok(())
     }
 
-    /// All options. Those that the program has not set are as in `defaults`.
+    /// Returns `defaults`, overridden by the options that the program has set.
     pub(crate) fn options(&self, defaults: Config) -> Outcome<Options> {
         let mut options = Options { config: defaults, ..Options::default() };
         for (name, value) in &self.numbers {
@@ -106,13 +105,13 @@ impl Settings {
         Ok(options)
     }
 
-    /// The file in which the program wants the state kept.
+    /// Returns the settings for the host's file, or `None` if no path is set.
     pub(crate) fn state(&self, options: &Options) -> Option<DurableState> {
         let state = DurableState::new(self.path.as_ref()?);
         Some(if options.is_relaxed { state.relaxed() } else { state })
     }
 
-    /// Make a host with these options.
+    /// Creates a host with these options.
     pub(crate) fn host(&self, id: &[u8]) -> Outcome<Host> {
         let options = self.options(Config::default())?;
         let process = options.process()?;
@@ -122,7 +121,7 @@ impl Settings {
         })
     }
 
-    /// Make a host from a snapshot.
+    /// Creates a host from a snapshot.
     pub(crate) fn restore(&self, snapshot: &[u8]) -> Outcome<Host> {
         if self.path.is_some() {
             let text = "a restored host lives in memory, so the config must not have a path";
@@ -133,7 +132,7 @@ impl Settings {
     }
 }
 
-/// Make a host or a node with the options of `config`. If it is NULL, every option has its default.
+/// Creates the handle of a host or a node from `config`. A NULL config means the default options.
 pub(crate) fn make_with<H: Handle>(
     config: Ref<'_, plasmid_config>,
     out: Out<*mut H>,
@@ -150,7 +149,7 @@ pub(crate) fn make_with<H: Handle>(
     }
 }
 
-/// Make a config. Every option has its default. Free `*config` with `plasmid_config_free`.
+/// Create a config with the default options. Free `*config` with `plasmid_config_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_new(config: *mut *mut plasmid_config) -> plasmid_status {
     // SAFETY: the C program passes a valid pointer, as the header requires.
@@ -165,8 +164,7 @@ pub unsafe extern "C" fn plasmid_config_free(config: *mut plasmid_config) {
     unsafe { free(config) };
 }
 
-/// Copy the text of the config's last error with that status to `out`, as `plasmid_host_error`
-/// does.
+/// Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_error(
     config: *const plasmid_config,
@@ -180,14 +178,14 @@ pub unsafe extern "C" fn plasmid_config_error(
     config.copy_error(status, out)
 }
 
-/// Set an option by its name, such as `"history"` or `"key_bytes"`. This serves programs that read
-/// the names from a file, and bindings to other languages.
+/// Set a numeric option by name, such as `"history"` or `"key_bytes"`. This is intended for
+/// configuration files and for bindings to other languages.
 ///
-/// Every function below that takes a number has such a name: the part of its own name after `set_`
-/// or `set_max_`. It only calls this function.
+/// Every config setter that takes a number is shorthand for this function. The name of the option
+/// is the part of the setter's name after `set_` or `set_max_`.
 ///
-/// Returns `PLASMID_INVALID_ARGUMENT` if there is no such option, or if the option cannot have that
-/// value. The error text lists what is possible.
+/// Returns `PLASMID_INVALID_ARGUMENT` if the name is unknown or the value is invalid. The error
+/// text lists the valid choices.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set(
     config: *mut plasmid_config,
@@ -200,10 +198,11 @@ pub unsafe extern "C" fn plasmid_config_set(
     config.set(|settings| settings.set_number(&String::from_utf8_lossy(name.bytes()?), value))
 }
 
-/// Set the name of the cluster. Any bytes are allowed. All nodes with the same name that can reach
-/// each other form one cluster. A host refuses messages from other clusters (`PLASMID_FOREIGN`).
+/// Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and can
+/// reach each other form one cluster. A host refuses messages from other clusters with
+/// `PLASMID_FOREIGN`.
 ///
-/// A node needs a name. For a host without a node, it can be empty, which is the default.
+/// Default: empty. A node requires a name. A host without a node does not.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_cluster(
     config: *mut plasmid_config,
@@ -218,8 +217,8 @@ pub unsafe extern "C" fn plasmid_config_set_cluster(
     })
 }
 
-/// Set which updates go first if not all fit into a message: `PLASMID_ORDERING_DEPTH` (default) or
-/// `PLASMID_ORDERING_BREADTH`.
+/// Set which updates are sent first when not all fit in a message: `PLASMID_ORDERING_DEPTH`
+/// (default) or `PLASMID_ORDERING_BREADTH`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_ordering(
     config: *mut plasmid_config,
@@ -229,8 +228,11 @@ pub unsafe extern "C" fn plasmid_config_set_ordering(
     unsafe { set(config, "ordering", ordering) }
 }
 
-/// Set how a host describes what it holds: `PLASMID_DIGESTS_SMALLEST` (default),
-/// `PLASMID_DIGESTS_PLAIN` or `PLASMID_DIGESTS_SKETCH`. Every host understands all of them.
+/// Set how the host summarises its state for peers: `PLASMID_DIGESTS_SMALLEST` (default),
+/// `PLASMID_DIGESTS_PLAIN` or `PLASMID_DIGESTS_SKETCH`.
+///
+/// A digest lists the version of each participant. A sketch is a compact form whose size depends on
+/// the number of differences between the hosts. Every host can read both.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_digests(
     config: *mut plasmid_config,
@@ -240,8 +242,9 @@ pub unsafe extern "C" fn plasmid_config_set_digests(
     unsafe { set(config, "digests", digests) }
 }
 
-/// 1: compress large messages on streams with Zstandard, if the other end does so too. 0 (default):
-/// do not compress. Compression takes time, so it is worth it where bandwidth is expensive.
+/// Enable (1) or disable (0) Zstandard compression of large messages on streams. Default: 0.
+///
+/// Both ends must enable it. Compression costs CPU time, so use it where bandwidth is expensive.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_compression(
     config: *mut plasmid_config,
@@ -251,13 +254,17 @@ pub unsafe extern "C" fn plasmid_config_set_compression(
     unsafe { set(config, "compression", compression) }
 }
 
-/// 1 (default): the host answers a datagram with at most three times its bytes. Otherwise anybody
-/// who can send datagrams in the name of others could flood them with large answers. 0: answers can
-/// use the whole budget. This saves bytes if nobody can forge the sender of a message.
+/// Enable (1) or disable (0) protection against amplification attacks. All hosts of a cluster must
+/// use the same value. Default: 1.
 ///
-/// A message is a datagram if its budget is at most 65,535 bytes. All hosts of the cluster must
-/// have the same value. With 1, they pad the datagrams that ask for something, at most to a third
-/// of their budget, and do not answer shorter ones.
+/// When enabled, the answer to a datagram is at most three times as long as the datagram. Otherwise
+/// an attacker could forge a sender address to flood a victim with large answers. To leave space
+/// for answers, hosts pad their requests to at most a third of the budget, and do not answer
+/// requests that are too short. A message counts as a datagram if its budget is at most 65,535
+/// bytes.
+///
+/// When disabled, there is no padding, and answers can use the whole budget. This saves bandwidth
+/// on networks where sender addresses cannot be forged.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_pad_datagrams(
     config: *mut plasmid_config,
@@ -267,9 +274,11 @@ pub unsafe extern "C" fn plasmid_config_set_pad_datagrams(
     unsafe { set(config, "pad_datagrams", pad_datagrams) }
 }
 
-/// 1: keep and send replaced values too, until their owner compacts its map. 0: keep and send only
-/// the newest value of each key. Then keys that change often cost much less. Default: 0 for a node,
-/// and 1 for a host without a node.
+/// Enable (1) or disable (0) history. Default: 0 for a node, 1 for a host without a node.
+///
+/// With history, the host stores and sends replaced values until their owner compacts its map.
+/// Without history, it stores and sends only the newest value of each key, which is much cheaper
+/// for keys that change often.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_history(
     config: *mut plasmid_config,
@@ -279,10 +288,12 @@ pub unsafe extern "C" fn plasmid_config_set_history(
     unsafe { set(config, "history", history) }
 }
 
-/// 1 (default): the host compacts its own map by itself: it removes replaced values and tombstones
-/// when they take more than half of the map, and old tombstones
-/// (`plasmid_config_set_tombstone_age_ms`). 0: only `plasmid_host_compact` compacts. Without it,
-/// the map grows with every change.
+/// Enable (1) or disable (0) automatic compaction of the host's own map. Default: 1.
+///
+/// When enabled, the host removes replaced values and tombstones (records of deleted keys) once
+/// they make up more than half of the map. It also removes old tombstones: see
+/// `plasmid_config_set_tombstone_age_ms`. When disabled, the map grows with every change until you
+/// call `plasmid_host_compact`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_auto_compact(
     config: *mut plasmid_config,
@@ -292,9 +303,10 @@ pub unsafe extern "C" fn plasmid_config_set_auto_compact(
     unsafe { set(config, "auto_compact", auto_compact) }
 }
 
-/// Set the age at which the host removes its own tombstones, in milliseconds. 0 keeps them.
-/// Default: 3,600,000, which is an hour. Without `plasmid_config_set_auto_compact`, this has no
-/// effect.
+/// Set the age at which automatic compaction removes the host's own tombstones, in milliseconds. 0
+/// disables removal by age. Default: 3,600,000 (one hour).
+///
+/// This has no effect if `plasmid_config_set_auto_compact` is disabled.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_tombstone_age_ms(
     config: *mut plasmid_config,
@@ -304,15 +316,18 @@ pub unsafe extern "C" fn plasmid_config_set_tombstone_age_ms(
     unsafe { set(config, "tombstone_age_ms", age_ms) }
 }
 
-/// Set after how many silent milliseconds a participant is evicted. 0 evicts nobody. A participant
-/// that is still running comes back by itself. Default: 3,600,000 for a node, which is an hour, and
-/// 0 for a host without a node.
+/// Set how long a participant can be silent before it is evicted, in milliseconds. 0 disables
+/// automatic eviction. Default: 3,600,000 (one hour) for a node, 0 for a host without a node.
 ///
-/// Without a node, call `plasmid_host_tick` at least four times in that period, at every host. Only
-/// time in which this process ran counts. An eviction can take twice as long as this period. If
-/// several participants are silent at once, it takes four times as long. In a cluster of N hosts,
-/// the period must be many times longer than N/4 rounds take. For example, ten hosts that begin one
-/// round a second need at least 30,000, and three hosts that begin five rounds a second need 2,000.
+/// An evicted participant that is still running rejoins automatically. Eviction can take up to
+/// twice this period, or four times if several participants are silent at once. The period is 24
+/// times as long for a stopped member (`PLASMID_MEMBER_STOPPED`). Time during which this process
+/// was not running does not count.
+///
+/// Without a node, every host must call `plasmid_host_tick` at least four times per period. In a
+/// cluster of N hosts, evidence that a participant is alive is about N/4 rounds old, so the period
+/// must be many times longer than that. For example, ten hosts at one round per second need at
+/// least 30,000, and three hosts at five rounds per second need 2,000.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_evict_after_ms(
     config: *mut plasmid_config,
@@ -322,13 +337,16 @@ pub unsafe extern "C" fn plasmid_config_set_evict_after_ms(
     unsafe { set(config, "evict_after_ms", silence_ms) }
 }
 
-/// Set how far generations of other participants may be ahead of the host's clock, in milliseconds.
-/// The host refuses those that are further ahead. They come from a broken clock, and no honest
-/// generation could replace them. The same holds for writes of the shared map
-/// (`plasmid_shared_refusals`). Default: 31,536,000,000, which is a year.
+/// Set how far the generation of another participant may be ahead of the host's clock, in
+/// milliseconds. Default: 31,536,000,000 (one year).
 ///
-/// With 0, or without a clock (`plasmid_host_tick`), the host refuses only generations above 2^62,
-/// which is the year 4199. Generations must be made from the time, as they are by default.
+/// This assumes that generations are timestamps, as they are by default. The host refuses a
+/// generation that is further ahead, because it comes from a broken clock and no correct generation
+/// could ever replace it. The same limit applies to writes to the shared map: see
+/// `plasmid_shared_refusals`.
+///
+/// With 0, or before the first `plasmid_host_tick`, the host refuses only generations above 2^62,
+/// which corresponds to the year 4199.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_generation_ahead_ms(
     config: *mut plasmid_config,
@@ -338,12 +356,12 @@ pub unsafe extern "C" fn plasmid_config_set_generation_ahead_ms(
     unsafe { set(config, "generation_ahead_ms", ahead_ms) }
 }
 
-/// Set the generation in which the participant starts, below 2^63. Default: the milliseconds since
-/// 1970 times 2^16, plus 16 random bits.
+/// Set the participant's initial generation, which must be below 2^63. Default: the Unix time in
+/// milliseconds times 2^16, plus 16 random bits. Not allowed for nodes.
 ///
-/// The generation must grow each time the participant starts without its earlier state, because a
-/// newer generation replaces the older copy everywhere. A host from a file or a snapshot continues
-/// in the generation that is stored there, or in a greater one.
+/// The generation must increase each time the participant starts without its earlier state, because
+/// peers replace their old copy only when they see a newer generation. A host loaded from a file or
+/// a snapshot continues with the stored generation or a higher one.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_generation(
     config: *mut plasmid_config,
@@ -353,8 +371,9 @@ pub unsafe extern "C" fn plasmid_config_set_generation(
     unsafe { set(config, "generation", generation) }
 }
 
-/// Set the number that tells this process from another one with the same id and generation.
-/// Default: a new random number for each host. Set it only if runs must be repeatable.
+/// Set the nonce, which distinguishes this process from another one with the same id and
+/// generation. Set it only for reproducible runs. Default: random for each host. Not allowed for
+/// nodes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_nonce(
     config: *mut plasmid_config,
@@ -364,9 +383,11 @@ pub unsafe extern "C" fn plasmid_config_set_nonce(
     unsafe { set(config, "nonce", nonce) }
 }
 
-/// Set the seed of every random choice in the host. Default: a new random number for each host.
-/// With the same generation, nonce, seed and calls, a host makes the same messages. The seeds of a
-/// node are something else (`plasmid_config_add_seed`).
+/// Set the seed of the host's random number generator. Default: random for each host. Not allowed
+/// for nodes.
+///
+/// Given the same generation, nonce, seed and calls, a host produces the same messages. This option
+/// is unrelated to the seed addresses of `plasmid_config_add_seed`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_seed(
     config: *mut plasmid_config,
@@ -376,17 +397,17 @@ pub unsafe extern "C" fn plasmid_config_set_seed(
     unsafe { set(config, "seed", seed) }
 }
 
-/// Set the option with that name.
+/// Sets the numeric option `name`.
 ///
 /// # Safety
 ///
-/// As [`Ref::new`].
+/// `config` must meet the requirements of [`Ref::new`].
 pub(crate) unsafe fn set(
     config: *const plasmid_config,
     name: &'static str,
     value: impl Into<u64>,
 ) -> plasmid_status {
-    // SAFETY: the caller guarantees this.
+    // SAFETY: the caller guarantees that `config` is NULL or a valid handle.
     let config = unsafe { Ref::new(config) };
     config.set(|settings| settings.set_number(name, value.into()))
 }

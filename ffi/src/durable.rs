@@ -1,4 +1,4 @@
-//! Hosts with a file.
+//! Durable hosts: the options for a host's file, and closing a host.
 
 use std::ffi::c_void;
 use std::path::PathBuf;
@@ -9,22 +9,22 @@ use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// Set the path of the file in which the host keeps its map and its copies of other participants.
-/// Default: empty, which means that the host lives in memory.
+/// Set the file in which the host stores its state. Default: empty, which keeps the state in memory
+/// only.
 ///
-/// If there is no file, `plasmid_host_new` makes one. Otherwise the host continues where the
-/// earlier one stopped, in the same generation. Its copies of other participants can be a few
-/// seconds old. The file can also be a snapshot (`plasmid_host_snapshot`).
+/// If the file does not exist, it is created with the node or host. Otherwise the host resumes from
+/// the file, in the same generation. The stored copies of other participants' maps can be a few
+/// seconds out of date. The file may also contain a snapshot from `plasmid_host_snapshot`.
 ///
-/// When a function that changes the host returns, the change is on the disk. Only then do readers
-/// and peers see it. Changes of several threads share one write to the disk.
+/// A change is synced to disk before the writing function returns, and before readers or peers see
+/// it. Concurrent changes from several threads share one disk write.
 ///
-/// Only one host at a time can use a file. The host makes a lock file beside it, with the ending
-/// `.plasmid-lock`, and sometimes a new version of the file, with the ending `.plasmid-new`. So the
-/// directory must allow new files, and the path itself must not end like that.
+/// Only one host at a time can use a file. Next to it, the host creates a lock file with the suffix
+/// `.plasmid-lock`, and sometimes a temporary file with the suffix `.plasmid-new`. So the directory
+/// must be writable, and `path` must not end in either suffix.
 ///
-/// On Unix, the path can have any bytes except 0. Elsewhere it must be UTF-8. Returns
-/// `PLASMID_INVALID_ARGUMENT` if it is not valid.
+/// Returns `PLASMID_INVALID_ARGUMENT` if the path contains a NUL byte or, on systems other than
+/// Unix, is not UTF-8.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_path(
     config: *mut plasmid_config,
@@ -40,12 +40,13 @@ pub unsafe extern "C" fn plasmid_config_set_path(
     })
 }
 
-/// 1: changes are visible at once, and on the disk after the next `plasmid_host_tick`. 0 (default):
-/// they are on the disk before they are visible. Without `plasmid_config_set_path`, this has no
-/// effect.
+/// Enable (1) or disable (0) relaxed durability. Default: 0. This has no effect without
+/// `plasmid_config_set_path`.
 ///
-/// With 1, a crash can lose the last changes. The host then starts a new generation, so that its
-/// peers replace their copies. The same file can be opened either way.
+/// Normally, a change is synced to disk before it becomes visible. A relaxed host shows it
+/// immediately, and syncs it at the next `plasmid_host_tick`, so a crash can lose the latest
+/// changes. After a crash, the host starts a new generation so that peers replace their copies of
+/// its map. The same file can be opened in either mode.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_relaxed(
     config: *mut plasmid_config,
@@ -55,14 +56,14 @@ pub unsafe extern "C" fn plasmid_config_set_relaxed(
     unsafe { set(config, "relaxed", relaxed) }
 }
 
-/// Close a host. Its file then contains everything, and another host can open it. From now on, this
-/// host only answers reads: functions that change it, or make or receive messages, return
-/// `PLASMID_CLOSED`. A second call does nothing.
+/// Close a host. If it has a file, sync all state to the file and release it for other hosts. This
+/// blocks on disk I/O.
 ///
-/// `plasmid_host_free` closes a host too, but reports no errors.
+/// A closed host is read-only: functions that change it, or that produce or receive messages,
+/// return `PLASMID_CLOSED`. Closing it again does nothing. `plasmid_host_free` also closes the
+/// host, but cannot report errors.
 ///
-/// If the host has a file, this waits for the disk. Returns `PLASMID_STORE` if the file cannot be
-/// written. The host is closed all the same.
+/// Returns `PLASMID_STORE` if the file cannot be written. The host is closed even then.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_close(host: *mut plasmid_host) -> plasmid_status {

@@ -13,18 +13,18 @@ use crate::stream::rounds;
 
 /// The responder's end of a connection. The other end is a `plasmid_stream`.
 ///
-/// Each connection needs its own exchange. One thread at a time can use an exchange. A second one
-/// gets `PLASMID_BUSY`.
+/// Each connection needs its own exchange. Only one thread at a time can use an exchange. A
+/// concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_exchange {
     held: Held<Mutex<Exchange>>,
 }
 holds!(plasmid_exchange, Mutex<Exchange>);
 
-/// Make the responder's end of a connection. If `one_round` is 1, the exchange has one round. If it
-/// is 0, it has any number of rounds, until the connection ends. Pass the same `one_round` to
-/// `plasmid_stream_new`.
+/// Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
+/// round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
+/// value to `plasmid_stream_new`.
 ///
-/// Free `*exchange` with `plasmid_exchange_free`, before or after the host.
+/// Free `*exchange` with `plasmid_exchange_free`. An exchange can outlive its host.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_new(
     host: *mut plasmid_host,
@@ -43,8 +43,7 @@ pub unsafe extern "C" fn plasmid_exchange_free(exchange: *mut plasmid_exchange) 
     unsafe { free(exchange) };
 }
 
-/// Copy the text of the exchange's last error with that status to `out`, as `plasmid_host_error`
-/// does.
+/// Copy the exchange's latest error text for `status` to `out`. See `plasmid_host_error`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_error(
     exchange: *const plasmid_exchange,
@@ -58,10 +57,10 @@ pub unsafe extern "C" fn plasmid_exchange_error(
     exchange.copy_error(status, out)
 }
 
-/// Receive bytes from the connection. They can be split anywhere.
+/// Process bytes that were read from the connection. They can arrive in chunks of any size.
 ///
-/// Errors: as for `plasmid_stream_receive`. If the other end is another process with the id of this
-/// host, it is refused too, but the host notes the conflict (`plasmid_host_conflicts`).
+/// Errors: as for `plasmid_stream_receive`. The call also fails if the initiator is another process
+/// with this host's id. In that case, the host records a conflict: see `plasmid_host_conflicts`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_receive(
     exchange: *mut plasmid_exchange,
@@ -73,7 +72,7 @@ pub unsafe extern "C" fn plasmid_exchange_receive(
     exchange.call(|mut exchange| Ok(exchange.receive(data.bytes()?)?))
 }
 
-/// Write the next bytes for the connection to `out`, as `plasmid_stream_transmit` does.
+/// Copy pending outgoing bytes to `out`. See `plasmid_stream_transmit`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_transmit(
     exchange: *mut plasmid_exchange,
@@ -90,9 +89,9 @@ pub unsafe extern "C" fn plasmid_exchange_transmit(
     })
 }
 
-/// Read whether the only round of an exchange that was made with `one_round` 1 is complete and
-/// transmitted. `*flag` is then 1, otherwise 0. With `one_round` 0, it is always 0: use
-/// `plasmid_exchange_rounds`.
+/// Set `*flag` to 1 if a one-round exchange has completed its round and has nothing left to
+/// transmit, and to 0 otherwise. An exchange with `one_round` 0 never finishes: use
+/// `plasmid_exchange_rounds` instead.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_is_finished(
     exchange: *const plasmid_exchange,
@@ -106,7 +105,7 @@ pub unsafe extern "C" fn plasmid_exchange_is_finished(
     })
 }
 
-/// Read how many rounds are complete.
+/// Get the number of rounds that the exchange has completed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_rounds(
     exchange: *const plasmid_exchange,

@@ -1,11 +1,11 @@
-//! Functions that panic. Only the tests build them.
+//! Functions that panic on purpose. They are compiled only for tests.
 
 use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
 use crate::stream::plasmid_stream;
 
-/// Panic in a call that changes a host.
+/// Panic while changing a host, which poisons the host.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_force_panic(host: *mut plasmid_host) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
@@ -13,7 +13,7 @@ pub unsafe extern "C" fn plasmid_host_force_panic(host: *mut plasmid_host) -> pl
     host.call(|host| Ok(host.change(|_| panic!("forced"))?))
 }
 
-/// Panic in a call on a stream, while it changes its host.
+/// Panic while a stream is changing its host, which poisons both.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_force_panic(stream: *mut plasmid_stream) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.

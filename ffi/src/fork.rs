@@ -1,8 +1,8 @@
-//! Tells the library about forks.
+//! Detects forks with `pthread_atfork`.
 
 use std::sync::Once;
 
-/// From now on, the system reports each fork to the library.
+/// Registers the fork handler, once per process.
 pub(crate) fn watch() {
     static WATCH: Once = Once::new();
     WATCH.call_once(register);
@@ -13,10 +13,11 @@ fn register() {
     extern "C" fn forked() {
         plasmid::was_forked();
     }
-    // SAFETY: `forked` exists as long as the library. It only changes atomic numbers and closes
-    // files, which is allowed in the child of a process with several threads. If the system has no
-    // memory for the registration, the library does not notice forks. It then cannot stop a child
-    // that writes to its parent's hosts.
+    // SAFETY: `forked` lives as long as the library. It only updates atomics and closes file
+    // descriptors, both of which are async-signal-safe.
+    //
+    // The result is ignored. Registration fails only if memory is exhausted. Forks then go
+    // undetected, so nothing stops a child from writing to its parent's hosts.
     unsafe { libc::pthread_atfork(None, None, Some(forked)) };
 }
 

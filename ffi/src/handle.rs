@@ -1,5 +1,4 @@
-//! The objects that C programs hold by pointer: how calls reach them, and how their errors are
-//! kept.
+//! Handles, the opaque objects of the C API: their allocation, locking and error texts.
 
 use std::alloc::{self, Layout};
 use std::any::type_name;
@@ -15,7 +14,8 @@ use crate::status::{
     plasmid_status,
 };
 
-/// A type of handle. Each one only wraps a [`Held`], because the header needs a name for it.
+/// An opaque C type, such as `plasmid_host`. Each one is a wrapper around [`Held`] that gives it a
+/// distinct name in the header.
 pub(crate) trait Handle: Sized + Send + Sync {
     type Object: Object;
 
@@ -24,7 +24,7 @@ pub(crate) trait Handle: Sized + Send + Sync {
     fn held(&self) -> &Held<Self::Object>;
 }
 
-/// Define that a handle holds an object of that type.
+/// Implements [`Handle`] for `$handle`, whose object has the type `$object`.
 macro_rules! holds {
     ($handle:ident, $object:ty) => {
         impl $crate::handle::Handle for $handle {
@@ -42,8 +42,8 @@ macro_rules! holds {
 }
 pub(crate) use holds;
 
-/// The contents of a handle: its object, or the reason why there is none. In the second case, every
-/// call returns that reason.
+/// The contents of a handle. If creation failed, `object` holds the error, and every call on the
+/// handle returns it.
 pub(crate) struct Held<T> {
     object: Outcome<T>,
     errors: Errors,
@@ -51,16 +51,16 @@ pub(crate) struct Held<T> {
 
 /// The object behind a handle.
 pub(crate) trait Object: Send + Sync {
-    /// The state that one call works with.
+    /// The reference or lock guard through which a call accesses the object.
     type State<'a>
     where
         Self: 'a;
 
-    /// Begin a call.
+    /// Acquires the object for one call.
     fn enter(&self) -> Outcome<Self::State<'_>>;
 }
 
-/// An object that one thread at a time can use. A second one gets `PLASMID_BUSY`.
+/// An object for one thread at a time. A concurrent call fails with `PLASMID_BUSY`.
 impl<T: Send> Object for Mutex<T> {
     type State<'a>
         = MutexGuard<'a, T>
@@ -70,21 +70,21 @@ impl<T: Send> Object for Mutex<T> {
     fn enter(&self) -> Outcome<MutexGuard<'_, T>> {
         self.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => {
-                Failure::new(PLASMID_BUSY, "another thread uses this handle; try again")
+                Failure::new(PLASMID_BUSY, "another thread is using this handle; try again")
             }
             TryLockError::Poisoned(_) => Failure::panicked(),
         })
     }
 }
 
-/// The last text for each status. So a text always belongs to its status, also if several threads
-/// use the handle.
+/// The latest error text for each status. With a single text per handle, another thread could
+/// replace it with the text of a different status before the caller reads it.
 #[derive(Default)]
 struct Errors(Mutex<Vec<(plasmid_status, Cow<'static, str>)>>);
 
 impl Errors {
     fn lock(&self) -> MutexGuard<'_, Vec<(plasmid_status, Cow<'static, str>)>> {
-        // The texts are only ever replaced or copied, so a panic cannot leave them incomplete.
+        // Poisoning is harmless: texts are only replaced or copied as a whole.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -96,7 +96,7 @@ impl Errors {
         }
     }
 
-    /// The last text for that status. It is empty if there was no such error.
+    /// Returns the latest text for `status`, or an empty string if there is none.
     fn text(&self, status: plasmid_status) -> Cow<'static, str> {
         let texts = self.lock();
         let kept = texts.iter().find(|kept| kept.0 == status);
@@ -104,16 +104,16 @@ impl Errors {
     }
 }
 
-/// A handle as C passes it. It can be NULL.
+/// A handle argument from C. It may be NULL.
 pub(crate) struct Ref<'a, H>(Option<&'a H>);
 
 impl<'a, H: Handle> Ref<'a, H> {
     /// # Safety
     ///
-    /// `handle` is NULL, or it comes from this library and is not freed during the call.
+    /// `handle` must be NULL, or a handle from this library that is not freed during the call.
     pub(crate) unsafe fn new(handle: *const H) -> Self {
-        // SAFETY: the caller guarantees this. The library never has a mutable reference to a
-        // handle.
+        // SAFETY: the caller guarantees that `handle` is NULL or valid. The library never creates a
+        // mutable reference to a handle.
         Ref(unsafe { handle.as_ref() })
     }
 
@@ -121,7 +121,8 @@ impl<'a, H: Handle> Ref<'a, H> {
         self.0.is_none()
     }
 
-    /// Run `work`. The handle keeps the text of an error.
+    /// Runs `work` on the handle's object. Catches panics, and records any error text in the
+    /// handle.
     pub(crate) fn attempt<T>(
         self,
         work: impl FnOnce(<H::Object as Object>::State<'a>) -> Outcome<T>,
@@ -134,7 +135,7 @@ impl<'a, H: Handle> Ref<'a, H> {
         result.inspect_err(|failure| errors.keep(failure))
     }
 
-    /// Run `work`, and return its status.
+    /// Like [`attempt`](Self::attempt), but returns only the status.
     pub(crate) fn call(
         self,
         work: impl FnOnce(<H::Object as Object>::State<'a>) -> Outcome,
@@ -142,8 +143,8 @@ impl<'a, H: Handle> Ref<'a, H> {
         status_of(&self.attempt(work))
     }
 
-    /// Run `work`, and give what it makes to C as a new handle. The text of an error is kept by
-    /// both handles.
+    /// Runs `work` on the handle's object, and writes the result to `out` as a new handle. An error
+    /// text is recorded in both handles.
     pub(crate) fn make<M: Handle>(
         self,
         out: Out<*mut M>,
@@ -155,7 +156,8 @@ impl<'a, H: Handle> Ref<'a, H> {
         }
     }
 
-    /// Copy the last text for `status` to `out`. Errors of this function change no text.
+    /// Copies the latest error text for `status` to `out`. This function does not record its own
+    /// errors, so it never overwrites a text.
     pub(crate) fn copy_error(self, status: plasmid_status, out: Buffer) -> plasmid_status {
         let Some(handle) = self.0 else {
             return PLASMID_INVALID_ARGUMENT;
@@ -164,7 +166,7 @@ impl<'a, H: Handle> Ref<'a, H> {
     }
 }
 
-/// Run `work` without a handle, and give what it makes to C as a new handle.
+/// Runs `work`, and writes the result to `out` as a new handle.
 pub(crate) fn make<M: Handle>(
     out: Out<*mut M>,
     work: impl FnOnce() -> Outcome<M::Object>,
@@ -175,7 +177,8 @@ pub(crate) fn make<M: Handle>(
     }
 }
 
-/// Give a new handle to C, which frees it with [`free`]. If there is no memory for it, C gets NULL.
+/// Wraps `made` in a new handle, to be released with [`free`], and writes the handle to `place`.
+/// Writes NULL if allocation fails.
 fn put_made<M: Handle>(place: Slot<*mut M>, made: Outcome<M::Object>) -> plasmid_status {
     let (status, errors) = (status_of(&made), Errors::default());
     if let Err(failure) = &made {
@@ -186,10 +189,9 @@ fn put_made<M: Handle>(place: Slot<*mut M>, made: Outcome<M::Object>) -> plasmid
     if handle.is_null() { PLASMID_INTERNAL } else { status }
 }
 
-/// As `Box::into_raw(Box::new(value))`. But if there is no memory, this returns NULL, and does not
-/// end the process.
+/// Like `Box::into_raw(Box::new(value))`, but returns NULL instead of aborting if allocation fails.
 fn allocate<T>(value: T) -> *mut T {
-    const { assert!(size_of::<T>() > 0, "a box without contents has no memory") };
+    const { assert!(size_of::<T>() > 0, "cannot allocate a zero-sized type") };
     // SAFETY: the size is not 0.
     let place: *mut T = unsafe { alloc::alloc(Layout::new::<T>()) }.cast();
     if !place.is_null() {
@@ -199,16 +201,17 @@ fn allocate<T>(value: T) -> *mut T {
     place
 }
 
-/// Free a handle.
+/// Frees a handle.
 ///
 /// # Safety
 ///
-/// `handle` is NULL, or it comes from this library, was not freed before, and no other call uses
-/// it.
+/// `handle` must be NULL, or a handle from this library that has not been freed and is not in use
+/// by another call.
 pub(crate) unsafe fn free<H: Handle>(handle: *mut H) {
     if !handle.is_null() {
         let _ = catch(|| {
-            // SAFETY: the caller guarantees this, and `allocate` has allocated it as a box does.
+            // SAFETY: the caller gives up its handle, which `allocate` created with the same
+            // allocator and layout as a `Box`.
             drop(unsafe { Box::from_raw(handle) });
             Ok(())
         });
@@ -219,10 +222,10 @@ pub(crate) fn status_of<T>(result: &Outcome<T>) -> plasmid_status {
     result.as_ref().map_or_else(|failure| failure.status, |_| PLASMID_OK)
 }
 
-/// Run `work`. A panic becomes an error, because it must not reach C.
+/// Runs `work`, and converts a panic into an error, because a panic must not unwind into C.
 pub(crate) fn catch<T>(work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
-    // A panic can leave a state incomplete only while this thread may change it. The lock of the
-    // state then refuses later calls.
+    // `AssertUnwindSafe` is justified: state is only modified under a lock. A panic poisons that
+    // lock, so later calls cannot see a partial change.
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| {
         // The payload can have any type, so dropping it can panic too. The payload of that second
         // panic is leaked, because dropping it could panic again.
@@ -240,7 +243,7 @@ mod tests {
     use crate::host::{plasmid_host_free, plasmid_host_new};
     use crate::stream::{plasmid_stream_free, plasmid_stream_new, plasmid_stream_rounds};
 
-    /// The test itself holds the handle, as another thread would in the middle of a call.
+    /// The test locks the handles itself, to simulate another thread in the middle of a call.
     #[test]
     fn a_handle_that_another_thread_uses_is_busy() {
         let (mut host, mut batch, mut stream) = (ptr::null_mut(), ptr::null_mut(), ptr::null_mut());
@@ -257,7 +260,7 @@ mod tests {
             assert!(matches!(uses, (Some(Ok(_)), Some(Ok(_)))));
             assert_eq!(plasmid_batch_set(batch, key, 3, key, 3), PLASMID_BUSY);
             assert_eq!(plasmid_stream_rounds(stream, &raw mut rounds), PLASMID_BUSY);
-            assert_eq!(rounds, 77, "a failed call has an output");
+            assert_eq!(rounds, 77, "a failed call wrote its output");
             drop(uses);
 
             assert_eq!(plasmid_batch_set(batch, key, 3, key, 3), PLASMID_OK);

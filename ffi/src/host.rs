@@ -1,4 +1,4 @@
-//! `plasmid_host`: making a host, and the messages of a round.
+//! `plasmid_host`: creating a host, and exchanging messages with peers.
 
 use std::ffi::c_void;
 
@@ -9,26 +9,26 @@ use crate::config::{make_with, plasmid_config};
 use crate::handle::{Held, Object, Ref, free, holds};
 use crate::status::{Outcome, plasmid_status};
 
-/// The smallest budget of a message, in bytes. If the host has secrets, it needs 33 more.
+/// The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more.
 pub const PLASMID_MIN_BUDGET: usize = 512;
 
-/// The greatest length of a participant's id, in bytes.
+/// The maximum length of a participant's id, in bytes.
 pub const PLASMID_MAX_ID_BYTES: usize = 128;
 
-// cbindgen can only copy numbers.
+// cbindgen cannot resolve constants from other crates, so the values above are literals.
 const _: () = assert!(PLASMID_MIN_BUDGET == plasmid::MIN_BUDGET);
 const _: () = assert!(PLASMID_MAX_ID_BYTES == plasmid::MAX_ID_BYTES);
 
-/// The budget to use for datagrams, in bytes. Larger ones get lost on many networks. If all members
-/// use it, a buffer of this size can also receive every message.
+/// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+/// all hosts use this budget, it is also a sufficient size for receive buffers.
 pub const PLASMID_DATAGRAM_BYTES: usize = 1200;
 
-/// One participant's map, copies of the maps of all other participants, and the shared map. Only
-/// this host can write its own map, and every host can write the shared one.
+/// The state of one participant: its own map, copies of the maps of all other participants, and the
+/// shared map. Only this host can write its own map. Every host can write the shared map.
 ///
-/// Any thread can use a host at any time. Readers do not wait for each other, except for
-/// `plasmid_changes_next`. A message locks the host only while it is applied. Everything that was
-/// made from a host, such as a stream, can outlive it.
+/// A host is thread-safe. Reads run concurrently, except for `plasmid_changes_next`. An incoming
+/// message locks the host only while its updates are applied. Handles that were created from a
+/// host, such as streams, can outlive it.
 pub struct plasmid_host {
     held: Held<Host>,
 }
@@ -43,24 +43,28 @@ impl Object for Host {
 }
 
 impl Ref<'_, plasmid_host> {
-    /// Read something short, and return the status.
+    /// Runs `work` under the host's read lock. `work` must be quick, because it blocks writers.
     pub(crate) fn read(self, work: impl FnOnce(&core::Host) -> Outcome) -> plasmid_status {
         self.call(|host| host.read(work)?)
     }
 }
 
-/// Make a host. `id` is the id of its participant: 1 to `PLASMID_MAX_ID_BYTES` bytes, unique in the
-/// cluster. If `config` is NULL, every option has its default. Free `*host` with
-/// `plasmid_host_free`, also if this fails. Then `plasmid_host_error` says why.
+/// Create a host without a node.
 ///
-/// If the config names a file (`plasmid_config_set_path`) that contains a host, this is that host.
-/// This call reads the whole file.
+/// `id` identifies the host's participant. It must be 1 to `PLASMID_MAX_ID_BYTES` bytes long, and
+/// unique in the cluster. `config` may be NULL, which selects the default options. If the config
+/// has the path of an existing file (`plasmid_config_set_path`), this call reads the whole file and
+/// resumes the host stored in it.
 ///
-/// If the config has refused an option, this returns the same error. Returns `PLASMID_LIMIT` if the
-/// id or an option is out of range. If there is a problem with the file, it returns
-/// `PLASMID_IN_USE`, `PLASMID_STORE`, `PLASMID_FOREIGN` or `PLASMID_MALFORMED` (the file is
-/// damaged, comes from a newer version, or is not a file of this library), and does not change the
-/// file.
+/// Free `*host` with `plasmid_host_free`, even on failure. `plasmid_host_error` has the error text.
+///
+/// Errors, none of which changes the file:
+/// - The error of the first setter that failed on `config`, if any.
+/// - `PLASMID_LIMIT`: the id or an option is out of range.
+/// - `PLASMID_IN_USE`: another host has the file open.
+/// - `PLASMID_STORE`: the file cannot be read or written.
+/// - `PLASMID_FOREIGN`: the file belongs to another cluster or participant.
+/// - `PLASMID_MALFORMED`: the file is corrupt, has a newer format, or is not a plasmid file.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_new(
     id: *const c_void,
@@ -76,20 +80,25 @@ pub unsafe extern "C" fn plasmid_host_new(
 
 /// Free a host. NULL is allowed.
 ///
-/// If the host has a file, this closes it as `plasmid_host_close` does, but reports no errors. If
-/// streams, exchanges, batches or readers of changes are left, the file closes when the last of
-/// them is freed.
+/// This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
+/// exchange, batch or reader of changes still refers to the host, the file stays open until the
+/// last of them is freed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_free(host: *mut plasmid_host) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(host) };
 }
 
-/// Copy an error text to `out`: one English sentence, without a zero byte at the end. `status` is
-/// the status that a function has returned for this host. The host keeps one text for each status,
-/// so the text belongs to the status even if several threads use the host. It is empty if the host
-/// has never returned that status. A text that is longer than the buffer is cut. A buffer of 512
-/// bytes is enough for most texts. Batches, streams and exchanges have their own function for this.
+/// Copy the host's latest error text for `status` to `out`. Pass the status that the failed call
+/// returned.
+///
+/// The text is one English sentence, and is not NUL-terminated. It is truncated if it does not fit;
+/// 512 bytes are enough for most texts. It is empty if no call on this handle has returned
+/// `status`.
+///
+/// The handle stores one text per status, so an error with a different status in another thread
+/// does not overwrite it. Configs, nodes, batches, streams and exchanges have their own `_error`
+/// functions.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_error(
     host: *const plasmid_host,
@@ -103,20 +112,21 @@ pub unsafe extern "C" fn plasmid_host_error(
     host.copy_error(status, out)
 }
 
-/// Begin a round: write a message for any peer to `out`. The peer passes it to
-/// `plasmid_host_receive`, and sends the answer back.
+/// Start a round by writing its first message to `out`. Send the message to any peer, which passes
+/// it to `plasmid_host_receive` and sends the answer back. The host does not track the message, so
+/// losing it is harmless.
 ///
-/// `out_cap` is the budget: the message has at most so many bytes. Use `PLASMID_DATAGRAM_BYTES` for
-/// datagrams. On a connection, use `plasmid_stream_new` instead. The host does not remember the
-/// message, so it may get lost. An update that is larger than the budget is sent in pieces, over
-/// several rounds.
+/// `out_cap` is the budget: the maximum length of the message. Use `PLASMID_DATAGRAM_BYTES` for
+/// datagrams. An update that exceeds the budget is sent in fragments over several rounds. For byte
+/// streams such as TCP, use `plasmid_stream_new` instead.
 ///
-/// About once a second, begin a round with a random member. To make changes spread fast, also begin
-/// rounds with three random members after each change, of this host or of another one
-/// (`plasmid_host_changes` returns both).
+/// Start a round with a random peer about once a second. To spread changes faster, also start
+/// rounds with three random peers after every local or received change (`plasmid_host_changes`
+/// reports both).
 ///
-/// Returns `PLASMID_BUFFER_TOO_SHORT` if the budget is below `PLASMID_MIN_BUDGET`, and
-/// `PLASMID_CLOSED` if the host was closed.
+/// Errors:
+/// - `PLASMID_BUFFER_TOO_SHORT`: the budget is below `PLASMID_MIN_BUDGET`.
+/// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_initiate(
     host: *mut plasmid_host,
@@ -133,23 +143,25 @@ pub unsafe extern "C" fn plasmid_host_initiate(
     })
 }
 
-/// Receive a message, and write the answer to `out`. Send the answer back to the peer. If
-/// `*out_len` is 0, there is no answer, and the round is over. A round has two to four messages.
+/// Process a message from a peer, and write the answer to `out`. If `*out_len` > 0, send the answer
+/// back to that peer. Otherwise the round is over. A round has two to four messages, which may be
+/// delayed, duplicated or reordered.
 ///
-/// `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host only
-/// applies the message. `out` may overlap `data`. Messages may arrive late, twice or in any order.
+/// `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host
+/// applies the message without answering. `out` may overlap `data`. An empty message is ignored and
+/// has no answer, so you can pass on every answer without checking its length.
 ///
-/// `*again` is 1 if the peer has more updates than fit into this message. Then begin another round
-/// with this peer at once. If no answer comes within some milliseconds, a message was lost: begin
-/// the round again. Otherwise `*again` is 0. `again` can be NULL.
+/// `again` may be NULL. It receives 1 if the peer has more updates than fit in its message, and 0
+/// otherwise. If it is 1, start another round with that peer immediately, and retry that round if
+/// no answer arrives within a few milliseconds.
 ///
-/// If `data_len` is 0, nothing happens, and there is no answer. So a program can pass every answer
-/// on without looking at its length.
-///
-/// Returns `PLASMID_MALFORMED`, `PLASMID_FOREIGN` or `PLASMID_LIMIT` if these bytes are not a
-/// message of this cluster, or are more than `plasmid_config_set_max_message_bytes` allows. The
-/// host has not changed then. Returns `PLASMID_BUFFER_TOO_SHORT` if the budget is between 1 and
-/// 511, and `PLASMID_CLOSED` if the host was closed.
+/// Errors, none of which changes the host's state:
+/// - `PLASMID_MALFORMED`: `data` is not a valid message.
+/// - `PLASMID_FOREIGN`: the message belongs to another cluster.
+/// - `PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`: the sender's secrets do not match.
+/// - `PLASMID_LIMIT`: the message exceeds `plasmid_config_set_max_message_bytes`.
+/// - `PLASMID_BUFFER_TOO_SHORT`: the budget is not 0, but below `PLASMID_MIN_BUDGET`.
+/// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_receive(
     host: *mut plasmid_host,
@@ -181,7 +193,8 @@ pub unsafe extern "C" fn plasmid_host_receive(
     })
 }
 
-/// Write a message, or return the error that prevented it.
+/// Copies `message` to the buffer, or returns its error. A budget that is too small is reported as
+/// a short buffer, with the required size in `*out_len`.
 fn put_message(room: Room, message: Result<Vec<u8>, Error>) -> Outcome {
     match message {
         Ok(message) => room.put(&message),

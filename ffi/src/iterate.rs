@@ -15,14 +15,14 @@ use crate::rows::Rows;
 use crate::slice::plasmid_slice;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// An order of entries: the newest value of every key that has one, sorted by key.
+/// For `plasmid_host_entries`: the current value of each key, sorted by key.
 pub const PLASMID_BY_KEY: u32 = 0;
 
-/// An order of entries: all changes that the host holds, replaced values and deletions included,
-/// the oldest first. The changes of a batch have the same version, and are sorted by key.
+/// For `plasmid_host_entries`: all stored changes, including replaced values and deletions, oldest
+/// first. The changes of a batch share one version, and are sorted by key.
 pub const PLASMID_BY_VERSION: u32 = 1;
 
-/// An iterator over participants. Later changes of the host do not affect it.
+/// An iterator over participants. Later changes to the host do not affect it.
 pub struct plasmid_participants {
     held: Held<Mutex<Rows<Known>>>,
 }
@@ -34,14 +34,14 @@ pub(crate) struct Known {
     last_heard_ms: u64,
 }
 
-/// An iterator over the values of one key, from all participants. Later changes of the host do not
-/// affect it.
+/// An iterator over each participant's value for one key. Later changes to the host do not affect
+/// it.
 pub struct plasmid_values {
     held: Held<Mutex<Rows<[Range<usize>; 2]>>>,
 }
 holds!(plasmid_values, Mutex<Rows<[Range<usize>; 2]>>);
 
-/// An iterator over entries of one participant, or of the shared map. Later changes of the host do
+/// An iterator over entries of one participant or of the shared map. Later changes to the host do
 /// not affect it.
 pub struct plasmid_entries {
     held: Held<Mutex<Rows<Entry>>>,
@@ -50,25 +50,25 @@ holds!(plasmid_entries, Mutex<Rows<Entry>>);
 
 pub(crate) struct Entry {
     key: Range<usize>,
-    /// `None`: the key was deleted.
+    /// `None` if the key was deleted.
     value: Option<Range<usize>>,
     version: u64,
 }
 
-/// A participant that the host knows.
+/// One participant, as returned by `plasmid_participants_next`.
 #[repr(C)]
 pub struct plasmid_participant {
-    /// The id.
+    /// The id of the participant.
     pub id: plasmid_slice,
     /// `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT` or `PLASMID_PARTICIPANT_EVICTED`.
-    /// Treat a number that you do not know as absent.
+    /// Treat an unknown value as not present.
     pub presence: u32,
-    /// The time since the participant was last known to be alive, in milliseconds. UINT64_MAX: it
-    /// is not known (`plasmid_host_last_heard`).
+    /// The milliseconds since the participant was last known to be alive, or `UINT64_MAX` if
+    /// unknown. See `plasmid_host_last_heard`.
     pub last_heard_ms: u64,
 }
 
-/// The value that one participant has set.
+/// One participant's value for a key, as returned by `plasmid_values_next`.
 #[repr(C)]
 pub struct plasmid_value {
     /// The id of the participant.
@@ -77,7 +77,7 @@ pub struct plasmid_value {
     pub value: plasmid_slice,
 }
 
-/// One value of a key, or its deletion.
+/// One value or deletion of a key, as returned by `plasmid_entries_next`.
 #[repr(C)]
 pub struct plasmid_entry {
     /// The key.
@@ -88,13 +88,12 @@ pub struct plasmid_entry {
     pub version: u64,
 }
 
-/// Iterate over the participants that the host knows, sorted by the bytes of their ids. The host's
-/// own is one of them. Before its first round, a host knows no others. Other hosts do not know a
-/// participant that has not written anything yet.
+/// Create an iterator over the known participants, including the host's own, sorted bytewise by id.
+/// A host discovers another participant through gossip, and only after that participant's first
+/// write.
 ///
-/// `presence` selects them: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT`,
-/// `PLASMID_PARTICIPANT_EVICTED`, or `PLASMID_PARTICIPANT_ANY` for all. Most programs want those
-/// that are present.
+/// `presence` filters the result: `PLASMID_PARTICIPANT_PRESENT` (the usual choice),
+/// `PLASMID_PARTICIPANT_LEFT`, `PLASMID_PARTICIPANT_EVICTED` or `PLASMID_PARTICIPANT_ANY`.
 ///
 /// Free `*participants` with `plasmid_participants_free`.
 #[unsafe(no_mangle)]
@@ -118,7 +117,7 @@ pub unsafe extern "C" fn plasmid_host_participants(
     })
 }
 
-/// Read the next participant. Its id stays valid until the next call on this iterator.
+/// Get the next participant. Its id stays valid until the next call on this iterator.
 ///
 /// Returns `PLASMID_NOT_FOUND` at the end.
 #[unsafe(no_mangle)]
@@ -148,9 +147,9 @@ pub unsafe extern "C" fn plasmid_participants_free(participants: *mut plasmid_pa
     unsafe { free(participants) };
 }
 
-/// Iterate over the newest values of one key from every participant that has this key, sorted by
-/// the id of the participant. The host's own participant is one of them. Dead ones stay until they
-/// are evicted (`plasmid_config_set_evict_after_ms`).
+/// Create an iterator over the current value of `key` in every participant's map, sorted by
+/// participant id. Participants without the key are skipped. The host's own map is included. So are
+/// the maps of failed participants, until they are evicted (`plasmid_config_set_evict_after_ms`).
 ///
 /// Free `*values` with `plasmid_values_free`.
 #[unsafe(no_mangle)]
@@ -173,7 +172,7 @@ pub unsafe extern "C" fn plasmid_host_get_from_all(
     })
 }
 
-/// Read the next value, and the id of its participant. Both stay valid until the next call on this
+/// Get the next value, and the id of its participant. Both stay valid until the next call on this
 /// iterator.
 ///
 /// Returns `PLASMID_NOT_FOUND` at the end.
@@ -201,14 +200,13 @@ pub unsafe extern "C" fn plasmid_values_free(values: *mut plasmid_values) {
     unsafe { free(values) };
 }
 
-/// Iterate over the entries of a participant, in the order `PLASMID_BY_KEY` or
-/// `PLASMID_BY_VERSION`.
+/// Create an iterator over a participant's entries. `order` is `PLASMID_BY_KEY` or
+/// `PLASMID_BY_VERSION`. Free `*entries` with `plasmid_entries_free`.
 ///
-/// This copies the entries, which takes about a millisecond for 10,000 keys. Other threads can use
-/// the host meanwhile. To learn about changes only, use `plasmid_host_changes`.
+/// This copies the entries, which takes about a millisecond per 10,000 keys but does not block
+/// other threads. To read only the changed keys, use `plasmid_host_changes`.
 ///
-/// Free `*entries` with `plasmid_entries_free`. Returns `PLASMID_NOT_FOUND` if the host does not
-/// know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_entries(
     host: *const plasmid_host,
@@ -234,11 +232,10 @@ pub unsafe extern "C" fn plasmid_host_entries(
     })
 }
 
-/// Iterate over all values and deletions of one key that the host holds, the newest first. If it
-/// holds none, the iterator is empty.
+/// Create an iterator over all stored values and deletions of a participant's key, newest first.
+/// The iterator is empty if there are none. Free `*entries` with `plasmid_entries_free`.
 ///
-/// Free `*entries` with `plasmid_entries_free`. Returns `PLASMID_NOT_FOUND` if the host does not
-/// know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_history(
     host: *const plasmid_host,
@@ -260,7 +257,7 @@ pub unsafe extern "C" fn plasmid_host_history(
     iterate(host, participant, entries, |participant| Ok(participant.history(key.bytes()?)))
 }
 
-/// Read the next entry. Its bytes stay valid until the next call on this iterator.
+/// Get the next entry. Its bytes stay valid until the next call on this iterator.
 ///
 /// Returns `PLASMID_NOT_FOUND` at the end.
 #[unsafe(no_mangle)]
@@ -289,7 +286,7 @@ pub unsafe extern "C" fn plasmid_entries_free(entries: *mut plasmid_entries) {
     unsafe { free(entries) };
 }
 
-/// Make an iterator over the updates that `read` returns.
+/// Looks up `participant`, and creates an iterator over the updates that `read` selects from it.
 fn iterate(
     host: Ref<'_, plasmid_host>,
     participant: Input<'_>,
@@ -297,14 +294,14 @@ fn iterate(
     read: impl for<'a> FnOnce(Participant<'a>) -> Outcome<Vec<Update<'a>>>,
 ) -> plasmid_status {
     host.make(out, |host| {
-        // The copy below can take long, so it must not lock the host.
+        // Copying can be slow, so read from a view instead of holding the host's lock.
         let view = host.view()?;
         let participant = found(view.participant(participant.bytes()?), UNKNOWN)?;
         Ok(rows(read(participant)?))
     })
 }
 
-/// Copy updates for an iterator.
+/// Copies `updates` into the rows of a `plasmid_entries` iterator.
 pub(crate) fn rows(updates: Vec<Update<'_>>) -> Mutex<Rows<Entry>> {
     let mut entries = Rows::new();
     for Update { key, value, version, .. } in updates {
@@ -315,7 +312,7 @@ pub(crate) fn rows(updates: Vec<Update<'_>>) -> Mutex<Rows<Entry>> {
     Mutex::new(entries)
 }
 
-/// The end of an iteration.
+/// The error that an exhausted iterator returns.
 pub(crate) fn end() -> Failure {
-    Failure::not_found("there are no more")
+    Failure::not_found("there are no more items")
 }

@@ -1,14 +1,15 @@
-//! libplasmid: the functions of the crate `plasmid` for C programs.
+//! libplasmid: the C API of the `plasmid` crate.
 //!
-//! This crate only translates: pointers to slices, errors to status numbers, and panics to
-//! `PLASMID_INTERNAL`. The modules `boundary` and `handle` contain almost all of its unsafe code.
+//! This crate only converts: pointers to slices, errors to status codes, and panics to
+//! `PLASMID_INTERNAL`. The modules `boundary` and `handle` contain almost all pointer accesses.
 //!
-//! The comments of the exported items are written for C programmers. They become the documentation
-//! in `include/plasmid.h`. The first comment of that file has the rules for all functions.
+//! The doc comments of exported items are written for C programmers, and are copied into
+//! `include/plasmid.h`. That header's section "Rules for all functions" comes from `plasmid.h.in`.
+//! Exported items have the same names in Rust and C, so one search finds both.
 
 // The Rust names are the C names, so that one search finds both.
 #![allow(non_camel_case_types)]
-// The header says once what every caller must guarantee.
+// The header states the safety requirements once, for all functions.
 #![allow(clippy::missing_safety_doc)]
 
 mod batch;

@@ -1,9 +1,9 @@
-//! The limits of `plasmid_config`. Each has its own function.
+//! The setters for the resource limits in `plasmid_config`.
 
 use crate::config::{plasmid_config, set};
 use crate::status::plasmid_status;
 
-/// Set the greatest length of a key, in bytes: 1 to 65,535. Default: 1,024.
+/// Set the maximum length of a key, in bytes: 1 to 65,535. Default: 1,024.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_key_bytes(
     config: *mut plasmid_config,
@@ -13,8 +13,9 @@ pub unsafe extern "C" fn plasmid_config_set_max_key_bytes(
     unsafe { set(config, "key_bytes", limit) }
 }
 
-/// Set the greatest length of a value, in bytes: up to 256 MiB. Default: 1 MiB. A value that does
-/// not fit into one message is sent in pieces.
+/// Set the maximum length of a value, in bytes: up to 256 MiB. Default: 1 MiB.
+///
+/// A value that does not fit in one message is sent in fragments.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_value_bytes(
     config: *mut plasmid_config,
@@ -24,10 +25,10 @@ pub unsafe extern "C" fn plasmid_config_set_max_value_bytes(
     unsafe { set(config, "value_bytes", limit) }
 }
 
-/// Set the greatest length of a message that does not travel on a stream, in bytes: 512 to 256 MiB.
-/// Default: 16 MiB. An update can have so many bytes too, and a batch is one update.
+/// Set the maximum length of a message, in bytes: 512 to 256 MiB. Default: 16 MiB.
 ///
-/// This bounds the memory that one message of a peer can claim.
+/// This bounds the memory that one message from a peer can use. It does not apply to messages on
+/// streams. It is also the maximum size of an update, where a batch counts as one update.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_message_bytes(
     config: *mut plasmid_config,
@@ -37,7 +38,7 @@ pub unsafe extern "C" fn plasmid_config_set_max_message_bytes(
     unsafe { set(config, "message_bytes", limit) }
 }
 
-/// Set how many participants can be present at the same time, this host included: 1 to 2^32 - 1.
+/// Set the maximum number of present participants, including this host: 1 to 2^32 - 1.
 /// Default: 65,536.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_participants(
@@ -48,7 +49,7 @@ pub unsafe extern "C" fn plasmid_config_set_max_participants(
     unsafe { set(config, "participants", limit) }
 }
 
-/// Set how many keys one participant can have: 1 to 2^31 - 1. Default: 131,072.
+/// Set the maximum number of keys per participant: 1 to 2^31 - 1. Default: 131,072.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_keys_per_participant(
     config: *mut plasmid_config,
@@ -58,9 +59,11 @@ pub unsafe extern "C" fn plasmid_config_set_max_keys_per_participant(
     unsafe { set(config, "keys_per_participant", limit) }
 }
 
-/// Set how much memory the updates of one participant can take, replaced values included: up to 1
-/// GiB. Default: 256 MiB. An update takes about 35 bytes more than its key and its value.
-/// Tombstones of existing keys are accepted beyond this limit.
+/// Set the maximum memory for one participant's updates, including replaced values, in bytes: up to
+/// 1 GiB. Default: 256 MiB.
+///
+/// An update uses about 35 bytes in addition to its key and value. Deleting an existing key is
+/// allowed even at the limit.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_participant_bytes(
     config: *mut plasmid_config,
@@ -70,9 +73,10 @@ pub unsafe extern "C" fn plasmid_config_set_max_participant_bytes(
     unsafe { set(config, "participant_bytes", limit) }
 }
 
-/// Set how much memory the copies of all other participants and the shared map can take together.
-/// Default: 1 GiB. The host's own map does not count, so no peer can take the room for the host's
-/// own changes.
+/// Set the maximum total memory for the copies of other participants' maps and the shared map, in
+/// bytes. Default: 1 GiB.
+///
+/// The host's own map does not count, so peers cannot use up the space for the host's own writes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_state_bytes(
     config: *mut plasmid_config,
@@ -82,9 +86,12 @@ pub unsafe extern "C" fn plasmid_config_set_max_state_bytes(
     unsafe { set(config, "state_bytes", limit) }
 }
 
-/// Set how many participants that left or were evicted the host remembers: up to 2^32 - 1. Default:
-/// 16,384. As long as the host remembers such a participant, no peer can bring it back. If there
-/// are more, the host forgets those with the lowest generations (`plasmid_host_forgotten`).
+/// Set the maximum number of departed (left or evicted) participants that the host remembers: up to
+/// 2^32 - 1. Default: 16,384.
+///
+/// While the host remembers a departure, a peer with an outdated copy cannot bring the participant
+/// back. Beyond the limit, the host forgets the participants with the lowest generations: see
+/// `plasmid_host_forgotten`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_departed(
     config: *mut plasmid_config,
@@ -94,9 +101,11 @@ pub unsafe extern "C" fn plasmid_config_set_max_departed(
     unsafe { set(config, "departed", limit) }
 }
 
-/// Set how many bytes unfinished updates can take, of all participants together. Default: 64 MiB.
-/// An update is unfinished while some of its pieces have not arrived. A piece that finds no room
-/// counts as skipped (`plasmid_host_skipped`), and is sent again.
+/// Set the maximum total memory for reassembling updates that arrive in fragments, in bytes.
+/// Default: 64 MiB.
+///
+/// A fragment that would exceed the limit is dropped, counted in `plasmid_host_skipped`, and sent
+/// again later.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_fragment_bytes(
     config: *mut plasmid_config,
@@ -106,12 +115,13 @@ pub unsafe extern "C" fn plasmid_config_set_max_fragment_bytes(
     unsafe { set(config, "fragment_bytes", limit) }
 }
 
-/// Set how many keys the shared map can have, not counting those that expire. Default: 65,536.
-/// Every host holds the whole shared map. So this stops a program that keeps adding keys before it
-/// fills the memory of all hosts.
+/// Set the maximum number of keys in the shared map, not counting expiring keys. Default: 65,536.
 ///
-/// The host only refuses to add a key. Existing keys can still be set, and the host accepts more
-/// keys from other hosts (`plasmid_config_set_max_state_bytes`).
+/// Every host stores the whole shared map, so a program that keeps adding keys could otherwise
+/// exhaust the memory of all hosts.
+///
+/// The limit only stops this host from adding keys. Existing keys can still be set, and keys from
+/// other hosts are accepted up to `plasmid_config_set_max_state_bytes`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_shared_keys(
     config: *mut plasmid_config,
@@ -121,9 +131,11 @@ pub unsafe extern "C" fn plasmid_config_set_max_shared_keys(
     unsafe { set(config, "shared_keys", limit) }
 }
 
-/// Set how many changes the host remembers for readers of `plasmid_host_changes`: up to 2^32 - 1.
-/// Default: 65,536, which take about 40 bytes each. A reader that comes back later than that gets
-/// `PLASMID_CHANGE_REPLACE` and all keys of every participant that has changed.
+/// Set the number of recent changes that the host tracks for `plasmid_host_changes`: up to
+/// 2^32 - 1. Each uses about 40 bytes. Default: 65,536.
+///
+/// A reader that falls further behind gets `PLASMID_CHANGE_REPLACE`, followed by all keys, for each
+/// participant that has changed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_max_change_records(
     config: *mut plasmid_config,

@@ -1,4 +1,4 @@
-//! `plasmid_news`, which tells a program when its host has changed, and waiting for other hosts.
+//! Blocking waits: for changes to a host (`plasmid_news`), and for replication to peers.
 
 use std::time::Duration;
 
@@ -9,16 +9,15 @@ use crate::handle::{Held, Object, Ref, free, holds};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
 
-/// Tells a program when its host has changed, so that it need not ask again and again. Use this
-/// together with `plasmid_changes`:
+/// A notifier that signals "news" when a host has changed, so that the program need not poll. Use
+/// it in a loop with a `plasmid_changes` reader:
 ///
-///   1. Wait for news (`plasmid_news_wait`). At first, this returns at once.
-///   2. Read all changes, until `plasmid_changes_next` returns `PLASMID_NOT_FOUND`. From then on,
-///      the next change is news.
+/// 1. Call `plasmid_news_wait`. The first call returns immediately.
+/// 2. Call `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. This rearms the notifier
+///    for the next change.
 ///
-/// This includes the changes that this process makes itself. Sometimes there is news although
-/// nothing has changed. Each thread that waits needs its own `plasmid_news`. It can outlive its
-/// host.
+/// Local writes are news too. Spurious wakeups are possible. Each waiting thread needs its own
+/// notifier. A notifier can outlive its host.
 pub struct plasmid_news {
     held: Held<News>,
 }
@@ -32,7 +31,7 @@ impl Object for News {
     }
 }
 
-/// Learn when a host changes. Free `*news` with `plasmid_news_free`.
+/// Create a notifier for changes to `host`. Free `*news` with `plasmid_news_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_new(
     host: *const plasmid_host,
@@ -43,19 +42,20 @@ pub unsafe extern "C" fn plasmid_news_new(
     host.make(news, |host| Ok(host.news()?))
 }
 
-/// Free news. NULL is allowed.
+/// Free a notifier. NULL is allowed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_free(news: *mut plasmid_news) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(news) };
 }
 
-/// Wait until there is news, but no longer than `timeout_ms`. `UINT64_MAX` waits for ever.
+/// Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
 ///
-/// Returns `PLASMID_TIMED_OUT` if there is none, and also after a signal handler has run in this
-/// thread. So a program can react to Ctrl-C, and call again. After the host was closed, this
-/// returns `PLASMID_OK` once more, so that the program reads the last changes, and then
-/// `PLASMID_CLOSED`.
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The latter
+///   lets the program react to Ctrl-C and then call again.
+/// - `PLASMID_CLOSED`: the host is closed. The first call after closing still returns `PLASMID_OK`,
+///   so that the program reads the final changes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_wait(
     news: *const plasmid_news,
@@ -71,12 +71,14 @@ pub unsafe extern "C" fn plasmid_news_wait(
     })
 }
 
-/// Read the descriptor that becomes readable when there is news, for event loops and `poll`. Then
-/// call `plasmid_news_wait` with a timeout of 0, and read all changes. An event loop can also read
-/// the bytes from the descriptor by itself, which never blocks. Do not close the descriptor:
-/// `plasmid_news_free` does that.
+/// Get a file descriptor for `poll` and event loops that becomes readable when the host may have
+/// changed. The notifier owns the descriptor, so do not close it.
 ///
-/// Returns `PLASMID_NOT_FOUND` on Windows, where there is none.
+/// When the descriptor is readable, call `plasmid_news_wait` with a timeout of 0 to drain it, and
+/// then read all changes. The descriptor is non-blocking, so an event loop can also drain it
+/// directly.
+///
+/// Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_fd(
     news: *const plasmid_news,
@@ -97,23 +99,25 @@ fn descriptor(news: &News) -> Outcome<i32> {
 
 #[cfg(not(unix))]
 fn descriptor(_: &News) -> Outcome<i32> {
-    Err(Failure::not_found("this system has no such descriptors: use plasmid_news_wait"))
+    Err(Failure::not_found("this platform has no file descriptors: use plasmid_news_wait"))
 }
 
-/// Wait until other hosts have what this host holds, so that it survives the end of this process.
-/// Another thread must gossip meanwhile.
+/// Block until this host's state has been replicated to other hosts, so that it survives the exit
+/// of this process. A node or another thread must keep gossiping during the call.
 ///
-/// With a `version`, they have the host's own map up to that version. If `version` is 0, they have
-/// everything that this host held when the call began, including shared keys and the maps of
-/// others. Only rounds on streams show that. A stream that this host has made must have the mode
-/// `PLASMID_PUSH_PULL`, and the next message on it confirms a round.
+/// If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
+/// 0, wait until they have the host's entire state as of this call, including shared keys and
+/// copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
+/// initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
+/// arrives on that stream.
 ///
-/// `peers` is the number of other hosts that must have it. If it is 0, these are three, or all
-/// present ones if there are fewer, but at least one.
+/// `peers` is the number of hosts to wait for. 0 means three, or all other present participants if
+/// there are fewer, but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
 ///
-/// Returns `PLASMID_TIMED_OUT` after `timeout_ms` (`UINT64_MAX`: never), and also after a signal
-/// handler has run in this thread. The error text names a host that may not have it. Returns
-/// `PLASMID_CLOSED` if the host was closed, also meanwhile.
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
+///   text names a host that has not confirmed the state.
+/// - `PLASMID_CLOSED`: the host was closed before or during the call.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_wait_seen(
     host: *const plasmid_host,

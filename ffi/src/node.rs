@@ -1,4 +1,4 @@
-//! `plasmid_node`: a host that finds the other hosts of its cluster by itself.
+//! `plasmid_node`: a host that discovers its cluster and gossips in a background thread.
 
 use std::ffi::c_void;
 use std::time::Duration;
@@ -11,10 +11,8 @@ use crate::handle::{Held, Object, Ref, free, holds};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// A member of a cluster. It finds the other members, and keeps up to date with them, in a thread
-/// of its own.
-///
-/// Any thread can use a node at any time.
+/// A running member of a cluster. Its background thread discovers the other members and stays in
+/// sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
 pub struct plasmid_node {
     held: Held<Node>,
 }
@@ -29,7 +27,7 @@ impl Object for Node {
 }
 
 impl Settings {
-    /// Start a node with these options.
+    /// Starts a node with these options.
     fn node(&self, id: &[u8]) -> Outcome<Node> {
         if self.cluster.is_empty() {
             let text = "a node needs the name of its cluster: call plasmid_config_set_cluster";
@@ -53,19 +51,22 @@ impl Settings {
     }
 }
 
-/// Start a node. This waits for no other node, so it succeeds even if there is none. `config` must
-/// name the cluster. Free `*node` with `plasmid_node_free`, also if this fails.
+/// Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
+/// succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
 ///
-/// `id` has 1 to `PLASMID_MAX_ID_BYTES` bytes, and is unique in the cluster. With (NULL, 0), the
-/// node keeps the id from its file, or uses the name of the machine and its port, as in
+/// `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
+/// the default: the id stored in the node's file, or else the hostname and port, as in
 /// `web-1:7527`.
 ///
-/// By default, a node only talks to nodes of its own machine. If it has a secret
-/// (`plasmid_config_add_secret`) or an address to listen on (`plasmid_config_set_listen`), it also
-/// talks to other machines.
+/// By default, a node communicates only with nodes on the same machine. To include other machines,
+/// give it a secret (`plasmid_config_add_secret`) or a listen address
+/// (`plasmid_config_set_listen`).
 ///
-/// Returns `PLASMID_ADDRESS` if the node cannot listen, or cannot use a seed. Otherwise as
-/// `plasmid_host_new`.
+/// Errors:
+/// - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
+/// - `PLASMID_INVALID_ARGUMENT`: the config has no cluster name, or has an option that is not
+///   allowed for nodes.
+/// - The errors of `plasmid_host_new`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_new(
     id: *const c_void,
@@ -79,15 +80,15 @@ pub unsafe extern "C" fn plasmid_node_new(
     make_with(config, node, |settings| settings.node(id.bytes()?))
 }
 
-/// Free a node. NULL is allowed. If the node is not closed yet, this closes it as
-/// `plasmid_node_close` does, but reports no errors.
+/// Free a node. NULL is allowed. If the node is still running, this closes it like
+/// `plasmid_node_close`, but ignores errors.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_free(node: *mut plasmid_node) {
     // SAFETY: the C program passes a valid handle, as the header requires.
     unsafe { free(node) };
 }
 
-/// Copy the text of the node's last error with that status to `out`, as `plasmid_host_error` does.
+/// Copy the node's latest error text for `status` to `out`. See `plasmid_host_error`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_error(
     node: *const plasmid_node,
@@ -101,11 +102,11 @@ pub unsafe extern "C" fn plasmid_node_error(
     node.copy_error(status, out)
 }
 
-/// Make a handle for the host of a node: it reads and writes the state that the cluster shares. All
-/// functions on hosts work with it. The node calls `plasmid_host_tick` by itself.
+/// Create a handle to the node's host, for reading and writing the cluster's state. It works with
+/// every function that takes a host. The node calls `plasmid_host_tick` automatically.
 ///
-/// Free `*host` with `plasmid_host_free`, before or after the node. When the node is closed, its
-/// host is closed too, and only answers reads.
+/// Free `*host` with `plasmid_host_free`. The host can outlive the node, but becomes read-only when
+/// the node is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_host(
     node: *const plasmid_node,
@@ -116,11 +117,13 @@ pub unsafe extern "C" fn plasmid_node_host(
     node.make(host, |node| Ok(Host::clone(node.host())))
 }
 
-/// Wait until the node has met another one. It then has everything that the other one had.
-/// `UINT64_MAX` waits without end.
+/// Block until the node has found another node and received that node's entire state, for at most
+/// `timeout_ms`. `UINT64_MAX` means no timeout.
 ///
-/// Returns `PLASMID_TIMED_OUT` after `timeout_ms`. The error text says why, for example that a seed
-/// does not answer. The node goes on looking. Returns `PLASMID_CLOSED` if the node was closed.
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
+///   unreachable seed. The node keeps trying in the background.
+/// - `PLASMID_CLOSED`: the node is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_wait_joined(
     node: *mut plasmid_node,
@@ -131,13 +134,13 @@ pub unsafe extern "C" fn plasmid_node_wait_joined(
     node.call(|node| Ok(node.wait_joined(Duration::from_millis(timeout_ms))?))
 }
 
-/// Close a node, to come back later or not at all. Before, it hands over everything that it holds
-/// to three other nodes, or to all if there are fewer. This takes at most two seconds.
+/// Shut down a node. The node first sends its state to three other nodes, or to all if there are
+/// fewer, which takes at most two seconds. Closing it again does nothing.
 ///
-/// A node with a file (`plasmid_config_set_path`) continues when another one opens the file. A node
-/// without a file leaves the cluster, and its keys disappear. A second call does nothing.
+/// A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
+/// file. A node without a file leaves the cluster, and its keys disappear.
 ///
-/// Returns `PLASMID_STORE` if the file cannot be written. The node is closed all the same.
+/// Returns `PLASMID_STORE` if the file cannot be written. The node is closed even then.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_close(node: *mut plasmid_node) -> plasmid_status {
@@ -146,12 +149,12 @@ pub unsafe extern "C" fn plasmid_node_close(node: *mut plasmid_node) -> plasmid_
     node.call(|node| Ok(node.close()?))
 }
 
-/// Leave the cluster for good, and close the node. Before, this waits until three other nodes know
-/// that it has left, or all if there are fewer. Only a node with a file needs this, because the
-/// others leave when they are closed.
+/// Leave the cluster permanently, and close the node. This blocks until three other nodes, or all
+/// if there are fewer, have confirmed the departure. Only a node with a file needs this function: a
+/// node without one leaves when it is closed.
 ///
-/// Returns `PLASMID_TIMED_OUT` if too few nodes know after `timeout_ms`. The node is closed all the
-/// same.
+/// Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
+/// even then.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_leave(
     node: *mut plasmid_node,
@@ -162,10 +165,10 @@ pub unsafe extern "C" fn plasmid_node_leave(
     node.call(|node| Ok(node.leave(Duration::from_millis(timeout_ms))?))
 }
 
-/// Add a place where the node looks for its cluster, while it runs. Returns at once. The text is as
-/// in `plasmid_config_add_seed`.
+/// Add a seed to a running node, without waiting for a connection. See `plasmid_config_add_seed`
+/// for the format of `address`.
 ///
-/// Returns `PLASMID_ADDRESS` if the node cannot use it.
+/// Returns `PLASMID_ADDRESS` if the node cannot use the seed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_join(
     node: *mut plasmid_node,
@@ -177,12 +180,15 @@ pub unsafe extern "C" fn plasmid_node_join(
     node.call(|node| Ok(node.join(&[text(&address)?])?))
 }
 
-/// Add a place where a node looks for its cluster. A node finds the others of its own machine by
-/// itself. For other machines, one seed is enough, and it need not run yet. Default: none.
+/// Add a seed: an address at which the node looks for its cluster. Default: none.
 ///
-/// A seed is an address (`10.0.0.7:7527`), a name, of which all addresses count
-/// (`plasmid.default.svc`), or a file with one of these on each line (`file:/etc/plasmid/seeds`).
-/// Without a port, it is 7527.
+/// Nodes on the same machine find each other without seeds. To reach other machines, one seed is
+/// enough, and the node at that address need not be running yet. The default port is 7527.
+///
+/// `address` is one of:
+/// - An IP address, such as `10.0.0.7:7527`.
+/// - A DNS name, such as `plasmid.default.svc`. All of its addresses are used.
+/// - A file with one address or name per line, such as `file:/etc/plasmid/seeds`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_add_seed(
     config: *mut plasmid_config,
@@ -199,10 +205,11 @@ pub unsafe extern "C" fn plasmid_config_add_seed(
 }
 
 /// Set the address on which a node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
-/// it is the first free one from 7527 on. If the text is empty, the node only calls others.
+/// the node uses the first free port from 7527 upwards. With an empty address, the node does not
+/// listen, and only opens outbound connections.
 ///
-/// Default: a node with secrets listens on all addresses of its machine. A node without secrets
-/// only accepts connections from its own machine.
+/// By default, a node with secrets listens on all interfaces, and a node without secrets accepts
+/// connections only from its own machine.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_listen(
     config: *mut plasmid_config,
@@ -218,9 +225,9 @@ pub unsafe extern "C" fn plasmid_config_set_listen(
     })
 }
 
-/// Set the address at which others can call a node, such as `203.0.113.7:7527`. Default: empty,
-/// which means that the node finds it out. This is only needed if the node cannot know it, for
-/// example behind a router that forwards a port.
+/// Set the address that other nodes use to connect to this node, such as `203.0.113.7:7527`.
+/// Default: empty, which detects the address automatically. Set it only where detection cannot
+/// work, for example behind a router with port forwarding.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_advertise(
     config: *mut plasmid_config,

@@ -1,4 +1,4 @@
-//! Reading how a node is doing: its members, its events and its numbers.
+//! Monitoring a node: its members, address, events and statistics.
 
 use std::ffi::c_void;
 use std::ops::Range;
@@ -16,16 +16,16 @@ use crate::rows::Rows;
 use crate::slice::plasmid_slice;
 use crate::status::plasmid_status;
 
-/// Nothing is wrong with the member.
+/// The member is running and reachable, as far as this node knows.
 pub const PLASMID_MEMBER_ALIVE: u32 = 1;
 
-/// Another node cannot reach the member.
+/// The member may have failed: one node has reported it unreachable.
 pub const PLASMID_MEMBER_SUSPECT: u32 = 2;
 
-/// Several nodes cannot reach the member. Its process has probably ended.
+/// Several nodes have reported the member unreachable. Its process has probably exited.
 pub const PLASMID_MEMBER_FAILED: u32 = 3;
 
-/// The member was closed. It keeps its state in a file, so it can come back.
+/// The member was closed, but may restart from its file.
 pub const PLASMID_MEMBER_STOPPED: u32 = 4;
 
 /// An iterator over the members of a cluster. Later changes do not affect it.
@@ -40,26 +40,25 @@ pub(crate) struct Member {
     address: Option<Range<usize>>,
 }
 
-/// A member of a cluster.
+/// One member of a cluster, as returned by `plasmid_members_next`.
 #[repr(C)]
 pub struct plasmid_member {
-    /// The id. The functions on hosts call it a participant.
+    /// The id of the member. Host functions take it as their `participant` argument.
     pub id: plasmid_slice,
-    /// Whether the member is alive: one of the numbers `PLASMID_MEMBER_...`. Treat a number that
-    /// you do not know as `PLASMID_MEMBER_SUSPECT`.
+    /// One of the `PLASMID_MEMBER_*` constants. Treat an unknown value as `PLASMID_MEMBER_SUSPECT`.
     pub state: u32,
-    /// The address at which others can call the member, such as `10.0.0.7:7527`. `address.data` is
-    /// NULL if the member only calls others.
+    /// The address at which the member accepts connections, such as `10.0.0.7:7527`. `address.data`
+    /// is NULL if the member does not listen.
     pub address: plasmid_slice,
 }
 
-/// Numbers for monitoring. Initialise this struct with 0, for example with
-/// `plasmid_stats stats = {0};`. All numbers except `peers` only grow.
+/// The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct
+/// before use: `plasmid_stats stats = {0};`.
 #[repr(C)]
 pub struct plasmid_stats {
     /// The number of nodes to which this one has an open connection.
     pub peers: u64,
-    /// The number of complete rounds.
+    /// The number of completed rounds.
     pub rounds: u64,
     /// The number of bytes that the node has received.
     pub bytes_in: u64,
@@ -67,8 +66,8 @@ pub struct plasmid_stats {
     pub bytes_out: u64,
 }
 
-/// Iterate over all members that are present, including the node itself. Free `*members` with
-/// `plasmid_members_free`.
+/// Create an iterator over all members that have not left or been evicted, including this node.
+/// Free `*members` with `plasmid_members_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_members(
     node: *const plasmid_node,
@@ -97,7 +96,7 @@ const fn state_of(state: MemberState) -> u32 {
     }
 }
 
-/// Read the next member. Its id and its address stay valid until the next call on this iterator.
+/// Get the next member. Its id and its address stay valid until the next call on this iterator.
 ///
 /// Returns `PLASMID_NOT_FOUND` at the end.
 #[unsafe(no_mangle)]
@@ -126,10 +125,10 @@ pub unsafe extern "C" fn plasmid_members_free(members: *mut plasmid_members) {
     unsafe { free(members) };
 }
 
-/// Copy the address at which others can call this node to `out`, such as `10.0.0.7:7527`.
+/// Copy the address at which this node accepts connections, such as `10.0.0.7:7527`, to `out`.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the node only calls others. A node that listens on all addresses
-/// of its machine has none before its first connection.
+/// Returns `PLASMID_NOT_FOUND` if the node does not listen, or does not know its address yet. A
+/// node that listens on all interfaces learns its address from its first connection.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_address(
     node: *const plasmid_node,
@@ -141,19 +140,18 @@ pub unsafe extern "C" fn plasmid_node_address(
     let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
     node.call(|node| {
         let out = out.check()?;
-        let address = found(node.addresses().into_iter().next(), "others cannot call this node")?;
+        let address = found(node.addresses().into_iter().next(), "this node has no known address")?;
         out.put(address.to_string().as_bytes())
     })
 }
 
-/// Wait for an event: usually a problem, and how to solve it. Copy its text to `out`, and its
-/// number to `*number`. The first event has the number 1, and each later one the next number.
+/// Wait for the node's next event, and copy its text to `out` and its sequence number to `*number`.
+/// An event is a log message, usually about a problem and how to fix it.
 ///
-/// `after` is the number of the last event that the program knows, or 0. A node remembers its last
-/// 256 events.
+/// Events are numbered consecutively from 1. `after` is the number of the last event that you have
+/// read, or 0 at first. A node keeps its latest 256 events.
 ///
-/// Returns `PLASMID_NOT_FOUND` if there is no event after `timeout_ms`, and when the node is
-/// closed.
+/// Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_event(
     node: *const plasmid_node,
@@ -177,8 +175,8 @@ pub unsafe extern "C" fn plasmid_node_event(
     })
 }
 
-/// Copy everything about a node that people need to find a problem to `out`, as JSON: its id and
-/// addresses, its numbers, the members, its problems, and the last events.
+/// Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
+/// members, current problems and latest events.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_report(
     node: *const plasmid_node,
@@ -191,10 +189,10 @@ pub unsafe extern "C" fn plasmid_node_report(
     node.call(|node| out.check()?.put(node.report()?.as_bytes()))
 }
 
-/// Read numbers for monitoring. `size` is `sizeof *stats`. Later versions add numbers at the end of
-/// the struct, and the library writes only those for which the program has room.
+/// Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
+/// to the struct, and the library writes at most `size` bytes.
 ///
-/// `plasmid_host_refused_messages` has more numbers.
+/// See also `plasmid_host_refused_messages`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_stats(
     node: *const plasmid_node,
@@ -207,7 +205,7 @@ pub unsafe extern "C" fn plasmid_node_stats(
         unsafe { (Ref::new(node), Buffer::new(stats.cast(), size, &raw mut written)) };
     node.call(|node| {
         let Stats { peers, rounds, bytes_in, bytes_out, .. } = node.stats();
-        // These are the fields of `plasmid_stats`, in their order.
+        // The order must match the fields of `plasmid_stats`.
         let numbers = [peers, rounds, bytes_in, bytes_out].map(u64::to_ne_bytes);
         out.check()?.put_start(numbers.as_flattened())
     })

@@ -1,4 +1,4 @@
-//! Reading what a host knows about one participant.
+//! Queries about one participant: its presence, generation, versions and liveness.
 
 use std::ffi::c_void;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use crate::host::plasmid_host;
 use crate::read::{UNKNOWN, found};
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// An argument of `plasmid_host_participants`: all participants that the host knows.
+/// For `plasmid_host_participants`: all known participants, whether present or not.
 pub const PLASMID_PARTICIPANT_ANY: u32 = 0;
 
 /// The participant is present: it has neither left nor been evicted.
@@ -23,11 +23,10 @@ pub const PLASMID_PARTICIPANT_LEFT: u32 = 2;
 /// The participant was evicted (`plasmid_host_evict`), and its keys are gone.
 pub const PLASMID_PARTICIPANT_EVICTED: u32 = 3;
 
-/// Read whether a participant is present: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT`
-/// or `PLASMID_PARTICIPANT_EVICTED`. Treat a number that you do not know as absent.
+/// Get the presence of a participant: `PLASMID_PARTICIPANT_PRESENT`, `PLASMID_PARTICIPANT_LEFT` or
+/// `PLASMID_PARTICIPANT_EVICTED`. Treat an unknown value as not present.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant. This and the functions
-/// below also accept the id of the host's own participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_presence(
     host: *const plasmid_host,
@@ -46,7 +45,7 @@ pub unsafe extern "C" fn plasmid_host_presence(
     read(host, participant, presence, |participant| Ok(presence_of(participant)))
 }
 
-/// One of the numbers `PLASMID_PARTICIPANT_...`.
+/// Returns the participant's status as a `PLASMID_PARTICIPANT_*` constant.
 pub(crate) const fn presence_of(participant: Participant<'_>) -> u32 {
     match participant.status() {
         Status::Present => PLASMID_PARTICIPANT_PRESENT,
@@ -55,7 +54,7 @@ pub(crate) const fn presence_of(participant: Participant<'_>) -> u32 {
     }
 }
 
-/// The presence that a caller asks for. `None`: any.
+/// Converts a `PLASMID_PARTICIPANT_*` constant into a filter. `None` matches every status.
 pub(crate) fn wanted(presence: u32) -> Outcome<Option<Status>> {
     match presence {
         PLASMID_PARTICIPANT_ANY => Ok(None),
@@ -63,14 +62,14 @@ pub(crate) fn wanted(presence: u32) -> Outcome<Option<Status>> {
         PLASMID_PARTICIPANT_LEFT => Ok(Some(Status::Left)),
         PLASMID_PARTICIPANT_EVICTED => Ok(Some(Status::Evicted)),
         _ => Err(Failure::invalid(format!(
-            "presence is {presence}, but must be one of the numbers PLASMID_PARTICIPANT_..."
+            "presence is {presence}, but must be a PLASMID_PARTICIPANT_* constant"
         ))),
     }
 }
 
-/// Read the generation of a participant.
+/// Get the generation of a participant.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_generation_of(
     host: *const plasmid_host,
@@ -89,10 +88,10 @@ pub unsafe extern "C" fn plasmid_host_generation_of(
     read(host, participant, generation, |participant| Ok(participant.generation()))
 }
 
-/// Read the version that the host's copy of a participant has reached. It is 0 if the participant
-/// has not written anything, or was evicted.
+/// Get the latest version in the host's copy of a participant's map. It is 0 if the participant has
+/// not written anything, or was evicted.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_max_version(
     host: *const plasmid_host,
@@ -111,10 +110,10 @@ pub unsafe extern "C" fn plasmid_host_max_version(
     read(host, participant, version, |participant| Ok(participant.max_version()))
 }
 
-/// Read the version up to which the host's copy of a participant is compacted: it holds no replaced
-/// values and no tombstones up to there.
+/// Get the version up to which the host's copy of a participant's map is compacted. Replaced values
+/// and tombstones up to that version have been removed.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_compacted_version(
     host: *const plasmid_host,
@@ -133,9 +132,9 @@ pub unsafe extern "C" fn plasmid_host_compacted_version(
     read(host, participant, version, |participant| Ok(participant.gc_version()))
 }
 
-/// Read how many keys of a participant have a value.
+/// Get the number of keys in a participant's map, not counting deleted keys.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_key_count(
     host: *const plasmid_host,
@@ -154,15 +153,15 @@ pub unsafe extern "C" fn plasmid_host_key_count(
     read(host, participant, count, |participant| Ok(participant.len()))
 }
 
-/// Read the time since a participant was last known to be alive, in milliseconds: it sent a message
-/// to this host, or to a host that said so. It is 0 for the host's own participant. It only grows
-/// when `plasmid_host_tick` is called.
+/// Get the milliseconds since a participant was last known to be alive. The evidence is a message
+/// from the participant, either to this host or to another host that reported it. The result is 0
+/// for the host's own participant. Time advances only with `plasmid_host_tick`.
 ///
-/// This news takes some rounds to arrive. In a cluster of N hosts, a participant that is alive can
-/// look silent for as long as N/2 rounds take. A new one can be unknown for a while.
+/// Such reports take several rounds to spread. In a cluster of N hosts, a live participant can
+/// appear silent for up to N/2 rounds, and a new one may have no evidence at first.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant, if the participant has
-/// left or was evicted, if there is no evidence that it is alive, or if the host has no clock.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown, has left or was evicted, if there is
+/// no evidence yet, or if the host's clock has not been set.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_last_heard(
     host: *const plasmid_host,
@@ -184,12 +183,12 @@ pub unsafe extern "C" fn plasmid_host_last_heard(
     })
 }
 
-/// Read the staleness of the host's copy of a participant: the time since the copy was last known
-/// to be complete, in milliseconds. What readers see is at most that old. It is 0 for the host's
-/// own participant.
+/// Get the staleness of the host's copy of a participant's map: the milliseconds since the copy was
+/// last known to be complete. Reads from the copy are out of date by at most this time. The result
+/// is 0 for the host's own participant.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant, if the copy was never
-/// known to be complete, or if the host has no clock (`plasmid_host_tick`).
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown, if the copy was never known to be
+/// complete, or if the host's clock has not been set (`plasmid_host_tick`).
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_staleness(
     host: *const plasmid_host,
@@ -211,13 +210,13 @@ pub unsafe extern "C" fn plasmid_host_staleness(
     })
 }
 
-/// Read the version of this host's own map that a peer holds. When it is not below the version that
-/// `plasmid_host_set` returned, the peer has that change.
+/// Get the version of this host's own map that `peer` has acknowledged. The peer has a change if
+/// this is at least the version that `plasmid_host_set` returned for the change.
 ///
-/// The peer says so in its messages to this host. So it takes one more round than the change
-/// itself.
+/// Acknowledgements travel in the peer's messages to this host, so they lag one round behind the
+/// change.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the peer has not said anything yet, or has started again since.
+/// Returns `PLASMID_NOT_FOUND` if the peer has not acknowledged any version since it last started.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_acked_version(
     host: *const plasmid_host,
@@ -232,7 +231,7 @@ pub unsafe extern "C" fn plasmid_host_acked_version(
     host.read(|host| {
         let version = version.required()?;
         let acked = host.acked_version(peer.bytes()?);
-        version.put(found(acked, "this peer has not said which version it holds")?);
+        version.put(found(acked, "this peer has not acknowledged any version")?);
         Ok(())
     })
 }
@@ -241,7 +240,7 @@ pub(crate) fn millis(duration: Duration) -> u64 {
     u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// Write what `read` returns for a participant.
+/// Looks up `participant`, and writes the result of `read` to `out`.
 fn read<T>(
     host: Ref<'_, plasmid_host>,
     participant: Input<'_>,

@@ -1,4 +1,4 @@
-//! Reading a host: its values, and the numbers that it reports.
+//! Reading the values and counters of a host.
 
 use std::ffi::c_void;
 
@@ -10,7 +10,7 @@ use crate::host::plasmid_host;
 use crate::snapshot::plasmid_bytes;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// Copy the newest value of one of the host's own keys to `out`.
+/// Copy the value of a key in the host's own map to `out`.
 ///
 /// Returns `PLASMID_NOT_FOUND` if the key has no value.
 #[unsafe(no_mangle)]
@@ -32,12 +32,11 @@ pub unsafe extern "C" fn plasmid_host_get(
     })
 }
 
-/// Copy the newest value of a participant's key to `out`, as far as this host knows. The
-/// participant can be the host's own. If you do not know how long the value can be, use
+/// Copy the value of a participant's key to `out`. This reads the host's local copy, which can lag
+/// behind the owner. `participant` may be the host's own id. For values of unknown length, see
 /// `plasmid_host_get_bytes_from`.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant, or if the key has no
-/// value.
+/// Returns `PLASMID_NOT_FOUND` if the participant is unknown, or if the key has no value.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_get_from(
     host: *const plasmid_host,
@@ -65,10 +64,10 @@ pub unsafe extern "C" fn plasmid_host_get_from(
     })
 }
 
-/// Copy the newest value of a participant's key, as `plasmid_host_get_from` does, but to memory of
-/// the library. So the program need not know how long the value is.
+/// Like `plasmid_host_get_from`, but copy the value to a buffer that the library allocates, so that
+/// you need not know its length in advance.
 ///
-/// Read `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
+/// Access `*value` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_get_bytes_from(
     host: *const plasmid_host,
@@ -108,10 +107,10 @@ pub unsafe extern "C" fn plasmid_host_id(
     host.read(|host| out.check()?.put(host.id()))
 }
 
-/// Read the generation of the host's own participant.
+/// Get the generation of the host's own participant.
 ///
-/// It grows when `plasmid_host_renew` is called, when another host has evicted the participant, and
-/// when another process is found to have written under this id.
+/// It increases after `plasmid_host_renew`, after another host has evicted the participant, and
+/// when the host detects that another process has written under its id.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_generation(
     host: *const plasmid_host,
@@ -121,8 +120,8 @@ pub unsafe extern "C" fn plasmid_host_generation(
     unsafe { number(host, Out::new("generation", generation), core::Host::generation) }
 }
 
-/// Read the length of the largest message that the host accepts, in bytes
-/// (`plasmid_config_set_max_message_bytes`). A greater budget has no effect.
+/// Get the maximum length of a message, in bytes (`plasmid_config_set_max_message_bytes`). Larger
+/// budgets are capped to this length.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_max_message_bytes(
     host: *const plasmid_host,
@@ -132,8 +131,9 @@ pub unsafe extern "C" fn plasmid_host_max_message_bytes(
     unsafe { number(host, Out::new("bytes", bytes), |host| host.config().limits.message_bytes) }
 }
 
-/// Read the budget that the last answer of this host would have needed for its largest update. 0:
-/// no update was too large. A larger update is sent in pieces, over several rounds.
+/// Get the budget that the host's latest answer would have needed to carry its largest update
+/// whole, or 0 if no update exceeded the budget. An update that exceeds the budget is sent in
+/// fragments over several rounds.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_room_needed(
     host: *const plasmid_host,
@@ -143,10 +143,10 @@ pub unsafe extern "C" fn plasmid_host_room_needed(
     unsafe { number(host, Out::new("bytes", bytes), core::Host::room_needed) }
 }
 
-/// Read how many messages brought news of another process under this participant's id.
+/// Get the number of received messages that revealed another process using this host's id.
 ///
-/// A few can come from an earlier process. If the number keeps growing, two processes share one id,
-/// and in one of them, functions that change the host return `PLASMID_CONFLICT`.
+/// A few can be caused by an earlier process with the same id. If the count keeps growing, two
+/// running processes share the id, and writes fail with `PLASMID_CONFLICT` in one of them.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_conflicts(
     host: *const plasmid_host,
@@ -156,11 +156,11 @@ pub unsafe extern "C" fn plasmid_host_conflicts(
     unsafe { number(host, Out::new("count", count), core::Host::conflicts) }
 }
 
-/// Read how many peers hold a version of this host's own map, or a later one. For example, pass the
-/// version that `plasmid_host_set` or `plasmid_host_leave` returned.
+/// Get the number of peers that have acknowledged this host's own map up to at least `version`,
+/// such as a version from `plasmid_host_set` or `plasmid_host_leave`.
 ///
-/// The peers say so in their messages to this host. So it takes one more round than the change
-/// itself. Peers that have left or were evicted do not count.
+/// Acknowledgements travel in the peers' messages to this host, so they lag one round behind the
+/// change. Peers that have left or were evicted do not count.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_acked_by(
     host: *const plasmid_host,
@@ -171,8 +171,9 @@ pub unsafe extern "C" fn plasmid_host_acked_by(
     unsafe { number(host, Out::new("count", count), |host| host.acked_by(version)) }
 }
 
-/// Read how many times the host could not apply new updates of some participant, or a write of the
-/// shared map: earlier updates were missing, or a limit was reached. The host asks for them again.
+/// Get the number of times that the host could not apply received updates, of a participant or of
+/// the shared map, because earlier updates were missing or a limit was reached. The host requests
+/// skipped updates again.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_skipped(
     host: *const plasmid_host,
@@ -182,8 +183,8 @@ pub unsafe extern "C" fn plasmid_host_skipped(
     unsafe { number(host, Out::new("count", count), core::Host::skipped) }
 }
 
-/// Read how many participants that left or were evicted the host has forgotten, because there were
-/// more than `plasmid_config_set_max_departed` allows.
+/// Get the number of departed (left or evicted) participants that the host has forgotten to stay
+/// within `plasmid_config_set_max_departed`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_forgotten(
     host: *const plasmid_host,
@@ -195,22 +196,22 @@ pub unsafe extern "C" fn plasmid_host_forgotten(
 
 pub(crate) const UNKNOWN: &str = "the host does not know this participant";
 
-/// The value, or `PLASMID_NOT_FOUND` with that text.
+/// Converts `None` into `PLASMID_NOT_FOUND` with the error text `otherwise`.
 pub(crate) fn found<T>(value: Option<T>, otherwise: &'static str) -> Outcome<T> {
     value.ok_or_else(|| Failure::not_found(otherwise))
 }
 
-/// Write one number of the host.
+/// Calls the getter `read` on the host, and writes the result to `out`.
 ///
 /// # Safety
 ///
-/// As [`Ref::new`].
+/// `host` must meet the requirements of [`Ref::new`].
 pub(crate) unsafe fn number<T>(
     host: *const plasmid_host,
     out: Out<T>,
     read: impl FnOnce(&core::Host) -> T,
 ) -> plasmid_status {
-    // SAFETY: the caller guarantees this.
+    // SAFETY: the caller guarantees that `host` is NULL or a valid handle.
     let host = unsafe { Ref::new(host) };
     host.read(|host| {
         out.required()?.put(read(host));

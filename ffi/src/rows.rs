@@ -1,11 +1,11 @@
-//! The copied data behind an iterator.
+//! The storage of an iterator handle.
 
 use std::ops::Range;
 
-/// Rows that are read once, from first to last, and the bytes that they refer to.
+/// The items of an iterator, copied from the host when the iterator is created.
 ///
-/// All bytes are in one buffer. It does not move or change after the iterator was made, so C can
-/// read the bytes until the iterator is freed.
+/// Rows refer to their ids, keys and values by ranges in one shared buffer. The buffer never moves
+/// or changes once it is filled, so pointers into it stay valid until the iterator is freed.
 pub(crate) struct Rows<R> {
     bytes: Vec<u8>,
     rows: Vec<R>,
@@ -17,7 +17,7 @@ impl<R> Rows<R> {
         Rows { bytes: Vec::new(), rows: Vec::new(), next: 0 }
     }
 
-    /// Copy `bytes` into the buffer. Returns their place, for the next row.
+    /// Appends `bytes` to the buffer, and returns their range for use in a row.
     pub(crate) fn copy(&mut self, bytes: &[u8]) -> Range<usize> {
         let start = self.bytes.len();
         self.bytes.extend_from_slice(bytes);
@@ -28,7 +28,7 @@ impl<R> Rows<R> {
         self.rows.push(row);
     }
 
-    /// The next row and the buffer. `None`: there are no more rows.
+    /// Returns the next row and the buffer that its ranges refer to, or `None` at the end.
     pub(crate) fn next(&mut self) -> Option<(&R, &[u8])> {
         let row = self.rows.get(self.next)?;
         self.next += 1;

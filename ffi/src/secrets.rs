@@ -14,11 +14,11 @@ use crate::status::{
     PLASMID_UNSEALED, plasmid_status,
 };
 
-/// The number of characters of a new secret.
+/// The length of a secret from `plasmid_new_secret`, in characters.
 pub const PLASMID_SECRET_CHARS: usize = 64;
 
-/// Make a new secret for a cluster, and write it to `out`: 64 hexadecimal digits, without a zero
-/// byte at the end. Make one secret, and give it to all hosts, for example in an environment
+/// Generate a random secret, and write it to `out` as 64 hexadecimal digits, without a terminating
+/// NUL. Generate one secret per cluster and give it to all hosts, for example in an environment
 /// variable.
 #[must_use]
 #[unsafe(no_mangle)]
@@ -32,14 +32,15 @@ pub unsafe extern "C" fn plasmid_new_secret(
     status_of(&catch(|| out.check()?.put(new_secret()?.as_bytes())))
 }
 
-/// Add a secret that the hosts of the cluster share: 32 random bytes, or the 64 hexadecimal digits
-/// of these bytes. Default: none.
+/// Add a secret that all hosts of the cluster share: 32 random bytes, either raw or as 64
+/// hexadecimal digits (see `plasmid_new_secret`). Default: none.
 ///
-/// The host seals its messages with the first secret, and opens messages that were sealed with any
-/// of them. It refuses all other messages (`PLASMID_UNSEALED`, `PLASMID_UNKNOWN_SECRET`), and never
-/// answers them. The smallest budget is 545 bytes then.
+/// The host seals (encrypts and authenticates) its messages with the first secret, and accepts
+/// messages sealed with any of its secrets. It refuses all other messages with `PLASMID_UNSEALED`
+/// or `PLASMID_UNKNOWN_SECRET`, and never answers them. Sealing raises the minimum budget of a
+/// message to 545 bytes.
 ///
-/// Returns `PLASMID_INVALID_ARGUMENT` if this is not a secret.
+/// Returns `PLASMID_INVALID_ARGUMENT` if `secret` is not a valid secret.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_add_secret(
     config: *mut plasmid_config,
@@ -54,10 +55,12 @@ pub unsafe extern "C" fn plasmid_config_add_secret(
     })
 }
 
-/// 1: a host with secrets also accepts messages that are not sealed. Its answers to them are not
-/// sealed either, so strangers can still read and write everything. Use this while a running
-/// cluster begins to use secrets. `plasmid_host_set_secrets` ends it. 0 (default): the host refuses
-/// these messages.
+/// Set whether a host with secrets also accepts unsealed messages (1) or refuses them (0).
+/// Default: 0.
+///
+/// Answers to unsealed messages are unsealed too, so a sender without the secret can still read and
+/// write everything. Enable this only while you introduce secrets to a running cluster.
+/// `plasmid_host_set_secrets` disables it.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_accept_unsealed(
     config: *mut plasmid_config,
@@ -67,14 +70,14 @@ pub unsafe extern "C" fn plasmid_config_set_accept_unsealed(
     unsafe { set(config, "accept_unsealed", accept_unsealed) }
 }
 
-/// Replace all secrets of a host while it runs. `secrets` points to `count` of them. From now on,
-/// the host refuses messages that are not sealed.
+/// Replace all secrets of a running host with the `count` secrets in the array `secrets`. From then
+/// on, the host refuses unsealed messages.
 ///
-/// To replace an old secret by a new one, call this three times on every host, with (old, new),
-/// (new, old) and (new). Finish each step on all hosts before you begin the next one.
+/// To rotate a secret, call this three times on every host: with (old, new), then (new, old), then
+/// (new). Finish each step on all hosts before you start the next.
 ///
-/// Returns `PLASMID_INVALID_ARGUMENT` if one of them is not a secret, or if there is none. The host
-/// keeps its secrets then.
+/// Returns `PLASMID_INVALID_ARGUMENT`, and keeps the current secrets, if a secret is invalid or
+/// `count` is 0.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_set_secrets(
     host: *mut plasmid_host,
@@ -90,8 +93,9 @@ pub unsafe extern "C" fn plasmid_host_set_secrets(
     })
 }
 
-/// Read how many messages the host has refused with that status: `PLASMID_MALFORMED`,
-/// `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or `PLASMID_UNKNOWN_SECRET`.
+/// Get the number of messages that the host has refused with `status`, which must be
+/// `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED` or
+/// `PLASMID_UNKNOWN_SECRET`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_refused_messages(
     host: *const plasmid_host,
@@ -115,6 +119,6 @@ fn refused(host: &core::Host, status: plasmid_status) -> Outcome<u64> {
         PLASMID_LIMIT => Ok(refused.too_large),
         PLASMID_UNSEALED => Ok(refused.unsealed),
         PLASMID_UNKNOWN_SECRET => Ok(refused.unknown_secret),
-        _ => Err(Failure::invalid("a host refuses no message with this status")),
+        _ => Err(Failure::invalid("messages are never refused with this status")),
     }
 }

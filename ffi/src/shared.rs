@@ -13,25 +13,25 @@ use crate::read::{found, number};
 use crate::status::plasmid_status;
 use crate::write::change;
 
-/// Set a key of the shared map. Every host can write every key of it, and the newest write wins at
-/// every host. The value stays when its writer leaves. The shared map serves what belongs to no
-/// single process, such as feature flags.
+/// Set a key in the shared map. Every host can write every shared key, and a value remains after
+/// its writer leaves. Use the shared map for data that belongs to no single process, such as
+/// feature flags.
 ///
-/// A key has 1 to 128 bytes. `*version` is the version of this write. It can be NULL.
+/// `key` must be 1 to 128 bytes long. `version` may be NULL. It receives the version of this write.
+/// If the host has a file, the call blocks on disk I/O like `plasmid_host_set`.
 ///
-/// The clocks of the hosts decide which write is the newest. So without a node, call
-/// `plasmid_host_tick` before the first write. A write always wins over the writes that its host
-/// has seen. If two hosts write a key at the same time, one of the two values wins at every host.
-/// There are no locks, and there is no compare-and-set.
+/// The last writer wins, according to the hosts' clocks. Without a node, call `plasmid_host_tick`
+/// before the first write to set the clock. A write always wins over the writes that its host has
+/// already seen. After concurrent writes, all hosts agree on the same winner. There are no locks
+/// and no compare-and-set.
 ///
-/// A host that starts without a file knows no shared key until it has met another host. So do not
-/// write defaults at the start: they would replace the values of the other hosts.
+/// A host without a file starts with an empty shared map, until it has synced with a peer. So do
+/// not write default values at startup: they would overwrite the cluster's current values.
 ///
-/// If the host has a file, this waits for the disk, as `plasmid_host_set` does. If this returns an
-/// error, nothing has changed. But after `PLASMID_STORE`, the change can be in the file.
-/// `PLASMID_LIMIT`: the key is empty, or a limit would be crossed
-/// (`plasmid_config_set_max_shared_keys`). `PLASMID_CLOSED` and `PLASMID_STORE`: the host never
-/// writes again.
+/// Errors:
+/// - `PLASMID_LIMIT`: the key is empty, or a limit such as `plasmid_config_set_max_shared_keys`
+///   would be exceeded.
+/// - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_set(
@@ -46,15 +46,14 @@ pub unsafe extern "C" fn plasmid_shared_set(
     unsafe { set(host, (key, key_len), (value, value_len), None, version) }
 }
 
-/// Set a key of the shared map whose value ends after `ttl_ms` milliseconds. Each host stops
-/// showing the value at that time, by its own clock. Any later write of the key replaces the end
-/// too.
+/// Set a key in the shared map that expires after `ttl_ms` milliseconds. Use this for short-lived
+/// keys. Each host hides the value when its own clock reaches the deadline. A later write to the
+/// key replaces both the value and the deadline.
 ///
-/// Use this for keys that come and go. The end is counted from the time of the last
-/// `plasmid_host_tick`. So without a node, call that before. Otherwise the first tick ends the
-/// value at once.
+/// The TTL counts from the latest `plasmid_host_tick`. Without a node, call that function first. If
+/// the clock has never been set, the value expires at the first tick.
 ///
-/// `*version` and errors: as for `plasmid_shared_set`.
+/// `version` and errors: as for `plasmid_shared_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_set_expiring(
@@ -71,11 +70,11 @@ pub unsafe extern "C" fn plasmid_shared_set_expiring(
     unsafe { set(host, (key, key_len), (value, value_len), ttl, version) }
 }
 
-/// Set a key, with or without a time to live.
+/// Sets a shared key, with an optional TTL.
 ///
 /// # Safety
 ///
-/// As for `plasmid_shared_set`.
+/// The pointers must be valid arguments for `plasmid_shared_set`.
 unsafe fn set(
     host: *mut plasmid_host,
     (key, key_len): (*const c_void, usize),
@@ -83,7 +82,7 @@ unsafe fn set(
     ttl: Option<Duration>,
     version: *mut u64,
 ) -> plasmid_status {
-    // SAFETY: the caller promises valid pointers.
+    // SAFETY: the caller guarantees that the pointers are valid.
     let (host, key, value, version) = unsafe {
         (
             Ref::new(host),
@@ -95,14 +94,15 @@ unsafe fn set(
     change(host, version, |host| Ok(host.set_shared(key.bytes()?, value.bytes()?, ttl)?))
 }
 
-/// Delete a key of the shared map, for all hosts. If the key has no value, nothing changes.
+/// Delete a key from the shared map, at all hosts. If the key has no value, nothing changes.
 ///
-/// `*version` is the version of this write, or 0 if nothing has changed. It can be NULL. Errors: as
-/// for `plasmid_shared_set`.
+/// Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
+/// missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
+/// separately: hosts remember the 65,536 most recently written ones, whether deleted or not.
 ///
-/// Every host remembers the newest 65,536 deletes. A deleted key can come back only if a host that
-/// missed the delete returns after so many newer ones. If the key was to expire, newer keys that
-/// expire count instead of deletes.
+/// `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
+///
+/// Errors: as for `plasmid_shared_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_delete(
@@ -117,7 +117,7 @@ pub unsafe extern "C" fn plasmid_shared_delete(
     change(host, version, |host| Ok(host.delete_shared(key.bytes()?)?.unwrap_or(0)))
 }
 
-/// Copy the value of a key of the shared map to `out`.
+/// Copy the value of a key in the shared map to `out`.
 ///
 /// Returns `PLASMID_NOT_FOUND` if the key has no value.
 #[unsafe(no_mangle)]
@@ -139,10 +139,10 @@ pub unsafe extern "C" fn plasmid_shared_get(
     })
 }
 
-/// Iterate over all keys of the shared map that have a value, sorted by key.
+/// Create an iterator over the keys and values of the shared map, sorted by key.
 ///
-/// This copies the entries, as `plasmid_host_entries` does. Read them with `plasmid_entries_next`,
-/// and free `*entries` with `plasmid_entries_free`.
+/// Like `plasmid_host_entries`, this copies the entries. Read them with `plasmid_entries_next`, and
+/// free `*entries` with `plasmid_entries_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_entries(
     host: *const plasmid_host,
@@ -150,11 +150,11 @@ pub unsafe extern "C" fn plasmid_shared_entries(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, entries) = unsafe { (Ref::new(host), Out::new("entries", entries)) };
-    // The copy can take long, so it must not lock the host.
+    // Copying can be slow, so read from a view instead of holding the host's lock.
     host.make(entries, |host| Ok(rows(host.view()?.shared_entries())))
 }
 
-/// Read how many keys of the shared map have a value.
+/// Get the number of keys in the shared map, not counting deleted or expired keys.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_key_count(
     host: *const plasmid_host,
@@ -169,9 +169,9 @@ pub unsafe extern "C" fn plasmid_shared_key_count(
     })
 }
 
-/// Read how many times a write of a shared key was refused because the clock of its writer is too
-/// far ahead: by this host, or by another host that this one has written to. One write can be
-/// refused several times.
+/// Get the number of times that a write to the shared map was refused because the writer's clock
+/// was too far ahead. This counts both writes that this host refused and writes of this host that a
+/// peer refused. One write can be counted several times.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_refusals(
     host: *const plasmid_host,
@@ -181,10 +181,10 @@ pub unsafe extern "C" fn plasmid_shared_refusals(
     unsafe { number(host, Out::new("count", count), core::Host::shared_refusals) }
 }
 
-/// Copy a text about the last of these refusals to `out`. It names the writer whose clock is wrong,
-/// and says what to do.
+/// Copy a description of the latest refused write to `out` (see `plasmid_shared_refusals`). It
+/// names the writer whose clock is wrong, and explains how to fix the problem.
 ///
-/// Returns `PLASMID_NOT_FOUND` if no write was refused.
+/// Returns `PLASMID_NOT_FOUND` if no write has been refused.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_last_refusal(
     host: *const plasmid_host,

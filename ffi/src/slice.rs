@@ -1,4 +1,4 @@
-//! Bytes in the structs of the header.
+//! `plasmid_slice`: a pointer and a length, for byte strings in C structs.
 
 use std::ffi::c_char;
 use std::ptr;
@@ -6,24 +6,25 @@ use std::ptr;
 use crate::boundary::Input;
 use crate::status::Outcome;
 
-/// Bytes: where they are, and how many. There is no zero byte at the end, so print text with
+/// A borrowed byte string. It is not NUL-terminated, so print it with
 /// `printf("%.*s", (int)slice.len, slice.data)`.
 ///
-/// If the library returns a slice, it owns the bytes. Do not change or free them.
+/// The library owns the bytes of every slice that it returns. Do not modify or free them.
 #[repr(C)]
 #[derive(Clone, Copy)]
 pub struct plasmid_slice {
-    /// The first byte. It is NULL if there is no value. An empty value is not NULL.
+    /// A pointer to the first byte. In results, NULL means "absent", which differs from "empty".
     pub data: *const c_char,
     /// The number of bytes.
     pub len: usize,
 }
 
 impl plasmid_slice {
-    /// There is no value.
+    /// The slice for an absent value.
     pub(crate) const NONE: Self = plasmid_slice { data: ptr::null(), len: 0 };
 
-    /// Lend `bytes` to C. They must not move or change for as long as the header promises.
+    /// Returns a slice that points to `bytes`. The caller must keep the bytes alive and unchanged
+    /// for as long as the header promises that the slice is valid.
     pub(crate) fn lend(bytes: Option<&[u8]>) -> Self {
         bytes.map_or(Self::NONE, |bytes| plasmid_slice {
             data: bytes.as_ptr().cast(),
@@ -31,34 +32,35 @@ impl plasmid_slice {
         })
     }
 
-    /// The bytes that C lends.
+    /// Converts a slice from C into an [`Input`].
     ///
     /// # Safety
     ///
-    /// As [`Input::new`].
+    /// The slice must meet the requirements of [`Input::new`].
     pub(crate) unsafe fn input<'a>(self, name: &'static str) -> Input<'a> {
-        // SAFETY: the caller guarantees this.
+        // SAFETY: the caller guarantees that the slice is valid.
         unsafe { Input::new(name, self.data.cast(), self.len) }
     }
 
-    /// The bytes of several slices that C lends.
+    /// Converts a C array of slices into [`Input`]s.
     ///
     /// # Safety
     ///
-    /// `slices` is NULL, or `count` of them can be read there. Each is as [`Input::new`] requires.
+    /// `slices` must be NULL, or valid for reads of `count` slices. Each slice must meet the
+    /// requirements of [`Input::new`].
     pub(crate) unsafe fn inputs<'a>(
         name: &'static str,
         slices: *const Self,
         count: usize,
     ) -> Outcome<Vec<Input<'a>>> {
         let len = count.saturating_mul(size_of::<Self>());
-        // SAFETY: the caller guarantees this.
+        // SAFETY: the caller guarantees that `slices` is NULL or points to `count` slices.
         let bytes = unsafe { Input::new(name, slices.cast(), len) }.bytes()?;
         let slices = bytes.chunks_exact(size_of::<Self>());
         Ok(slices
             .map(|slice| {
-                // SAFETY: the caller guarantees that these bytes are a slice. Some languages do not
-                // align it.
+                // SAFETY: the caller guarantees that each chunk is a valid `plasmid_slice`. Some
+                // languages pass arrays that are not aligned.
                 unsafe { slice.as_ptr().cast::<Self>().read_unaligned().input(name) }
             })
             .collect())

@@ -1,4 +1,4 @@
-//! A whole host as bytes.
+//! Snapshots of a host, and the `plasmid_bytes` buffer in which they are returned.
 
 use std::ffi::c_void;
 
@@ -9,7 +9,7 @@ use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
 use crate::status::{Outcome, plasmid_status};
 
-/// Bytes that the library owns until they are freed. Any thread can read them at any time.
+/// An immutable byte buffer that the library has allocated. It is thread-safe.
 pub struct plasmid_bytes {
     held: Held<Vec<u8>>,
 }
@@ -23,12 +23,13 @@ impl Object for Vec<u8> {
     }
 }
 
-/// Write the whole host to bytes: its own map, its copies of all other participants, the shared
-/// map, the deadlines and the clock. `plasmid_host_restore` makes a host from them. This serves
-/// programs with a store of their own; most programs use `plasmid_config_set_path` instead. It
-/// takes about a millisecond for 10,000 keys. Other threads can use the host meanwhile.
+/// Serialise the host's entire state for `plasmid_host_restore`: its own map, its copies of other
+/// maps, the shared map, expiry deadlines and the clock. This is for programs that manage their own
+/// storage. Most programs use `plasmid_config_set_path` instead.
 ///
-/// Read `*bytes` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
+/// The call takes about a millisecond per 10,000 keys, but does not block other threads.
+///
+/// Access `*bytes` with `plasmid_bytes_data`, and free it with `plasmid_bytes_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_snapshot(
     host: *const plasmid_host,
@@ -39,17 +40,20 @@ pub unsafe extern "C" fn plasmid_host_snapshot(
     host.make(bytes, |host| Ok(host.snapshot()?))
 }
 
-/// Make a host from the bytes of `plasmid_host_snapshot`. It has the id, the map and the copies of
-/// the earlier host, and the options of `config`. If `config` is NULL, every option has its
-/// default. Free `*host` with `plasmid_host_free`.
+/// Create an in-memory host from the output of `plasmid_host_snapshot`. The id and the maps come
+/// from the snapshot. The options come from `config`, which may be NULL for the defaults. Free
+/// `*host` with `plasmid_host_free`.
 ///
-/// The host starts a new generation. Changes after the snapshot are lost, also at other hosts: they
-/// replace their copies by this one. Readers of `plasmid_host_changes` start again.
+/// The host starts a new generation, so peers replace their copies with the restored map. Changes
+/// to that map since the snapshot are therefore lost at all hosts, and readers of
+/// `plasmid_host_changes` receive the whole map again.
 ///
-/// Returns `PLASMID_MALFORMED` if the bytes are not a whole snapshot, `PLASMID_FOREIGN` if they
-/// come from another cluster, `PLASMID_LIMIT` if an option is out of range, and
-/// `PLASMID_INVALID_ARGUMENT` if the config has a path. To keep a restored host in a file, write
-/// the snapshot to that file.
+/// Errors:
+/// - `PLASMID_MALFORMED`: `data` is not a complete, valid snapshot.
+/// - `PLASMID_FOREIGN`: the snapshot belongs to another cluster.
+/// - `PLASMID_LIMIT`: an option is out of range.
+/// - `PLASMID_INVALID_ARGUMENT`: the config has a path. To restore a host with a file, write the
+///   snapshot to that file and call `plasmid_host_new`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_restore(
     data: *const c_void,
@@ -63,7 +67,7 @@ pub unsafe extern "C" fn plasmid_host_restore(
     make_with(config, host, |settings| settings.restore(data.bytes()?))
 }
 
-/// Read where the bytes are, and how many. They stay valid until `plasmid_bytes_free`.
+/// Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_bytes_data(
     bytes: *const plasmid_bytes,
@@ -77,7 +81,7 @@ pub unsafe extern "C" fn plasmid_bytes_data(
     })
 }
 
-/// Free bytes. NULL is allowed.
+/// Free a buffer. NULL is allowed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_bytes_free(bytes: *mut plasmid_bytes) {
     // SAFETY: the C program passes a valid handle, as the header requires.

@@ -1,33 +1,32 @@
-//! The status numbers that functions return, and the errors behind them.
+//! Status codes, and their mapping from Rust errors.
 
 use std::borrow::Cow;
 use std::ffi::{CStr, c_char};
 
 use plasmid::{Error, FileError, InvalidOption, core};
 
-/// The result of a function: `PLASMID_OK`, or one of the errors below. Treat a number that you do
-/// not know as an error, because later versions add some. A number never changes its meaning.
+/// The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
+/// an unknown code as an error. The meaning of a code never changes.
 pub type plasmid_status = i32;
 
-/// The function has succeeded.
+/// Success.
 pub const PLASMID_OK: plasmid_status = 0;
 
 /// There is no such key or participant, or an iterator has reached its end.
 pub const PLASMID_NOT_FOUND: plasmid_status = 1;
 
-/// The output buffer is too short. `*out_len` is the capacity that it needs. Nothing else was
-/// written, and nothing has changed.
+/// The output buffer is too short. `*out_len` is set to the required capacity. The call has no
+/// other effect.
 pub const PLASMID_BUFFER_TOO_SHORT: plasmid_status = 2;
 
 /// An argument is not valid, for example a NULL pointer or an unknown option.
 pub const PLASMID_INVALID_ARGUMENT: plasmid_status = 3;
 
-/// The bytes are not a message, a snapshot or a file of this library, or they are damaged. The host
-/// has not changed, and neither has the file. If a stream or an exchange returns this, close the
-/// connection.
+/// A message, snapshot or file is corrupt, or is not in plasmid's format. The host and the file are
+/// unchanged. If a stream or an exchange returns this status, close the connection.
 pub const PLASMID_MALFORMED: plasmid_status = 4;
 
-/// A limit would be crossed. The error text names it. Nothing has changed.
+/// A limit would be exceeded. The error text names the limit. Nothing has changed.
 pub const PLASMID_LIMIT: plasmid_status = 5;
 
 /// Another thread is using this stream, exchange, batch or iterator. Nothing has changed. Try
@@ -38,32 +37,33 @@ pub const PLASMID_BUSY: plasmid_status = 6;
 /// participant. Nothing has changed.
 pub const PLASMID_FOREIGN: plasmid_status = 7;
 
-/// Another process runs under this participant's id, so the host does not write. Nothing has
-/// changed.
+/// The host refuses writes because another process is using its id. Nothing has changed.
 ///
-/// Two processes with one id are an error of configuration. Stop one of them. The host writes again
-/// when the other process has been silent for a minute, or at once after `plasmid_host_renew`.
-/// After a fork, the hosts of the parent process return this in the child. There, make a new host
-/// with another id.
+/// This is a configuration error: stop one of the two processes. The host accepts writes again once
+/// the other process has been silent for a minute, or immediately after `plasmid_host_renew`.
+///
+/// A host that was inherited through fork() also returns this status. In the child, create a new
+/// host with a different id.
 pub const PLASMID_CONFLICT: plasmid_status = 8;
 
-/// The library has a defect (a panic), or the system has no random numbers, or no memory or
-/// descriptor for a new handle. If a panic has interrupted a change, every later call on the handle
-/// and on its host returns this too. Read the error text, and free the handle.
+/// The library has a bug (a Rust panic), or the operating system could not provide random numbers,
+/// memory, a thread or a file descriptor.
+///
+/// If a panic interrupted a change, every later call on the handle and on its host also returns
+/// this status. Read the error text, and free the handle.
 pub const PLASMID_INTERNAL: plasmid_status = 9;
 
-/// The system has refused to read or write the host's file. The error text contains the system's
-/// error.
+/// An I/O error occurred on the host's file. The error text includes the operating system's error.
 ///
-/// If the host was open, it never writes again, because nobody knows whether the last change is on
-/// the disk. Reading still works. To continue, free the host and open the file again.
+/// A host that was already open becomes permanently read-only, because it cannot tell whether its
+/// last change reached the disk. To recover, free the host and open the file again.
 pub const PLASMID_STORE: plasmid_status = 10;
 
-/// The host has left (`plasmid_host_leave`), so it does not write its own map. Nothing has changed.
-/// Call `plasmid_host_renew` to come back.
+/// The host has left the cluster (`plasmid_host_leave`), so it refuses writes to its own map.
+/// Nothing has changed. Call `plasmid_host_renew` to rejoin.
 pub const PLASMID_LEFT: plasmid_status = 11;
 
-/// The host was closed (`plasmid_host_close`). It only answers reads. Nothing has changed.
+/// The host or its node has been closed, so the host is read-only. Nothing has changed.
 pub const PLASMID_CLOSED: plasmid_status = 12;
 
 /// Another host has the file open, in this process or in another one. Nothing has changed.
@@ -74,20 +74,20 @@ pub const PLASMID_IN_USE: plasmid_status = 13;
 pub const PLASMID_UNSEALED: plasmid_status = 14;
 
 /// The message is sealed with a secret that this host does not have. Nothing has changed. If the
-/// sender belongs to this cluster, compare the secrets of both.
+/// sender belongs to this cluster, check that both hosts have the same secrets.
 pub const PLASMID_UNKNOWN_SECRET: plasmid_status = 15;
 
-/// The time is over, and what the function waits for has not happened.
+/// The timeout of a blocking call expired.
 pub const PLASMID_TIMED_OUT: plasmid_status = 16;
 
-/// A node cannot use an address: it cannot listen there, or it cannot look for its cluster there.
-/// The error text says why. Nothing has changed.
+/// A node cannot listen on an address, or cannot use it as a seed. The error text gives the reason.
+/// Nothing has changed.
 pub const PLASMID_ADDRESS: plasmid_status = 17;
 
-// After the first release, never use a number again, even if its status is gone.
+// Never reuse the number of a released status code, even after the code is removed.
 
-/// The name of a status, such as `"PLASMID_NOT_FOUND"`. For a number that this version does not
-/// know, it is `"unknown status"`. The text is static and ends with a zero byte.
+/// Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
+/// static and NUL-terminated.
 #[unsafe(no_mangle)]
 pub extern "C" fn plasmid_status_name(status: plasmid_status) -> *const c_char {
     name(status).as_ptr()
@@ -117,7 +117,7 @@ const fn name(status: plasmid_status) -> &'static CStr {
     }
 }
 
-/// Why a call has failed: the status for the caller, and the text for the handle.
+/// The error of a call: the status to return, and the error text to record in the handle.
 #[derive(Clone)]
 pub(crate) struct Failure {
     pub(crate) status: plasmid_status,
@@ -188,7 +188,7 @@ impl From<core::Error> for Failure {
             core::Error::OwnParticipant | core::Error::InvalidSecret | core::Error::NoSecret => {
                 PLASMID_INVALID_ARGUMENT
             }
-            // The core may add errors.
+            // `core::Error` is non-exhaustive.
             _ => PLASMID_INTERNAL,
         };
         Failure::new(status, error.to_string())

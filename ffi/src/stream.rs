@@ -10,21 +10,21 @@ use crate::handle::{Held, Ref, free, holds};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
-/// The initiator receives what the responder holds.
+/// One-way sync: only the initiator receives updates.
 pub const PLASMID_PULL: u32 = 0;
 
-/// Both hosts receive what the other one holds.
+/// Two-way sync: both hosts receive updates.
 pub const PLASMID_PUSH_PULL: u32 = 1;
 
 /// The initiator's end of a connection, such as a TCP connection. The other end is a
 /// `plasmid_exchange`.
 ///
-/// A round on a stream is complete: it ends when the initiator has received everything that the
-/// responder held when the round began. With `PLASMID_PUSH_PULL`, this applies in both directions.
+/// A round on a stream continues until the initiator has received all state that the responder had
+/// when the round started. With `PLASMID_PUSH_PULL`, this applies in both directions.
 ///
-/// Write the bytes of `plasmid_stream_transmit` to the connection, and pass the bytes from the
-/// connection to `plasmid_stream_receive`. Each connection needs its own stream. One thread at a
-/// time can use a stream. A second one gets `PLASMID_BUSY`.
+/// A stream does no I/O. Write the output of `plasmid_stream_transmit` to the connection, and pass
+/// incoming bytes to `plasmid_stream_receive`. Each connection needs its own stream. Only one
+/// thread at a time can use a stream. A concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_stream {
     held: Held<Mutex<State>>,
 }
@@ -34,11 +34,11 @@ pub(crate) struct State {
     pub(crate) host: Host,
     stream: Stream,
     rounds: Rounds,
-    /// The mode can no longer change.
+    /// Whether the stream has been used, after which its mode cannot change.
     is_begun: bool,
 }
 
-/// The number of rounds of a connection: one if `one_round` is 1, and any number if it is 0.
+/// Converts the C argument `one_round`, which must be 0 or 1.
 pub(crate) fn rounds(one_round: u32) -> Outcome<Rounds> {
     match one_round {
         0 => Ok(Rounds::Many),
@@ -47,11 +47,11 @@ pub(crate) fn rounds(one_round: u32) -> Outcome<Rounds> {
     }
 }
 
-/// Make the initiator's end of a connection. If `one_round` is 1, the stream has one round, which
-/// begins by itself. If it is 0, the stream has a round for each `plasmid_stream_gossip`, until the
-/// connection ends. Pass the same `one_round` to `plasmid_exchange_new`.
+/// Create the initiator's end of a connection. If `one_round` is 1, the stream runs a single round,
+/// which starts automatically. If it is 0, request each round with `plasmid_stream_gossip`. The
+/// responder must pass the same value to `plasmid_exchange_new`.
 ///
-/// Free `*stream` with `plasmid_stream_free`, before or after the host.
+/// Free `*stream` with `plasmid_stream_free`. A stream can outlive its host.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_new(
     host: *mut plasmid_host,
@@ -74,8 +74,7 @@ pub unsafe extern "C" fn plasmid_stream_free(stream: *mut plasmid_stream) {
     unsafe { free(stream) };
 }
 
-/// Copy the text of the stream's last error with that status to `out`, as `plasmid_host_error`
-/// does.
+/// Copy the stream's latest error text for `status` to `out`. See `plasmid_host_error`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_error(
     stream: *const plasmid_stream,
@@ -89,10 +88,11 @@ pub unsafe extern "C" fn plasmid_stream_error(
     stream.copy_error(status, out)
 }
 
-/// Set which host receives updates: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this
-/// before all other functions of the stream.
+/// Set the direction of sync: `PLASMID_PULL` (default) or `PLASMID_PUSH_PULL`. Call this before any
+/// other function on the stream.
 ///
-/// Returns `PLASMID_INVALID_ARGUMENT` if there is no such mode, or if the stream has begun.
+/// Returns `PLASMID_INVALID_ARGUMENT` if the mode is unknown, or if the stream has already been
+/// used.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_set_mode(
     stream: *mut plasmid_stream,
@@ -111,15 +111,15 @@ pub unsafe extern "C" fn plasmid_stream_set_mode(
             }
         };
         if state.is_begun {
-            return Err(Failure::invalid("the stream has begun, so its mode cannot change"));
+            return Err(Failure::invalid("the stream has started, so its mode cannot change"));
         }
         state.stream = state.host.create_stream(state.rounds, mode)?;
         Ok(())
     })
 }
 
-/// Ask for another round. It begins at the next `plasmid_stream_transmit`, or when the present
-/// round is complete. A stream that was made with `one_round` 1 begins its only round by itself.
+/// Request a round. It starts at the next `plasmid_stream_transmit`, or after the current round if
+/// one is in progress. A one-round stream does not need this call.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_gossip(stream: *mut plasmid_stream) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
@@ -131,12 +131,14 @@ pub unsafe extern "C" fn plasmid_stream_gossip(stream: *mut plasmid_stream) -> p
     })
 }
 
-/// Receive bytes from the connection. They can be split anywhere.
+/// Process bytes that were read from the connection. They can arrive in chunks of any size.
 ///
-/// Returns `PLASMID_MALFORMED`, `PLASMID_FOREIGN` or `PLASMID_LIMIT` if the other end breaks the
-/// rules of the protocol. The faulty message has changed nothing. The stream is over, so close the
-/// connection: `plasmid_stream_transmit` writes nothing more, and this function returns the same
-/// error again. Returns `PLASMID_CLOSED` if the host was closed.
+/// Errors:
+/// - `PLASMID_MALFORMED`, `PLASMID_FOREIGN`, `PLASMID_LIMIT`, `PLASMID_UNSEALED`,
+///   `PLASMID_UNKNOWN_SECRET`: the host refused a message, and applied none of it. Close the
+///   connection: from now on, this function returns the same error, and `plasmid_stream_transmit`
+///   produces no more bytes.
+/// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_receive(
     stream: *mut plasmid_stream,
@@ -152,10 +154,10 @@ pub unsafe extern "C" fn plasmid_stream_receive(
     })
 }
 
-/// Write the next bytes for the connection to `out`, as many as there are and as fit. If `*out_len`
-/// is 0, there are none now. Any capacity will do. If the buffer is full, call again.
+/// Copy pending outgoing bytes to `out`, for you to write to the connection. `*out_len` is 0 if
+/// nothing is pending. The buffer can have any capacity: if it is filled, call again for the rest.
 ///
-/// Returns `PLASMID_CLOSED` if the host was closed.
+/// Returns `PLASMID_CLOSED` if the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_transmit(
     stream: *mut plasmid_stream,
@@ -173,9 +175,9 @@ pub unsafe extern "C" fn plasmid_stream_transmit(
     })
 }
 
-/// Read whether the only round of a stream that was made with `one_round` 1 is complete and
-/// transmitted. `*flag` is then 1, otherwise 0. With `one_round` 0, it is always 0: use
-/// `plasmid_stream_rounds`.
+/// Set `*flag` to 1 if a one-round stream has completed its round and has nothing left to transmit,
+/// and to 0 otherwise. A stream with `one_round` 0 never finishes: use `plasmid_stream_rounds`
+/// instead.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_is_finished(
     stream: *const plasmid_stream,
@@ -189,7 +191,7 @@ pub unsafe extern "C" fn plasmid_stream_is_finished(
     })
 }
 
-/// Read how many rounds are complete.
+/// Get the number of rounds that the stream has completed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_stream_rounds(
     stream: *const plasmid_stream,

@@ -1,4 +1,4 @@
-//! Changing a host: its own map, leaving, evicting others, and its clock.
+//! Functions that change a host: writes, compaction, leaving, eviction and clock ticks.
 
 use std::ffi::c_void;
 use std::time::Duration;
@@ -10,22 +10,26 @@ use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::status::{Outcome, plasmid_status};
 
-/// An argument of `plasmid_host_compact`: everything that the participant has written so far.
+/// For `plasmid_host_compact`: compact up to the latest version.
 pub const PLASMID_ALL: u64 = u64::MAX;
 
-/// Set a key of the host's own map.
+/// Set a key in the host's own map.
 ///
-/// `*version` is the version of this change, which is one more than that of the last change. The
-/// first one is 1. `version` can be NULL. Setting a key to the value that it has is a change too.
+/// `version` may be NULL. It receives the version of this change. Versions start at 1, and increase
+/// by one with each change. Setting a key to its current value also counts as a change.
 ///
-/// If the host has a file, this waits for the disk, often for some milliseconds
-/// (`plasmid_config_set_relaxed`). Threads that write at the same time wait together.
+/// If the host has a file, the call blocks until the change is synced to disk, often for a few
+/// milliseconds. Concurrent writers share one sync. To avoid the wait, see
+/// `plasmid_config_set_relaxed`.
 ///
-/// If this returns an error, nothing has changed. But after `PLASMID_STORE`, the change can be in
-/// the file, and is then there when the file is opened again. `PLASMID_LIMIT`: the key is empty, or
-/// a limit would be crossed. `PLASMID_CONFLICT`: another process runs under this participant's id.
-/// `PLASMID_LEFT`: the host has left. `PLASMID_CLOSED` and `PLASMID_STORE`: the host never writes
-/// again.
+/// Errors:
+/// - `PLASMID_LIMIT`: the key is empty, or a limit would be exceeded.
+/// - `PLASMID_CONFLICT`: another process is using this host's id.
+/// - `PLASMID_LEFT`: the host has left the cluster.
+/// - `PLASMID_CLOSED`: the host is closed.
+/// - `PLASMID_STORE`: the file cannot be written, and the host is now permanently read-only. Unlike
+///   with the other errors, the change may have reached the file, and may appear when the file is
+///   reopened.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_set(
@@ -48,13 +52,13 @@ pub unsafe extern "C" fn plasmid_host_set(
     change(host, version, |host| Ok(host.set(key.bytes()?, value.bytes()?)?))
 }
 
-/// Set a key that the host deletes by itself after `ttl_ms` milliseconds. Any later change of the
-/// key cancels this. Only the clock of this host counts.
+/// Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
+/// later change to the key cancels the expiry. Only this host's clock is used.
 ///
-/// Without a node, the host does so at the first `plasmid_host_tick` after that time. Before the
-/// first one, the time begins with that one.
+/// Without a node, the key is deleted by the first `plasmid_host_tick` after the deadline. If there
+/// has been no tick yet, the TTL counts from the first tick.
 ///
-/// `*version` and errors: as for `plasmid_host_set`.
+/// `version` and errors: as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_set_expiring(
@@ -79,11 +83,13 @@ pub unsafe extern "C" fn plasmid_host_set_expiring(
     change(host, version, |host| Ok(host.set_expiring(key.bytes()?, value.bytes()?, ttl)?))
 }
 
-/// Delete a key of the host's own map, for all participants. If the key has no value, nothing
-/// changes.
+/// Delete a key from the host's own map. The deletion spreads to all hosts. If the key has no
+/// value, nothing changes.
 ///
-/// `*version` is the version of this change, or of the last one if nothing has changed. It can be
-/// NULL. Errors: as for `plasmid_host_set`.
+/// `version` may be NULL. It receives the version of the deletion, or the map's current version if
+/// nothing changed.
+///
+/// Errors: as for `plasmid_host_set`.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_delete(
@@ -98,15 +104,16 @@ pub unsafe extern "C" fn plasmid_host_delete(
     change(host, version, |host| Ok(host.delete(key.bytes()?)?))
 }
 
-/// Remove the replaced values and the tombstones of the host's own map up to the version `up_to`,
-/// here and at all other hosts. `PLASMID_ALL` removes all of them. Hosts do this by themselves,
-/// unless `plasmid_config_set_auto_compact` is 0.
+/// Remove replaced values and tombstones (records of deleted keys) from the host's own map, up to
+/// version `up_to`. Pass `PLASMID_ALL` to remove them all. Other hosts then compact their copies
+/// too. Compaction is automatic unless `plasmid_config_set_auto_compact` is disabled.
 ///
-/// `*version` is the version up to which the map is compacted now. It can be NULL. It can be below
-/// `up_to`, because a batch stays whole while one of its values is still the newest of its key.
-/// With `PLASMID_ALL`, the host first writes such values again, so that nothing is in the way.
+/// `version` may be NULL. It receives the version up to which the map is now compacted. This can be
+/// lower than `up_to`, because a batch is kept whole while any of its values is still current. With
+/// `PLASMID_ALL`, the host first rewrites such values under new versions, so that their batches can
+/// be removed.
 ///
-/// Returns `PLASMID_LIMIT` if `up_to` is above the last version. Other errors: as for
+/// Returns `PLASMID_LIMIT` if `up_to` exceeds the map's current version. Other errors: as for
 /// `plasmid_host_set`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_compact(
@@ -120,17 +127,18 @@ pub unsafe extern "C" fn plasmid_host_compact(
     change(host, version, |host| Ok(host.compact(up_to)?))
 }
 
-/// Leave the cluster. The host's map becomes empty, and all other hosts learn that it has left. The
-/// host does not write its map until `plasmid_host_renew` is called. The shared map stays as it is.
+/// Leave the cluster. This empties the host's own map, and refuses writes to it until
+/// `plasmid_host_renew`. The shared map is not affected.
 ///
-/// `*version` is the version of this change. It can be NULL. Keep gossiping for some seconds, until
-/// some peers know: `plasmid_host_acked_by` returns how many.
+/// `version` may be NULL. It receives the version of the departure. Other hosts learn of the
+/// departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
+/// shows that some peers have this version.
 ///
-/// Do not leave if the next process will continue from this host's file. A host that has left is
-/// still so after a restart, until `plasmid_host_renew` is called.
+/// The departure persists across restarts. So do not leave if another process will resume from this
+/// host's file.
 ///
-/// A second call changes nothing, and returns `PLASMID_OK` and the same version. Other errors: as
-/// for `plasmid_host_set`.
+/// A repeated call changes nothing, and succeeds with the same version. Other errors: as for
+/// `plasmid_host_set`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_leave(
     host: *mut plasmid_host,
@@ -141,15 +149,19 @@ pub unsafe extern "C" fn plasmid_host_leave(
     change(host, version, |host| Ok(host.leave()?))
 }
 
-/// Take a new generation, above all that were ever seen of this participant. The host keeps its
-/// entries and versions.
+/// Start a new generation, higher than any that the host has seen for its id. The host keeps its
+/// entries and their versions.
 ///
-/// This ends `PLASMID_CONFLICT` and `PLASMID_LEFT`: the host writes again. After a conflict, this
-/// happens by itself when the other process has been silent for a minute. Call this if you know
-/// before that it has stopped. After `plasmid_host_leave`, the host comes back with an empty map.
+/// This clears `PLASMID_CONFLICT` and `PLASMID_LEFT`, so the host accepts writes again. A conflict
+/// also clears automatically once the other process has been silent for a minute. Call this to skip
+/// the wait if you know that the other process has stopped. After `plasmid_host_leave`, the host
+/// rejoins with an empty map.
 ///
-/// `*generation` is the new generation. It can be NULL. Returns `PLASMID_LIMIT` if no greater
-/// generation is left. `PLASMID_CLOSED` and `PLASMID_STORE`: the host never writes again.
+/// `generation` may be NULL. It receives the new generation.
+///
+/// Errors:
+/// - `PLASMID_LIMIT`: there is no higher generation.
+/// - `PLASMID_CLOSED`, `PLASMID_STORE`: as for `plasmid_host_set`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_renew(
     host: *mut plasmid_host,
@@ -160,14 +172,16 @@ pub unsafe extern "C" fn plasmid_host_renew(
     change(host, generation, |host| Ok(host.renew()?))
 }
 
-/// Evict a participant that does not come back: all hosts drop its map, at the latest after a
-/// minute. A participant that is still running comes back by itself, in a new generation.
+/// Evict a participant that is permanently gone. All hosts drop its map within a minute. If the
+/// participant is in fact still running, it rejoins automatically with a new generation.
 ///
-/// `*version` is the version of this change of the host's own map, or of the last change if the
-/// participant is evicted already. It can be NULL.
+/// An eviction counts as a change to this host's own map. `version` may be NULL. It receives the
+/// version of that change, or the map's current version if the participant was already evicted.
 ///
-/// Returns `PLASMID_NOT_FOUND` if the host does not know the participant, and
-/// `PLASMID_INVALID_ARGUMENT` if it is the host's own. Other errors: as for `plasmid_host_set`.
+/// Errors:
+/// - `PLASMID_NOT_FOUND`: the participant is unknown.
+/// - `PLASMID_INVALID_ARGUMENT`: `participant` is the host's own id.
+/// - The errors of `plasmid_host_set`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_evict(
     host: *mut plasmid_host,
@@ -186,22 +200,23 @@ pub unsafe extern "C" fn plasmid_host_evict(
     change(host, version, |host| Ok(host.evict(participant.bytes()?)?))
 }
 
-/// Do the regular work, and set the host's clock to `now_ms`: the milliseconds since 1970. Call
-/// this about once a second. The host has no other clock.
+/// Set the host's clock to `now_ms`, the Unix time in milliseconds, and run periodic maintenance.
+/// Call this about once a second. A host without a node has no other source of time.
 ///
-/// The host deletes expired values, compacts its map, and evicts silent participants. A host with a
-/// file stores its copies of other participants now and then. If the program's clock is set back,
-/// the host's clock continues from where it was.
+/// Maintenance deletes expired keys, compacts the map, and evicts silent participants. A host with
+/// a file also saves its copies of other maps periodically.
 ///
-/// Do not use a clock that begins when the machine starts. The generations of all other hosts would
-/// be too far ahead of it (`plasmid_config_set_generation_ahead_ms`).
+/// Use wall-clock time. With the time since boot, the host would refuse the generations of all
+/// other hosts as too far ahead (`plasmid_config_set_generation_ahead_ms`). If `now_ms` jumps
+/// backwards, the host's clock continues from its previous value.
 ///
-/// If the host has a file, this can wait for the disk, often for some milliseconds. A relaxed host
-/// waits whenever it has changed since the last call. A program that must not wait calls this in a
-/// thread of its own.
+/// If the host has a file, the call can block on disk I/O, often for a few milliseconds. A relaxed
+/// host blocks whenever it has changed since the last tick. If your program must not block, tick
+/// from a separate thread.
 ///
-/// Returns `PLASMID_STORE` if the file cannot be written, now or earlier. The clock is set all the
-/// same. Returns `PLASMID_CLOSED` if the host was closed.
+/// Errors:
+/// - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
+/// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
@@ -209,7 +224,8 @@ pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64)
     host.call(|host| Ok(host.tick_at(Duration::from_millis(now_ms))?))
 }
 
-/// Change the host. Write the number that `work` returns, if C wants it.
+/// Runs `work` with write access to the host. Writes the resulting version or generation to `out`,
+/// unless `out` is NULL.
 pub(crate) fn change(
     host: Ref<'_, plasmid_host>,
     out: Out<u64>,
