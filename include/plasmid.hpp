@@ -1,5 +1,4 @@
-// plasmid for C++17: the functions of plasmid.h as classes that free what they own. This is a
-// complete program:
+// plasmid for C++17: header-only RAII wrappers around plasmid.h. This is a complete program:
 //
 //   // A member of a cluster. It publishes its load, and prints everything that the members write.
 //   // Start this program several times: processes that use the same cluster name find each other.
@@ -22,21 +21,24 @@
 //                     << std::endl;
 //   }
 //
-// Objects can be moved, but not copied. Ids, keys and values are parameters of type View: any text
-// or container of bytes. Messages are parameters of type Data, which takes no text and no array,
-// because a buffer does not say how much of it is the message. Messages and snapshots are returned
-// as plasmid::Bytes. Ids, keys and values are returned as std::string, which can have any bytes.
+// Types
+// - Classes that own a handle can be moved, but not copied. Do not move or destroy an object while
+//   another thread is using it.
+// - Ids, keys and values are passed as View, which accepts any string or container of bytes. They
+//   are returned as std::string, which may contain arbitrary bytes.
+// - Messages and snapshots are passed as Data, and returned as Bytes. Data rejects C strings and
+//   arrays, because the size of a buffer is not the length of the message in it.
 //
-// If something does not exist, functions return std::nullopt or an empty container. Every other
-// error is thrown as plasmid::Error. Nothing has changed then, but after PLASMID_STORE the change
-// can be in the file. Without exceptions (-fno-exceptions), the error is printed and the program
-// aborts. Host::try_receive never throws. If another error must not end such a program, call the
-// function of plasmid.h with handle(). For example, if the file of a host may be in use, make the
-// host with plasmid_host_new, and pass it to Host::adopt.
+// Errors
+// - Lookups return std::nullopt or an empty container if nothing is found. All other errors are
+//   thrown as plasmid::Error. Below, "throws PLASMID_LIMIT" means an Error with that status.
+// - A failed call changes nothing, except that after PLASMID_STORE the change may be in the file.
+// - With -fno-exceptions, an error is printed and the program aborts. To handle errors in such a
+//   program, use Host::try_receive, or call the C function with handle(). For example, if a host's
+//   file may be in use, create the host with plasmid_host_new and pass it to Host::adopt.
 //
-// plasmid.h has the full description of each function, and the rules for threads and forks. Do not
-// move or destroy an object while another thread uses it. C++ allows no function with the name
-// `delete`, so that function is called delete_key.
+// plasmid.h defines the terms, documents each function in full, and has the rules for threads and
+// forks. Its `_delete` functions are named delete_key here, because `delete` is a keyword.
 
 #ifndef PLASMID_HPP
 #define PLASMID_HPP
@@ -62,12 +64,12 @@
 
 namespace plasmid {
 #ifndef __cpp_exceptions
-// A program can contain files with exceptions and files without. Their functions differ, so they
-// need different names. Otherwise the linker would use one of them for both.
+// A program can mix translation units built with and without exceptions. The inline functions
+// differ between the two, so they need distinct symbols to satisfy the one-definition rule.
 inline namespace without_exceptions {
 #endif
 
-/// A message, or a part of a byte stream.
+/// An owned message, snapshot, or chunk of a byte stream.
 using Bytes = std::vector<std::uint8_t>;
 
 namespace detail {
@@ -76,35 +78,36 @@ namespace detail {
 template <typename C, typename = void>
 constexpr bool is_bytes = false;
 
-/// The case in which std::data(C) points to something that can be copied like bytes.
+/// Specialisation for types whose std::data() points to trivially copyable elements.
 template <typename C>
 constexpr bool
     is_bytes<C, std::enable_if_t<std::is_trivially_copyable_v<
                     std::remove_pointer_t<decltype(std::data(std::declval<const C&>()))>>>> =
         sizeof(*std::data(std::declval<const C&>())) == 1 && !std::is_array_v<C>;
 
-/// Whether C always has the same size, as std::array has.
+/// Whether C has a size that is fixed at compile time, like std::array.
 template <typename C, typename = void>
 constexpr bool is_fixed = false;
 
-/// The case in which that size is known.
+/// Specialisation for types that define std::tuple_size.
 template <typename C>
 constexpr bool is_fixed<C, std::void_t<decltype(std::tuple_size<C>::value)>> = true;
 
 }  // namespace detail
 
-/// A message, for one call: `{buffer, length}`, or a container such as plasmid::Bytes or
-/// std::string. Arrays and texts are refused, because they do not say how long the message is.
+/// A non-owning view of a message or snapshot, for use as a parameter: `{buffer, length}`, or a
+/// container such as Bytes or std::string. Arrays and C strings are rejected, because their size is
+/// not necessarily the length of the message.
 class Data {
  public:
-  /// `size` bytes at `data`. If `size` is 0, `data` can be null.
+  /// Refer to `size` bytes at `data`. `data` may be null if `size` is 0.
   constexpr Data(const void* data, std::size_t size) noexcept : data_(data), size_(size) {}
 
-  /// Any container with contiguous bytes, unless its size is fixed.
+  /// Refer to a dynamically sized container of contiguous bytes.
   template <typename C, typename = std::enable_if_t<detail::is_bytes<C> && !detail::is_fixed<C>>>
   Data(const C& bytes) noexcept : data_(std::data(bytes)), size_(std::size(bytes)) {}
 
-  /// The first byte. If size() is 0, there is none.
+  /// A pointer to the bytes. It may be null if size() is 0.
   constexpr const void* data() const noexcept { return data_; }
 
   /// The number of bytes.
@@ -115,24 +118,24 @@ class Data {
   std::size_t size_;
 };
 
-/// An id, a key or a value, for one call: a text, or any container of bytes. Use it for parameters
-/// only. The View of a temporary string is valid during the call, but not after it.
+/// A non-owning view of an id, key or value: a string, or any container of bytes. Use it only as a
+/// parameter, because a View of a temporary dangles after the call.
 class View {
  public:
-  /// `size` bytes at `data`. If `size` is 0, `data` can be null.
+  /// Refer to `size` bytes at `data`. `data` may be null if `size` is 0.
   constexpr View(const void* data, std::size_t size) noexcept : data_(data), size_(size) {}
 
-  /// Text that ends with a zero byte, such as a literal. A null pointer is the empty text.
+  /// Refer to a NUL-terminated string. A null pointer is treated as the empty string.
   View(const char* text) noexcept : data_(text), size_(text == nullptr ? 0 : std::strlen(text)) {}
 
-  /// Without this, a literal 0, NULL or nullptr would be taken for a text.
+  /// Deleted so that a literal 0, NULL or nullptr does not convert to a string.
   View(std::nullptr_t) = delete;
 
-  /// Any container with contiguous bytes.
+  /// Refer to a container of contiguous bytes.
   template <typename C, typename = std::enable_if_t<detail::is_bytes<C>>>
   View(const C& bytes) noexcept : data_(std::data(bytes)), size_(std::size(bytes)) {}
 
-  /// The first byte. If size() is 0, there is none.
+  /// A pointer to the bytes. It may be null if size() is 0.
   constexpr const void* data() const noexcept { return data_; }
 
   /// The number of bytes.
@@ -143,55 +146,56 @@ class View {
   std::size_t size_;
 };
 
-/// An error. what() is its text, and status() is its number in plasmid.h.
+/// The exception for all plasmid errors. what() is the error text.
 class Error : public std::runtime_error {
  public:
-  /// An error with that text.
+  /// Create an error from a status code and an error text.
   Error(plasmid_status status, const std::string& text)
       : std::runtime_error(text), status_(status) {}
 
-  /// The number in plasmid.h, such as PLASMID_LIMIT.
+  /// The status code from plasmid.h, such as PLASMID_LIMIT.
   plasmid_status status() const noexcept { return status_; }
 
  private:
   plasmid_status status_;
 };
 
-/// Which updates go first if not all fit into a message.
+/// The order in which updates are sent when not all fit in a message.
 enum class Ordering : std::uint32_t {
-  /// All updates of the participant with the most pending ones.
+  /// One participant at a time, starting with the one that has the most pending updates.
   depth = PLASMID_ORDERING_DEPTH,
   /// The oldest pending update of every participant, then the second oldest, and so on.
   breadth = PLASMID_ORDERING_BREADTH
 };
 
-/// How a host describes what it holds.
+/// The form in which a host summarises its state for peers.
 enum class Digests : std::uint32_t {
   /// As a digest or as a sketch, whichever is smaller.
   smallest = PLASMID_DIGESTS_SMALLEST,
   /// Always as a digest, which grows with the number of participants.
   plain = PLASMID_DIGESTS_PLAIN,
-  /// As a sketch whenever one fits. This serves tests.
+  /// As a sketch whenever one fits in the message. For tests.
   sketch = PLASMID_DIGESTS_SKETCH
 };
 
-/// Which host receives updates in a round on a stream.
+/// The direction of sync on a stream.
 enum class Mode : std::uint32_t {
-  /// The initiator.
+  /// Only the initiator receives updates.
   pull = PLASMID_PULL,
-  /// Both hosts.
+  /// Both hosts receive updates.
   push_pull = PLASMID_PUSH_PULL
 };
 
-/// Which entries to return, and in which order.
+/// The selection and order of the result of Host::entries.
 enum class Order : std::uint32_t {
-  /// The newest value of every key that has one, sorted by key.
+  /// The current value of each key, sorted by key.
   by_key = PLASMID_BY_KEY,
-  /// All changes that the host holds, replaced values and deletions included, the oldest first.
+  /// All stored changes, including replaced values and deletions, oldest first.
   by_version = PLASMID_BY_VERSION
 };
 
-/// Whether a participant is present. Later versions can add values. Treat an unknown one as absent.
+/// Whether a participant is in the cluster. Future versions may add values: treat them as not
+/// present.
 enum class Presence : std::uint32_t {
   /// The participant has neither left nor been evicted.
   present = PLASMID_PARTICIPANT_PRESENT,
@@ -201,45 +205,46 @@ enum class Presence : std::uint32_t {
   evicted = PLASMID_PARTICIPANT_EVICTED
 };
 
-/// The kind of a change. Later versions can add kinds. Ignore an unknown one.
+/// The kind of a change. Future versions may add kinds: ignore unknown ones.
 enum class ChangeKind : std::uint32_t {
   /// A key has a new value.
   set = PLASMID_CHANGE_SET,
   /// A key was deleted.
   delete_key = PLASMID_CHANGE_DELETE,
-  /// The host has learnt about a participant, or the participant has come back after it left or was
-  /// evicted. Its keys follow.
+  /// The host has discovered a participant, or a departed participant has returned. The
+  /// participant's keys follow as `set` changes.
   join = PLASMID_CHANGE_JOIN,
   /// A participant has left, and its keys are gone.
   leave = PLASMID_CHANGE_LEAVE,
   /// A participant was evicted, and its keys are gone.
   evict = PLASMID_CHANGE_EVICT,
-  /// Forget all keys of this participant. Those that it has now follow.
+  /// Discard all keys that you have read for this participant. Its current keys follow as `set`
+  /// changes.
   replace = PLASMID_CHANGE_REPLACE,
-  /// Another process writes, or wrote, under the id of the host's own participant.
+  /// Another process is writing, or has written, under this host's id.
   conflict = PLASMID_CHANGE_CONFLICT,
-  /// Forget all participants, their keys and the shared keys. Everything that the host holds
-  /// follows. This happens when the reader has missed so much that the host no longer knows what.
+  /// Discard everything that you have read, including shared keys. The host's entire state follows.
+  /// This happens when the reader is so far behind that the host cannot determine which changes it
+  /// missed.
   reset = PLASMID_CHANGE_RESET,
-  /// Another host cannot reach this participant. After join and replace, a participant is alive
-  /// unless the next change says otherwise.
+  /// The participant may have failed: one host has reported it unreachable. After `join` or
+  /// `replace`, assume that a participant is alive unless the next change reports otherwise.
   suspect = PLASMID_CHANGE_SUSPECT,
-  /// Several hosts cannot reach this participant. Its process has probably ended.
+  /// Several hosts have reported the participant unreachable. Its process has probably exited.
   fail = PLASMID_CHANGE_FAIL,
-  /// The participant was stopped on purpose. It can come back.
+  /// The participant was shut down deliberately, and may restart later.
   stop = PLASMID_CHANGE_STOP,
-  /// The participant is alive again, or it has never failed.
+  /// A participant that was reported as suspect, failed or stopped is alive.
   recover = PLASMID_CHANGE_RECOVER
 };
 
-/// A participant that a host knows.
+/// One participant, as returned by Host::participants.
 struct Participant {
-  /// The id.
+  /// The id of the participant.
   std::string id;
   /// Whether the participant is present.
   Presence presence;
-  /// The time since the participant was last known to be alive. std::nullopt: it is not known
-  /// (Host::last_heard).
+  /// The time since the participant was last known to be alive, if known. See Host::last_heard.
   std::optional<std::chrono::milliseconds> last_heard;
 };
 
@@ -247,7 +252,7 @@ struct Participant {
 struct Entry {
   /// The key.
   std::string key;
-  /// The value. std::nullopt: the key was deleted.
+  /// The value, or std::nullopt if the key was deleted.
   std::optional<std::string> value;
   /// The version of this change.
   std::uint64_t version;
@@ -255,85 +260,86 @@ struct Entry {
 
 /// One change, returned by Changes.
 struct Change {
-  /// What has changed.
+  /// The kind of the change.
   ChangeKind kind;
   /// Whether a key of the shared map was set or deleted.
   bool is_shared;
-  /// The id of the participant. For a shared key, it is the one that has written the key.
+  /// The id of the participant that changed or, for a shared key, of the writer.
   std::string participant;
-  /// The key that was set or deleted. Otherwise it is empty.
+  /// The key that was set or deleted. Empty for other kinds.
   std::string key;
-  /// The value that was set. Otherwise it is empty.
+  /// The value that was set. Empty for other kinds.
   std::string value;
-  /// The version of the change. If no key has changed, it is the version that the copy has reached.
+  /// The version of the set or delete. For other kinds, the version of the host's copy of the
+  /// participant.
   std::uint64_t version;
-  /// The generation of the participant. For a shared key, it is 0.
+  /// The generation of the participant, or 0 for a shared key.
   std::uint64_t generation;
 };
 
-/// Whether a member is alive. Later versions can add values. Treat an unknown one as suspect.
+/// Whether a member is alive. Future versions may add values: treat them as `suspect`.
 enum class MemberState : std::uint32_t {
-  /// Nothing is wrong with the member.
+  /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// Another node cannot reach the member.
+  /// The member may have failed: one node has reported it unreachable.
   suspect = PLASMID_MEMBER_SUSPECT,
-  /// Several nodes cannot reach the member. Its process has probably ended.
+  /// Several nodes have reported the member unreachable. Its process has probably exited.
   failed = PLASMID_MEMBER_FAILED,
-  /// The member was closed. It keeps its state in a file, so it can come back.
+  /// The member was closed, but may restart from its file.
   stopped = PLASMID_MEMBER_STOPPED
 };
 
 /// A member of a cluster.
 struct Member {
-  /// The id.
+  /// The id of the member. Host takes it as a `participant` argument.
   std::string id;
   /// Whether the member is alive.
   MemberState state;
-  /// The address at which others can call the member, such as "10.0.0.7:7527". std::nullopt: the
-  /// member only calls others.
+  /// The address at which the member accepts connections, such as "10.0.0.7:7527", or std::nullopt
+  /// if it does not listen.
   std::optional<std::string> address;
 };
 
-/// An event of a node: usually a problem, and how to solve it.
+/// A log message of a node, usually about a problem and how to fix it.
 struct Event {
-  /// The first event of a node has the number 1, and each later one the next number.
+  /// The sequence number. A node numbers its events consecutively from 1.
   std::uint64_t number;
-  /// One sentence.
+  /// The message, as one English sentence.
   std::string text;
 };
 
-/// Numbers for monitoring a node.
+/// The statistics of a node, as returned by Node::stats.
 using Stats = plasmid_stats;
 
-/// What Host::receive returns.
+/// The result of Host::receive and Host::try_receive.
 struct Answer {
-  /// The message to send back to the peer. If it is empty, there is no answer, and the round is
-  /// over.
+  /// The message to send back to the peer. Empty if the round is over.
   Bytes message;
-  /// The peer has more updates than fit into this message. Begin another round with it at once.
+  /// Whether the peer has more updates than fit in its message. If so, start another round with
+  /// that peer immediately.
   bool again = false;
-  /// Why Host::try_receive has refused the message, such as PLASMID_MALFORMED.
+  /// PLASMID_OK, or the error of Host::try_receive, such as PLASMID_MALFORMED.
   plasmid_status status = PLASMID_OK;
 };
 
-/// The budget to use for datagrams, in bytes. Larger ones get lost on many networks. If all members
-/// use it, a buffer of this size can also receive every message.
+/// The recommended budget (size limit) for datagrams, in bytes. Many networks drop larger ones. If
+/// all hosts use this budget, it is also a sufficient size for receive buffers.
 constexpr std::size_t datagram_bytes = PLASMID_DATAGRAM_BYTES;
 
 namespace detail {
 
-/// Frees a handle with its function in plasmid.h.
+/// A std::unique_ptr deleter that calls the handle's `_free` function.
 template <typename Handle, void (*release)(Handle*)>
 struct Deleter {
   /// Free the handle.
   void operator()(Handle* handle) const noexcept { release(handle); }
 };
 
-/// A handle that is freed with its owner.
+/// An owning pointer to a C handle.
 template <typename Handle, void (*release)(Handle*)>
 using Owned = std::unique_ptr<Handle, Deleter<Handle, release>>;
 
-/// Call `fill(out, capacity, &length)` with a buffer that is large enough.
+/// Call `fill(out, capacity, &length)` on `bytes`, growing the buffer until the output fits.
 template <typename Buffer, typename Fill>
 plasmid_status read(Buffer& bytes, Fill fill) {
   bytes.resize(256);
@@ -356,15 +362,15 @@ plasmid_status read(Buffer& bytes, Fill fill) {
 #endif
 }
 
-/// Throw an Error unless `status` is PLASMID_OK. This is for handles without error texts.
+/// Throw an Error unless `status` is PLASMID_OK. For handles without an `_error` function.
 inline void check(plasmid_status status, const void* handle) {
   if (status == PLASMID_OK) return;
-  // A handle is also null if there was no memory for it. Then the status is PLASMID_INTERNAL.
+  // A failed allocation also leaves the handle null, but its status is PLASMID_INTERNAL.
   const bool was_moved = handle == nullptr && status == PLASMID_INVALID_ARGUMENT;
   fail(Error(status, was_moved ? "this object was moved from" : plasmid_status_name(status)));
 }
 
-/// Throw an Error unless `status` is PLASMID_OK. `handle` has the text.
+/// Throw an Error unless `status` is PLASMID_OK. The text comes from calling `error` on `handle`.
 template <typename Handle>
 void check(plasmid_status status, const Handle* handle,
            plasmid_status (*error)(const Handle*, plasmid_status, void*, std::size_t,
@@ -372,7 +378,7 @@ void check(plasmid_status status, const Handle* handle,
   if (status == PLASMID_OK) return;
   std::string text;
   std::size_t length = 0;
-  // A text that fills the buffer may have been cut.
+  // A text that fills the buffer may be truncated, so retry with a larger buffer.
   while (length == text.size()) {
     text.resize(2 * length + 512);
     if (error(handle, status, &text[0], text.size(), &length) != PLASMID_OK) length = 0;
@@ -382,22 +388,22 @@ void check(plasmid_status status, const Handle* handle,
   fail(Error(status, text));
 }
 
-/// The bytes of a slice.
+/// Copy a slice into a string.
 inline std::string string(const plasmid_slice& slice) {
   return slice.len == 0 ? std::string() : std::string(slice.data, slice.len);
 }
 
-/// A time in milliseconds, as plasmid.h takes it. A negative time is 0.
+/// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
 inline std::uint64_t ms(std::chrono::milliseconds time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(time.count());
 }
 
-/// A timeout in milliseconds. std::nullopt: there is none.
+/// Convert a timeout to milliseconds for plasmid.h. std::nullopt means no timeout.
 inline std::uint64_t ms(std::optional<std::chrono::milliseconds> timeout) {
   return timeout ? ms(*timeout) : UINT64_MAX;
 }
 
-/// What both ends of a connection have in common.
+/// One end of a connection: the common base of Stream and Exchange.
 template <typename Handle, void (*release)(Handle*),
           plasmid_status (*receive_)(Handle*, const void*, std::size_t),
           plasmid_status (*transmit_)(Handle*, void*, std::size_t, std::size_t*),
@@ -406,13 +412,13 @@ template <typename Handle, void (*release)(Handle*),
           plasmid_status (*error_)(const Handle*, plasmid_status, void*, std::size_t, std::size_t*)>
 class End {
  public:
-  /// Receive bytes from the connection. They can be split anywhere. After an Error, the end is
-  /// over, so close the connection: receive() throws the same Error again, and transmit() returns
-  /// nothing.
+  /// Process bytes that were read from the connection. They can arrive in chunks of any size.
+  ///
+  /// If this throws, close the connection: from then on, receive() throws the same Error, and
+  /// transmit() returns no bytes.
   void receive(Data data) { check(receive_(handle(), data.data(), data.size())); }
 
-  /// The next bytes to write to the connection, `max` at most. They are empty if there are none
-  /// now.
+  /// Return up to `max` pending bytes to write to the connection. Empty if nothing is pending.
   [[nodiscard]] Bytes transmit(std::size_t max = SIZE_MAX) {
     constexpr std::size_t chunk = 65536;
     Bytes bytes;
@@ -427,22 +433,22 @@ class End {
     return bytes;
   }
 
-  /// Whether the only round of an end that was made with `one_round` true is complete and
-  /// transmitted. With `one_round` false, this is always false: use rounds().
+  /// Whether a one-round connection has completed its round and has nothing left to transmit.
+  /// Always false if `one_round` was false: use rounds() instead.
   [[nodiscard]] bool finished() const {
     std::uint32_t flag = 0;
     check(is_finished_(handle(), &flag));
     return flag != 0;
   }
 
-  /// The number of complete rounds.
+  /// The number of completed rounds.
   [[nodiscard]] std::uint64_t rounds() const {
     std::uint64_t rounds = 0;
     check(rounds_(handle(), &rounds));
     return rounds;
   }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] Handle* handle() const noexcept { return handle_.get(); }
 
  protected:
@@ -465,10 +471,10 @@ using ExchangeEnd = End<plasmid_exchange, plasmid_exchange_free, plasmid_exchang
 
 }  // namespace detail
 
-/// The initiator's end of a connection, made by Host::create_stream. It can outlive its host.
+/// The initiator's end of a connection, created by Host::create_stream. It can outlive its host.
 class Stream : public detail::StreamEnd {
  public:
-  /// Ask for another round. This needs a stream that was made with `one_round` false.
+  /// Request a round. Only for streams that were created with `one_round` false.
   void gossip() { check(plasmid_stream_gossip(handle())); }
 
  private:
@@ -476,21 +482,22 @@ class Stream : public detail::StreamEnd {
   explicit Stream(plasmid_stream* handle) noexcept : End(handle) {}
 };
 
-/// The responder's end of a connection, made by Host::exchange. It can outlive its host.
+/// The responder's end of a connection, created by Host::exchange. It can outlive its host.
 class Exchange : public detail::ExchangeEnd {
  private:
   friend class Host;
   explicit Exchange(plasmid_exchange* handle) noexcept : End(handle) {}
 };
 
-/// A reader of changes, made by Host::changes. Each loop continues where the last one has stopped:
-/// `for (const auto& change : changes)`. So keep the reader, and loop again when something may have
-/// happened. The first loop returns everything that the host holds.
+/// A reader of a host's change feed, created by Host::changes. Iterate over it with
+/// `for (const auto& change : changes)`. The first loop yields the host's entire state, and each
+/// later loop resumes where the previous one stopped. So keep the reader, and loop again whenever
+/// the host may have changed.
 ///
 /// Only one thread at a time can use a reader. It can outlive its host.
 class Changes {
  public:
-  /// Reads one change after the other.
+  /// An input iterator that consumes changes from the reader.
   class Iterator {
    public:
     using iterator_category = std::input_iterator_tag;
@@ -506,7 +513,7 @@ class Changes {
       return *this;
     }
     void operator++(int) { changes_->read(); }
-    /// Whether both are at the end, or neither is.
+    /// Two iterators are equal if both are at the end, or neither is.
     friend bool operator==(const Iterator& a, const Iterator& b) noexcept {
       return a.has_more() == b.has_more();
     }
@@ -520,16 +527,16 @@ class Changes {
     Changes* changes_;
   };
 
-  /// The next change that no loop has returned yet.
+  /// Consume the next unread change, and return an iterator to it.
   [[nodiscard]] Iterator begin() {
     read();
     return Iterator(this);
   }
 
-  /// The end: there are no more changes now.
+  /// The end iterator, which is reached when the reader has caught up.
   [[nodiscard]] Iterator end() noexcept { return Iterator(nullptr); }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_changes* handle() const noexcept { return handle_.get(); }
 
  private:
@@ -555,17 +562,19 @@ class Changes {
   std::optional<Change> change_;
 };
 
-/// Tells a program when its host has changed, made by Host::news. Use it together with Changes:
+/// A notifier for changes to a host, created by Host::news. Use it together with Changes:
+///
 /// `while (news.wait()) for (const auto& change : changes) ...`
 ///
-/// There is news when this object is new, and at the first change after a loop over Changes has
-/// ended. Sometimes there is news although nothing has changed. Each thread that waits needs its
-/// own News. It can outlive its host.
+/// The first wait() returns immediately. After that, reading Changes to the end rearms the notifier
+/// for the next change. Spurious wakeups are possible. Each waiting thread needs its own notifier.
+/// A notifier can outlive its host.
 class News {
  public:
-  /// Wait until there is news, but no longer than `timeout`. Returns whether there is. Without a
-  /// timeout, this waits until there is news or a signal handler has run in this thread. After the
-  /// host was closed, this returns true once more, and then throws PLASMID_CLOSED.
+  /// Block until the host may have changed, and return true. Returns false if `timeout` expires or
+  /// a signal handler runs in this thread.
+  ///
+  /// After the host is closed, this returns true once more, and then throws PLASMID_CLOSED.
   [[nodiscard]] bool wait(std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
     const auto status = plasmid_news_wait(handle(), detail::ms(timeout));
     if (status == PLASMID_TIMED_OUT) return false;
@@ -573,15 +582,15 @@ class News {
     return true;
   }
 
-  /// The descriptor that becomes readable when there is news, for event loops. Then call
-  /// `wait(0ms)`, and loop over the changes.
+  /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
+  /// the changes. Do not close it.
   [[nodiscard]] int fd() const {
     std::int32_t fd = -1;
     detail::check(plasmid_news_fd(handle(), &fd), handle());
     return fd;
   }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_news* handle() const noexcept { return handle_.get(); }
 
  private:
@@ -591,35 +600,37 @@ class News {
   detail::Owned<plasmid_news, plasmid_news_free> handle_;
 };
 
-/// Changes of several keys that are made at once, so that no reader ever sees only some of them:
-/// `host.batch().set("x", "1").delete_key("y").commit();` A batch can outlive its host. Changes
-/// that were not committed are lost with it.
+/// A set of changes that are committed atomically, so readers see either all of them or none:
+/// `host.batch().set("x", "1").delete_key("y").commit();`
+///
+/// A batch can outlive its host. Destroying a batch discards its uncommitted changes.
 class Batch {
  public:
-  /// Add a new value of a key. It replaces an earlier change of that key in the batch.
+  /// Add a write of `key`, replacing any earlier change to that key in the batch.
   Batch& set(View key, View value) & {
     check(plasmid_batch_set(handle(), key.data(), key.size(), value.data(), value.size()));
     return *this;
   }
   [[nodiscard]] Batch set(View key, View value) && { return std::move(set(key, value)); }
 
-  /// Add the deletion of a key. It replaces an earlier change of that key in the batch.
+  /// Add a deletion of `key`, replacing any earlier change to that key in the batch.
   Batch& delete_key(View key) & {
     check(plasmid_batch_delete(handle(), key.data(), key.size()));
     return *this;
   }
   [[nodiscard]] Batch delete_key(View key) && { return std::move(delete_key(key)); }
 
-  /// Make all changes at once, and return the version of this change. If nothing has changed, it is
-  /// the version of the last change. Then the batch is empty, and can be used again. Errors: as for
-  /// Host::set. The batch has not changed then.
+  /// Apply all changes atomically, and empty the batch for reuse. Returns the version of the batch,
+  /// or the map's current version if the batch changed nothing.
+  ///
+  /// Throws like Host::set, leaving the batch unchanged.
   std::uint64_t commit() {
     std::uint64_t version = 0;
     check(plasmid_batch_commit(handle(), &version));
     return version;
   }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_batch* handle() const noexcept { return handle_.get(); }
 
  private:
@@ -633,8 +644,8 @@ class Batch {
   detail::Owned<plasmid_batch, plasmid_batch_free> handle_;
 };
 
-/// Make a new secret for a cluster, as text (Config::add_secret). Make one secret, and give it to
-/// all hosts, for example in an environment variable.
+/// Generate a random secret for Config::add_secret, as hexadecimal digits. Generate one secret per
+/// cluster and give it to all hosts, for example in an environment variable.
 [[nodiscard]] inline std::string new_secret() {
   std::string secret(PLASMID_SECRET_CHARS, '\0');
   std::size_t length = 0;
@@ -642,12 +653,15 @@ class Batch {
   return secret;
 }
 
-/// The options of a node, or of a host without a node. Setters return the config, so calls can be
-/// chained: `auto config = plasmid::Config().set_cluster("shop").add_seed("10.0.0.7");` One config
-/// can make several nodes. After it has refused an option, it makes none any more.
+/// The options for a node, or for a host without a node. Setters can be chained:
+///
+/// `auto config = plasmid::Config().set_cluster("shop").add_seed("10.0.0.7");`
+///
+/// A config can be reused for several nodes. Once a setter has thrown, creating a node or a host
+/// from this config throws the same Error.
 class Config {
  public:
-  /// Make a config. Every option has its default.
+  /// Create a config with the default options.
   Config() {
     plasmid_config* config = nullptr;
     const auto status = plasmid_config_new(&config);
@@ -655,8 +669,8 @@ class Config {
     check(status);
   }
 
-  /// Set an option by its name, such as "history" or "key_bytes". This serves programs that read
-  /// the names from a file. plasmid_config_set in plasmid.h describes the names.
+  /// Set a numeric option by name, such as "history" or "key_bytes". This is intended for
+  /// configuration files. See plasmid_config_set for the names.
   Config& set(View name, std::uint64_t value) & {
     return check(plasmid_config_set(handle(), name.data(), name.size(), value));
   }
@@ -664,69 +678,78 @@ class Config {
     return std::move(set(name, value));
   }
 
-  /// Set which updates go first if not all fit into a message. Default: Ordering::depth.
+  /// Set which updates are sent first when not all fit in a message. Default: Ordering::depth.
   Config& set_ordering(Ordering ordering) & {
     return check(plasmid_config_set_ordering(handle(), static_cast<std::uint32_t>(ordering)));
   }
   [[nodiscard]] Config set_ordering(Ordering ordering) && {
     return std::move(set_ordering(ordering));
   }
-  /// Set how a host describes what it holds. Default: Digests::smallest. Every host understands all
-  /// of them.
+  /// Set how the host summarises its state for peers. Every host can read every form.
+  /// Default: Digests::smallest.
   Config& set_digests(Digests digests) & {
     return check(plasmid_config_set_digests(handle(), static_cast<std::uint32_t>(digests)));
   }
   [[nodiscard]] Config set_digests(Digests digests) && { return std::move(set_digests(digests)); }
 
-  /// Set the name of the cluster. Any bytes are allowed. All nodes with the same name that can
-  /// reach each other form one cluster. A host refuses messages from other clusters
-  /// (PLASMID_FOREIGN).
+  /// Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and
+  /// can reach each other form one cluster. A host refuses messages from other clusters with
+  /// PLASMID_FOREIGN.
   Config& set_cluster(View name) & {
     return check(plasmid_config_set_cluster(handle(), name.data(), name.size()));
   }
   [[nodiscard]] Config set_cluster(View name) && { return std::move(set_cluster(name)); }
 
-  /// Add a place where a node looks for its cluster: an address ("10.0.0.7:7527"), a name, of which
-  /// all addresses count ("plasmid.default.svc"), or a file with one of these on each line
-  /// ("file:/etc/plasmid/seeds"). A node finds the others of its own machine by itself.
+  /// Add a seed: an address at which the node looks for its cluster. Nodes on the same machine find
+  /// each other without seeds. `address` is one of:
+  /// - An IP address, such as "10.0.0.7:7527".
+  /// - A DNS name, such as "plasmid.default.svc". All of its addresses are used.
+  /// - A file with one address or name per line, such as "file:/etc/plasmid/seeds".
   Config& add_seed(View address) & {
     return check(plasmid_config_add_seed(handle(), address.data(), address.size()));
   }
   [[nodiscard]] Config add_seed(View address) && { return std::move(add_seed(address)); }
 
-  /// Set the address on which a node listens, such as "0.0.0.0" or "10.0.0.7:7527". If it is empty,
-  /// the node only calls others. Default: a node with secrets listens on all addresses. A node
-  /// without secrets only accepts connections from its own machine.
+  /// Set the address on which a node listens, such as "0.0.0.0" or "10.0.0.7:7527". With an empty
+  /// address, the node only opens outbound connections.
+  ///
+  /// By default, a node with secrets listens on all interfaces, and a node without secrets accepts
+  /// connections only from its own machine.
   Config& set_listen(View address) & {
     return check(plasmid_config_set_listen(handle(), address.data(), address.size()));
   }
   [[nodiscard]] Config set_listen(View address) && { return std::move(set_listen(address)); }
 
-  /// Set the address at which others can call a node, if the node cannot find it out. This is the
-  /// case behind a router that forwards a port.
+  /// Set the address that other nodes use to connect to this node. Set it only if the node cannot
+  /// detect that address, for example behind a router with port forwarding.
   Config& set_advertise(View address) & {
     return check(plasmid_config_set_advertise(handle(), address.data(), address.size()));
   }
   [[nodiscard]] Config set_advertise(View address) && { return std::move(set_advertise(address)); }
 
-  /// Set the path of the file in which the host keeps its map. Default: empty, which means that the
-  /// host lives in memory. If the file contains a host, the new host continues where that one
-  /// stopped. When a function that changes the host returns, the change is on the disk. If you have
-  /// a std::filesystem::path, pass `path.native()`.
+  /// Set the file in which the host stores its state. Default: empty, which keeps the state in
+  /// memory only. For a std::filesystem::path, pass `path.native()`.
+  ///
+  /// If the file exists, the host resumes from it. Each change is synced to disk before the writing
+  /// function returns.
   Config& set_path(View path) & {
     return check(plasmid_config_set_path(handle(), path.data(), path.size()));
   }
   [[nodiscard]] Config set_path(View path) && { return std::move(set_path(path)); }
 
-  /// Add a secret that the hosts of the cluster share: the text that new_secret() returns, or 32
-  /// random bytes. The host seals its messages with the first secret, and opens messages that were
-  /// sealed with any of them. It refuses all others (PLASMID_UNSEALED, PLASMID_UNKNOWN_SECRET).
+  /// Add a secret that all hosts of the cluster share: the result of new_secret(), or 32 random
+  /// bytes.
+  ///
+  /// The host seals (encrypts and authenticates) its messages with the first secret, and accepts
+  /// messages sealed with any of its secrets. It refuses all other messages with PLASMID_UNSEALED
+  /// or PLASMID_UNKNOWN_SECRET.
   Config& add_secret(View secret) & {
     return check(plasmid_config_add_secret(handle(), secret.data(), secret.size()));
   }
   [[nodiscard]] Config add_secret(View secret) && { return std::move(add_secret(secret)); }
 
-// Each setter exists twice: for variables, and for temporary objects, which it returns by value.
+// Each setter has two overloads. The rvalue overload returns by value, so that chaining on a
+// temporary leaves no dangling reference.
 #define PLASMID_SETTER(name, Type)                                                     \
   Config& name(Type value) & { return check(plasmid_config_##name(handle(), value)); } \
   [[nodiscard]] Config name(Type value) && { return std::move(name(value)); }
@@ -736,99 +759,110 @@ class Config {
   }                                                                       \
   [[nodiscard]] Config name(std::chrono::milliseconds time) && { return std::move(name(time)); }
 
-  /// True (default): keep and send replaced values too, until their owner compacts its map. False:
-  /// keep and send only the newest value of each key. Use false if your program does not read old
-  /// values: then keys that change often cost much less.
+  /// Set whether the host stores and sends replaced values until their owner compacts its map.
+  /// Disable this unless you read old values: keys that change often then cost much less.
+  /// Default: false for a node, true for a host without a node.
   PLASMID_SETTER(set_history, bool)
 
-  /// True: changes are visible at once, and in the file after the next Host::tick. A crash can lose
-  /// the last ones. False (default): they are in the file before they are visible.
+  /// Set whether changes become visible before they are synced to disk. If true, they are synced at
+  /// the next Host::tick, so a crash can lose the latest changes. Default: false.
   PLASMID_SETTER(set_relaxed, bool)
 
-  /// True: compress large messages on streams, if the other end does so too. Default: false.
+  /// Set whether large messages on streams are compressed. Both ends must enable it.
+  /// Default: false.
   PLASMID_SETTER(set_compression, bool)
 
-  /// True: the host answers a datagram with at most three times its bytes, so nobody can use it to
-  /// flood others. All hosts of the cluster must have the same value. Default: false.
+  /// Set whether the answer to a datagram is limited to three times the datagram's length, which
+  /// protects against amplification attacks. All hosts of a cluster must use the same value.
+  /// Default: true.
   PLASMID_SETTER(set_pad_datagrams, bool)
 
-  /// True: a host with secrets also accepts messages that are not sealed. Its answers to them are
-  /// not sealed either, so strangers can still read and write everything. Use this while a running
-  /// cluster begins to use secrets. Default: false.
+  /// Set whether a host with secrets also accepts unsealed messages. Default: false.
+  ///
+  /// Its answers to them are unsealed too, so a sender without the secret can still read and write
+  /// everything. Enable this only while you introduce secrets to a running cluster.
   PLASMID_SETTER(set_accept_unsealed, bool)
 
-  /// True (default): the host compacts its own map by itself. False: only Host::compact does.
+  /// Set whether the host compacts its own map automatically, or only in Host::compact.
+  /// Default: true.
   PLASMID_SETTER(set_auto_compact, bool)
 
-  /// Set the age at which the host removes its own tombstones. 0 keeps them. Default: an hour.
+  /// Set the age at which automatic compaction removes the host's own tombstones. 0 disables
+  /// removal by age. Default: one hour.
   PLASMID_TIME_SETTER(set_tombstone_age)
 
-  /// Set after how much silence Host::tick evicts a participant, for example `10min` (with `using
-  /// namespace std::chrono_literals`). 0 (default) evicts nobody. Call Host::tick at least four
-  /// times in that period.
+  /// Set how long a participant can be silent before it is evicted, for example `10min` (from
+  /// std::chrono_literals). 0 disables automatic eviction. Default: one hour for a node, 0 for a
+  /// host without a node.
+  ///
+  /// Without a node, call Host::tick at least four times per period.
   PLASMID_TIME_SETTER(set_evict_after)
 
-  /// Set how far generations of other participants may be ahead of the host's clock. 0 refuses
-  /// only those after the year 4199. Default: a year.
+  /// Set how far the generation (a timestamp) of another participant may be ahead of the host's
+  /// clock. With 0, the host refuses only generations after the year 4199. Default: one year.
   PLASMID_TIME_SETTER(set_generation_ahead)
 
-  /// Set the seed of every random choice in the host. Default: a new random number for each host.
+  /// Set the seed of the host's random number generator. Default: random for each host. Not allowed
+  /// for nodes.
   PLASMID_SETTER(set_seed, std::uint64_t)
 
-  /// Set the number that tells this process from another one with the same id and generation.
-  /// Default: a new random number for each host. Set it only if runs must be repeatable.
+  /// Set the nonce, which distinguishes this process from another one with the same id and
+  /// generation. Set it only for reproducible runs. Default: random for each host. Not allowed for
+  /// nodes.
   PLASMID_SETTER(set_nonce, std::uint64_t)
 
-  /// Set the generation in which the participant starts, below 2^63. It must grow each time the
-  /// participant starts without its earlier state. Default: from the time, plus 16 random bits.
+  /// Set the participant's initial generation, which must be below 2^63. It must increase each time
+  /// the participant starts without its earlier state. Default: the current time, plus 16 random
+  /// bits. Not allowed for nodes.
   PLASMID_SETTER(set_generation, std::uint64_t)
 
-  // The limits. Their descriptions in plasmid.h have more details. If one is out of range, the
-  // constructor of Host throws PLASMID_LIMIT. Give all hosts of a cluster the same limits.
+  // Limits: see plasmid.h for details. If a limit is out of range, the constructors of Host and
+  // Node throw PLASMID_LIMIT. Give all hosts of a cluster the same limits.
 
-  /// Set the greatest length of a key, in bytes: 1 to 65,535. Default: 1,024.
+  /// Set the maximum length of a key, in bytes: 1 to 65,535. Default: 1,024.
   PLASMID_SETTER(set_max_key_bytes, std::uint64_t)
 
-  /// Set the greatest length of a value, in bytes: up to 256 MiB. Default: 1 MiB.
+  /// Set the maximum length of a value, in bytes: up to 256 MiB. Default: 1 MiB.
   PLASMID_SETTER(set_max_value_bytes, std::uint64_t)
 
-  /// Set the greatest length of a message that does not travel on a stream, and of an update, in
-  /// bytes: 512 to 256 MiB. Default: 16 MiB.
+  /// Set the maximum length of an update, and of a message except on streams, in bytes: 512 to
+  /// 256 MiB. Default: 16 MiB.
   PLASMID_SETTER(set_max_message_bytes, std::uint64_t)
 
-  /// Set how many participants can be present at the same time, this host included: 1 to 2^32 - 1.
+  /// Set the maximum number of present participants, including this host: 1 to 2^32 - 1.
   /// Default: 65,536.
   PLASMID_SETTER(set_max_participants, std::uint64_t)
 
-  /// Set how many keys one participant can have: 1 to 2^31 - 1. Default: 131,072.
+  /// Set the maximum number of keys per participant: 1 to 2^31 - 1. Default: 131,072.
   PLASMID_SETTER(set_max_keys_per_participant, std::uint64_t)
 
-  /// Set how many bytes the updates of one participant can take, replaced values included: 1 to 1
-  /// GiB. Default: 256 MiB.
+  /// Set the maximum memory for one participant's updates, including replaced values: 1 byte to
+  /// 1 GiB. Default: 256 MiB.
   PLASMID_SETTER(set_max_participant_bytes, std::uint64_t)
 
-  /// Set how many bytes the copies of all other participants and the shared map can take together.
-  /// Default: 1 GiB.
+  /// Set the maximum total memory for the copies of other participants' maps and the shared map, in
+  /// bytes. Default: 1 GiB.
   PLASMID_SETTER(set_max_state_bytes, std::uint64_t)
 
-  /// Set how many participants that left or were evicted the host remembers: up to 2^32 - 1.
-  /// Default: 16,384.
+  /// Set the maximum number of departed (left or evicted) participants that the host remembers: up
+  /// to 2^32 - 1. Default: 16,384.
   PLASMID_SETTER(set_max_departed, std::uint64_t)
 
-  /// Set how many bytes unfinished updates can take, of all participants together. Default: 64 MiB.
+  /// Set the maximum total memory for reassembling updates that arrive in fragments, in bytes.
+  /// Default: 64 MiB.
   PLASMID_SETTER(set_max_fragment_bytes, std::uint64_t)
 
-  /// Set how many keys the shared map can have, not counting those that expire. Default: 65,536.
-  /// The host only refuses to add a key. It accepts more keys from other hosts.
+  /// Set the maximum number of keys in the shared map, not counting expiring keys. The limit only
+  /// stops this host from adding keys: keys from other hosts are still accepted. Default: 65,536.
   PLASMID_SETTER(set_max_shared_keys, std::uint64_t)
 
-  /// Set how many changes the host remembers for readers of Host::changes: up to 2^32 - 1. Default:
-  /// 65,536.
+  /// Set the number of recent changes that the host tracks for Host::changes: up to 2^32 - 1.
+  /// Default: 65,536.
   PLASMID_SETTER(set_max_change_records, std::uint64_t)
 #undef PLASMID_SETTER
 #undef PLASMID_TIME_SETTER
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_config* handle() const noexcept { return handle_.get(); }
 
  private:
@@ -843,37 +877,47 @@ class Config {
 /// The shared map, returned by Host::shared.
 class Shared;
 
-/// One participant's map, which only this host can write, copies of the maps of all others, and the
-/// shared map.
+/// The state of one participant: its own map, which only this host can write, copies of the maps of
+/// all other participants, and the shared map. A host is thread-safe.
 class Host {
  public:
-  /// Make a host with the default options. `id` is the id of its participant: 1 to 128 bytes,
-  /// unique in the cluster.
+  /// Create a host with the default options. `id` identifies its participant. It must be 1 to 128
+  /// bytes long, and unique in the cluster.
   explicit Host(View id) : Host(id, Config()) {}
 
-  /// Make a host with these options. PLASMID_LIMIT: the id or an option is out of range.
-  /// PLASMID_IN_USE, PLASMID_STORE, PLASMID_FOREIGN and PLASMID_MALFORMED: there is a problem with
-  /// the file (Config::set_path). The file has not changed then.
+  /// Create a host with the options in `config`.
+  ///
+  /// Throws:
+  /// - PLASMID_LIMIT: the id or an option is out of range.
+  /// - PLASMID_IN_USE, PLASMID_STORE, PLASMID_FOREIGN, PLASMID_MALFORMED: the file from
+  ///   Config::set_path cannot be used. The file is unchanged.
   Host(View id, const Config& config) : Host(plasmid_host_new, id, config) {}
 
-  /// Own a host that plasmid_host_new or plasmid_host_restore has made.
+  /// Take ownership of a C handle, such as one from plasmid_host_new or plasmid_host_restore.
   [[nodiscard]] static Host adopt(plasmid_host* handle) noexcept { return Host(handle); }
 
-  /// Make a host from the bytes of snapshot(). It has the id, the map and the copies of the earlier
-  /// host, and starts a new generation. PLASMID_MALFORMED: the bytes are not a whole snapshot.
-  /// PLASMID_FOREIGN: they come from another cluster. PLASMID_LIMIT: an option is out of range.
-  /// PLASMID_INVALID_ARGUMENT: the config has a path.
+  /// Create a host from the output of snapshot(). The host has the id and the maps from the
+  /// snapshot, and starts a new generation.
+  ///
+  /// Throws:
+  /// - PLASMID_MALFORMED: `data` is not a complete, valid snapshot.
+  /// - PLASMID_FOREIGN: the snapshot belongs to another cluster.
+  /// - PLASMID_LIMIT: an option is out of range.
+  /// - PLASMID_INVALID_ARGUMENT: the config has a path.
   [[nodiscard]] static Host restore(Data data, const Config& config = Config()) {
     return Host(plasmid_host_restore, data, config);
   }
 
-  /// Close the host. Its file then contains everything, and another host can open it. From now on,
-  /// this host only answers reads. Functions that change it, or make or receive messages, fail with
-  /// PLASMID_CLOSED. The destructor closes the host too, but reports no errors. PLASMID_STORE: the
-  /// file cannot be written. The host is closed all the same.
+  /// Close the host. If it has a file, sync all state to the file and release it for other hosts.
+  /// The destructor also closes the host, but ignores errors.
+  ///
+  /// A closed host is read-only: functions that change it, or that produce or receive messages,
+  /// fail with PLASMID_CLOSED.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The host is closed even then.
   void close() { check(plasmid_host_close(handle())); }
 
-  /// The whole host as bytes, for restore().
+  /// Serialise the host's entire state for restore().
   [[nodiscard]] Bytes snapshot() const {
     plasmid_bytes* made = nullptr;
     const auto status = plasmid_host_snapshot(handle(), &made);
@@ -884,18 +928,21 @@ class Host {
     return Bytes(all.data, all.data + all.len);
   }
 
-  /// Set a key of the host's own map. Returns the version of this change. PLASMID_LIMIT: the key is
-  /// empty, or a limit would be crossed. PLASMID_CONFLICT: another process runs under this
-  /// participant's id. PLASMID_LEFT: the host has left. PLASMID_CLOSED and PLASMID_STORE: the host
-  /// never writes again.
+  /// Set a key in the host's own map. Returns the version of this change.
+  ///
+  /// Throws:
+  /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
+  /// - PLASMID_CONFLICT: another process is using this host's id.
+  /// - PLASMID_LEFT: the host has left the cluster.
+  /// - PLASMID_CLOSED, PLASMID_STORE: the host is permanently read-only.
   std::uint64_t set(View key, View value) {
     std::uint64_t version = 0;
     check(plasmid_host_set(handle(), key.data(), key.size(), value.data(), value.size(), &version));
     return version;
   }
 
-  /// Set a key that the host deletes by itself, at the first tick() after `ttl`. Any later change
-  /// of the key cancels this.
+  /// Like set(), but the first tick() after `ttl` deletes the key. Any later change to the key
+  /// cancels the expiry.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
     check(plasmid_host_set_expiring(handle(), key.data(), key.size(), value.data(), value.size(),
@@ -903,8 +950,8 @@ class Host {
     return version;
   }
 
-  /// Delete a key of the host's own map. Returns the version of this change. If the key has no
-  /// value, nothing changes, and this returns the version of the last change.
+  /// Delete a key from the host's own map. Returns the version of the deletion. If the key has no
+  /// value, nothing changes, and this returns the map's current version.
   std::uint64_t delete_key(View key) {
     std::uint64_t version = 0;
     check(plasmid_host_delete(handle(), key.data(), key.size(), &version));
@@ -913,10 +960,10 @@ class Host {
 
   /// The shared map, which every host can write: `host.shared().set("flag", "on")`.
   [[nodiscard]] Shared shared() noexcept;
-  /// The shared map of a const host. It can only be read.
+  /// The shared map, read-only.
   [[nodiscard]] const Shared shared() const noexcept;
 
-  /// An empty batch for this host.
+  /// Create an empty batch for this host.
   [[nodiscard]] Batch batch() {
     plasmid_batch* made = nullptr;
     const auto status = plasmid_batch_new(handle(), &made);
@@ -925,67 +972,73 @@ class Host {
     return batch;
   }
 
-  /// Remove the replaced values and the tombstones of the host's own map up to the version `up_to`,
-  /// here and at all other hosts. Without `up_to`, it removes all of them. Returns the version up
-  /// to which the map is compacted now. PLASMID_LIMIT: `up_to` is above the last version.
+  /// Remove replaced values and tombstones from the host's own map, up to version `up_to` or, by
+  /// default, all of them. Other hosts then compact their copies too. Returns the version up to
+  /// which the map is now compacted.
+  ///
+  /// Throws PLASMID_LIMIT if `up_to` exceeds the map's current version.
   std::uint64_t compact(std::optional<std::uint64_t> up_to = std::nullopt) {
     std::uint64_t version = 0;
     check(plasmid_host_compact(handle(), up_to.value_or(PLASMID_ALL), &version));
     return version;
   }
 
-  /// Replace the secrets of the host while it runs. From now on, the host refuses messages that are
-  /// not sealed. To replace an old secret by a new one, call this three times on every host, with
-  /// {old, fresh}, {fresh, old} and {fresh}. Finish each step on all hosts before you begin the
-  /// next one.
+  /// Replace all secrets of a running host. From then on, the host refuses unsealed messages.
+  ///
+  /// To rotate a secret, call this three times on every host: with {old, new}, then {new, old},
+  /// then {new}. Finish each step on all hosts before you start the next.
   void set_secrets(const std::vector<std::string>& secrets) {
     std::vector<plasmid_slice> slices;
     for (const auto& secret : secrets) slices.push_back({secret.data(), secret.size()});
     check(plasmid_host_set_secrets(handle(), slices.data(), slices.size()));
   }
 
-  /// Leave the cluster. The host's map becomes empty, and the host does not write it until renew().
-  /// Returns the version of this change. Keep gossiping for some seconds, until some peer knows:
-  /// acked_by(version) is then greater than 0. A second call returns the same version.
+  /// Leave the cluster. This empties the host's own map, and refuses writes to it until renew().
+  ///
+  /// Returns the version of the departure, also on repeated calls. Keep gossiping for a few
+  /// seconds, until `acked_by(version) > 0` shows that a peer has received the departure.
   std::uint64_t leave() {
     std::uint64_t version = 0;
     check(plasmid_host_leave(handle(), &version));
     return version;
   }
 
-  /// Take a new generation, and return it. This ends PLASMID_CONFLICT and PLASMID_LEFT: the host
-  /// writes again. After a conflict, call this when the other process has stopped.
+  /// Start a new generation, and return it. This clears PLASMID_CONFLICT and PLASMID_LEFT, so the
+  /// host accepts writes again. After a conflict, call this once the other process has stopped.
   std::uint64_t renew() {
     std::uint64_t generation = 0;
     check(plasmid_host_renew(handle(), &generation));
     return generation;
   }
 
-  /// Evict a participant that does not come back: all hosts drop its map, at the latest after a
-  /// minute. Returns the version of this change of the host's own map. PLASMID_NOT_FOUND: the host
-  /// does not know the participant. PLASMID_INVALID_ARGUMENT: the participant is the host's own.
+  /// Evict a participant that is permanently gone. All hosts drop its map within a minute. An
+  /// eviction counts as a change to this host's own map. Returns the version of that change.
+  ///
+  /// Throws:
+  /// - PLASMID_NOT_FOUND: the participant is unknown.
+  /// - PLASMID_INVALID_ARGUMENT: `participant` is the host's own id.
   std::uint64_t evict(View participant) {
     std::uint64_t version = 0;
     check(plasmid_host_evict(handle(), participant.data(), participant.size(), &version));
     return version;
   }
 
-  /// Do the regular work, and set the host's clock. Call this about once a second. If the host has
-  /// a file, this can wait for the disk.
+  /// Set the host's clock, and run periodic maintenance: expiry, compaction and eviction. Without a
+  /// node, call this about once a second. If the host has a file, the call can block on disk I/O.
   void tick(std::chrono::system_clock::time_point now = std::chrono::system_clock::now()) {
     const auto since_1970 = now.time_since_epoch();
     const auto time = std::chrono::duration_cast<std::chrono::milliseconds>(since_1970);
     check(plasmid_host_tick(handle(), detail::ms(time)));
   }
 
-  /// The newest value of one of the host's own keys.
+  /// The value of a key in the host's own map.
   [[nodiscard]] std::optional<std::string> get(View key) const {
     return text([&](void* out, std::size_t capacity, std::size_t* length) {
       return plasmid_host_get(handle(), key.data(), key.size(), out, capacity, length);
     });
   }
 
-  /// The newest value of a participant's key, as far as this host knows.
+  /// The value of a participant's key in the host's local copy, which can lag behind the owner.
   [[nodiscard]] std::optional<std::string> get_from(View participant, View key) const {
     return text([&](void* out, std::size_t capacity, std::size_t* length) {
       return plasmid_host_get_from(handle(), participant.data(), participant.size(), key.data(),
@@ -993,7 +1046,7 @@ class Host {
     });
   }
 
-  /// The newest values of one key from every participant that has this key, by participant.
+  /// The value of `key` in every participant's map that contains it, indexed by participant id.
   [[nodiscard]] std::map<std::string, std::string> get_from_all(View key) const {
     plasmid_values* made = nullptr;
     const auto status = plasmid_host_get_from_all(handle(), key.data(), key.size(), &made);
@@ -1007,7 +1060,8 @@ class Host {
     return values;
   }
 
-  /// Begin a round. Returns a message of at most `budget` bytes for any peer. It may get lost.
+  /// Start a round. Returns a message of at most `budget` bytes to send to any peer. Losing the
+  /// message is harmless.
   [[nodiscard]] Bytes initiate(std::size_t budget = datagram_bytes) {
     Bytes message;
     check(fill(message, budget, [&](void* out, std::size_t capacity, std::size_t* length) {
@@ -1016,17 +1070,22 @@ class Host {
     return message;
   }
 
-  /// Receive a message. Send the answer, which has at most `budget` bytes, back to the peer. An
-  /// empty `data` does nothing. PLASMID_MALFORMED, PLASMID_FOREIGN and PLASMID_LIMIT: these bytes
-  /// are not a message of this cluster, or too many. The host has not changed then.
+  /// Process a message from a peer. Returns an answer of at most `budget` bytes to send back. An
+  /// empty message is ignored.
+  ///
+  /// Throws, without changing the host's state:
+  /// - PLASMID_MALFORMED: `data` is not a valid message.
+  /// - PLASMID_FOREIGN: the message belongs to another cluster.
+  /// - PLASMID_UNSEALED, PLASMID_UNKNOWN_SECRET: the sender's secrets do not match.
+  /// - PLASMID_LIMIT: the message is too long.
   [[nodiscard]] Answer receive(Data data, std::size_t budget = datagram_bytes) {
     Answer answer = try_receive(data, budget);
     check(answer.status);
     return answer;
   }
 
-  /// As receive(), but this never throws an Error. A message that is refused has no answer, and its
-  /// `status` says why. Use this for datagrams, because anybody can send some.
+  /// Like receive(), but report an error in Answer::status, with an empty message, instead of
+  /// throwing. Use this for datagrams, where invalid input from unknown senders is to be expected.
   [[nodiscard]] Answer try_receive(Data data, std::size_t budget = datagram_bytes) {
     Answer answer;
     std::uint32_t again = 0;
@@ -1039,7 +1098,8 @@ class Host {
     return answer;
   }
 
-  /// The initiator's end of a connection. If `one_round` is true, it has one round.
+  /// Create the initiator's end of a connection. If `one_round` is true, it runs a single round
+  /// automatically. Otherwise, request each round with Stream::gossip.
   [[nodiscard]] Stream create_stream(bool one_round = true, Mode mode = Mode::pull) {
     plasmid_stream* made = nullptr;
     const auto status = plasmid_stream_new(handle(), one_round ? 1 : 0, &made);
@@ -1049,7 +1109,7 @@ class Host {
     return stream;
   }
 
-  /// The responder's end of a connection. If `one_round` is true, it has one round.
+  /// Create the responder's end of a connection. `one_round` must match the initiator's.
   [[nodiscard]] Exchange exchange(bool one_round = true) {
     plasmid_exchange* made = nullptr;
     const auto status = plasmid_exchange_new(handle(), one_round ? 1 : 0, &made);
@@ -1058,8 +1118,9 @@ class Host {
     return exchange;
   }
 
-  /// The participants with that presence, sorted by id. std::nullopt selects all. The host's own is
-  /// one of them. Other hosts do not know a participant that has not written anything yet.
+  /// The participants with the given presence, including the host's own, sorted by id. Pass
+  /// std::nullopt for all. A host discovers another participant only after that participant's first
+  /// write.
   [[nodiscard]] std::vector<Participant> participants(
       std::optional<Presence> presence = Presence::present) const {
     plasmid_participants* made = nullptr;
@@ -1079,8 +1140,8 @@ class Host {
     return participants;
   }
 
-  /// The entries of a participant. If the host does not know it, there are none. This copies them
-  /// all. To learn about changes only, use changes().
+  /// A copy of all entries of a participant. Empty if the participant is unknown. To read only the
+  /// changed keys, use changes().
   [[nodiscard]] std::vector<Entry> entries(View participant, Order order = Order::by_key) const {
     plasmid_entries* made = nullptr;
     const auto status = plasmid_host_entries(handle(), participant.data(), participant.size(),
@@ -1088,7 +1149,7 @@ class Host {
     return collect(made, status);
   }
 
-  /// All values and deletions of a participant's key that the host holds, the newest first.
+  /// All stored values and deletions of a participant's key, newest first.
   [[nodiscard]] std::vector<Entry> history(View participant, View key) const {
     plasmid_entries* made = nullptr;
     const auto status = plasmid_host_history(handle(), participant.data(), participant.size(),
@@ -1096,8 +1157,8 @@ class Host {
     return collect(made, status);
   }
 
-  /// A reader of the changes of this host. `prefix` selects the keys that begin with it, and
-  /// `participant` selects one participant. If they are empty, they select everything.
+  /// Create a reader of this host's change feed, restricted to keys that start with `prefix` and to
+  /// one `participant`. An empty argument means no restriction.
   [[nodiscard]] Changes changes(View prefix = View("", 0), View participant = View("", 0)) const {
     plasmid_changes_options options{};
     options.prefix = {static_cast<const char*>(prefix.data()), prefix.size()};
@@ -1109,7 +1170,7 @@ class Host {
     return changes;
   }
 
-  /// Learn when this host changes, without asking again and again.
+  /// Create a notifier, to wait for changes to this host without polling.
   [[nodiscard]] News news() const {
     plasmid_news* made = nullptr;
     const auto status = plasmid_news_new(handle(), &made);
@@ -1118,67 +1179,69 @@ class Host {
     return news;
   }
 
-  /// The version that the host's copy of a participant has reached. std::nullopt: the host does not
-  /// know the participant.
+  /// The latest version in the host's copy of a participant's map, or std::nullopt if the
+  /// participant is unknown.
   [[nodiscard]] std::optional<std::uint64_t> max_version(View participant) const {
     return number(plasmid_host_max_version, participant);
   }
 
-  /// The version up to which the host's copy of a participant is compacted. std::nullopt: the host
-  /// does not know the participant.
+  /// The version up to which the host's copy of a participant's map is compacted, or std::nullopt
+  /// if the participant is unknown.
   [[nodiscard]] std::optional<std::uint64_t> compacted_version(View participant) const {
     return number(plasmid_host_compacted_version, participant);
   }
 
-  /// The generation of a participant. std::nullopt: the host does not know the participant.
+  /// The generation of a participant, or std::nullopt if the participant is unknown.
   [[nodiscard]] std::optional<std::uint64_t> generation_of(View participant) const {
     return number(plasmid_host_generation_of, participant);
   }
 
-  /// Whether a participant is present. std::nullopt: the host does not know the participant.
+  /// The presence of a participant, or std::nullopt if the participant is unknown.
   [[nodiscard]] std::optional<Presence> presence(View participant) const {
     const auto presence = number<std::uint32_t>(plasmid_host_presence, participant);
     return presence ? std::optional(static_cast<Presence>(*presence)) : std::nullopt;
   }
 
-  /// The time since a participant was last known to be alive. In a cluster of N hosts, a
-  /// participant that is alive can look silent for as long as N/2 rounds take. std::nullopt: there
-  /// is no evidence, or the host has no clock.
+  /// The time since a participant was last known to be alive. In a cluster of N hosts, a live
+  /// participant can appear silent for up to N/2 rounds. Returns std::nullopt if there is no
+  /// evidence that it is alive, or before the first tick().
   [[nodiscard]] std::optional<std::chrono::milliseconds> last_heard(View participant) const {
     return time(plasmid_host_last_heard, participant);
   }
 
-  /// The time since the host's copy of a participant was last known to be complete. std::nullopt:
-  /// it never was, or the host has no clock.
+  /// The time since the host's copy of a participant's map was last known to be complete. Returns
+  /// std::nullopt if the copy was never known to be complete, or before the first tick().
   [[nodiscard]] std::optional<std::chrono::milliseconds> staleness(View participant) const {
     return time(plasmid_host_staleness, participant);
   }
 
-  /// The version of this host's own map that a peer holds. std::nullopt: the peer has not said it
-  /// yet.
+  /// The version of this host's own map that `peer` has acknowledged, or std::nullopt if none yet.
   [[nodiscard]] std::optional<std::uint64_t> acked_version(View peer) const {
     return number(plasmid_host_acked_version, peer);
   }
 
-  /// Wait until other hosts have what this host holds. Another thread must gossip meanwhile. With a
-  /// `version`, they have the host's own map up to that version. Without one, they have everything
-  /// that this host held when the call began, including shared keys. By default, `peers` is three,
-  /// or as many as there are. PLASMID_TIMED_OUT: this did not happen within `timeout`, or a signal
-  /// handler has run in this thread. The text names a host that may not have it.
+  /// Block until this host's state has been replicated to `peers` other hosts. 0 means three, or
+  /// all if there are fewer. A node or another thread must keep gossiping during the call.
+  ///
+  /// If `version` is not 0, wait for the host's own map up to that version. Otherwise wait for the
+  /// host's entire state as of this call, including shared keys.
+  ///
+  /// Throws PLASMID_TIMED_OUT if `timeout` expires or a signal handler runs in this thread. The
+  /// error text names a host that has not confirmed the state.
   void wait_seen(std::chrono::milliseconds timeout, std::uint64_t version = 0,
                  std::uint64_t peers = 0) const {
     check(plasmid_host_wait_seen(handle(), version, peers, detail::ms(timeout)));
   }
 
-  /// The number of peers that hold a version of this host's own map, or a later one, as they have
-  /// said in messages to this host. Peers that have left or were evicted do not count.
+  /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
+  /// that have left or were evicted do not count.
   [[nodiscard]] std::uint64_t acked_by(std::uint64_t version) const {
     std::uint64_t count = 0;
     check(plasmid_host_acked_by(handle(), version, &count));
     return count;
   }
 
-  /// How many keys of a participant have a value. 0: the host may not know the participant.
+  /// The number of keys in a participant's map, or 0 if the participant is unknown.
   [[nodiscard]] std::size_t key_count(View participant) const {
     return number<std::size_t>(plasmid_host_key_count, participant).value_or(0);
   }
@@ -1195,23 +1258,23 @@ class Host {
   /// The generation of the host's own participant.
   [[nodiscard]] std::uint64_t generation() const { return number(plasmid_host_generation); }
 
-  /// How many messages brought news of another process under this participant's id.
+  /// The number of received messages that revealed another process using this host's id.
   [[nodiscard]] std::uint64_t conflicts() const { return number(plasmid_host_conflicts); }
 
-  /// How many messages the host has refused with that status: PLASMID_MALFORMED, PLASMID_FOREIGN,
-  /// PLASMID_LIMIT, PLASMID_UNSEALED or PLASMID_UNKNOWN_SECRET.
+  /// The number of messages that the host has refused with `status`, which must be
+  /// PLASMID_MALFORMED, PLASMID_FOREIGN, PLASMID_LIMIT, PLASMID_UNSEALED or PLASMID_UNKNOWN_SECRET.
   [[nodiscard]] std::uint64_t refused_messages(plasmid_status status) const {
     std::uint64_t count = 0;
     check(plasmid_host_refused_messages(handle(), status, &count));
     return count;
   }
 
-  /// How many times the host could not apply new updates of some participant: earlier updates were
-  /// missing, or a limit was reached. The host asks for them again.
+  /// The number of times that the host could not apply received updates, because earlier updates
+  /// were missing or a limit was reached. The host requests skipped updates again.
   [[nodiscard]] std::uint64_t skipped() const { return number(plasmid_host_skipped); }
 
-  /// How many participants that left or were evicted the host has forgotten
-  /// (Config::set_max_departed).
+  /// The number of departed (left or evicted) participants that the host has forgotten to stay
+  /// within Config::set_max_departed.
   [[nodiscard]] std::uint64_t forgotten() const { return number(plasmid_host_forgotten); }
 
   /// The length of the largest message that the host accepts, in bytes.
@@ -1219,26 +1282,26 @@ class Host {
     return static_cast<std::size_t>(number(plasmid_host_max_message_bytes));
   }
 
-  /// The budget that the last answer of this host would have needed for its largest update. 0: no
-  /// update was too large.
+  /// The budget that the host's latest answer would have needed to carry its largest update whole,
+  /// or 0 if no update exceeded the budget.
   [[nodiscard]] std::size_t room_needed() const {
     std::size_t bytes = 0;
     check(plasmid_host_room_needed(handle(), &bytes));
     return bytes;
   }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_host* handle() const noexcept { return handle_.get(); }
 
  private:
   friend class Shared;
   explicit Host(plasmid_host* handle) noexcept : handle_(handle) {}
 
-  /// Make a host from an id or a snapshot, with that function of plasmid.h.
+  /// Create a host by calling plasmid_host_new with an id, or plasmid_host_restore with a snapshot.
   template <typename Input>
   Host(plasmid_status (*make)(const void*, std::size_t, const plasmid_config*, plasmid_host**),
        Input bytes, const Config& config) {
-    // For plasmid.h, a config that was moved from would mean the defaults.
+    // A moved-from config has a null handle, which the C API would accept as the default options.
     if (config.handle() == nullptr) {
       detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
     }
@@ -1291,14 +1354,14 @@ class Host {
   plasmid_status fill(Bytes& message, std::size_t budget, Write write) const {
     std::size_t capacity = budget;
     if (budget > 65536) {
-      // No message has more bytes than that.
+      // Do not allocate more than the maximum message length.
       std::uint64_t max = 0;
       const auto status = plasmid_host_max_message_bytes(handle(), &max);
       if (status != PLASMID_OK) return status;
-      // The parentheses are for <windows.h>, which has a macro with the name `min`.
+      // The parentheses prevent expansion of the `min` macro from <windows.h>.
       capacity = (std::min)(budget, static_cast<std::size_t>(max));
     }
-    // A vector would first fill the whole buffer with zeros, which takes long for large budgets.
+    // A vector would zero the whole buffer, which is slow for large budgets.
     const std::unique_ptr<std::uint8_t[]> out(capacity > 0 ? new std::uint8_t[capacity] : nullptr);
     std::size_t length = 0;
     const auto status = write(out.get(), capacity, &length);
@@ -1306,7 +1369,8 @@ class Host {
     return status;
   }
 
-  /// The entries of an iterator. If the host does not know the participant, there are none.
+  /// Drain and free a new iterator, whose creation returned `status`. PLASMID_NOT_FOUND, for an
+  /// unknown participant, gives an empty result.
   std::vector<Entry> collect(plasmid_entries* made, plasmid_status status) const {
     const detail::Owned<plasmid_entries, plasmid_entries_free> iterator(made);
     if (status != PLASMID_NOT_FOUND) check(status);
@@ -1322,22 +1386,22 @@ class Host {
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
 };
 
-/// The map that all hosts share. Every host can write every key of it, and the newest write wins at
-/// every host. A value stays when its writer leaves.
+/// The shared map. Every host can write every key, and a value remains after its writer leaves.
 ///
-/// The clocks of the hosts decide which write is the newest. So call Host::tick before the first
-/// write, and then about once a second. There are no locks, and there is no compare-and-set.
+/// The last writer wins, according to the hosts' clocks. Without a node, call Host::tick before the
+/// first write, and then about once a second. There are no locks and no compare-and-set.
 ///
-/// A host that starts without a file knows no shared key until it has gossiped. So do not write
-/// defaults at the start: they would replace the values of the other hosts.
+/// A host without a file starts with an empty shared map, until it has synced with a peer. So do
+/// not write default values at startup: they would overwrite the cluster's current values.
 ///
-/// This object refers to the host that has returned it. So do not use it after that host was moved
-/// or destroyed.
+/// This object points to its Host. Do not use it after that Host has been moved or destroyed.
 class Shared {
  public:
-  /// Set a key, which has 1 to 128 bytes. Returns the version of this write. PLASMID_LIMIT: the key
-  /// is empty, or a limit would be crossed. PLASMID_CLOSED and PLASMID_STORE: the host never writes
-  /// again.
+  /// Set a key, which must be 1 to 128 bytes long. Returns the version of this write.
+  ///
+  /// Throws:
+  /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
+  /// - PLASMID_CLOSED, PLASMID_STORE: the host is permanently read-only.
   std::uint64_t set(View key, View value) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_set(host_->handle(), key.data(), key.size(), value.data(),
@@ -1345,9 +1409,9 @@ class Shared {
     return version;
   }
 
-  /// Set a key whose value ends after `ttl`. Each host stops showing the value at that time, by its
-  /// own clock. Use this for keys that come and go. The end is counted from the last Host::tick, so
-  /// call that before.
+  /// Set a key that expires after `ttl`. Use this for short-lived keys. Each host hides the value
+  /// when its own clock reaches the deadline. The TTL counts from the latest Host::tick, so without
+  /// a node, tick first.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_set_expiring(host_->handle(), key.data(), key.size(), value.data(),
@@ -1355,8 +1419,8 @@ class Shared {
     return version;
   }
 
-  /// Delete a key, for all hosts. Returns the version of this write. std::nullopt: the key has no
-  /// value, so nothing has changed.
+  /// Delete a key at all hosts. Returns the version of the deletion, or std::nullopt if the key had
+  /// no value.
   std::optional<std::uint64_t> delete_key(View key) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_delete(host_->handle(), key.data(), key.size(), &version));
@@ -1370,7 +1434,7 @@ class Shared {
     });
   }
 
-  /// All keys that have a value, and their values. This copies them all.
+  /// A copy of all keys and values.
   [[nodiscard]] std::map<std::string, std::string> entries() const {
     plasmid_entries* made = nullptr;
     const auto status = plasmid_shared_entries(host_->handle(), &made);
@@ -1381,19 +1445,19 @@ class Shared {
     return entries;
   }
 
-  /// How many keys have a value.
+  /// The number of keys, not counting deleted or expired keys.
   [[nodiscard]] std::size_t key_count() const {
     std::size_t count = 0;
     host_->check(plasmid_shared_key_count(host_->handle(), &count));
     return count;
   }
 
-  /// The number of times that a write was refused because the clock of its writer is too far ahead:
-  /// by this host, or by another host that this one has written to.
+  /// The number of times that a write was refused because the writer's clock was too far ahead.
+  /// This counts both writes that this host refused and writes of this host that a peer refused.
   [[nodiscard]] std::uint64_t refusals() const { return host_->number(plasmid_shared_refusals); }
 
-  /// A text about the last of these refusals. It names the writer whose clock is wrong, and says
-  /// what to do. std::nullopt: no write was refused.
+  /// A description of the latest refused write, or std::nullopt if there is none. It names the
+  /// writer whose clock is wrong, and explains how to fix the problem.
   [[nodiscard]] std::optional<std::string> last_refusal() const {
     return host_->text([&](void* out, std::size_t capacity, std::size_t* length) {
       return plasmid_shared_last_refusal(host_->handle(), out, capacity, length);
@@ -1407,59 +1471,65 @@ class Shared {
   const Host* host_;
 };
 
-/// This function and the next one need the whole class Shared, so they are defined after it.
+/// Defined here because Shared must be a complete type.
 inline Shared Host::shared() noexcept { return Shared(this); }
-/// As the function before.
+/// The const overload of Host::shared.
 inline const Shared Host::shared() const noexcept { return Shared(this); }
 
-/// A member of a cluster. It finds the other members, and keeps up to date with them, in a thread
-/// of its own. Any thread can use it.
+/// A running member of a cluster. Its background thread discovers the other members and stays in
+/// sync with them. A node is thread-safe.
 class Node {
  public:
-  /// Start a node with the default options. Processes of this machine that use the same cluster
-  /// name find each other.
+  /// Start a node with the default options. Nodes on the same machine with the same cluster name
+  /// find each other automatically.
   explicit Node(View cluster) : Node(Config().set_cluster(cluster)) {}
 
-  /// Start a node with these options, which must name the cluster. This waits for no other node.
-  /// `id` is unique in the cluster. If it is empty, the node keeps the id from its file, or uses
-  /// the name of the machine and its port. PLASMID_ADDRESS: the node cannot listen, or cannot use a
-  /// seed. Other errors: as for Host.
+  /// Start a node, without waiting for other nodes. `config` must have a cluster name. `id` must be
+  /// unique in the cluster. It defaults to the id stored in the node's file, or else the hostname
+  /// and port.
+  ///
+  /// Throws PLASMID_ADDRESS if the node cannot listen on its address or cannot use a seed. Other
+  /// errors: as for the constructor of Host.
   explicit Node(const Config& config, View id = View("", 0))
       : node_(make(config, id)), host_(make_host(node_.get())) {}
 
-  /// The host of this node: it reads and writes the state that the cluster shares. Host::tick is
-  /// not needed.
+  /// The node's host, for reading and writing the cluster's state. The node calls Host::tick
+  /// automatically.
   [[nodiscard]] Host& host() noexcept { return host_; }
-  /// The host of a const node. It can only be read.
+  /// The node's host, read-only.
   [[nodiscard]] const Host& host() const noexcept { return host_; }
 
-  /// Wait until the node has met another one. It then has everything that the other one had.
-  /// PLASMID_TIMED_OUT: there was none. The text says why. Without `timeout`, this waits without
-  /// end.
+  /// Block until the node has found another node and received that node's entire state. By default,
+  /// there is no timeout.
+  ///
+  /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
   void wait_joined(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
     check(plasmid_node_wait_joined(handle(), detail::ms(timeout)));
   }
 
-  /// Close the node. Before, it hands over everything that it holds to three other nodes, or to all
-  /// if there are fewer. This takes at most two seconds. A node without a file leaves the cluster,
-  /// and its keys disappear. The destructor closes the node too, but reports no errors.
-  /// PLASMID_STORE: the file cannot be written. The node is closed all the same.
+  /// Shut down the node. It first sends its state to three other nodes, or to all if there are
+  /// fewer, which takes at most two seconds. A node without a file leaves the cluster, and its keys
+  /// disappear. The destructor also closes the node, but ignores errors.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
   void close() { check(plasmid_node_close(handle())); }
 
-  /// Leave the cluster for good, and close the node. Only a node with a file needs this.
-  /// PLASMID_TIMED_OUT: fewer than three other nodes know that it has left. The node is closed all
-  /// the same.
+  /// Leave the cluster permanently, and close the node. Only a node with a file needs this: a node
+  /// without one leaves when it is closed.
+  ///
+  /// Throws PLASMID_TIMED_OUT unless three other nodes, or all if there are fewer, confirm the
+  /// departure within `timeout`. The node is closed even then.
   void leave(std::chrono::milliseconds timeout) {
     check(plasmid_node_leave(handle(), detail::ms(timeout)));
   }
 
-  /// Add a place where the node looks for its cluster, as Config::add_seed does. Returns at once.
+  /// Add a seed to the running node, without waiting for a connection. See Config::add_seed.
   void join(View address) {
     check(plasmid_node_join(handle(), address.data(), address.size()));
   }
 
-  /// The address at which others can call this node, such as "10.0.0.7:7527". std::nullopt: the
-  /// node only calls others, or has had no connection yet.
+  /// The address at which this node accepts connections, such as "10.0.0.7:7527". Returns
+  /// std::nullopt if the node does not listen, or has yet to learn its address from a connection.
   [[nodiscard]] std::optional<std::string> address() const {
     std::string address;
     const auto status =
@@ -1471,7 +1541,7 @@ class Node {
     return address;
   }
 
-  /// All members that are present, including this node.
+  /// All members that have not left or been evicted, including this node.
   [[nodiscard]] std::vector<Member> members() const {
     plasmid_members* made = nullptr;
     const auto status = plasmid_node_members(handle(), &made);
@@ -1487,8 +1557,8 @@ class Node {
     return members;
   }
 
-  /// Wait for the first event after the one with that number. std::nullopt: there is none after
-  /// `timeout`, or the node is closed. Without `timeout`, this waits without end.
+  /// Wait for the first event whose number is greater than `after`. Returns std::nullopt if
+  /// `timeout` expires or the node is closed. By default, there is no timeout.
   [[nodiscard]] std::optional<Event> event(
       std::uint64_t after, std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
     Event event{};
@@ -1502,14 +1572,14 @@ class Node {
     return event;
   }
 
-  /// Numbers for monitoring.
+  /// The statistics of the node.
   [[nodiscard]] Stats stats() const {
     Stats stats{};
     check(plasmid_node_stats(handle(), &stats, sizeof stats));
     return stats;
   }
 
-  /// Everything about the node that people need to find a problem, as JSON.
+  /// A diagnostic report about the node, as JSON. See plasmid_node_report.
   [[nodiscard]] std::string report() const {
     std::string report;
     check(detail::read(report, [&](void* out, std::size_t capacity, std::size_t* length) {
@@ -1518,14 +1588,14 @@ class Node {
     return report;
   }
 
-  /// The handle, for the functions of plasmid.h. This object frees it.
+  /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_node* handle() const noexcept { return node_.get(); }
 
  private:
   using Handle = detail::Owned<plasmid_node, plasmid_node_free>;
 
   static Handle make(const Config& config, View id) {
-    // For plasmid.h, a config that was moved from would mean the defaults.
+    // A moved-from config has a null handle, which the C API would treat as the default options.
     if (config.handle() == nullptr) {
       detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
     }
