@@ -1,7 +1,7 @@
-// Calls every function with NULL and with other wrong values. Each returns
-// PLASMID_INVALID_ARGUMENT, or does nothing if it is a `_free` function. It writes no output except
-// a new handle. Its own handle stays usable, unless it is a config. arguments_of_state.c does the
-// same for the other functions.
+// Calls functions with NULL and other invalid arguments. Each call must return
+// PLASMID_INVALID_ARGUMENT (`_free` does nothing), and write no output except a new handle. The
+// handle that was passed in stays usable, unless it is a config, whose errors are sticky.
+// arguments_of_nodes.c and arguments_of_state.c cover the remaining functions.
 
 #include "arguments.h"
 
@@ -12,12 +12,6 @@ static plasmid_exchange *exchange;
 static char out[1024];
 static size_t len = 77;
 static uint64_t number = 77;
-
-// Buffers that are not valid.
-#define WRONG_BUFFERS(call_with)           \
-  INVALID(call_with(NULL, 1, &len));       \
-  INVALID(call_with(out, TOO_LONG, &len)); \
-  INVALID(call_with(out, sizeof out, NULL))
 
 static void versions_and_names(void) {
   char version[32];
@@ -61,7 +55,7 @@ static void versions_and_names(void) {
   CHECK(strcmp(plasmid_status_name(INT32_MAX), "unknown status") == 0);
 }
 
-static void of_configs(void) {
+static void check_configs(void) {
   INVALID(plasmid_config_new(NULL));
   plasmid_config_free(NULL);
   INVALID(plasmid_config_set_ordering(NULL, 0));
@@ -108,7 +102,7 @@ static void of_configs(void) {
   WRONG_BUFFERS(ERROR_OF_CONFIG);
 }
 
-static void of_secrets(void) {
+static void check_secrets(void) {
   const plasmid_slice too_long = {"s", TOO_LONG}, null = {NULL, 32};
   INVALID(plasmid_config_add_secret(NULL, out, 32));
   INVALID(plasmid_config_add_secret(config, NULL, 32));
@@ -128,7 +122,7 @@ static void of_secrets(void) {
   WRONG_BUFFERS(NEW_SECRET);
 }
 
-// The limits of a config are checked when a host is made. The error text names the limit.
+// Limits are validated when a host is created, not by the setter. The error text names the limit.
 static void limits_out_of_range(void) {
   typedef plasmid_status (*setter)(plasmid_config *, uint64_t);
   const struct {
@@ -150,25 +144,25 @@ static void limits_out_of_range(void) {
   };
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
     plasmid_config *odd = NULL;
-    plasmid_host *made = NULL;
+    plasmid_host *created = NULL;
     OK(plasmid_config_new(&odd));
     OK(limits[i].set(odd, limits[i].wrong));
-    CHECK_STATUS(PLASMID_LIMIT, plasmid_host_new(BYTES("h"), odd, &made));
+    CHECK_STATUS(PLASMID_LIMIT, plasmid_host_new(BYTES("h"), odd, &created));
     size_t length = 0;
-    OK(plasmid_host_error(made, PLASMID_LIMIT, out, sizeof out - 1, &length));
+    OK(plasmid_host_error(created, PLASMID_LIMIT, out, sizeof out - 1, &length));
     out[length] = 0;
     CHECK(strstr(out, limits[i].name) != NULL);
-    plasmid_host_free(made);
+    plasmid_host_free(created);
     plasmid_config_free(odd);
   }
 }
 
-static void of_hosts(void) {
+static void check_hosts(void) {
   char id[129] = {0};
-  FAILS(host, plasmid_host_new(NULL, 1, NULL, &made));
-  FAILS(host, plasmid_host_new("h", TOO_LONG, NULL, &made));
-  FAILS_WITH(PLASMID_LIMIT, host, plasmid_host_new(NULL, 0, NULL, &made));
-  FAILS_WITH(PLASMID_LIMIT, host, plasmid_host_new(id, 129, NULL, &made));
+  FAILS(host, plasmid_host_new(NULL, 1, NULL, &created));
+  FAILS(host, plasmid_host_new("h", TOO_LONG, NULL, &created));
+  FAILS_WITH(PLASMID_LIMIT, host, plasmid_host_new(NULL, 0, NULL, &created));
+  FAILS_WITH(PLASMID_LIMIT, host, plasmid_host_new(id, 129, NULL, &created));
   INVALID(plasmid_host_new(BYTES("h"), NULL, NULL));
   INVALID(plasmid_host_new(BYTES("h"), config, NULL));
   plasmid_host_free(NULL);
@@ -231,9 +225,9 @@ static void of_hosts(void) {
   CHECK(flag == 77);
 }
 
-static void of_iterators(void) {
-  FAILS(participants, plasmid_host_participants(NULL, PLASMID_PARTICIPANT_ANY, &made));
-  FAILS(participants, plasmid_host_participants(host, 4, &made));
+static void check_iterators(void) {
+  FAILS(participants, plasmid_host_participants(NULL, PLASMID_PARTICIPANT_ANY, &created));
+  FAILS(participants, plasmid_host_participants(host, 4, &created));
   INVALID(plasmid_host_participants(host, PLASMID_PARTICIPANT_ANY, NULL));
   plasmid_participants *participants = NULL;
   OK(plasmid_host_participants(host, PLASMID_PARTICIPANT_ANY, &participants));
@@ -243,9 +237,9 @@ static void of_iterators(void) {
   plasmid_participants_free(participants);
   plasmid_participants_free(NULL);
 
-  FAILS(values, plasmid_host_get_from_all(NULL, BYTES("k"), &made));
-  FAILS(values, plasmid_host_get_from_all(host, NULL, 1, &made));
-  FAILS(values, plasmid_host_get_from_all(host, "k", TOO_LONG, &made));
+  FAILS(values, plasmid_host_get_from_all(NULL, BYTES("k"), &created));
+  FAILS(values, plasmid_host_get_from_all(host, NULL, 1, &created));
+  FAILS(values, plasmid_host_get_from_all(host, "k", TOO_LONG, &created));
   INVALID(plasmid_host_get_from_all(host, BYTES("k"), NULL));
   plasmid_values *values = NULL;
   OK(plasmid_host_get_from_all(host, BYTES("k"), &values));
@@ -255,13 +249,13 @@ static void of_iterators(void) {
   plasmid_values_free(values);
   plasmid_values_free(NULL);
 
-  FAILS(entries, plasmid_host_entries(NULL, BYTES("host"), PLASMID_BY_KEY, &made));
-  FAILS(entries, plasmid_host_entries(host, NULL, 1, PLASMID_BY_KEY, &made));
-  FAILS(entries, plasmid_host_entries(host, BYTES("host"), 2, &made));
+  FAILS(entries, plasmid_host_entries(NULL, BYTES("host"), PLASMID_BY_KEY, &created));
+  FAILS(entries, plasmid_host_entries(host, NULL, 1, PLASMID_BY_KEY, &created));
+  FAILS(entries, plasmid_host_entries(host, BYTES("host"), 2, &created));
   INVALID(plasmid_host_entries(host, BYTES("host"), PLASMID_BY_KEY, NULL));
-  FAILS(entries, plasmid_host_history(NULL, BYTES("host"), BYTES("k"), &made));
-  FAILS(entries, plasmid_host_history(host, NULL, 1, BYTES("k"), &made));
-  FAILS(entries, plasmid_host_history(host, BYTES("host"), NULL, 1, &made));
+  FAILS(entries, plasmid_host_history(NULL, BYTES("host"), BYTES("k"), &created));
+  FAILS(entries, plasmid_host_history(host, NULL, 1, BYTES("k"), &created));
+  FAILS(entries, plasmid_host_history(host, BYTES("host"), NULL, 1, &created));
   INVALID(plasmid_host_history(host, BYTES("host"), BYTES("k"), NULL));
   plasmid_entries *entries = NULL;
   OK(plasmid_host_entries(host, BYTES("host"), PLASMID_BY_KEY, &entries));
@@ -272,10 +266,10 @@ static void of_iterators(void) {
   plasmid_entries_free(NULL);
 }
 
-static void of_streams(void) {
+static void check_streams(void) {
   uint32_t flag = 77;
-  FAILS(stream, plasmid_stream_new(NULL, 1, &made));
-  FAILS(stream, plasmid_stream_new(host, 2, &made));
+  FAILS(stream, plasmid_stream_new(NULL, 1, &created));
+  FAILS(stream, plasmid_stream_new(host, 2, &created));
   INVALID(plasmid_stream_new(host, 1, NULL));
   plasmid_stream_free(NULL);
   INVALID(plasmid_stream_set_mode(NULL, PLASMID_PULL));
@@ -295,8 +289,8 @@ static void of_streams(void) {
 #define STREAM_ERROR(o, cap, l) plasmid_stream_error(stream, PLASMID_BUSY, o, cap, l)
   WRONG_BUFFERS(STREAM_ERROR);
 
-  FAILS(exchange, plasmid_exchange_new(NULL, 1, &made));
-  FAILS(exchange, plasmid_exchange_new(host, 2, &made));
+  FAILS(exchange, plasmid_exchange_new(NULL, 1, &created));
+  FAILS(exchange, plasmid_exchange_new(host, 2, &created));
   INVALID(plasmid_exchange_new(host, 1, NULL));
   plasmid_exchange_free(NULL);
   INVALID(plasmid_exchange_receive(NULL, BYTES("m")));
@@ -324,11 +318,11 @@ int main(void) {
   OK(plasmid_exchange_new(peer, 1, &exchange));
   memset(out, 'x', sizeof out);
 
-  of_configs();
-  of_secrets();
-  of_hosts();
-  of_iterators();
-  of_streams();
+  check_configs();
+  check_secrets();
+  check_hosts();
+  check_iterators();
+  check_streams();
 
   // No output was written, nothing has changed, and every handle is still usable.
   CHECK(len == 77 && number == 77);

@@ -1,4 +1,4 @@
-// Checks of calls with wrong arguments.
+// Helpers for testing calls with invalid arguments.
 
 #ifndef PLASMID_TEST_ARGUMENTS_H
 #define PLASMID_TEST_ARGUMENTS_H
@@ -7,18 +7,26 @@
 
 #define INVALID(call) CHECK_STATUS(PLASMID_INVALID_ARGUMENT, call)
 
-// A call that sets `made` to a handle of that type. The call fails, and the handle can be freed.
+// Check that `call` fails with `status`, but still stores a handle in the variable `created`, which
+// this macro declares as `plasmid_<type> *`. Then free the handle.
 #define FAILS_WITH(status, type, call) \
   do {                                 \
-    plasmid_##type *made = NULL;       \
+    plasmid_##type *created = NULL;    \
     CHECK_STATUS(status, call);        \
-    CHECK(made != NULL);               \
-    plasmid_##type##_free(made);       \
+    CHECK(created != NULL);            \
+    plasmid_##type##_free(created);    \
   } while (0)
 
 #define FAILS(type, call) FAILS_WITH(PLASMID_INVALID_ARGUMENT, type, call)
 
-// A length that no object can have.
+// A length that exceeds the maximum size of an object.
 static const size_t TOO_LONG = (size_t)PTRDIFF_MAX + 1;
+
+// Check that `call_with(out, out_cap, out_len)` rejects each kind of invalid output buffer. The
+// caller must define the variables `out` and `len`.
+#define WRONG_BUFFERS(call_with)           \
+  INVALID(call_with(NULL, 1, &len));       \
+  INVALID(call_with(out, TOO_LONG, &len)); \
+  INVALID(call_with(out, sizeof out, NULL))
 
 #endif

@@ -1,4 +1,4 @@
-// Calls the functions of nodes with NULL and with other wrong values, as arguments.c does.
+// Calls the node functions with NULL and other invalid arguments. See arguments.c.
 
 #include "arguments.h"
 #include "nodes.h"
@@ -8,14 +8,8 @@ static char out[1024];
 static size_t len = 77;
 static uint64_t number = 77;
 
-// Buffers that are not valid.
-#define WRONG_BUFFERS(call_with)           \
-  INVALID(call_with(NULL, 1, &len));       \
-  INVALID(call_with(out, TOO_LONG, &len)); \
-  INVALID(call_with(out, sizeof out, NULL))
-
-static void of_configs(void) {
-  plasmid_config *config = config_of_cluster();
+static void check_configs(void) {
+  plasmid_config *config = cluster_config();
   INVALID(plasmid_config_add_seed(NULL, BYTES("127.0.0.1")));
   INVALID(plasmid_config_add_seed(config, NULL, 1));
   INVALID(plasmid_config_add_seed(config, "a", TOO_LONG));
@@ -28,29 +22,29 @@ static void of_configs(void) {
   INVALID(plasmid_config_set_advertise(config, NULL, 1));
   INVALID(plasmid_config_set_advertise(config, "a", TOO_LONG));
   INVALID(plasmid_config_set_advertise(config, BYTES("\xff")));
-  FAILS(node, plasmid_node_new(BYTES("a"), config, &made));
+  FAILS(node, plasmid_node_new(BYTES("a"), config, &created));
   plasmid_config_free(config);
 
-  // A node has the name of a cluster, and chooses these numbers by itself.
+  // A node requires a cluster name, and rejects an explicit generation, nonce or seed.
   OK(plasmid_config_new(&config));
-  FAILS(node, plasmid_node_new(BYTES("a"), config, &made));
-  FAILS(node, plasmid_node_new(BYTES("a"), NULL, &made));
+  FAILS(node, plasmid_node_new(BYTES("a"), config, &created));
+  FAILS(node, plasmid_node_new(BYTES("a"), NULL, &created));
   plasmid_config_free(config);
   const char *const names[] = {"generation", "nonce", "seed"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    config = config_of_cluster();
+    config = cluster_config();
     OK(plasmid_config_set(config, PLASMID_TEXT(names[i]), 1));
-    FAILS(node, plasmid_node_new(BYTES("a"), config, &made));
+    FAILS(node, plasmid_node_new(BYTES("a"), config, &created));
     plasmid_config_free(config);
   }
 }
 
-static void of_nodes(void) {
+static void check_nodes(void) {
   char id[PLASMID_MAX_ID_BYTES + 1] = {0};
-  plasmid_config *config = config_of_cluster();
-  FAILS(node, plasmid_node_new(NULL, 1, config, &made));
-  FAILS(node, plasmid_node_new("a", TOO_LONG, config, &made));
-  FAILS_WITH(PLASMID_LIMIT, node, plasmid_node_new(id, sizeof id, config, &made));
+  plasmid_config *config = cluster_config();
+  FAILS(node, plasmid_node_new(NULL, 1, config, &created));
+  FAILS(node, plasmid_node_new("a", TOO_LONG, config, &created));
+  FAILS_WITH(PLASMID_LIMIT, node, plasmid_node_new(id, sizeof id, config, &created));
   INVALID(plasmid_node_new(BYTES("a"), config, NULL));
   plasmid_config_free(config);
   plasmid_node_free(NULL);
@@ -58,7 +52,7 @@ static void of_nodes(void) {
   INVALID(plasmid_node_error(NULL, PLASMID_LIMIT, out, sizeof out, &len));
 #define ERROR_OF_NODE(o, cap, l) plasmid_node_error(node, PLASMID_LIMIT, o, cap, l)
   WRONG_BUFFERS(ERROR_OF_NODE);
-  FAILS(host, plasmid_node_host(NULL, &made));
+  FAILS(host, plasmid_node_host(NULL, &created));
   INVALID(plasmid_node_host(node, NULL));
   INVALID(plasmid_node_wait_joined(NULL, 0));
   INVALID(plasmid_node_leave(NULL, 0));
@@ -69,7 +63,7 @@ static void of_nodes(void) {
   INVALID(plasmid_node_join(node, BYTES("\xff")));
 }
 
-static void of_monitoring(void) {
+static void check_monitoring(void) {
   INVALID(plasmid_node_address(NULL, out, sizeof out, &len));
 #define ADDRESS(o, cap, l) plasmid_node_address(node, o, cap, l)
   WRONG_BUFFERS(ADDRESS);
@@ -88,7 +82,7 @@ static void of_monitoring(void) {
   INVALID(plasmid_node_stats(node, &stats, TOO_LONG));
   for (size_t i = 0; i < sizeof stats; i++) CHECK(((const char *)&stats)[i] == 77);
 
-  FAILS(members, plasmid_node_members(NULL, &made));
+  FAILS(members, plasmid_node_members(NULL, &created));
   INVALID(plasmid_node_members(node, NULL));
   plasmid_members *members = NULL;
   plasmid_member member;
@@ -100,11 +94,11 @@ static void of_monitoring(void) {
 }
 
 int main(void) {
-  node = start("a", config_of_cluster());
+  node = start("a", cluster_config());
   memset(out, 'x', sizeof out);
-  of_configs();
-  of_nodes();
-  of_monitoring();
+  check_configs();
+  check_nodes();
+  check_monitoring();
 
   // No output was written, and the node still works.
   CHECK(len == 77 && number == 77);

@@ -1,5 +1,5 @@
-// Calls functions with NULL and with other wrong values, as arguments.c does: those that change a
-// host, those that read what has changed, and those of the shared map.
+// Calls the functions for writes, participants, the shared map, the change feed, snapshots and
+// files with NULL and other invalid arguments. See arguments.c.
 
 #include "arguments.h"
 
@@ -9,7 +9,7 @@ static size_t len = 77;
 static uint64_t number = 77;
 static uint32_t flag = 77;
 
-static void of_writes(void) {
+static void check_writes(void) {
   INVALID(plasmid_host_set_expiring(NULL, BYTES("k"), BYTES("v"), 1, &number));
   INVALID(plasmid_host_set_expiring(host, NULL, 1, BYTES("v"), 1, &number));
   INVALID(plasmid_host_set_expiring(host, BYTES("k"), NULL, 1, 1, &number));
@@ -32,19 +32,18 @@ static void of_writes(void) {
   INVALID(plasmid_host_tick(NULL, 1));
 }
 
-// The functions that read something about one participant.
-static void of_participants(void) {
-  typedef plasmid_status (*question)(const plasmid_host *, const void *, size_t, uint64_t *);
-  const question questions[] = {
+static void check_participants(void) {
+  typedef plasmid_status (*getter)(const plasmid_host *, const void *, size_t, uint64_t *);
+  const getter getters[] = {
       plasmid_host_compacted_version, plasmid_host_generation_of, plasmid_host_last_heard,
       plasmid_host_staleness,  plasmid_host_acked_version,
   };
-  for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
-    INVALID(questions[i](NULL, BYTES("host"), &number));
-    INVALID(questions[i](host, NULL, 1, &number));
-    INVALID(questions[i](host, "host", TOO_LONG, &number));
-    CHECK_STATUS(PLASMID_NOT_FOUND, questions[i](host, BYTES("nobody"), &number));
-    CHECK_STATUS(PLASMID_NOT_FOUND, questions[i](host, NULL, 0, &number));
+  for (size_t i = 0; i < sizeof getters / sizeof *getters; i++) {
+    INVALID(getters[i](NULL, BYTES("host"), &number));
+    INVALID(getters[i](host, NULL, 1, &number));
+    INVALID(getters[i](host, "host", TOO_LONG, &number));
+    CHECK_STATUS(PLASMID_NOT_FOUND, getters[i](host, BYTES("nobody"), &number));
+    CHECK_STATUS(PLASMID_NOT_FOUND, getters[i](host, NULL, 0, &number));
   }
   INVALID(plasmid_host_compacted_version(host, BYTES("host"), NULL));
   INVALID(plasmid_host_generation_of(host, BYTES("host"), NULL));
@@ -59,8 +58,8 @@ static void of_participants(void) {
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_presence(host, BYTES("nobody"), &flag));
 }
 
-static void of_batches(void) {
-  FAILS(batch, plasmid_batch_new(NULL, &made));
+static void check_batches(void) {
+  FAILS(batch, plasmid_batch_new(NULL, &created));
   INVALID(plasmid_batch_new(host, NULL));
   plasmid_batch_free(NULL);
   plasmid_batch *batch = NULL;
@@ -79,14 +78,14 @@ static void of_batches(void) {
   INVALID(plasmid_batch_error(batch, PLASMID_LIMIT, out, TOO_LONG, &len));
   INVALID(plasmid_batch_error(batch, PLASMID_LIMIT, out, sizeof out, NULL));
 
-  // The batch contains none of these changes.
+  // The failed calls have added nothing to the batch.
   uint64_t version = 77;
   OK(plasmid_batch_commit(batch, &version));
   CHECK(version == 0);
   plasmid_batch_free(batch);
 }
 
-static void of_the_shared_map(void) {
+static void check_shared_map(void) {
   INVALID(plasmid_shared_set(NULL, BYTES("k"), BYTES("v"), &number));
   INVALID(plasmid_shared_set(host, NULL, 1, BYTES("v"), &number));
   INVALID(plasmid_shared_set(host, BYTES("k"), NULL, 1, &number));
@@ -112,7 +111,7 @@ static void of_the_shared_map(void) {
   INVALID(plasmid_shared_last_refusal(host, NULL, 1, &len));
   INVALID(plasmid_shared_last_refusal(host, out, TOO_LONG, &len));
   INVALID(plasmid_shared_last_refusal(host, out, sizeof out, NULL));
-  FAILS(entries, plasmid_shared_entries(NULL, &made));
+  FAILS(entries, plasmid_shared_entries(NULL, &created));
   INVALID(plasmid_shared_entries(host, NULL));
   INVALID(plasmid_shared_key_count(NULL, &len));
   INVALID(plasmid_shared_key_count(host, NULL));
@@ -124,16 +123,16 @@ static void of_the_shared_map(void) {
   CHECK(count == 0);
 }
 
-static void of_changes(void) {
-  FAILS(changes, plasmid_host_changes(NULL, NULL, &made));
+static void check_changes(void) {
+  FAILS(changes, plasmid_host_changes(NULL, NULL, &created));
   INVALID(plasmid_host_changes(host, NULL, NULL));
   const plasmid_slice wrong[] = {{NULL, 1}, {"x", TOO_LONG}};
   for (int i = 0; i < 2; i++) {
     const plasmid_changes_options prefix = {.prefix = wrong[i]}, cursor = {.cursor = wrong[i]},
                                   participant = {.participant = wrong[i]};
-    FAILS(changes, plasmid_host_changes(host, &prefix, &made));
-    FAILS(changes, plasmid_host_changes(host, &cursor, &made));
-    FAILS(changes, plasmid_host_changes(host, &participant, &made));
+    FAILS(changes, plasmid_host_changes(host, &prefix, &created));
+    FAILS(changes, plasmid_host_changes(host, &cursor, &created));
+    FAILS(changes, plasmid_host_changes(host, &participant, &created));
   }
   plasmid_changes_free(NULL);
 
@@ -149,8 +148,8 @@ static void of_changes(void) {
   plasmid_changes_free(changes);
 }
 
-static void of_news(void) {
-  FAILS(news, plasmid_news_new(NULL, &made));
+static void check_news(void) {
+  FAILS(news, plasmid_news_new(NULL, &created));
   INVALID(plasmid_news_new(host, NULL));
   plasmid_news *news = NULL;
   OK(plasmid_news_new(host, &news));
@@ -164,12 +163,12 @@ static void of_news(void) {
   INVALID(plasmid_host_wait_seen(NULL, 0, 0, 0));
 }
 
-static void of_snapshots(void) {
-  FAILS(bytes, plasmid_host_get_bytes_from(NULL, BYTES("host"), BYTES("k"), &made));
-  FAILS(bytes, plasmid_host_get_bytes_from(host, NULL, 1, BYTES("k"), &made));
-  FAILS(bytes, plasmid_host_get_bytes_from(host, BYTES("host"), "k", TOO_LONG, &made));
+static void check_snapshots(void) {
+  FAILS(bytes, plasmid_host_get_bytes_from(NULL, BYTES("host"), BYTES("k"), &created));
+  FAILS(bytes, plasmid_host_get_bytes_from(host, NULL, 1, BYTES("k"), &created));
+  FAILS(bytes, plasmid_host_get_bytes_from(host, BYTES("host"), "k", TOO_LONG, &created));
   INVALID(plasmid_host_get_bytes_from(host, BYTES("host"), BYTES("k"), NULL));
-  FAILS(bytes, plasmid_host_snapshot(NULL, &made));
+  FAILS(bytes, plasmid_host_snapshot(NULL, &created));
   INVALID(plasmid_host_snapshot(host, NULL));
   plasmid_bytes_free(NULL);
   plasmid_bytes *bytes = NULL;
@@ -179,14 +178,14 @@ static void of_snapshots(void) {
   INVALID(plasmid_bytes_data(bytes, NULL));
   plasmid_bytes_free(bytes);
 
-  FAILS(host, plasmid_host_restore(NULL, 1, NULL, &made));
-  FAILS(host, plasmid_host_restore("s", TOO_LONG, NULL, &made));
+  FAILS(host, plasmid_host_restore(NULL, 1, NULL, &created));
+  FAILS(host, plasmid_host_restore("s", TOO_LONG, NULL, &created));
   INVALID(plasmid_host_restore(BYTES("s"), NULL, NULL));
-  FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(NULL, 0, NULL, &made));
-  FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(BYTES("s"), NULL, &made));
+  FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(NULL, 0, NULL, &created));
+  FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(BYTES("s"), NULL, &created));
 }
 
-static void of_files(void) {
+static void check_files(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   INVALID(plasmid_config_set_path(NULL, BYTES("f")));
@@ -197,7 +196,7 @@ static void of_files(void) {
   INVALID(plasmid_config_set_relaxed(config, 2));
   INVALID(plasmid_host_close(NULL));
 
-  // An empty path means that the host lives in memory.
+  // An empty path resets the option, so no file is created.
   plasmid_config_free(config);
   OK(plasmid_config_new(&config));
   plasmid_host *in_memory = NULL;
@@ -214,7 +213,7 @@ static void of_files(void) {
   OK(plasmid_host_snapshot(host, &bytes));
   OK(plasmid_bytes_data(bytes, &all));
   OK(plasmid_config_set_path(config, BYTES("f")));
-  FAILS(host, plasmid_host_restore(all.data, all.len, config, &made));
+  FAILS(host, plasmid_host_restore(all.data, all.len, config, &created));
   plasmid_bytes_free(bytes);
   plasmid_config_free(config);
 }
@@ -222,14 +221,14 @@ static void of_files(void) {
 int main(void) {
   OK(plasmid_host_new(BYTES("host"), NULL, &host));
   memset(out, 'x', sizeof out);
-  of_writes();
-  of_participants();
-  of_batches();
-  of_the_shared_map();
-  of_changes();
-  of_news();
-  of_snapshots();
-  of_files();
+  check_writes();
+  check_participants();
+  check_batches();
+  check_shared_map();
+  check_changes();
+  check_news();
+  check_snapshots();
+  check_files();
 
   // No output was written, nothing has changed, and the host is still usable.
   CHECK(len == 77 && number == 77 && flag == 77);

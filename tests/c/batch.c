@@ -1,5 +1,4 @@
-// Batches: a batch has one version, changes everything or nothing, can be used again, and can
-// outlive its host.
+// Batches: a batch has one version, is atomic, can be reused, and can outlive its host.
 
 #include "entries.h"
 #include "hosts.h"
@@ -10,7 +9,7 @@ static plasmid_batch *batch_of(plasmid_host *host) {
   return batch;
 }
 
-static int limit_is(const plasmid_batch *batch, const char *word) {
+static int limit_error_contains(const plasmid_batch *batch, const char *word) {
   char text[256];
   size_t length = 0;
   OK(plasmid_batch_error(batch, PLASMID_LIMIT, text, sizeof text - 1, &length));
@@ -28,7 +27,7 @@ static void a_batch_is_one_change(void) {
   OK(plasmid_batch_set(batch, BYTES("y"), BYTES("2")));
   OK(plasmid_batch_delete(batch, BYTES("old")));
   OK(plasmid_batch_delete(batch, BYTES("never")));
-  // Nothing has changed yet, and the host can be used.
+  // An uncommitted batch neither changes nor locks the host.
   CHECK(version_of(a, "a") == 1);
   OK(plasmid_host_set(a, BYTES("between"), BYTES("v"), NULL));
   OK(plasmid_batch_commit(batch, &version));
@@ -40,7 +39,7 @@ static void a_batch_is_one_change(void) {
   next_is(entries, "between", "v", 2);
   next_is(entries, "x", "", 3);
   next_is(entries, "y", "2", 3);
-  is_at_its_end(entries);
+  check_end_and_free(entries);
 
   // The batch is empty now, and can be used again.
   OK(plasmid_batch_commit(batch, &version));
@@ -70,7 +69,7 @@ static void a_batch_that_fails_changes_nothing(void) {
   OK(plasmid_batch_set(batch, BYTES("long"), BYTES("v")));
   for (int again = 0; again < 2; again++)
     CHECK_STATUS(PLASMID_LIMIT, plasmid_batch_commit(batch, &version));
-  CHECK(version == 77 && limit_is(batch, "key_bytes") && version_of(host, "a") == 0);
+  CHECK(version == 77 && limit_error_contains(batch, "key_bytes") && version_of(host, "a") == 0);
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
   // The batch has the error text, not the host.
   OK(plasmid_host_error(host, PLASMID_LIMIT, out, sizeof out, &len));
@@ -82,7 +81,7 @@ static void a_batch_that_fails_changes_nothing(void) {
   OK(plasmid_batch_set(batch, BYTES("2"), BYTES("v")));
   OK(plasmid_batch_set(batch, BYTES("3"), BYTES("v")));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_batch_commit(batch, &version));
-  CHECK(limit_is(batch, "keys_per_participant"));
+  CHECK(limit_error_contains(batch, "keys_per_participant"));
   OK(plasmid_batch_delete(batch, BYTES("3")));
   OK(plasmid_batch_commit(batch, &version));
   CHECK(version == 1);

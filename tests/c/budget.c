@@ -1,5 +1,5 @@
-// Budgets: the capacity of the buffer is the budget of a message, and larger updates are sent in
-// pieces.
+// Budgets: the capacity of the output buffer limits the size of a message, and larger updates are
+// sent in fragments.
 
 #include "hosts.h"
 
@@ -74,7 +74,7 @@ static void the_message_limit_bounds_every_budget(void) {
   OK(plasmid_host_max_message_bytes(b, &bytes));
   CHECK(bytes == 1000);
 
-  // A larger budget does not make a larger message.
+  // A budget above the message limit is capped to that limit.
   static char value[700];
   for (int key = 0; key < 4; key++)
     OK(plasmid_host_set(b, &key, sizeof key, value, sizeof value, NULL));
@@ -118,8 +118,8 @@ static void updates_that_do_not_fit_are_reported(void) {
   plasmid_host_free(c);
 }
 
-// With any budget, a larger update arrives, and other updates do not wait for it.
-static void large_updates_arrive_in_pieces(void) {
+// An update that exceeds the budget still arrives, without delaying other participants' updates.
+static void large_updates_arrive_in_fragments(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *c = host_of("c", NULL);
   static char value[20000];
   for (size_t at = 0; at < sizeof value; at++) value[at] = (char)(at * 7 % 251);
@@ -145,7 +145,8 @@ static void large_updates_arrive_in_pieces(void) {
   plasmid_host_free(c);
 }
 
-// An update can be as large as the largest message. It arrives in pieces.
+// An update at the message limit leaves no space for the message header, so it is sent in
+// fragments.
 static void an_update_can_be_as_large_as_a_message(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -175,7 +176,7 @@ int main(void) {
   out_may_overlap_data();
   the_message_limit_bounds_every_budget();
   updates_that_do_not_fit_are_reported();
-  large_updates_arrive_in_pieces();
+  large_updates_arrive_in_fragments();
   an_update_can_be_as_large_as_a_message();
   return 0;
 }

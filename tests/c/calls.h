@@ -1,4 +1,5 @@
-// The calls of hosts in a recording. Each function reads its arguments and prints its result.
+// Replays recorded calls on a host. Each function parses the arguments of one call, runs it, and
+// prints the result.
 
 #ifndef PLASMID_TEST_CALLS_H
 #define PLASMID_TEST_CALLS_H
@@ -32,11 +33,11 @@ static plasmid_status shared_delete(plasmid_host *host) {
   return number == 0 ? with_none(status) : with_number(status);
 }
 
-// The error text of a batch, which belongs to the batch and not to the host.
+// The error text of the current call. `batch` saves it here before freeing the handle that owns it.
 static char text[512];
 static size_t text_len;
 
-// `batch set KEY VALUE delete KEY ...`
+// Replay `batch set KEY VALUE delete KEY ...`.
 static plasmid_status batch(plasmid_host *host) {
   plasmid_batch *batch;
   OK(plasmid_batch_new(host, &batch));
@@ -46,7 +47,7 @@ static plasmid_status batch(plasmid_host *host) {
       OK(plasmid_batch_delete(batch, key.data, key.len));
     } else {
       const plasmid_slice value = next_bytes();
-      if (strcmp(verb, "set") != 0) fault("no write", verb);
+      if (strcmp(verb, "set") != 0) fault("expected set or delete", verb);
       OK(plasmid_batch_set(batch, key.data, key.len, value.data, value.len));
     }
   }
@@ -66,44 +67,44 @@ static plasmid_status tick(plasmid_host *host) {
 }
 
 static plasmid_status id(plasmid_host *host) {
-  const size_t most = PLASMID_MAX_ID_BYTES;
-  return with_bytes(plasmid_host_id(host, buffer(most), most, &out_len));
+  const size_t max = PLASMID_MAX_ID_BYTES;
+  return with_bytes(plasmid_host_id(host, buffer(max), max, &out_len));
 }
 
-// No value in a recording is longer.
-enum { MOST_BYTES = 1 << 21 };
+// An upper bound on the length of a value in a recording.
+enum { MAX_BYTES = 1 << 21 };
 
 static plasmid_status get(plasmid_host *host) {
   const plasmid_slice key = next_bytes();
   char *participant = only_option("participant");
-  buffer(MOST_BYTES);
+  buffer(MAX_BYTES);
   if (!participant)
     return or_none(
-        with_bytes(plasmid_host_get(host, key.data, key.len, out, MOST_BYTES, &out_len)));
+        with_bytes(plasmid_host_get(host, key.data, key.len, out, MAX_BYTES, &out_len)));
   const plasmid_slice of = bytes_of(participant);
   return or_none(with_bytes(
-      plasmid_host_get_from(host, of.data, of.len, key.data, key.len, out, MOST_BYTES, &out_len)));
+      plasmid_host_get_from(host, of.data, of.len, key.data, key.len, out, MAX_BYTES, &out_len)));
 }
 
 static plasmid_status shared_get(plasmid_host *host) {
   const plasmid_slice key = next_bytes();
-  buffer(MOST_BYTES);
+  buffer(MAX_BYTES);
   return or_none(
-      with_bytes(plasmid_shared_get(host, key.data, key.len, out, MOST_BYTES, &out_len)));
+      with_bytes(plasmid_shared_get(host, key.data, key.len, out, MAX_BYTES, &out_len)));
 }
 
 static plasmid_status shared_last_refusal(plasmid_host *host) {
-  buffer(MOST_BYTES);
-  const plasmid_status status = plasmid_shared_last_refusal(host, out, MOST_BYTES, &out_len);
+  buffer(MAX_BYTES);
+  const plasmid_status status = plasmid_shared_last_refusal(host, out, MAX_BYTES, &out_len);
   if (status == PLASMID_OK) fwrite(out, 1, out_len, printed);
   return or_none(status);
 }
 
-// `[VERSION,KEY,VALUE]` for each entry, or without the key. Frees the iterator.
+// Print `[VERSION,KEY,VALUE]` for each entry, omitting KEY unless `has_key`. Free the iterator.
 static plasmid_status with_entries(plasmid_status status, plasmid_entries *entries, int has_key) {
   plasmid_entry entry;
   int count = 0;
-  // The host may not know the participant. Then there are no entries.
+  // An unknown participant is printed as an empty list.
   CHECK(status == PLASMID_OK || status == PLASMID_NOT_FOUND);
   fputc('[', printed);
   while ((status = plasmid_entries_next(entries, &entry)) == PLASMID_OK) {
@@ -173,14 +174,14 @@ static plasmid_status presence(plasmid_host *host) {
   return or_none(status);
 }
 
-// An unknown participant is at version 0.
+// Recordings show version 0 for an unknown participant.
 static plasmid_status max_version(plasmid_host *host) {
   const plasmid_slice of = next_bytes();
   const plasmid_status status = plasmid_host_max_version(host, of.data, of.len, &number);
   return with_number(status == PLASMID_NOT_FOUND ? PLASMID_OK : status);
 }
 
-// Without a participant, this asks for the host's own.
+// The participant argument is optional, and defaults to the host's own id.
 static plasmid_status gc_version(plasmid_host *host) {
   char *participant = next();
   OK(plasmid_host_id(host, buffer(PLASMID_MAX_ID_BYTES), PLASMID_MAX_ID_BYTES, &out_len));
@@ -206,7 +207,7 @@ static plasmid_status shared_len(plasmid_host *host) {
   return with_number(PLASMID_OK);
 }
 
-// `[KIND,ID,KEY,VALUE,VERSION,GENERATION,SHARED]`
+// Print `[KIND,ID,KEY,VALUE,VERSION,GENERATION,SHARED]`.
 static void print_change(const plasmid_change *change) {
   static const char *const kinds[] = {"",      "set",     "delete",   "join",  "leave",
                                       "evict", "replace", "conflict", "reset", "suspect",
@@ -222,7 +223,8 @@ static void print_change(const plasmid_change *change) {
           change->is_shared ? "true" : "false");
 }
 
-// `[CHANGES,CURSOR]`. This reads one page, which ends when the cursor changes.
+// Print one page of changes as `[CHANGES,CURSOR]`. The C API hides pages, but its cursor advances
+// only at the end of a page, so read until the cursor changes.
 static plasmid_status changes(plasmid_host *host) {
   plasmid_changes_options options = {.page_size = 1024};
   plasmid_changes *changes;
@@ -243,7 +245,7 @@ static plasmid_status changes(plasmid_host *host) {
     else
       fault("unknown option", name);
   }
-  // In C, 0 stands for the default.
+  // A recorded limit of 0 means the smallest page, but in the C API, 0 selects the default size.
   if (options.page_size == 0) options.page_size = 1;
   OK(plasmid_host_changes(host, &options, &changes));
   buffer(PLASMID_MAX_CURSOR_BYTES);
@@ -265,12 +267,12 @@ static plasmid_status changes(plasmid_host *host) {
 }
 
 static plasmid_status snapshot(plasmid_host *host) {
-  plasmid_bytes *made;
+  plasmid_bytes *created;
   plasmid_slice all;
-  OK(plasmid_host_snapshot(host, &made));
-  OK(plasmid_bytes_data(made, &all));
+  OK(plasmid_host_snapshot(host, &created));
+  OK(plasmid_bytes_data(created, &all));
   print_bytes(all);
-  plasmid_bytes_free(made);
+  plasmid_bytes_free(created);
   return PLASMID_OK;
 }
 
@@ -290,7 +292,8 @@ static plasmid_status receive(plasmid_host *host) {
   return status;
 }
 
-// Each call has a function of this file, or one of the library.
+// The dispatch table for recorded calls. Each row sets one pointer: `call` for a function in this
+// file, or another field for a library function with that signature.
 static const struct {
   const char *name;
   plasmid_status (*call)(plasmid_host *);

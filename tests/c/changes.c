@@ -10,9 +10,9 @@ typedef struct {
 
 static const cursor START = {"", 0};
 
-// A reader that begins at that cursor.
-static plasmid_changes *ask(plasmid_host *host, const cursor *from, size_t page_size,
-                            const char *prefix, const char *participant) {
+// Create a reader that starts at the cursor `from`.
+static plasmid_changes *reader_at(plasmid_host *host, const cursor *from, size_t page_size,
+                                  const char *prefix, const char *participant) {
   const plasmid_changes_options options = {{prefix, strlen(prefix)},
                                            {participant, strlen(participant)},
                                            {from->bytes, from->len},
@@ -29,7 +29,7 @@ static void append(char *text, size_t *used, plasmid_slice slice) {
   *used += slice.len;
 }
 
-// What a reader returns now, as text. Each change is a line `KIND ID VERSION [KEY [VALUE]]`.
+// Read all pending changes, and format each as a line `KIND ID VERSION [KEY [VALUE]]`.
 static const char *text_of(plasmid_changes *changes) {
   static const char *const kinds[] = {"?",     "set",   "delete",  "join",
                                       "leave", "evict", "replace", "conflict"};
@@ -61,7 +61,7 @@ static const char *text_of(plasmid_changes *changes) {
   return text;
 }
 
-// As text_of. This frees the reader. If `next` is not NULL, it receives the cursor.
+// Like text_of, but also store the final cursor in `next` unless it is NULL, and free the reader.
 static const char *page_text(plasmid_changes *changes, cursor *next) {
   const char *text = text_of(changes);
   if (next) OK(plasmid_changes_cursor(changes, next->bytes, sizeof next->bytes, &next->len));
@@ -79,7 +79,7 @@ static const char *page_text(plasmid_changes *changes, cursor *next) {
     }                                                                                    \
   } while (0)
 
-// How many changes a reader returns until PLASMID_NOT_FOUND.
+// Read all pending changes, and return their number.
 static int count(plasmid_changes *changes) {
   plasmid_change change;
   int number = 0;
@@ -87,16 +87,15 @@ static int count(plasmid_changes *changes) {
   return number;
 }
 
-// The host cannot continue from the cursor. So the reader is told to forget everything, and begins
-// again.
+// Check that a reader with the unusable cursor `at` returns a reset, followed by the entire state.
 static void check_refused_cursor(plasmid_host *host, const cursor *at) {
-  plasmid_changes *changes = ask(host, at, 0, "", "");
+  plasmid_changes *changes = reader_at(host, at, 0, "", "");
   plasmid_change change;
   OK(plasmid_changes_next(changes, &change));
   CHECK(change.kind == PLASMID_CHANGE_RESET);
   const int after_reset = count(changes);
   plasmid_changes_free(changes);
-  changes = ask(host, &START, 0, "", "");
+  changes = reader_at(host, &START, 0, "", "");
   CHECK(after_reset > 0 && after_reset == count(changes));
   plasmid_changes_free(changes);
 }
@@ -110,26 +109,26 @@ static void a_reader_gets_everything_and_then_the_changes(void) {
   OK(plasmid_host_set(b, BYTES("own"), BYTES("v"), NULL));
 
   cursor at = START;
-  const char *all = page_text(ask(b, &START, 1024, "", ""), &at);
+  const char *all = page_text(reader_at(b, &START, 1024, "", ""), &at);
   CHECK(strstr(all, "join a 3\n") && strstr(all, "set a 2 empty \n"));
   CHECK(strstr(all, "set a 3 k 2\n") && !strstr(all, "k 1"));
   CHECK(strstr(all, "join b 1\nset b 1 own v\n"));
   CHECK(at.len > 0);
-  PAGE_IS("", ask(b, &at, 1024, "", ""), &at);
+  PAGE_IS("", reader_at(b, &at, 1024, "", ""), &at);
 
   OK(plasmid_host_set(a, BYTES("k"), BYTES("3"), NULL));
   OK(plasmid_host_set(a, BYTES("k"), BYTES("4"), NULL));
   OK(plasmid_host_delete(a, BYTES("empty"), NULL));
   exchange(a, b);
-  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", ask(b, &at, 1024, "", ""), NULL);
+  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", reader_at(b, &at, 1024, "", ""), NULL);
   // A cursor can be used again, and returns the same changes.
-  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", ask(b, &at, 1024, "", ""), &at);
+  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", reader_at(b, &at, 1024, "", ""), &at);
   OK(plasmid_host_leave(a, NULL));
   exchange(a, b);
   CHECK(version_of(b, "a") == 7);
-  PAGE_IS("leave a 7\n", ask(b, &at, 1024, "", ""), &at);
+  PAGE_IS("leave a 7\n", reader_at(b, &at, 1024, "", ""), &at);
 
-  // Bytes that are not a cursor, and a part of a cursor.
+  // An invalid cursor and a truncated cursor both cause a reset.
   const cursor wrong = {"x", 1};
   check_refused_cursor(b, &wrong);
   at.len--;
@@ -145,19 +144,19 @@ static void filters_select_changes(void) {
   OK(plasmid_host_set(b, BYTES("load/1"), BYTES("7"), NULL));
   exchange(a, b);
   cursor at = START;
-  const char *of_load = page_text(ask(b, &START, 1024, "load/", ""), &at);
+  const char *of_load = page_text(reader_at(b, &START, 1024, "load/", ""), &at);
   CHECK(strstr(of_load, "set a 1 load/1 5\n") && strstr(of_load, "set b 1 load/1 7\n"));
   CHECK(!strstr(of_load, "role"));
-  PAGE_IS("join b 1\nset b 1 load/1 7\n", ask(b, &START, 1024, "", "b"), NULL);
+  PAGE_IS("join b 1\nset b 1 load/1 7\n", reader_at(b, &START, 1024, "", "b"), NULL);
   OK(plasmid_host_set(b, BYTES("role"), BYTES("y"), NULL));
-  PAGE_IS("", ask(b, &at, 1024, "load/", ""), NULL);
-  PAGE_IS("set b 2 role y\n", ask(b, &at, 1024, "", "b"), NULL);
-  PAGE_IS("", ask(b, &at, 1024, "", "a"), NULL);
+  PAGE_IS("", reader_at(b, &at, 1024, "load/", ""), NULL);
+  PAGE_IS("set b 2 role y\n", reader_at(b, &at, 1024, "", "b"), NULL);
+  PAGE_IS("", reader_at(b, &at, 1024, "", "a"), NULL);
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
 
-// Without a cursor, a reader continues after the changes that it has returned.
+// A reader tracks its own position, so the program needs no cursor.
 static void a_reader_remembers_what_it_has_returned(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   plasmid_changes *changes = NULL;
@@ -168,7 +167,7 @@ static void a_reader_remembers_what_it_has_returned(void) {
   CHECK(strcmp(text_of(changes), "join a 1\nset a 1 k 1\n") == 0);
   CHECK(strcmp(text_of(changes), "") == 0);
 
-  // The program stops reading after the first change. The rest comes with the next call.
+  // Read only the first of two changes. The second must stay pending.
   OK(plasmid_host_set(a, BYTES("k"), BYTES("2"), NULL));
   OK(plasmid_host_set(a, BYTES("l"), BYTES("3"), NULL));
   exchange(a, b);
@@ -177,24 +176,24 @@ static void a_reader_remembers_what_it_has_returned(void) {
   CHECK(SLICE_IS("k", change.key) && SLICE_IS("2", change.value) && change.version == 2);
   OK(plasmid_host_set(a, BYTES("m"), BYTES("4"), NULL));
   exchange(a, b);
-  // A cursor that is taken now repeats a change rather than losing one.
+  // A cursor taken in the middle of a page repeats that page, so no change is lost.
   cursor at = START;
   OK(plasmid_changes_cursor(changes, at.bytes, sizeof at.bytes, &at.len));
   CHECK(strcmp(text_of(changes), "set a 3 l 3\n") == 0);
   CHECK(strcmp(text_of(changes), "set a 4 m 4\n") == 0);
-  PAGE_IS("set a 2 k 2\nset a 3 l 3\nset a 4 m 4\n", ask(b, &at, 0, "", ""), NULL);
+  PAGE_IS("set a 2 k 2\nset a 3 l 3\nset a 4 m 4\n", reader_at(b, &at, 0, "", ""), NULL);
   plasmid_changes_free(changes);
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
 
-// A reader returns everything in one loop, whatever it takes from the host at a time.
+// One loop returns all changes, regardless of the page size.
 static void pages_do_not_interrupt_a_reader(void) {
   const size_t sizes[] = {1, 3, 5000, 0};
   plasmid_host *host = host_of("a", NULL);
   for (int i = 0; i < 5000; i++) OK(plasmid_host_set(host, &i, sizeof i, BYTES("v"), NULL));
   for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
-    plasmid_changes *changes = ask(host, &START, sizes[i], "", "");
+    plasmid_changes *changes = reader_at(host, &START, sizes[i], "", "");
     CHECK(count(changes) == 1 + 5000 && count(changes) == 0);
     OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
     OK(plasmid_host_set(host, BYTES("l"), BYTES("v"), NULL));
@@ -227,7 +226,7 @@ static void a_reader_can_outlive_its_host(void) {
   plasmid_changes_free(changes);
 }
 
-// Cursors that are too old, and cursors that do not belong to this host.
+// An outdated cursor causes a replace. A cursor from another host causes a reset.
 static void readers_that_are_too_late_start_again(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -237,12 +236,12 @@ static void readers_that_are_too_late_start_again(void) {
   cursor at = START;
   OK(plasmid_host_set(a, BYTES("gone"), BYTES("v"), NULL));
   OK(plasmid_host_set(a, BYTES("goes"), BYTES("v"), NULL));
-  page_text(ask(a, &START, 1024, "", ""), &at);
+  page_text(reader_at(a, &START, 1024, "", ""), &at);
   OK(plasmid_host_delete(a, BYTES("gone"), NULL));
   OK(plasmid_host_delete(a, BYTES("goes"), NULL));
   OK(plasmid_host_compact(a, PLASMID_ALL, NULL));
   for (int i = 0; i < 100; i++) OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  const char *text = page_text(ask(a, &at, 1024, "", ""), NULL);
+  const char *text = page_text(reader_at(a, &at, 1024, "", ""), NULL);
   CHECK(strncmp(text, "replace a ", 10) == 0 && strstr(text, " k v\n") && !strstr(text, "delete"));
   check_refused_cursor(later, &at);
   check_refused_cursor(b, &at);
@@ -261,8 +260,8 @@ static void readers_that_are_too_late_start_again(void) {
   plasmid_host_free(b);
 }
 
-// A participant that the host has forgotten is reported as gone. Later the host has forgotten that
-// too, and cannot continue from the cursor.
+// A reader still sees the departure of a participant that the host has forgotten. Once the change
+// record of that departure is dropped too, the reader gets a reset instead.
 static void forgotten_participants_are_reported_as_gone(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -271,9 +270,9 @@ static void forgotten_participants_are_reported_as_gone(void) {
   plasmid_host *keeper = host_of("keeper", config);
   OK(plasmid_host_set(keeper, BYTES("k"), BYTES("v"), NULL));
   cursor at = START;
-  plasmid_changes *reader = ask(keeper, &START, 0, "", "");
+  plasmid_changes *reader = reader_at(keeper, &START, 0, "", "");
   text_of(reader);
-  page_text(ask(keeper, &START, 1024, "", ""), &at);
+  page_text(reader_at(keeper, &START, 1024, "", ""), &at);
   for (char id[] = "a"; *id <= 'b'; ++*id) {
     OK(plasmid_config_set_generation(config, (uint64_t)*id));
     plasmid_host *guest = host_of(id, config);
@@ -283,11 +282,11 @@ static void forgotten_participants_are_reported_as_gone(void) {
     exchange(guest, keeper);
     plasmid_host_free(guest);
     if (*id == 'a')
-      CHECK(strstr(page_text(ask(keeper, &at, 1024, "", ""), NULL), "leave a 0\n") != NULL);
+      CHECK(strstr(page_text(reader_at(keeper, &at, 1024, "", ""), NULL), "leave a 0\n") != NULL);
   }
   plasmid_config_free(config);
   check_refused_cursor(keeper, &at);
-  // A reader that has kept its place is told to forget everything.
+  // A reader that stayed open gets a reset too.
   const char *text = text_of(reader);
   CHECK(strncmp(text, "reset\njoin ", 11) == 0 && strstr(text, "set keeper 1 k v\n") != NULL);
   CHECK(strcmp(text_of(reader), "") == 0);

@@ -1,4 +1,4 @@
-// Checks that show where they have failed, and short ways to write a call.
+// Assertion macros, and shorthands for passing string literals.
 
 #ifndef PLASMID_TEST_CHECK_H
 #define PLASMID_TEST_CHECK_H
@@ -8,21 +8,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-// A failed check ends the program, because the checks after it would fail too.
+// A failed check exits the program, because later checks depend on earlier ones.
 #define CHECK(condition)                                                      \
   do {                                                                        \
     if (!(condition)) {                                                       \
-      fprintf(stderr, "%s:%d: not so: %s\n", __FILE__, __LINE__, #condition); \
+      fprintf(stderr, "%s:%d: failed: %s\n", __FILE__, __LINE__, #condition); \
       exit(1);                                                                \
     }                                                                         \
   } while (0)
 
 #define CHECK_STATUS(expected, call)                                                   \
   do {                                                                                 \
-    const plasmid_status answered_ = (call);                                           \
-    if (answered_ != (expected)) {                                                     \
+    const plasmid_status returned_ = (call);                                           \
+    if (returned_ != (expected)) {                                                     \
       fprintf(stderr, "%s:%d: %s instead of %s: %s\n", __FILE__, __LINE__,             \
-              plasmid_status_name(answered_), plasmid_status_name((expected)), #call); \
+              plasmid_status_name(returned_), plasmid_status_name((expected)), #call); \
       exit(1);                                                                         \
     }                                                                                  \
   } while (0)
@@ -35,11 +35,11 @@
 // A literal as a slice.
 #define SLICE(literal) {(literal), sizeof(literal) - 1}
 
-// Whether these `len` bytes are the literal.
+// Whether the `len` bytes at `data` equal the literal.
 #define IS(literal, data, len) \
   ((len) == sizeof(literal) - 1 && memcmp((data), (literal), sizeof(literal) - 1) == 0)
 
-// Whether the slice is the literal.
+// Whether the slice equals the literal.
 #define SLICE_IS(literal, slice) ((slice).data && IS(literal, (slice).data, (slice).len))
 
 #endif

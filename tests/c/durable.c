@@ -1,4 +1,4 @@
-// Hosts with a file. The only argument of this program is a folder for the files.
+// Hosts with a file. The only argument is the directory in which to create the files.
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -12,20 +12,20 @@
 
 enum { WRITERS = 16, WRITES = 20 };
 
-static const char *folder;
+static const char *dir;
 static char path[1024];
 
-static const char *file_called(const char *name) {
-  CHECK((size_t)snprintf(path, sizeof path, "%s/%s", folder, name) < sizeof path);
+static const char *path_of(const char *name) {
+  CHECK((size_t)snprintf(path, sizeof path, "%s/%s", dir, name) < sizeof path);
   return path;
 }
 
-// Open the host with that id in that file. If this fails, `*host` is NULL.
+// Open the host `id` from the file `name` in the test directory. On failure, `*host` is NULL.
 static plasmid_status open_host(const char *id, const char *name, int relaxed,
                                 plasmid_host **host) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
-  const char *file = file_called(name);
+  const char *file = path_of(name);
   OK(plasmid_config_set_path(config, file, strlen(file)));
   OK(plasmid_config_set_relaxed(config, (uint32_t)relaxed));
   const plasmid_status status = plasmid_host_new(id, strlen(id), config, host);
@@ -52,7 +52,7 @@ static uint64_t generation_of(const plasmid_host *host) {
 }
 
 static void change_byte(const char *name, long at, int to) {
-  FILE *file = fopen(file_called(name), "r+b");
+  FILE *file = fopen(path_of(name), "r+b");
   CHECK(file && fseek(file, at, SEEK_SET) == 0 && fputc(to, file) == to);
   CHECK(fclose(file) == 0);
 }
@@ -89,8 +89,8 @@ static void files_are_refused(void) {
   OK(plasmid_host_close(host));
   plasmid_host_free(host);
   CHECK_STATUS(PLASMID_FOREIGN, open_host("b", "refused", 0, &other));
-  CHECK_STATUS(PLASMID_STORE, open_host("a", "no such folder/file", 0, &other));
-  // The version of the format is at position 16.
+  CHECK_STATUS(PLASMID_STORE, open_host("a", "no such dir/file", 0, &other));
+  // Byte 16 of the file is the format version.
   change_byte("refused", 16, 3);
   CHECK_STATUS(PLASMID_MALFORMED, open_host("a", "refused", 0, &other));
   change_byte("refused", 16, 2);
@@ -101,7 +101,7 @@ static void files_are_refused(void) {
 
 static plasmid_host *shared;
 
-// The greatest version of the shared key "flag" that a thread has written.
+// The highest version with which any thread has written the shared key "flag".
 static _Atomic uint64_t newest;
 
 static void *write_some(void *number) {
@@ -117,7 +117,7 @@ static void *write_some(void *number) {
   return NULL;
 }
 
-// The shared map has one key, with the newest version.
+// Check that the shared map contains only "flag", at the version `newest`.
 static void check_newest(void) {
   plasmid_entries *entries = NULL;
   plasmid_entry entry;
@@ -145,8 +145,8 @@ static void threads_share_a_file(void) {
   plasmid_host_free(shared);
 }
 
-// A child process that is killed loses no change that has returned. A relaxed host starts a new
-// generation after that.
+// A completed write survives SIGKILL. A relaxed host may lose the write, so it starts a new
+// generation instead.
 static void killed_processes_lose_nothing(void) {
   for (int relaxed = 0; relaxed < 2; relaxed++) {
     const char *name = relaxed ? "relaxed" : "killed";
@@ -199,21 +199,22 @@ static void a_forked_child_does_not_change_the_file(int relaxed) {
   plasmid_host_free(host);
 }
 
-static atomic_int is_over;
+static atomic_int should_stop;
 
-static void *write_until_over(void *argument) {
+static void *write_until_stopped(void *argument) {
   (void)argument;
-  while (!atomic_load(&is_over)) OK(plasmid_host_set(shared, BYTES("k"), BYTES("v"), NULL));
+  while (!atomic_load(&should_stop)) OK(plasmid_host_set(shared, BYTES("k"), BYTES("v"), NULL));
   return NULL;
 }
 
-// Other threads use the host and its file when the process forks, so their locks stay locked in the
-// child.
+// Other threads hold the host's locks during the fork, so the child inherits them locked. Its calls
+// must fail instead of deadlocking.
 static void a_forked_child_does_not_wait_for_locks(void) {
   enum { FORKS = 40 };
   pthread_t threads[4];
   shared = opened("waits");
-  for (int i = 0; i < 4; i++) CHECK(pthread_create(&threads[i], NULL, write_until_over, NULL) == 0);
+  for (int i = 0; i < 4; i++)
+    CHECK(pthread_create(&threads[i], NULL, write_until_stopped, NULL) == 0);
   for (int i = 0; i < FORKS; i++) {
     const pid_t pid = fork();
     CHECK(pid >= 0);
@@ -223,14 +224,14 @@ static void a_forked_child_does_not_wait_for_locks(void) {
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_set(shared, BYTES("k"), BYTES("w"), NULL));
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_tick(shared, 1));
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_initiate(shared, out, sizeof out, &len));
-      // The memory of the other threads is lost, so a check for leaks must not run.
+      // The child cannot free the other threads' memory. SIGKILL prevents valgrind's leak check.
       kill(getpid(), SIGKILL);
     }
     int status = 0;
     CHECK(waitpid(pid, &status, 0) == pid);
     CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL);
   }
-  atomic_store(&is_over, 1);
+  atomic_store(&should_stop, 1);
   for (int i = 0; i < 4; i++) CHECK(pthread_join(threads[i], NULL) == 0);
   OK(plasmid_host_close(shared));
   plasmid_host_free(shared);
@@ -254,9 +255,9 @@ static void options_are_checked(void) {
 
 int main(int argc, char **argv) {
   CHECK(argc == 2);
-  folder = argv[1];
+  dir = argv[1];
   const char *names[] = {"again", "refused", "threads", "killed", "relaxed", "forked", "waits"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) (void)remove(file_called(names[i]));
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) (void)remove(path_of(names[i]));
   a_host_continues_from_its_file();
   files_are_refused();
   threads_share_a_file();

@@ -1,4 +1,4 @@
-// Checks of what an iterator over entries returns.
+// Assertions for plasmid_entries iterators.
 
 #ifndef PLASMID_TEST_ENTRIES_H
 #define PLASMID_TEST_ENTRIES_H
@@ -18,7 +18,7 @@ static void next_is(plasmid_entries *entries, const char *key, const char *value
 }
 
 // Check that the iterator has reached its end and writes no output. Then free it.
-static void is_at_its_end(plasmid_entries *entries) {
+static void check_end_and_free(plasmid_entries *entries) {
   plasmid_entry entry = {SLICE("k"), SLICE("v"), 77};
   for (int again = 0; again < 2; again++)
     CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_entries_next(entries, &entry));

@@ -1,5 +1,5 @@
-// Handles that could not be made. They only report the error: `_error` returns its text, `_free`
-// frees them, and every other function returns the same status.
+// Handles whose creation failed. `_error` returns the error text, `_free` frees the handle, and
+// every other function returns the original status.
 
 #include "arguments.h"
 
@@ -8,12 +8,12 @@ static size_t len;
 
 #define LIMIT(call) CHECK_STATUS(PLASMID_LIMIT, call)
 
-// Whether the text of `_error` contains that word.
-#define SAYS(word, type, handle, status)                                              \
+// Whether the handle's error text for `status` contains `word`.
+#define ERROR_HAS(word, type, handle, status)                                         \
   (plasmid_##type##_error(handle, status, out, sizeof out - 1, &len) == PLASMID_OK && \
    (out[len] = 0, strstr(out, word) != NULL))
 
-// The program makes everything, and checks only the last status.
+// Errors propagate through a chain of handles, so a program can check only the last status.
 static void every_call_returns_the_first_error(void) {
   plasmid_host *host;
   plasmid_stream *stream;
@@ -26,10 +26,10 @@ static void every_call_returns_the_first_error(void) {
   uint64_t number = 77;
   uint32_t flag = 77;
   LIMIT(plasmid_host_new(NULL, 0, NULL, &host));
-  CHECK(host != NULL && SAYS("id_bytes", host, host, PLASMID_LIMIT));
-  CHECK(SAYS("", host, host, PLASMID_CONFLICT) && len == 0);
+  CHECK(host != NULL && ERROR_HAS("id_bytes", host, host, PLASMID_LIMIT));
+  CHECK(ERROR_HAS("", host, host, PLASMID_CONFLICT) && len == 0);
   LIMIT(plasmid_host_set(host, BYTES("k"), BYTES("v"), &number));
-  // This argument is wrong, but the first error is what matters.
+  // The original error takes precedence over the invalid key.
   LIMIT(plasmid_host_set(host, NULL, 1, BYTES("v"), &number));
   LIMIT(plasmid_host_get(host, BYTES("k"), out, sizeof out, &len));
   LIMIT(plasmid_shared_set(host, BYTES("k"), BYTES("v"), &number));
@@ -40,14 +40,14 @@ static void every_call_returns_the_first_error(void) {
   LIMIT(plasmid_host_close(host));
 
   LIMIT(plasmid_stream_new(host, 1, &stream));
-  CHECK(SAYS("id_bytes", stream, stream, PLASMID_LIMIT));
+  CHECK(ERROR_HAS("id_bytes", stream, stream, PLASMID_LIMIT));
   LIMIT(plasmid_stream_transmit(stream, out, sizeof out, &len));
   LIMIT(plasmid_stream_is_finished(stream, &flag));
   LIMIT(plasmid_exchange_new(host, 1, &exchange));
-  CHECK(SAYS("id_bytes", exchange, exchange, PLASMID_LIMIT));
+  CHECK(ERROR_HAS("id_bytes", exchange, exchange, PLASMID_LIMIT));
   LIMIT(plasmid_exchange_receive(exchange, NULL, 0));
   LIMIT(plasmid_batch_new(host, &batch));
-  CHECK(SAYS("id_bytes", batch, batch, PLASMID_LIMIT));
+  CHECK(ERROR_HAS("id_bytes", batch, batch, PLASMID_LIMIT));
   LIMIT(plasmid_batch_set(batch, BYTES("k"), BYTES("v")));
   LIMIT(plasmid_batch_commit(batch, &number));
   LIMIT(plasmid_host_participants(host, PLASMID_PARTICIPANT_ANY, &participants));
@@ -64,10 +64,10 @@ static void every_call_returns_the_first_error(void) {
   plasmid_changes_free(changes);
 }
 
-static void a_missing_host_is_named(void) {
+static void the_error_text_names_a_null_host(void) {
   plasmid_stream *stream;
   INVALID(plasmid_stream_new(NULL, 1, &stream));
-  CHECK(SAYS("plasmid_host is NULL", stream, stream, PLASMID_INVALID_ARGUMENT));
+  CHECK(ERROR_HAS("plasmid_host is NULL", stream, stream, PLASMID_INVALID_ARGUMENT));
   INVALID(plasmid_stream_gossip(stream));
   plasmid_stream_free(stream);
 }
@@ -75,14 +75,14 @@ static void a_missing_host_is_named(void) {
 static void a_restored_host_has_its_own_error(void) {
   plasmid_host *host;
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_host_restore(BYTES("torn"), NULL, &host));
-  CHECK(SAYS("malformed", host, host, PLASMID_MALFORMED));
+  CHECK(ERROR_HAS("malformed", host, host, PLASMID_MALFORMED));
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_host_tick(host, 1));
   plasmid_host_free(host);
 }
 
-// The program counts the zero byte as a part of the path, and ignores the error. The host must not
-// silently live in memory.
-static void a_config_that_has_refused_an_option_makes_no_host(void) {
+// The program wrongly includes the NUL in the length of the path, and ignores the error. It must
+// not get a host that silently runs without a file.
+static void config_errors_are_sticky(void) {
   plasmid_config *config;
   plasmid_host *host;
   OK(plasmid_config_new(&config));
@@ -90,7 +90,7 @@ static void a_config_that_has_refused_an_option_makes_no_host(void) {
   (void)plasmid_config_set_history(config, 7);
   OK(plasmid_config_set_path(config, NULL, 0));
   INVALID(plasmid_host_new(BYTES("a"), config, &host));
-  CHECK(SAYS("zero byte", host, host, PLASMID_INVALID_ARGUMENT));
+  CHECK(ERROR_HAS("zero byte", host, host, PLASMID_INVALID_ARGUMENT));
   INVALID(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
   plasmid_host_free(host);
   INVALID(plasmid_host_restore(BYTES("torn"), config, &host));
@@ -98,17 +98,17 @@ static void a_config_that_has_refused_an_option_makes_no_host(void) {
   plasmid_config_free(config);
 }
 
-// The error of an option lists what is possible.
+// The error text for an invalid option lists the valid choices.
 static void options_by_name(void) {
   plasmid_config *config;
   plasmid_host *host;
   uint64_t bytes = 0;
   OK(plasmid_config_new(&config));
   INVALID(plasmid_config_set(config, BYTES("message_byte"), 1000));
-  CHECK(SAYS("message_byte", config, config, PLASMID_INVALID_ARGUMENT));
+  CHECK(ERROR_HAS("message_byte", config, config, PLASMID_INVALID_ARGUMENT));
   CHECK(strstr(out, "history, ordering,") != NULL);
   INVALID(plasmid_config_set(config, BYTES("ordering"), 2));
-  CHECK(SAYS("0 (depth) or 1 (breadth)", config, config, PLASMID_INVALID_ARGUMENT));
+  CHECK(ERROR_HAS("0 (depth) or 1 (breadth)", config, config, PLASMID_INVALID_ARGUMENT));
   INVALID(plasmid_config_set_ordering(config, 2));
   plasmid_config_free(config);
   OK(plasmid_config_new(&config));
@@ -122,9 +122,9 @@ static void options_by_name(void) {
 
 int main(void) {
   every_call_returns_the_first_error();
-  a_missing_host_is_named();
+  the_error_text_names_a_null_host();
   a_restored_host_has_its_own_error();
-  a_config_that_has_refused_an_option_makes_no_host();
+  config_errors_are_sticky();
   options_by_name();
   return 0;
 }

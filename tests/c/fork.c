@@ -1,4 +1,4 @@
-// Forks: the child cannot write under the id of its parent, and makes a host of its own.
+// Forks: the child cannot write under its parent's id, but can create its own host.
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -15,7 +15,7 @@ static size_t len;
 static plasmid_news *news;
 
 static void child(plasmid_host *host, plasmid_stream *stream, plasmid_batch *batch, int to_parent) {
-  // The host of the parent only answers reads.
+  // The inherited host is read-only.
   FORKED(plasmid_host_set(host, BYTES("k"), BYTES("child"), NULL));
   FORKED(plasmid_shared_set(host, BYTES("k"), BYTES("child"), NULL));
   FORKED(plasmid_host_initiate(host, message, sizeof message, &len));
@@ -35,7 +35,7 @@ static void child(plasmid_host *host, plasmid_stream *stream, plasmid_batch *bat
   plasmid_batch_free(batch);
   plasmid_news_free(news);
 
-  // The child makes a new host with another id.
+  // A new host with a different id works normally.
   plasmid_host *own = NULL;
   OK(plasmid_host_new(BYTES("child"), NULL, &own));
   OK(plasmid_host_set(own, BYTES("k"), BYTES("child"), NULL));
@@ -65,7 +65,7 @@ int main(void) {
     return 0;
   }
 
-  // The parent continues, and answers the host of the child.
+  // The parent's host still works, and answers a message from the child's host.
   OK(plasmid_batch_commit(batch, NULL));
   OK(plasmid_host_get(host, BYTES("k"), message, sizeof message, &len));
   CHECK(IS("parent", message, len));
@@ -76,7 +76,7 @@ int main(void) {
 
   int status = 0;
   CHECK(waitpid(pid, &status, 0) == pid && WIFEXITED(status) && WEXITSTATUS(status) == 0);
-  // The child has left the news to its parent.
+  // The child has not consumed the parent's pending notification.
   OK(plasmid_news_wait(news, 0));
   plasmid_host_free(host);
   plasmid_stream_free(stream);

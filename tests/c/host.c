@@ -3,8 +3,8 @@
 #include "entries.h"
 #include "hosts.h"
 
-// Whether the error text of a status contains that word.
-static int says(const plasmid_host *host, plasmid_status status, const char *word) {
+// Whether the host's error text for `status` contains `word`.
+static int error_has(const plasmid_host *host, plasmid_status status, const char *word) {
   char text[256];
   size_t length = 0;
   OK(plasmid_host_error(host, status, text, sizeof text - 1, &length));
@@ -108,7 +108,7 @@ static void foreign_malformed_and_over_a_limit(void) {
   OK(plasmid_host_initiate(a, syn, sizeof syn, &syn_len));
   len = 77;
   CHECK_STATUS(PLASMID_FOREIGN, plasmid_host_receive(b, syn, syn_len, out, sizeof out, &len, NULL));
-  CHECK(says(b, PLASMID_FOREIGN, "cluster"));
+  CHECK(error_has(b, PLASMID_FOREIGN, "cluster"));
 
   // Every truncated message and every message with a changed byte is refused, and changes nothing.
   for (size_t cut = 1; cut < syn_len; cut++)
@@ -119,14 +119,14 @@ static void foreign_malformed_and_over_a_limit(void) {
                  plasmid_host_receive(a, syn, syn_len, out, sizeof out, &len, NULL));
     syn[at] = (char)(syn[at] ^ 0x10);
   }
-  CHECK(says(a, PLASMID_MALFORMED, "malformed") && len == 77);
+  CHECK(error_has(a, PLASMID_MALFORMED, "malformed") && len == 77);
 
-  // Without a message, nothing happens, and there is no answer.
+  // An empty message is ignored, and has no answer.
   uint32_t again = 77;
   OK(plasmid_host_receive(a, NULL, 0, out, sizeof out, &len, &again));
   CHECK(len == 0 && again == 0);
 
-  // A text that is too long is cut, and `length` never exceeds the buffer.
+  // An error text is truncated to fit, so `length` never exceeds the capacity.
   char start[] = "xxxxxx";
   OK(plasmid_host_error(a, PLASMID_MALFORMED, start, 4, &length));
   CHECK(length == 4 && strcmp(start, "malfxx") == 0);
@@ -135,14 +135,15 @@ static void foreign_malformed_and_over_a_limit(void) {
 
   // An error with another status does not change the text.
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(a, BYTES("x"), out, sizeof out, &len));
-  CHECK(says(a, PLASMID_MALFORMED, "malformed"));
-  CHECK(says(a, PLASMID_NOT_FOUND, "no value") && !says(a, PLASMID_BUFFER_TOO_SHORT, "buffer"));
+  CHECK(error_has(a, PLASMID_MALFORMED, "malformed"));
+  CHECK(error_has(a, PLASMID_NOT_FOUND, "no value"));
+  CHECK(!error_has(a, PLASMID_BUFFER_TOO_SHORT, "buffer"));
 
   uint64_t version = 77;
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_set(b, BYTES("long"), BYTES("v"), &version));
-  CHECK(says(b, PLASMID_LIMIT, "key_bytes"));
+  CHECK(error_has(b, PLASMID_LIMIT, "key_bytes"));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_set(b, BYTES("k"), BYTES("long"), &version));
-  CHECK(says(b, PLASMID_LIMIT, "value_bytes") && version == 77);
+  CHECK(error_has(b, PLASMID_LIMIT, "value_bytes") && version == 77);
   OK(plasmid_host_max_version(b, BYTES("b"), &version));
   CHECK(version == 0);
   plasmid_host_free(a);
@@ -162,7 +163,7 @@ static void the_same_seed_gives_the_same_bytes(void) {
   uint64_t generation_a = 0, generation_b = 0;
   OK(plasmid_host_generation(a, &generation_a));
   OK(plasmid_host_generation(b, &generation_b));
-  // The time is after 2020 and before 2100, and the two generations differ.
+  // The upper bits of a generation are a timestamp, here between 2020 and 2100.
   CHECK(generation_a >> 16 > 1577836800000 && generation_a >> 16 < 4102444800000);
   CHECK(generation_a != generation_b);
   OK(plasmid_host_initiate(a, first, sizeof first, &first_len));
@@ -186,8 +187,8 @@ static void the_same_seed_gives_the_same_bytes(void) {
   plasmid_host_free(b);
 }
 
-// A Syn of 512 bytes cannot describe so many participants. The seed selects those that it
-// describes. The two hosts do not differ in anything else, and receive the same messages.
+// A Syn of 512 bytes cannot list 80 participants, so the host picks a random subset. The two hosts
+// differ only in their default seed, so different Syns show that the seeds differ.
 static void every_host_gets_a_new_seed(void) {
   plasmid_host *crowd = host_of("crowd", NULL);
   for (int i = 0; i < 80; i++) {
@@ -222,7 +223,7 @@ static void every_host_gets_a_new_seed(void) {
   plasmid_host_free(crowd);
 }
 
-// These two hosts differ only in their nonce.
+// The two hosts differ only in their default nonce, so a conflict shows that the nonces differ.
 static void every_host_gets_a_new_nonce(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -237,7 +238,8 @@ static void every_host_gets_a_new_nonce(void) {
   plasmid_host_free(b);
 }
 
-// The older process learns about the newer one, so a message must go in this direction.
+// The host with the lower generation detects the conflict, from a message of the other host. Either
+// host can have the lower one, so run a round in each direction.
 static void two_processes_with_one_id_are_noticed(void) {
   plasmid_host *a = host_of("twin", NULL), *b = host_of("twin", NULL);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("a"), NULL));
@@ -271,7 +273,7 @@ static void updates_over_a_limit_are_skipped_and_counted(void) {
   plasmid_host_free(b);
 }
 
-// Any number is a valid limit of the state. With 0, the host stores nothing of other participants.
+// Every value of `state_bytes` is valid. With 0, the host stores no copies of other maps.
 static void the_state_can_have_any_limit(void) {
   const uint64_t limits[] = {0, 1, UINT64_MAX};
   for (size_t i = 0; i < sizeof limits / sizeof *limits; i++) {
@@ -304,7 +306,7 @@ static void one_key_makes_a_participant_known(void) {
   plasmid_host_free(b);
 }
 
-// The iterators are made before a change, and read after the host was freed.
+// Iterators are unaffected by later changes to the host, and by freeing the host.
 static void iteration(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("z"), BYTES("1"), NULL));
@@ -323,9 +325,9 @@ static void iteration(void) {
   plasmid_entries *unknown = NULL;
   CHECK_STATUS(PLASMID_NOT_FOUND,
                plasmid_host_entries(b, BYTES("nobody"), PLASMID_BY_KEY, &unknown));
-  is_at_its_end(unknown);
+  check_end_and_free(unknown);
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_history(b, BYTES("nobody"), BYTES("z"), &unknown));
-  is_at_its_end(unknown);
+  check_end_and_free(unknown);
   plasmid_values *values = NULL, *no_values = NULL;
   OK(plasmid_host_get_from_all(b, BYTES("z"), &values));
   OK(plasmid_host_get_from_all(b, BYTES("unknown"), &no_values));
@@ -358,15 +360,15 @@ static void iteration(void) {
 
   next_is(by_key, "y", "2", 2);
   next_is(by_key, "z", "3", 3);
-  is_at_its_end(by_key);
+  check_end_and_free(by_key);
   next_is(by_version, "z", "1", 1);
   next_is(by_version, "y", "2", 2);
   next_is(by_version, "z", "3", 3);
-  is_at_its_end(by_version);
+  check_end_and_free(by_version);
   next_is(history, "z", "3", 3);
   next_is(history, "z", "1", 1);
-  is_at_its_end(history);
-  is_at_its_end(none);
+  check_end_and_free(history);
+  check_end_and_free(none);
 }
 
 static void without_history(void) {
@@ -380,7 +382,7 @@ static void without_history(void) {
   plasmid_entries *entries = NULL;
   OK(plasmid_host_entries(a, BYTES("a"), PLASMID_BY_VERSION, &entries));
   next_is(entries, "k", "2", 2);
-  is_at_its_end(entries);
+  check_end_and_free(entries);
   plasmid_host_free(a);
 }
 

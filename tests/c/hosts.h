@@ -1,4 +1,4 @@
-// Rounds between two hosts, and reading what a host holds.
+// Helpers that create hosts, run rounds between them, and read versions.
 
 #ifndef PLASMID_TEST_HOSTS_H
 #define PLASMID_TEST_HOSTS_H
@@ -14,18 +14,18 @@ static plasmid_host *host_of(const char *id, const plasmid_config *config) {
   return host;
 }
 
-// One round, which `a` begins. Each answer overwrites the message that it answers.
+// Run one round, initiated by `a`. All its messages pass through the buffer `out`.
 static void exchange(plasmid_host *a, plasmid_host *b) {
   OK(plasmid_host_initiate(a, out, sizeof out, &len));
   plasmid_host *to = b;
-  for (int said = 0; len > 0; said++) {
-    CHECK(said < 3);
+  for (int sent = 0; len > 0; sent++) {
+    CHECK(sent < 3);
     OK(plasmid_host_receive(to, out, len, out, sizeof out, &len, NULL));
     to = to == b ? a : b;
   }
 }
 
-// The version of a participant that `host` holds. 0: `host` does not know the participant.
+// The version of `host`'s copy of a participant, or 0 if the participant is unknown.
 static uint64_t version_of(const plasmid_host *host, const char *participant) {
   uint64_t version = 0;
   const plasmid_status status =

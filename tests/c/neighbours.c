@@ -1,14 +1,15 @@
-// A program with another Rust library, and with functions that have the names of Zstandard's. Each
-// library must call its own functions.
+// Links libplasmid with another Rust library, and with functions named like those of Zstandard. The
+// symbols must not clash: each library must call its own functions.
 
 #include "check.h"
 
-// From the other Rust library. -1: `b` is 0, and the library has caught its own panic.
+// Defined in the other Rust library. If `b` is 0, it catches its own panic and returns -1.
 int neighbour_divide(int a, int b);
 
 static int calls;
 
-// libplasmid contains Zstandard. These have the same names.
+// Define a decoy with the name of a Zstandard function. libplasmid must call its bundled Zstandard
+// instead.
 #define OWN(name)    \
   size_t name(void); \
   size_t name(void) { return (size_t)++calls; }

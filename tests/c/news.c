@@ -1,4 +1,4 @@
-// Programs that wait: for changes of a host, and until other hosts have what it holds.
+// Blocking waits: for changes to a host, and for replication to peers.
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -11,7 +11,7 @@
 
 #define TIMED_OUT(call) CHECK_STATUS(PLASMID_TIMED_OUT, call)
 
-enum { PATIENCE_MS = 60000 };
+enum { TIMEOUT_MS = 60000 };
 
 static void read_all(plasmid_changes *changes) {
   plasmid_change change;
@@ -41,7 +41,7 @@ static void a_change_is_news_after_everything_was_read(void) {
     TIMED_OUT(plasmid_news_wait(news, 1));
     OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
   }
-  // An event loop reads the bytes by itself.
+  // An event loop can also drain the descriptor directly.
   CHECK(read(fd, out, sizeof out) > 0 && !is_readable(fd));
   read_all(changes);
 
@@ -55,11 +55,12 @@ static void a_change_is_news_after_everything_was_read(void) {
 
 static void handle(int number) { (void)number; }
 
-static volatile int is_over;
+static volatile int should_stop;
 
-// Some of the signals can come while the other thread does not wait.
+// Signal `thread` repeatedly, because a single signal could arrive before the thread starts
+// waiting.
 static void *send_signals(void *thread) {
-  while (!is_over) {
+  while (!should_stop) {
     CHECK(pthread_kill(*(const pthread_t *)thread, SIGUSR1) == 0);
     poll(NULL, 0, 1);
   }
@@ -78,7 +79,7 @@ static void a_signal_ends_a_wait(void) {
   CHECK(pthread_create(&sender, NULL, send_signals, &self) == 0);
   TIMED_OUT(plasmid_news_wait(news, UINT64_MAX));
   TIMED_OUT(plasmid_host_wait_seen(host, 0, 0, UINT64_MAX));
-  is_over = 1;
+  should_stop = 1;
   CHECK(pthread_join(sender, NULL) == 0);
   plasmid_news_free(news);
   plasmid_host_free(host);
@@ -87,7 +88,7 @@ static void a_signal_ends_a_wait(void) {
 static plasmid_host *a, *b;
 
 static void *wait_for_everything(void *unused) {
-  OK(plasmid_host_wait_seen(a, 0, 0, PATIENCE_MS));
+  OK(plasmid_host_wait_seen(a, 0, 0, TIMEOUT_MS));
   OK(plasmid_host_close(a));
   return unused;
 }
@@ -102,7 +103,7 @@ static void other_hosts_have_everything(void) {
   OK(plasmid_host_wait_seen(a, version, 0, 0));
   CHECK(version_of(b, "a") == version);
   TIMED_OUT(plasmid_host_wait_seen(a, version, 2, 0));
-  // Datagrams do not show that b has everything.
+  // Only a stream can confirm the entire state (version 0), and these rounds used datagrams.
   TIMED_OUT(plasmid_host_wait_seen(a, 0, 0, 0));
   OK(plasmid_host_error(a, PLASMID_TIMED_OUT, out, sizeof out, &len));
   CHECK(IS("'b' is not known to have everything that this host held", out, len));
@@ -114,7 +115,7 @@ static void other_hosts_have_everything(void) {
   OK(plasmid_exchange_new(a, 0, &end));
   pthread_t waiting;
   CHECK(pthread_create(&waiting, NULL, wait_for_everything, NULL) == 0);
-  // The other thread closes the host when it is done.
+  // Gossip until the waiting thread has finished, which it signals by closing host `a`.
   for (plasmid_status status = PLASMID_OK; !status;) {
     OK(plasmid_stream_gossip(stream));
     OK(plasmid_stream_transmit(stream, out, sizeof out, &len));

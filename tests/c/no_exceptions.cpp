@@ -13,7 +13,7 @@
 #error "compile this with -fno-exceptions"
 #endif
 
-// In with_exceptions.cpp.
+// Defined in with_exceptions.cpp.
 bool an_error_is_thrown();
 
 int main() {
@@ -24,12 +24,12 @@ int main() {
   CHECK(b.get_from("a", "k") == "v");
   CHECK(a.try_receive(std::string("not a message")).status == PLASMID_MALFORMED);
 
-  // If a host may be refused, the program makes it with plasmid.h.
-  plasmid_host* made = nullptr;
-  CHECK(plasmid_host_new("", 0, nullptr, &made) == PLASMID_LIMIT);
-  plasmid_host_free(made);
-  CHECK(plasmid_host_new("c", 1, nullptr, &made) == PLASMID_OK);
-  CHECK(plasmid::Host::adopt(made).id() == "c");
+  // To handle a failed creation without aborting, create the host with the C API and adopt it.
+  plasmid_host* created = nullptr;
+  CHECK(plasmid_host_new("", 0, nullptr, &created) == PLASMID_LIMIT);
+  plasmid_host_free(created);
+  CHECK(plasmid_host_new("c", 1, nullptr, &created) == PLASMID_OK);
+  CHECK(plasmid::Host::adopt(created).id() == "c");
 
   CHECK(an_error_is_thrown());
   int ends[2];

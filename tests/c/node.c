@@ -1,18 +1,18 @@
-// Nodes find each other, share what they write, and tell how they are doing.
+// Nodes: discovery, replication, options and monitoring.
 
 #include "nodes.h"
 
 static char out[4096];
 static size_t len;
 
-// Wait until a key of the shared map has that value at `host`.
+// Wait until the shared `key` has `value` at `host`.
 static void wait_for(plasmid_host *host, const char *key, const char *value) {
   plasmid_news *news = NULL;
   plasmid_changes *changes = NULL;
   OK(plasmid_news_new(host, &news));
   OK(plasmid_host_changes(host, NULL, &changes));
   for (int is_there = 0; !is_there;) {
-    OK(plasmid_news_wait(news, LONG_MS));
+    OK(plasmid_news_wait(news, TIMEOUT_MS));
     plasmid_change change;
     while (plasmid_changes_next(changes, &change) == PLASMID_OK)
       if (change.kind == PLASMID_CHANGE_SET && change.is_shared &&
@@ -25,16 +25,16 @@ static void wait_for(plasmid_host *host, const char *key, const char *value) {
 }
 
 static void nodes_share_a_key(void) {
-  plasmid_node *a = start("a", config_of_cluster()), *b = start("b", config_of_cluster());
+  plasmid_node *a = start("a", cluster_config()), *b = start("b", cluster_config());
   plasmid_host *host_a = host_of(a), *host_b = host_of(b);
-  OK(plasmid_node_wait_joined(a, LONG_MS));
-  OK(plasmid_node_wait_joined(b, LONG_MS));
+  OK(plasmid_node_wait_joined(a, TIMEOUT_MS));
+  OK(plasmid_node_wait_joined(b, TIMEOUT_MS));
   OK(plasmid_shared_set(host_a, BYTES("flag"), BYTES("on"), NULL));
   wait_for(host_b, "flag", "on");
   OK(plasmid_shared_set(host_b, BYTES("flag"), BYTES("off"), NULL));
   wait_for(host_a, "flag", "off");
 
-  // Both know both.
+  // The member list contains both nodes.
   plasmid_members *members = NULL;
   plasmid_member member;
   OK(plasmid_node_members(a, &members));
@@ -62,12 +62,12 @@ static void nodes_share_a_key(void) {
   CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_node_report(a, out, 10, &len));
   CHECK(len > 100);
 
-  // A node that is closed hands over its last changes. Its host still answers reads.
+  // Closing a node sends its last changes to its peers. Its host remains readable.
   OK(plasmid_shared_set(host_a, BYTES("last"), BYTES("words"), NULL));
   OK(plasmid_node_close(a));
   OK(plasmid_node_close(a));
   wait_for(host_b, "last", "words");
-  CHECK_STATUS(PLASMID_CLOSED, plasmid_node_wait_joined(a, LONG_MS));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_node_wait_joined(a, TIMEOUT_MS));
   plasmid_node_free(a);
   CHECK_STATUS(PLASMID_CLOSED, plasmid_host_set(host_a, BYTES("k"), BYTES("v"), NULL));
   OK(plasmid_shared_get(host_a, BYTES("last"), out, sizeof out, &len));
@@ -76,11 +76,11 @@ static void nodes_share_a_key(void) {
   plasmid_node_free(b);
 }
 
-// The program has not set these options.
+// Unlike a plain host, a node keeps no history unless the program enables it.
 static void a_node_has_defaults_of_its_own(void) {
   const char *const values[] = {"1", "2", "3"};
   for (uint32_t history = 0; history < 2; history++) {
-    plasmid_config *config = config_of_cluster();
+    plasmid_config *config = cluster_config();
     if (history) OK(plasmid_config_set_history(config, 1));
     plasmid_node *node = start("a", config);
     plasmid_host *host = host_of(node);
@@ -98,7 +98,7 @@ static void a_node_has_defaults_of_its_own(void) {
   }
 }
 
-// A node cannot start with these options. The error text says why.
+// Invalid addresses prevent a node from starting, and the error text gives the reason.
 static void wrong_options(void) {
   const struct {
     const char *seed, *listen, *advertise, *word;
@@ -111,7 +111,7 @@ static void wrong_options(void) {
       {"\xff", NULL, NULL, "UTF-8", PLASMID_INVALID_ARGUMENT},
   };
   for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
-    plasmid_config *config = config_of_cluster();
+    plasmid_config *config = cluster_config();
     if (wrong[i].seed) plasmid_config_add_seed(config, PLASMID_TEXT(wrong[i].seed));
     if (wrong[i].listen) OK(plasmid_config_set_listen(config, PLASMID_TEXT(wrong[i].listen)));
     if (wrong[i].advertise)
@@ -122,7 +122,7 @@ static void wrong_options(void) {
     out[len] = 0;
     CHECK(strstr(out, wrong[i].word) != NULL);
 
-    // The host of such a node reports the same error.
+    // A host handle from the failed node returns the same error.
     plasmid_host *host = NULL;
     CHECK_STATUS(wrong[i].status, plasmid_node_host(node, &host));
     CHECK_STATUS(wrong[i].status, plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
@@ -132,8 +132,8 @@ static void wrong_options(void) {
   }
 }
 
-static void a_node_tells_why_it_is_alone(void) {
-  plasmid_config *config = config_of_cluster();
+static void a_node_reports_why_it_is_alone(void) {
+  plasmid_config *config = cluster_config();
   OK(plasmid_config_set_listen(config, NULL, 0));
   plasmid_node *node = start("a", config);
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_node_address(node, out, sizeof out, &len));
@@ -141,17 +141,17 @@ static void a_node_tells_why_it_is_alone(void) {
   OK(plasmid_node_error(node, PLASMID_TIMED_OUT, out, sizeof out, &len));
   CHECK(len > 0);
 
-  // Nobody can listen on port 1.
+  // Nothing listens on port 1, so this seed causes an event.
   OK(plasmid_node_join(node, BYTES("127.0.0.1:1")));
   uint64_t number = 0;
   do {
-    OK(plasmid_node_event(node, number, LONG_MS, out, sizeof out - 1, &len, &number));
+    OK(plasmid_node_event(node, number, TIMEOUT_MS, out, sizeof out - 1, &len, &number));
     out[len] = 0;
   } while (strstr(out, "127.0.0.1:1 ") == NULL);
   CHECK_STATUS(PLASMID_NOT_FOUND,
                plasmid_node_event(node, UINT64_MAX, 0, out, sizeof out, &len, &number));
   CHECK_STATUS(PLASMID_ADDRESS, plasmid_node_join(node, BYTES("no address!")));
-  OK(plasmid_node_leave(node, LONG_MS));
+  OK(plasmid_node_leave(node, TIMEOUT_MS));
   plasmid_node_free(node);
 }
 
@@ -159,6 +159,6 @@ int main(void) {
   nodes_share_a_key();
   a_node_has_defaults_of_its_own();
   wrong_options();
-  a_node_tells_why_it_is_alone();
+  a_node_reports_why_it_is_alone();
   return 0;
 }

@@ -1,4 +1,4 @@
-// A program closes its node while it exits.
+// A node can be used and closed in an atexit handler.
 
 #include "nodes.h"
 
@@ -8,7 +8,7 @@ static plasmid_host *host;
 static void at_exit(void) {
   char value[8];
   size_t len = 0;
-  // The host still works, and the node hands over its last changes.
+  // The host still accepts a write, and closing `a` sends that write to `b`.
   plasmid_status status = plasmid_shared_set(host, BYTES("last"), BYTES("words"), NULL);
   if (!status) status = plasmid_node_close(a);
   plasmid_node_free(a);
@@ -24,10 +24,10 @@ static void at_exit(void) {
 }
 
 int main(void) {
-  a = start("a", config_of_cluster());
-  b = start("b", config_of_cluster());
+  a = start("a", cluster_config());
+  b = start("b", cluster_config());
   host = host_of(a);
-  OK(plasmid_node_wait_joined(a, LONG_MS));
+  OK(plasmid_node_wait_joined(a, TIMEOUT_MS));
   CHECK(atexit(at_exit) == 0);
   return 0;
 }

@@ -1,4 +1,4 @@
-// The child of a fork does not keep the port and the connections of its parent's node.
+// A forked child does not keep the listening socket or the connections of its parent's node open.
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -11,16 +11,16 @@
 
 #include "nodes.h"
 
-// Start a node, fork a child that lives on, and wait to be killed.
+// Start a node, fork a child that will outlive this process, and wait to be killed.
 static void parent(int to_main, int from_main) {
   char address[64] = {0}, byte;
   size_t len = 0;
-  plasmid_node *node = start("a", config_of_cluster());
+  plasmid_node *node = start("a", cluster_config());
   OK(plasmid_node_address(node, address, sizeof address - 1, &len));
   CHECK(write(to_main, address, sizeof address) == sizeof address);
-  // Afterwards, the node has a connection to the witness.
+  // Wait until the node is connected to the "witness" node in the main process.
   plasmid_host *host = host_of(node);
-  OK(plasmid_host_wait_seen(host, 0, 1, LONG_MS));
+  OK(plasmid_host_wait_seen(host, 0, 1, TIMEOUT_MS));
   plasmid_host_free(host);
   const pid_t child = fork();
   CHECK(child >= 0);
@@ -29,20 +29,21 @@ static void parent(int to_main, int from_main) {
     for (;;) pause();
   }
 
-  // The child: it waits until the test has seen what it wants to see.
+  // In the child: stay alive until the main process has checked that the parent's sockets are
+  // closed.
   CHECK(read(from_main, &byte, 1) == 1);
-  // The node of the parent does not run here. A new one does.
-  CHECK_STATUS(PLASMID_CONFLICT, plasmid_node_wait_joined(node, LONG_MS));
+  // The inherited node is unusable, but a new node works.
+  CHECK_STATUS(PLASMID_CONFLICT, plasmid_node_wait_joined(node, TIMEOUT_MS));
   plasmid_node_free(node);
-  plasmid_node *own = start("child", config_of_cluster());
-  OK(plasmid_node_wait_joined(own, LONG_MS));
+  plasmid_node *own = start("child", cluster_config());
+  OK(plasmid_node_wait_joined(own, TIMEOUT_MS));
   plasmid_node_free(own);
   CHECK(write(to_main, "x", 1) == 1);
 }
 
 int main(void) {
-  // The cluster has this name in all processes.
-  plasmid_config_free(config_of_cluster());
+  // Choose the cluster name before forking, so that all processes share it.
+  plasmid_config_free(cluster_config());
   int to_main[2], from_main[2];
   CHECK(pipe(to_main) == 0 && pipe(from_main) == 0);
   const pid_t pid = fork();
@@ -51,7 +52,7 @@ int main(void) {
     parent(to_main[1], from_main[0]);
     return 0;
   }
-  // If the parent fails, reading ends.
+  // Close this copy of the write end, so that read() returns EOF if the other processes die.
   close(to_main[1]);
 
   // Connect to the node of the parent.
@@ -64,18 +65,18 @@ int main(void) {
   parent_address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   const int connection = socket(AF_INET, SOCK_STREAM, 0);
   CHECK(connect(connection, (struct sockaddr *)&parent_address, sizeof parent_address) == 0);
-  plasmid_node *witness = start("witness", config_of_cluster());
+  plasmid_node *witness = start("witness", cluster_config());
   CHECK(read(to_main[0], &child, sizeof child) == sizeof child);
 
   // Kill the parent. Its connections close, and another node can use its port at once.
   CHECK(kill(pid, SIGKILL) == 0 && waitpid(pid, NULL, 0) == pid && kill(child, 0) == 0);
   struct pollfd closed = {connection, POLLIN, 0};
-  CHECK(poll(&closed, 1, (int)LONG_MS) == 1 && recv(connection, &byte, 1, 0) <= 0);
-  plasmid_config *config = config_of_cluster();
+  CHECK(poll(&closed, 1, (int)TIMEOUT_MS) == 1 && recv(connection, &byte, 1, 0) <= 0);
+  plasmid_config *config = cluster_config();
   OK(plasmid_config_set_listen(config, PLASMID_TEXT(address)));
   plasmid_node *successor = start("successor", config);
 
-  // A node that is closed waits some time for members that do not answer. So remove the parent.
+  // Evict the killed node. Otherwise closing the other nodes would wait for it until a timeout.
   plasmid_host *host = host_of(witness);
   OK(plasmid_host_evict(host, BYTES("a"), NULL));
   plasmid_host_free(host);

@@ -1,5 +1,5 @@
-// A node does not disturb the signals of its program. A peer that resets its connection causes no
-// SIGPIPE, and the program's handlers never run in a thread of the node.
+// A node does not interfere with the program's signal handling. A peer that resets its connection
+// causes no SIGPIPE, and signal handlers never run in the node's threads.
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -21,7 +21,7 @@ static void handler(int signal) {
   if (!pthread_equal(pthread_self(), main_thread)) handled_elsewhere = 1;
 }
 
-// Close a connection so that the other end gets an error, even while it writes.
+// Close a connection with a TCP reset, so that reads and writes at the other end fail.
 static void reset(int fd) {
   const struct linger at_once = {1, 0};
   CHECK(setsockopt(fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once) == 0);
@@ -40,7 +40,7 @@ int main(void) {
   main_thread = pthread_self();
   signal(SIGPIPE, SIG_DFL);
 
-  // The node calls this peer, because it is a seed.
+  // A fake peer. The node connects to it because it is configured as a seed.
   struct sockaddr_in own = loopback(0);
   socklen_t size = sizeof own;
   const int peer = socket(AF_INET, SOCK_STREAM, 0);
@@ -48,7 +48,7 @@ int main(void) {
   CHECK(getsockname(peer, (struct sockaddr *)&own, &size) == 0);
   char seed[32], address[64];
   snprintf(seed, sizeof seed, "127.0.0.1:%d", ntohs(own.sin_port));
-  plasmid_config *config = config_of_cluster();
+  plasmid_config *config = cluster_config();
   OK(plasmid_config_add_seed(config, PLASMID_TEXT(seed)));
   plasmid_node *node = start("a", config);
   size_t len = 0;
@@ -56,8 +56,8 @@ int main(void) {
   address[len] = 0;
   const struct sockaddr_in node_address = loopback(atoi(strrchr(address, ':') + 1));
 
-  // This process only sends signals to itself. The kernel gives each of them to any thread that
-  // accepts it. While the main thread does not, that could only be a thread of the node.
+  // The kernel delivers a process-directed signal to any thread that does not block it. So if a
+  // handler runs while the main thread blocks these signals, it ran in one of the node's threads.
   struct sigaction action = {0};
   action.sa_handler = handler;
   sigset_t blocked, before;
@@ -69,19 +69,19 @@ int main(void) {
   }
 
   for (int turn = 0; turn < 20; turn++) {
-    // A peer that calls the node, and resets the connection at once.
-    const int caller = socket(AF_INET, SOCK_STREAM, 0);
-    CHECK(connect(caller, (const struct sockaddr *)&node_address, sizeof node_address) == 0);
-    CHECK(send(caller, "hello", 5, MSG_NOSIGNAL) == 5);
-    reset(caller);
-    // A peer that the node calls, and that resets the connection in the middle of the round.
-    struct pollfd calls = {peer, POLLIN, 0};
+    // Reset an inbound connection of the node.
+    const int client = socket(AF_INET, SOCK_STREAM, 0);
+    CHECK(connect(client, (const struct sockaddr *)&node_address, sizeof node_address) == 0);
+    CHECK(send(client, "hello", 5, MSG_NOSIGNAL) == 5);
+    reset(client);
+    // Reset an outbound connection of the node in the middle of a round.
+    struct pollfd listener = {peer, POLLIN, 0};
     if (turn < 2) {
-      CHECK(poll(&calls, 1, (int)LONG_MS) == 1);
-      const int called = accept(peer, NULL, NULL);
+      CHECK(poll(&listener, 1, (int)TIMEOUT_MS) == 1);
+      const int accepted = accept(peer, NULL, NULL);
       char byte;
-      CHECK(called >= 0 && recv(called, &byte, 1, 0) == 1);
-      reset(called);
+      CHECK(accepted >= 0 && recv(accepted, &byte, 1, 0) == 1);
+      reset(accepted);
     }
     CHECK(pthread_sigmask(SIG_BLOCK, &blocked, &before) == 0);
     for (size_t i = 0; i < sizeof signals / sizeof *signals; i++)
@@ -94,8 +94,8 @@ int main(void) {
   }
 
   // The node still works.
-  plasmid_node *other = start("b", config_of_cluster());
-  OK(plasmid_node_wait_joined(other, LONG_MS));
+  plasmid_node *other = start("b", cluster_config());
+  OK(plasmid_node_wait_joined(other, TIMEOUT_MS));
   plasmid_node_free(other);
   plasmid_node_free(node);
   close(peer);

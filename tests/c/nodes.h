@@ -1,4 +1,4 @@
-// Nodes that only find the other nodes of the same test run.
+// Helpers that start nodes in a cluster that is private to the test process.
 
 #ifndef PLASMID_TEST_NODES_H
 #define PLASMID_TEST_NODES_H
@@ -8,11 +8,11 @@
 
 #include "check.h"
 
-// No step takes that long, so this only ends tests that would never end.
-static const uint64_t LONG_MS = 60000;
+// A generous timeout, reached only if a test hangs.
+static const uint64_t TIMEOUT_MS = 60000;
 
-// The options of a cluster that no other process uses. A child has the cluster of its parent.
-static inline plasmid_config *config_of_cluster(void) {
+// Create a config whose cluster name is unique to this process. Forked children inherit the name.
+static inline plasmid_config *cluster_config(void) {
   static char name[64];
   if (!*name) snprintf(name, sizeof name, "test-%ld-%ld", (long)getpid(), (long)time(NULL));
   plasmid_config *config = NULL;

@@ -1,9 +1,8 @@
-// Whether participants are present: leaving, evicting, coming back, two processes with one id, and
-// evidence that a participant is alive.
+// The presence of participants: leaving, eviction, rejoining, id conflicts and liveness.
 
 #include "hosts.h"
 
-// The presence of a participant. PLASMID_PARTICIPANT_ANY: the host does not know it.
+// The presence of a participant, or PLASMID_PARTICIPANT_ANY if the participant is unknown.
 static uint32_t presence_of(const plasmid_host *host, const char *participant) {
   uint32_t found = PLASMID_PARTICIPANT_ANY;
   const plasmid_status status =
@@ -12,7 +11,7 @@ static uint32_t presence_of(const plasmid_host *host, const char *participant) {
   return found;
 }
 
-// The ids of the participants with that presence. After each one stands a space.
+// The ids of the participants with the given presence, each followed by a space.
 static const char *participants(const plasmid_host *host, uint32_t presence) {
   static char ids[256];
   plasmid_participants *iterator = NULL;
@@ -56,7 +55,7 @@ static uint64_t keys_of(const plasmid_host *host, const char *participant) {
   return len;
 }
 
-// Every change is refused, and writes no output.
+// Check that each kind of write fails with `status`, and leaves its output unchanged.
 static void check_writes_return(plasmid_status status, plasmid_host *host) {
   uint64_t version = 77;
   CHECK_STATUS(status, plasmid_host_set(host, BYTES("k"), BYTES("w"), &version));
@@ -123,7 +122,7 @@ static void evicting(void) {
   CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_EVICTED);
   CHECK(participants_are(c, "b c ", "", "a ", "a b c ") && keys_of(c, "a") == 0);
 
-  // The participant is still running, so it comes back by itself.
+  // The evicted participant is still running, so it rejoins automatically.
   for (int i = 0; i < 3; i++) {
     exchange(a, c);
     exchange(b, c);
@@ -135,8 +134,8 @@ static void evicting(void) {
   plasmid_host_free(c);
 }
 
-// A participant has left and is evicted after that. It stays away, also for its own host, until it
-// calls renew.
+// A participant that is evicted after leaving does not rejoin automatically. Even its own host
+// shows it as evicted, until plasmid_host_renew.
 static void evicted_after_leaving(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
@@ -158,7 +157,8 @@ static void evicted_after_leaving(void) {
   plasmid_host_free(b);
 }
 
-// The host remembers a limited number of absent participants: those with the greatest generations.
+// Beyond `max_departed`, the host keeps only the departed participants with the highest
+// generations.
 static void forgetting(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -180,7 +180,7 @@ static void forgetting(void) {
   plasmid_host_free(keeper);
 }
 
-// Two processes have one id. Both learn about that, and one of them stops.
+// Both hosts detect that they share an id, and the one with the lower generation refuses writes.
 static void two_processes_with_one_id(void) {
   plasmid_host *a = host_of("twin", NULL), *b = host_of("twin", NULL), *c = host_of("c", NULL);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("a"), NULL));
@@ -200,7 +200,7 @@ static void two_processes_with_one_id(void) {
   CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_leave(stopped, NULL));
   CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_evict(stopped, BYTES("c"), NULL));
 
-  // The other process has stopped, so this one continues.
+  // Once the other host is gone, plasmid_host_renew clears the conflict.
   plasmid_host_free(other);
   OK(plasmid_host_renew(stopped, NULL));
   OK(plasmid_host_set(stopped, BYTES("k"), BYTES("w"), &version));
@@ -214,7 +214,8 @@ static void two_processes_with_one_id(void) {
 static void evidence_of_life(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
-  // The clocks of this test show 2023, and a generation from today would be too far ahead of them.
+  // This test sets the clocks to 2023. A default generation, which comes from the real clock, would
+  // be refused as too far ahead.
   OK(plasmid_config_set_generation(config, 1));
   plasmid_host *a = host_of("a", config);
   OK(plasmid_config_set_evict_after_ms(config, 10000));
@@ -239,14 +240,15 @@ static void evidence_of_life(void) {
   CHECK(ms == 5000);
   OK(plasmid_host_last_heard(b, BYTES("b"), &ms));
   CHECK(ms == 0);
-  // While the process slept, it could hear nobody. So this time does not count.
+  // A long gap between ticks means that this process was suspended, so it does not count as silence
+  // of `a`.
   OK(plasmid_host_tick(b, start + 50000));
   CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
   for (uint64_t now = start + 51000; now <= start + 60000; now += 1000) {
     OK(plasmid_host_tick(b, now));
     CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
   }
-  // The hosts take turns, so it can take nearly twice the time.
+  // Hosts stagger their evictions, so an eviction can take almost twice `evict_after`.
   for (uint64_t now = start + 61000; now <= start + 70000; now += 1000) {
     OK(plasmid_host_tick(b, now));
   }
@@ -256,10 +258,10 @@ static void evidence_of_life(void) {
   plasmid_host_free(b);
 }
 
-// Both hosts of a round learn that the other one is alive.
-static void acknowledgements(int a_begins) {
+// `a` learns which version of its map `b` has, regardless of which host initiates the rounds.
+static void acknowledgements(int a_starts) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  plasmid_host *const first = a_begins ? a : b, *const second = a_begins ? b : a;
+  plasmid_host *const first = a_starts ? a : b, *const second = a_starts ? b : a;
   uint64_t version = 77;
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));

@@ -1,22 +1,24 @@
-// Replays a recording with the C functions of the library: makes each call again, and compares the
-// result with the recorded one. tests/transcripts/RECORDINGS.md describes the lines. FOLDER is an
-// empty folder for the files of the hosts.
+// Usage: replay RECORDING DIR
+//
+// Replays a recording through the C API, and compares each result with the recorded one.
+// tests/transcripts/RECORDINGS.md describes the format. DIR is an empty directory for the hosts'
+// files.
 
 #define _POSIX_C_SOURCE 200809L  // getline, open_memstream
 
 #include "calls.h"
 
-// A host, or one end of a stream. The other pointers are NULL.
+// A host, a stream or an exchange. At most one of the pointers is set.
 typedef struct {
   plasmid_host *host;
   plasmid_stream *stream;
   plasmid_exchange *exchange;
 } object;
 
-enum { MOST_OBJECTS = 4096 };
-static object objects[MOST_OBJECTS];
+enum { MAX_OBJECTS = 4096 };
+static object objects[MAX_OBJECTS];
 static size_t last_object;
-static const char *folder;
+static const char *dir;
 
 static void free_object(object *freed) {
   plasmid_host_free(freed->host);
@@ -25,7 +27,7 @@ static void free_object(object *freed) {
   memset(freed, 0, sizeof *freed);
 }
 
-// `host ID` and `restore SNAPSHOT`.
+// Replay `host ID` or `restore SNAPSHOT`.
 static plasmid_status new_host(const char *call, plasmid_host **host) {
   const plasmid_slice from = next_bytes();
   plasmid_slice content = {NULL, 0};
@@ -35,7 +37,7 @@ static plasmid_status new_host(const char *call, plasmid_host **host) {
   OK(plasmid_config_new(&config));
   while ((name = next_option(&value))) {
     if (strcmp(name, "path") == 0) {
-      CHECK(snprintf(path, sizeof path, "%s/%s", folder, value) < (int)sizeof path);
+      CHECK(snprintf(path, sizeof path, "%s/%s", dir, value) < (int)sizeof path);
       OK(plasmid_config_set_path(config, path, strlen(path)));
     } else if (strcmp(name, "content") == 0) {
       content = bytes_of(value);
@@ -61,8 +63,8 @@ static plasmid_status new_host(const char *call, plasmid_host **host) {
   return status;
 }
 
-// `create_stream` and `exchange`.
-static plasmid_status new_end(plasmid_host *host, int is_stream, object *made) {
+// Replay `create_stream` or `exchange`.
+static plasmid_status new_end(plasmid_host *host, int is_stream, object *created) {
   uint32_t one_round = 1, mode = PLASMID_PULL;
   const char *name;
   char *value;
@@ -74,9 +76,9 @@ static plasmid_status new_end(plasmid_host *host, int is_stream, object *made) {
     else
       fault("unknown option", name);
   }
-  if (!is_stream) return plasmid_exchange_new(host, one_round, &made->exchange);
-  OK(plasmid_stream_new(host, one_round, &made->stream));
-  return plasmid_stream_set_mode(made->stream, mode);
+  if (!is_stream) return plasmid_exchange_new(host, one_round, &created->exchange);
+  OK(plasmid_stream_new(host, one_round, &created->stream));
+  return plasmid_stream_set_mode(created->stream, mode);
 }
 
 static plasmid_status call_end(const object *on, const char *name) {
@@ -107,19 +109,20 @@ static plasmid_status call_end(const object *on, const char *name) {
   return with_none(plasmid_stream_gossip(stream));
 }
 
-// Make the call. A new host or stream goes to `made`.
-static plasmid_status call(object *on, const char *name, object *made) {
+// Run the call `name` on the object `on`. If it creates an object, store that in `created`.
+static plasmid_status call(object *on, const char *name, object *created) {
   const int is_stream = strcmp(name, "create_stream") == 0;
-  if (on == objects) return new_host(name, &made->host);
+  if (on == objects) return new_host(name, &created->host);
   if (!on->host) return call_end(on, name);
-  if (is_stream || strcmp(name, "exchange") == 0) return new_end(on->host, is_stream, made);
+  if (is_stream || strcmp(name, "exchange") == 0) return new_end(on->host, is_stream, created);
   if (strcmp(name, "close") != 0) return call_host(on->host, name);
   OK(plasmid_host_close(on->host));
   free_object(on);
   return with_none(PLASMID_OK);
 }
 
-// Print why a call on this object was refused: the name of the status, and for some of them more.
+// Print a failed call's result: `!`, the name of the error, and for some errors the required budget
+// or the exceeded limit.
 static void print_reason(const object *on, plasmid_status status) {
   fputs("! ", printed);
   if (status == PLASMID_BUFFER_TOO_SHORT) {
@@ -134,11 +137,11 @@ static void print_reason(const object *on, plasmid_status status) {
   }
   if (status != PLASMID_LIMIT) return;
   if (text_len == 0) OK(plasmid_host_error(on->host, status, text, sizeof text, &text_len));
-  // The text begins with the name of the limit.
+  // The first word of the error text is the name of the limit.
   fprintf(printed, " %.*s", (int)strcspn(text, " "), text);
 }
 
-// `@N CALL WORD ... = RESULT`
+// Replay one line, `@N CALL WORD ... = RESULT`, and exit if the result differs.
 static void replay(char *line) {
   char *expected = strstr(line, " = "), *result = NULL;
   size_t result_len = 0;
@@ -147,17 +150,17 @@ static void replay(char *line) {
   expected += strlen(" = ");
   const char *place = strtok(line, " "), *name = next_word();
   const size_t at = *place == '@' ? strtoull(place + 1, NULL, 10) : SIZE_MAX;
-  if (at > last_object || last_object + 1 == MOST_OBJECTS) fault("no object", place);
+  if (at > last_object || last_object + 1 == MAX_OBJECTS) fault("no object", place);
 
-  object *on = &objects[at], *made = &objects[last_object + 1];
+  object *on = &objects[at], *created = &objects[last_object + 1];
   printed = open_memstream(&result, &result_len);
   number = text_len = out_len = 0;
-  const plasmid_status status = call(on, name, made);
+  const plasmid_status status = call(on, name, created);
   if (next()) fault("too many words", name);
   if (status != PLASMID_OK) {
-    print_reason(at == 0 ? made : on, status);
-    free_object(made);
-  } else if (made->host || made->stream || made->exchange) {
+    print_reason(at == 0 ? created : on, status);
+    free_object(created);
+  } else if (created->host || created->stream || created->exchange) {
     fprintf(printed, "@%zu", ++last_object);
   }
   fclose(printed);
@@ -171,11 +174,11 @@ static void replay(char *line) {
 
 int main(int argc, char **argv) {
   if (argc != 3) {
-    fprintf(stderr, "usage: replay RECORDING FOLDER\n");
+    fprintf(stderr, "usage: replay RECORDING DIR\n");
     return 2;
   }
   recording = argv[1];
-  folder = argv[2];
+  dir = argv[2];
   FILE *file = fopen(recording, "r");
   CHECK(file);
   char *line = NULL;

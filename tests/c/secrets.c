@@ -3,7 +3,7 @@
 #include "hosts.h"
 
 static const char OLD[] = "0707070707070707070707070707070707070707070707070707070707070707";
-// 32 bytes. They are no text, so there is no zero byte at the end.
+// A secret as 32 raw bytes, not as a hexadecimal string.
 static const unsigned char NEW[32] = {1, 2, 3};
 
 static plasmid_host *host_with(const char *id, const void *secret, size_t secret_len) {
@@ -22,7 +22,7 @@ static uint64_t refused(const plasmid_host *host, plasmid_status status) {
   return count;
 }
 
-// `from` begins a round with `to`, which refuses the message and does not answer.
+// Check that `to` refuses a Syn from `from` with `status`, counts it, and does not answer.
 static void refuses(plasmid_host *to, plasmid_host *from, plasmid_status status) {
   char answer[1200];
   size_t answer_len = 77;
@@ -69,7 +69,7 @@ static void secrets_are_replaced_in_three_steps(void) {
   plasmid_host *late = host_with("late", BYTES(OLD));
   refuses(a, late, PLASMID_UNKNOWN_SECRET);
 
-  // If one secret is not valid, the host keeps those that it has.
+  // If any new secret is invalid, the host keeps its current secrets.
   const plasmid_slice wrong[] = {old, SLICE("no secret")};
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_set_secrets(a, wrong, 2));
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_set_secrets(a, NULL, 1));
@@ -81,7 +81,7 @@ static void secrets_are_replaced_in_three_steps(void) {
   plasmid_host_free(late);
 }
 
-static void a_cluster_begins_to_use_secrets(void) {
+static void a_cluster_starts_to_use_secrets(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   OK(plasmid_config_add_secret(config, BYTES(OLD)));
@@ -106,7 +106,7 @@ static void a_new_secret_is_text(void) {
   CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_new_secret(secret, 63, &len));
   CHECK(len == PLASMID_SECRET_CHARS);
 
-  // A host must not run without a secret that the program wanted. So the config makes no host.
+  // After an invalid secret, creating a host must fail. Otherwise the host would run unprotected.
   plasmid_config *config = NULL;
   plasmid_host *host = NULL;
   OK(plasmid_config_new(&config));
@@ -119,7 +119,7 @@ static void a_new_secret_is_text(void) {
 int main(void) {
   strangers_get_no_answer();
   secrets_are_replaced_in_three_steps();
-  a_cluster_begins_to_use_secrets();
+  a_cluster_starts_to_use_secrets();
   a_new_secret_is_text();
   return 0;
 }

@@ -3,10 +3,10 @@
 #include "entries.h"
 #include "hosts.h"
 
-// Any time will do. The second one is more than a year later.
+// NOW is arbitrary. FAR_AHEAD is more than a year later.
 static const uint64_t NOW = UINT64_C(1766000000000), FAR_AHEAD = UINT64_C(1836000000000);
 
-// Whether the host shows that value. NULL: the key has none.
+// Whether the shared `key` has `value` at `host`. A NULL `value` means that the key must be absent.
 static int shows(const plasmid_host *host, const char *key, const char *value) {
   const plasmid_status status = plasmid_shared_get(host, key, strlen(key), out, sizeof out, &len);
   CHECK(status == PLASMID_OK || status == PLASMID_NOT_FOUND);
@@ -36,7 +36,7 @@ static void the_newest_write_wins_at_every_host(void) {
   exchange(a, b);
   CHECK(shows(b, "flag", "on"));
 
-  // The clock of b is an hour behind. But b has seen the write of a, so its own one is newer.
+  // b has seen a's write, so b's write wins even though its system clock was set back an hour.
   OK(plasmid_host_tick(b, NOW - 3600000));
   OK(plasmid_shared_set(b, BYTES("flag"), BYTES("off"), &second));
   CHECK(second > first);
@@ -63,7 +63,7 @@ static void the_newest_write_wins_at_every_host(void) {
   plasmid_host_free(b);
 }
 
-static void values_end(void) {
+static void values_expire(void) {
   plasmid_host *a = host_at("a", NOW, NULL), *b = host_at("b", NOW, NULL);
   uint64_t version = 0;
   OK(plasmid_shared_set_expiring(a, BYTES("lease"), BYTES("a"), 1000, &version));
@@ -75,7 +75,7 @@ static void values_end(void) {
   CHECK(shows(b, "lease", "a") && key_count(b) == 2);
   OK(plasmid_host_tick(b, NOW + 1000));
   CHECK(shows(b, "lease", NULL) && shows(b, "stays", "b") && key_count(b) == 1);
-  // Each host goes by its own clock.
+  // Each host expires values by its own clock, and a's clock has not advanced.
   CHECK(shows(a, "lease", "a"));
   OK(plasmid_shared_set_expiring(a, BYTES("long"), BYTES("a"), UINT64_MAX, NULL));
   OK(plasmid_host_tick(a, UINT64_MAX));
@@ -84,7 +84,7 @@ static void values_end(void) {
   plasmid_host_free(b);
 }
 
-// The shared map is not the map of the host, even if the keys are the same.
+// The iterator omits deleted keys, and ignores a key of the same name in the host's own map.
 static void entries_are_sorted_by_key(void) {
   plasmid_host *host = host_at("a", NOW, NULL);
   uint64_t versions[3];
@@ -101,7 +101,7 @@ static void entries_are_sorted_by_key(void) {
   next_is(entries, "a", "1", versions[0]);
   next_is(entries, "b", "", versions[1]);
   next_is(entries, "c", "3", versions[2]);
-  is_at_its_end(entries);
+  check_end_and_free(entries);
   plasmid_host_free(host);
 }
 
@@ -148,7 +148,7 @@ static void changes_name_the_writer(void) {
   plasmid_host_free(b);
 }
 
-static void only_new_keys_need_room(void) {
+static void the_key_limit_applies_only_to_new_keys(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   OK(plasmid_config_set_max_shared_keys(config, 1));
@@ -175,7 +175,7 @@ static void only_new_keys_need_room(void) {
   plasmid_host_free(host);
 }
 
-// Both hosts learn that the clock of one of them is more than a year ahead.
+// Both the writer, whose clock is more than a year ahead, and the refusing host report the refusal.
 static void writes_from_the_future_are_refused(void) {
   plasmid_host *ahead = host_at("ahead", FAR_AHEAD, NULL), *right = host_at("right", NOW, NULL);
   plasmid_host *const both[] = {ahead, right};
@@ -201,15 +201,15 @@ static void writes_from_the_future_are_refused(void) {
 }
 
 // A write is in the file when the call returns.
-static void writes_are_durable(const char *folder) {
+static void writes_are_durable(const char *dir) {
   char path[1024];
-  CHECK((size_t)snprintf(path, sizeof path, "%s/shared", folder) < sizeof path);
+  CHECK((size_t)snprintf(path, sizeof path, "%s/shared", dir) < sizeof path);
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   OK(plasmid_config_set_path(config, path, strlen(path)));
   plasmid_host *host = host_at("a", NOW, config);
   OK(plasmid_shared_set(host, BYTES("flag"), BYTES("on"), NULL));
-  // A shared key can have the same name as the host.
+  // A shared key may equal the host's id.
   OK(plasmid_shared_set(host, BYTES("a"), BYTES("1"), NULL));
   OK(plasmid_host_close(host));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_shared_set(host, BYTES("flag"), BYTES("off"), NULL));
@@ -224,11 +224,11 @@ static void writes_are_durable(const char *folder) {
 
 int main(int argc, char **argv) {
   the_newest_write_wins_at_every_host();
-  values_end();
+  values_expire();
   entries_are_sorted_by_key();
   a_short_buffer_gets_the_needed_length();
   changes_name_the_writer();
-  only_new_keys_need_room();
+  the_key_limit_applies_only_to_new_keys();
   writes_from_the_future_are_refused();
   writes_are_durable(argc > 1 ? argv[1] : ".");
   return 0;

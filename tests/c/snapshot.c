@@ -1,4 +1,4 @@
-// Snapshots: a host as bytes, and a host from these bytes.
+// Snapshots: serialising a host, and restoring it.
 
 #include "arguments.h"
 #include "hosts.h"
@@ -75,7 +75,7 @@ static void options_come_from_the_config(void) {
   CHECK(generation(restored) >= 100 && message_bytes == 1000);
   plasmid_host_free(restored);
 
-  // Another cluster, and a limit that is out of range.
+  // Restoring fails if a limit is out of range, or if the cluster name differs.
   restored = NULL;
   OK(plasmid_config_set_max_message_bytes(config, 1));
   CHECK_STATUS(PLASMID_LIMIT, plasmid_host_restore(all.data, all.len, config, &restored));
@@ -85,13 +85,13 @@ static void options_come_from_the_config(void) {
   plasmid_host_free(restored);
   OK(plasmid_config_set_max_message_bytes(config, 1000));
   OK(plasmid_config_set_cluster(config, BYTES("theirs")));
-  FAILS_WITH(PLASMID_FOREIGN, host, plasmid_host_restore(all.data, all.len, config, &made));
-  FAILS_WITH(PLASMID_FOREIGN, host, plasmid_host_restore(all.data, all.len, NULL, &made));
+  FAILS_WITH(PLASMID_FOREIGN, host, plasmid_host_restore(all.data, all.len, config, &created));
+  FAILS_WITH(PLASMID_FOREIGN, host, plasmid_host_restore(all.data, all.len, NULL, &created));
   plasmid_bytes_free(bytes);
   plasmid_config_free(config);
 }
 
-// A host that has left comes back without its keys.
+// Restoring the snapshot of a host that has left makes it rejoin, with an empty map.
 static void a_host_that_has_left_comes_back(void) {
   plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *restored = NULL;
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
@@ -123,11 +123,11 @@ static void damaged_bytes_are_refused(void) {
   plasmid_host_free(host);
   CHECK(all.len < sizeof out);
   for (size_t cut = 0; cut < all.len; cut++)
-    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(all.data, cut, NULL, &made));
+    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(all.data, cut, NULL, &created));
   memcpy(out, all.data, all.len);
   for (size_t at = 0; at < all.len; at++) {
     out[at] = (char)(out[at] ^ 0x10);
-    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(out, all.len, NULL, &made));
+    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(out, all.len, NULL, &created));
     out[at] = (char)(out[at] ^ 0x10);
   }
   OK(plasmid_host_restore(out, all.len, NULL, &restored));

@@ -1,4 +1,4 @@
-// Streams and exchanges: bytes that are split anywhere, rounds, modes and errors.
+// Streams and exchanges: arbitrary chunk sizes, rounds, modes and errors.
 
 #include "check.h"
 
@@ -11,21 +11,21 @@ static plasmid_host *host_of(const char *id) {
   return host;
 }
 
-static plasmid_stream *stream_of(plasmid_host *host, uint32_t end, uint32_t mode) {
+static plasmid_stream *stream_of(plasmid_host *host, uint32_t is_one_round, uint32_t mode) {
   plasmid_stream *stream = NULL;
-  OK(plasmid_stream_new(host, end, &stream));
+  OK(plasmid_stream_new(host, is_one_round, &stream));
   OK(plasmid_stream_set_mode(stream, mode));
   return stream;
 }
 
-static plasmid_exchange *exchange_of(plasmid_host *host, uint32_t end) {
+static plasmid_exchange *exchange_of(plasmid_host *host, uint32_t is_one_round) {
   plasmid_exchange *exchange = NULL;
-  OK(plasmid_exchange_new(host, end, &exchange));
+  OK(plasmid_exchange_new(host, is_one_round, &exchange));
   return exchange;
 }
 
-// Move bytes in both directions, `step` at a time, until neither end has any.
-static void carry(plasmid_stream *stream, plasmid_exchange *exchange, size_t step) {
+// Transfer bytes in both directions, at most `step` at a time, until neither end has any pending.
+static void transfer(plasmid_stream *stream, plasmid_exchange *exchange, size_t step) {
   size_t sent = 0, answered = 0;
   do {
     OK(plasmid_stream_transmit(stream, out, step, &sent));
@@ -71,7 +71,7 @@ static void one_round(uint32_t mode, size_t step) {
   plasmid_stream *stream = stream_of(a, 1, mode);
   plasmid_exchange *exchange = exchange_of(b, 1);
   CHECK(!is_finished(stream) && !exchange_is_finished(exchange));
-  carry(stream, exchange, step);
+  transfer(stream, exchange, step);
   CHECK(is_finished(stream) && exchange_is_finished(exchange));
   CHECK(rounds(stream, exchange) == 1);
   CHECK(knows(a, "b"));
@@ -96,7 +96,7 @@ static void many_rounds(void) {
   for (uint64_t round = 1; round <= 5; round++) {
     OK(plasmid_host_set(b, BYTES("round"), &round, sizeof round, NULL));
     OK(plasmid_stream_gossip(stream));
-    carry(stream, exchange, 100);
+    transfer(stream, exchange, 100);
     uint64_t known = 0;
     OK(plasmid_host_get_from(a, BYTES("b"), BYTES("round"), &known, sizeof known, &len));
     CHECK(len == sizeof known && known == round);
@@ -109,8 +109,8 @@ static void many_rounds(void) {
   plasmid_stream_free(stream);
 }
 
-// The program asks for a round while the last message of the round before still waits. The new
-// round begins when that message was transmitted.
+// A round that is requested while the previous round's Ack is still pending starts only after that
+// Ack has been transmitted.
 static void a_round_waits_for_the_one_before(void) {
   plasmid_host *a = host_of("a"), *b = host_of("b");
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
@@ -133,12 +133,12 @@ static void a_round_waits_for_the_one_before(void) {
   CHECK(knows(b, "a") && rounds(stream, exchange) == 1);
   OK(plasmid_exchange_transmit(exchange, out, sizeof out, &len));
   CHECK(len == 0);
-  carry(stream, exchange, sizeof out);
+  transfer(stream, exchange, sizeof out);
   CHECK(rounds(stream, exchange) == 2);
   plasmid_stream_free(stream);
   plasmid_exchange_free(exchange);
 
-  // A round that only pulls is complete at the exchange when the answer is made.
+  // A pull round has no Ack, so the responder counts it as complete once it has built its answer.
   stream = stream_of(a, 0, PLASMID_PULL);
   exchange = exchange_of(b, 0);
   OK(plasmid_stream_gossip(stream));
@@ -164,7 +164,7 @@ static void streams_can_outlive_their_hosts(void) {
   plasmid_exchange *exchange = exchange_of(b, 1);
   plasmid_host_free(b);
   plasmid_host_free(a);
-  carry(stream, exchange, sizeof out);
+  transfer(stream, exchange, sizeof out);
   CHECK(is_finished(stream) && rounds(stream, exchange) == 1);
   plasmid_stream_free(stream);
   plasmid_exchange_free(exchange);
@@ -206,10 +206,10 @@ static void an_error_is_final(void) {
   plasmid_stream_free(stream);
   stream = stream_of(a, 1, PLASMID_PUSH_PULL);
   exchange = exchange_of(b, 1);
-  carry(stream, exchange, 1000);
+  transfer(stream, exchange, 1000);
   CHECK(knows(b, "a"));
 
-  // The stream has asked for nothing, so an answer is an error.
+  // The stream has not started a round, so any incoming message is a protocol error.
   plasmid_stream *silent = stream_of(a, 0, PLASMID_PULL);
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_stream_receive(silent, BYTES("\1\0\1x")));
   OK(plasmid_stream_error(silent, PLASMID_MALFORMED, text, sizeof text, &len));

@@ -1,5 +1,5 @@
-// Threads share a host. A stream and a batch serve one thread at a time, and a second one gets
-// PLASMID_BUSY.
+// Threads can share a host. A stream or a batch is for one thread at a time, and a concurrent call
+// returns PLASMID_BUSY.
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -10,7 +10,7 @@ enum { THREADS = 8, WRITES = 200, CALLS = 2000 };
 
 static plasmid_host *shared, *other;
 
-// Each thread writes, reads and gossips with `other` at the same time as the others.
+// Thread body: write to `shared`, read the value back, and run a round with `other`.
 static void *write_and_gossip(void *argument) {
   const int number = *(const int *)argument;
   char message[4096];
@@ -33,7 +33,8 @@ static void *write_and_gossip(void *argument) {
 }
 
 static void a_host_serves_many_threads(void) {
-  // If the host compacted its map by itself, this would take versions too.
+  // Disable compaction, which also consumes versions, so that the version equals the number of
+  // writes.
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   OK(plasmid_config_set_auto_compact(config, 0));
@@ -64,12 +65,11 @@ static void a_host_serves_many_threads(void) {
 }
 
 static plasmid_stream *stream;
-static atomic_int is_over;
+static atomic_int should_stop;
 
-// Keep the host busy.
 static void *keep_the_host_busy(void *argument) {
   (void)argument;
-  while (!atomic_load(&is_over)) {
+  while (!atomic_load(&should_stop)) {
     plasmid_entries *entries = NULL;
     OK(plasmid_host_entries(shared, BYTES("shared"), PLASMID_BY_VERSION, &entries));
     plasmid_entries_free(entries);
@@ -80,7 +80,7 @@ static void *keep_the_host_busy(void *argument) {
 // Use the stream at the same time as the main thread.
 static void *use_the_stream(void *argument) {
   (void)argument;
-  while (!atomic_load(&is_over)) {
+  while (!atomic_load(&should_stop)) {
     char out[64];
     size_t len = 0;
     const plasmid_status status = plasmid_stream_transmit(stream, out, sizeof out, &len);
@@ -94,7 +94,7 @@ static void a_stream_serves_one_thread_at_a_time(void) {
   for (int i = 0; i < 20000; i++)
     OK(plasmid_host_set(shared, &i, sizeof i, BYTES("some value"), NULL));
   OK(plasmid_stream_new(shared, 0, &stream));
-  atomic_store(&is_over, 0);
+  atomic_store(&should_stop, 0);
   pthread_t host_user, stream_user;
   CHECK(pthread_create(&host_user, NULL, keep_the_host_busy, NULL) == 0);
   CHECK(pthread_create(&stream_user, NULL, use_the_stream, NULL) == 0);
@@ -105,11 +105,11 @@ static void a_stream_serves_one_thread_at_a_time(void) {
     CHECK(status == PLASMID_OK ? rounds == 0 : status == PLASMID_BUSY && rounds == 77);
     rounds = 77;
   }
-  atomic_store(&is_over, 1);
+  atomic_store(&should_stop, 1);
   CHECK(pthread_join(host_user, NULL) == 0);
   CHECK(pthread_join(stream_user, NULL) == 0);
 
-  // The stream has transmitted everything.
+  // With the other threads stopped, the stream is no longer busy.
   OK(plasmid_stream_rounds(stream, &rounds));
   CHECK(rounds == 0);
   plasmid_host_free(shared);
@@ -121,7 +121,7 @@ static plasmid_batch *batch;
 // Use the batch at the same time as the main thread.
 static void *use_the_batch(void *argument) {
   (void)argument;
-  while (!atomic_load(&is_over)) {
+  while (!atomic_load(&should_stop)) {
     const plasmid_status status = plasmid_batch_commit(batch, NULL);
     CHECK(status == PLASMID_OK || status == PLASMID_BUSY);
   }
@@ -133,7 +133,7 @@ static void a_batch_serves_one_thread_at_a_time(void) {
   for (int i = 0; i < 20000; i++)
     OK(plasmid_host_set(shared, &i, sizeof i, BYTES("some value"), NULL));
   OK(plasmid_batch_new(shared, &batch));
-  atomic_store(&is_over, 0);
+  atomic_store(&should_stop, 0);
   pthread_t host_user, batch_user;
   CHECK(pthread_create(&host_user, NULL, keep_the_host_busy, NULL) == 0);
   CHECK(pthread_create(&batch_user, NULL, use_the_batch, NULL) == 0);
@@ -141,7 +141,7 @@ static void a_batch_serves_one_thread_at_a_time(void) {
     const plasmid_status status = plasmid_batch_set(batch, BYTES("k"), BYTES("v"));
     CHECK(status == PLASMID_OK || status == PLASMID_BUSY);
   }
-  atomic_store(&is_over, 1);
+  atomic_store(&should_stop, 1);
   CHECK(pthread_join(host_user, NULL) == 0);
   CHECK(pthread_join(batch_user, NULL) == 0);
   OK(plasmid_batch_commit(batch, NULL));
@@ -159,7 +159,7 @@ static atomic_long reads;
 static void *read_during_the_round(void *argument) {
   const int number = *(const int *)argument;
   uint64_t last = 0;
-  for (uint32_t i = 0; !atomic_load(&is_over); i++) {
+  for (uint32_t i = 0; !atomic_load(&should_stop); i++) {
     char out[64];
     size_t len = 0;
     uint64_t version = 0;
@@ -188,7 +188,7 @@ static void *read_during_the_round(void *argument) {
   return NULL;
 }
 
-// `peer` sets pairs of keys, and `holder` receives them.
+// Create the participant `number`, write pairs of keys in batches, and sync its map to `holder`.
 static void write_pairs(int number, plasmid_host *holder) {
   static char message[1 << 16];
   plasmid_host *peer = NULL;
@@ -202,7 +202,7 @@ static void write_pairs(int number, plasmid_host *holder) {
     OK(plasmid_batch_commit(pair, NULL));
   }
   plasmid_batch_free(pair);
-  // The next round brings what did not fit into this one.
+  // Repeat rounds until all keys have arrived, because they may not fit in one message.
   size_t count = 0;
   while (plasmid_host_key_count(holder, &number, sizeof number, &count) != PLASMID_OK ||
          count < KEYS) {
@@ -222,7 +222,7 @@ static void threads_read_and_write_during_a_round(void) {
   OK(plasmid_host_new(BYTES("holder"), NULL, &other));
   for (int number = 0; number < PEERS; number++) write_pairs(number, other);
   OK(plasmid_host_new(BYTES("newcomer"), NULL, &newcomer));
-  atomic_store(&is_over, 0);
+  atomic_store(&should_stop, 0);
   pthread_t threads[READERS];
   int numbers[READERS];
   for (int i = 0; i < READERS; i++) {
@@ -235,7 +235,7 @@ static void threads_read_and_write_during_a_round(void) {
   OK(plasmid_host_initiate(newcomer, message, sizeof message, &len));
   OK(plasmid_host_receive(other, message, len, message, sizeof message, &len, NULL));
   OK(plasmid_host_receive(newcomer, message, len, message, sizeof message, &len, NULL));
-  atomic_store(&is_over, 1);
+  atomic_store(&should_stop, 1);
   for (int i = 0; i < READERS; i++) CHECK(pthread_join(threads[i], NULL) == 0);
   for (int number = 0; number < PEERS; number++) {
     size_t count = 0;

@@ -1,4 +1,4 @@
-// The words of a recording: reads the arguments of the present call, and prints its result.
+// Parses the arguments of a recorded call, and prints results in the format of a recording.
 
 #ifndef PLASMID_TEST_WORDS_H
 #define PLASMID_TEST_WORDS_H
@@ -25,26 +25,26 @@ static char *next(void) { return strtok(NULL, " "); }
 
 static char *next_word(void) {
   char *word = next();
-  if (!word) fault("not understood", "a word is missing");
+  if (!word) fault("syntax error", "a word is missing");
   return word;
 }
 
-// The bytes of a word. They replace the word.
+// Decode a word of the form `x<hex digits>` in place.
 static plasmid_slice bytes_of(char *word) {
   static const char digits[] = "0123456789abcdef";
-  plasmid_slice made = {word, 0};
-  if (*word != 'x' || strlen(word) % 2 == 0) fault("no bytes", word);
+  plasmid_slice bytes = {word, 0};
+  if (*word != 'x' || strlen(word) % 2 == 0) fault("expected hex bytes", word);
   for (const char *pair = word + 1; *pair; pair += 2) {
     const char *high = strchr(digits, pair[0]), *low = strchr(digits, pair[1]);
-    if (!high || !low) fault("no bytes", pair);
-    word[made.len++] = (char)((high - digits) << 4 | (low - digits));
+    if (!high || !low) fault("expected hex bytes", pair);
+    word[bytes.len++] = (char)((high - digits) << 4 | (low - digits));
   }
-  return made;
+  return bytes;
 }
 
 static plasmid_slice next_bytes(void) { return bytes_of(next_word()); }
 
-// A number, or the number that stands for a word.
+// Parse a decimal number, or a keyword that stands for a constant.
 static uint64_t number_of(const char *word) {
   static const struct {
     const char *word;
@@ -68,23 +68,23 @@ static uint64_t number_of(const char *word) {
     if (strcmp(word, words[i].word) == 0) return words[i].number;
   char *end;
   const uint64_t number = strtoull(word, &end, 10);
-  if (!isdigit((unsigned char)*word) || *end) fault("no number", word);
+  if (!isdigit((unsigned char)*word) || *end) fault("expected a number", word);
   return number;
 }
 
 static uint64_t next_number(void) { return number_of(next_word()); }
 
-// The name of the next option, or NULL if there is none.
+// Parse the next `name=value` word. Returns the name, or NULL at the end of the call.
 static const char *next_option(char **value) {
   char *name = next();
   if (!name) return NULL;
   *value = strchr(name, '=');
-  if (!*value) fault("no option", name);
+  if (!*value) fault("expected name=value", name);
   *(*value)++ = 0;
   return name;
 }
 
-// The value of the only option that a call can have, or NULL if it is missing.
+// Parse the option `name`, for a call that accepts no other. Returns its value, or NULL if absent.
 static char *only_option(const char *name) {
   char *value;
   const char *found = next_option(&value);
@@ -96,8 +96,8 @@ static char *only_option(const char *name) {
 
 static FILE *printed;
 
-// The output of a function that returns a number, and of one that copies bytes. Each call has a
-// buffer of its own, so that valgrind sees every byte too many.
+// The outputs of the current call. `out` is reallocated with the exact capacity for each call, so
+// that valgrind detects any overrun.
 static uint64_t number;
 static char *out;
 static size_t out_len;
@@ -118,7 +118,7 @@ static void print_bytes(plasmid_slice slice) {
   }
 }
 
-// These functions return the status of a call. If it has succeeded, they print its output.
+// The `with_` functions print the output of a call if `status` is PLASMID_OK, and return `status`.
 
 static plasmid_status with_number(plasmid_status status) {
   if (status == PLASMID_OK) fprintf(printed, "%" PRIu64, number);
@@ -136,12 +136,12 @@ static plasmid_status with_none(plasmid_status status) {
   return status;
 }
 
-// For calls that only read: if there is nothing, the result is `none`.
+// For lookups: treat PLASMID_NOT_FOUND as success with the result `none`.
 static plasmid_status or_none(plasmid_status status) {
   return status == PLASMID_NOT_FOUND ? with_none(PLASMID_OK) : status;
 }
 
-// Print this before each value of a list.
+// Print a comma before every list item except the first. `*count` counts the items.
 static void print_comma(int *count) {
   if ((*count)++ > 0) fputc(',', printed);
 }

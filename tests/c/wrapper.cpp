@@ -22,7 +22,8 @@ static_assert(moves_only<plasmid::Config> && moves_only<plasmid::Host>);
 static_assert(moves_only<plasmid::Stream> && moves_only<plasmid::Exchange>);
 static_assert(std::is_base_of_v<std::exception, plasmid::Error>);
 
-// 0 is not a text, although it could be a null pointer.
+// Define a trait for whether Host::set accepts `argument` as a value. A literal 0 must not convert
+// to a null string.
 #define TAKES(name, argument)                                                                  \
   template <typename Host, typename = void>                                                    \
   constexpr bool name = false;                                                                 \
@@ -36,7 +37,8 @@ TAKES(takes_nullptr, nullptr);
 static_assert(takes_text<plasmid::Host> && !takes_zero<plasmid::Host>);
 static_assert(!takes_null<plasmid::Host> && !takes_nullptr<plasmid::Host>);
 
-// A message is not a text. A buffer does not say how much of it is the message.
+// Whether T is accepted as a message. C strings and arrays must be rejected, because their size is
+// not the length of the message.
 template <typename T, typename = void>
 constexpr bool is_message = false;
 template <typename T>
@@ -72,7 +74,7 @@ void bytes_in_and_out() {
   CHECK(host.set("span", std::span<const std::uint8_t>(vector).subspan(1)) == 5);
   CHECK(host.get("span") == std::string("\2\3"));
 #endif
-  // A value that is longer than the first buffer of the wrapper, and has zero bytes inside.
+  // This value is longer than the wrapper's initial buffer, and contains NUL bytes.
   const std::string long_value(100000, '\0');
   host.set("long", long_value);
   CHECK(host.get("long") == long_value);
@@ -80,7 +82,7 @@ void bytes_in_and_out() {
   CHECK(host.get("long") == "");
 }
 
-// The host's own limit bounds every budget.
+// Every budget is capped to the host's `max_message_bytes`.
 void budgets() {
   plasmid::Host a("a"), b("b", plasmid::Config().set_max_message_bytes(1000));
   CHECK(a.max_message_bytes() == 16 << 20 && b.max_message_bytes() == 1000);
@@ -93,7 +95,7 @@ void budgets() {
   const auto answer = b.receive(a.initiate()).message;
   CHECK(answer.size() > 700);
 
-  // The answer contains only some of the values, so it is worth starting another round at once.
+  // Not all values fit in the answer, so `again` is set.
   CHECK(a.receive(answer).again && a.key_count("b") > 0 && a.key_count("b") < 4);
   const auto nothing = a.receive(plasmid::Bytes());
   CHECK(nothing.message.empty() && !nothing.again);
@@ -104,7 +106,7 @@ void budgets() {
   CHECK(a.receive(b.initiate(), SIZE_MAX).message.size() > 5000);
 }
 
-// A bad datagram has no answer, and changes nothing.
+// try_receive reports errors as a status instead of throwing.
 void bad_datagrams() {
   plasmid::Host a("a"), b("b", plasmid::Config().set_cluster("other"));
   const char buffer[] = "not a message";
@@ -122,7 +124,7 @@ void reading() {
   a.set("k", "1");
   a.set("j", "2");
   a.set("k", "3");
-  meet(b, a);
+  run_round(b, a);
 
   const auto participants = b.participants();
   CHECK(participants.size() == 2 && participants[0].id == "a" && participants[1].id == "b");
@@ -204,15 +206,16 @@ void options() {
              [] { plasmid::Host("a", plasmid::Config().set_max_message_bytes(1)); });
   fails_with(PLASMID_LIMIT, "id_bytes", [] { plasmid::Host(""); });
   fails_with(PLASMID_INVALID_ARGUMENT, "history", [&] { config.set("histories", 1); });
-  // The program has caught the error, but the option is still missing.
+  // Config errors are sticky, even after the exception has been caught.
   fails_with(PLASMID_INVALID_ARGUMENT, "histories", [&] { plasmid::Host("a", config); });
 }
 
 void error_texts() {
-  // The list of options is at the end of the text, which is longer than the first buffer.
+  // Long error texts are not truncated: "change_records" comes after the 5,000-byte name.
   fails_with(PLASMID_INVALID_ARGUMENT, "change_records",
              [] { (void)plasmid::Config().set(std::string(5000, 'x'), 1); });
-  // This happens if there is no memory for a handle.
+  // Simulate a failed allocation: a null handle with PLASMID_INTERNAL is not reported as
+  // moved-from.
   fails_with(PLASMID_INTERNAL, "PLASMID_INTERNAL", [] {
     plasmid::detail::check<plasmid_host>(PLASMID_INTERNAL, nullptr, plasmid_host_error);
   });
@@ -262,7 +265,8 @@ void moving() {
   CHECK(!moved_stream.transmit().empty());
   CHECK(moved_stream.handle() != nullptr && stream.handle() == nullptr);
 
-  // An object that was moved from throws. A config that was moved from does not mean the defaults.
+  // Using a moved-from object throws. In particular, a moved-from config is not treated as the
+  // default config.
   plasmid::Config config;
   const plasmid::Config taken = std::move(config);
   const auto was_moved = [](auto call) {

@@ -9,6 +9,7 @@
 
 namespace {
 
+// Check that `call` throws an Error with `status`, whose text contains `word`.
 template <typename Call>
 void fails_with(plasmid_status status, const char* word, Call call) {
   try {
@@ -18,11 +19,12 @@ void fails_with(plasmid_status status, const char* word, Call call) {
     CHECK(std::strstr(error.what(), word) != nullptr);
     return;
   }
-  std::fprintf(stderr, "nothing was thrown that speaks of %s\n", word);
+  std::fprintf(stderr, "expected an exception that mentions %s\n", word);
   std::exit(1);
 }
 
-inline void meet(plasmid::Host& a, plasmid::Host& b) {
+// Run one round, initiated by `a`.
+inline void run_round(plasmid::Host& a, plasmid::Host& b) {
   (void)b.receive(a.receive(b.receive(a.initiate()).message).message, 0);
 }
 

@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-// Any time will do.
+// An arbitrary start time.
 const std::chrono::system_clock::time_point START{490000h};
 
 using Map = std::map<std::string, std::string>;
@@ -26,11 +26,11 @@ void writing() {
   a.tick(START);
   b.tick(START);
   const auto first = a.shared().set("flag", "on");
-  meet(a, b);
+  run_round(a, b);
   CHECK(b.shared().get("flag") == "on" && b.get("flag") == std::nullopt);
   const auto second = b.shared().set("flag", "off");
   b.shared().set(std::string("\0", 1), std::string(1000, 'v'));
-  meet(a, b);
+  run_round(a, b);
   CHECK(second > first && a.shared().get("flag") == "off" && a.shared().key_count() == 2);
 
   const plasmid::Host& reader = a;
@@ -55,7 +55,7 @@ void following() {
   auto changes = b.changes("flag");
   CHECK(std::distance(changes.begin(), changes.end()) == 1);  // b has joined.
   const auto version = a.shared().set("flag", "on");
-  meet(a, b);
+  run_round(a, b);
   const auto change = *changes.begin();
   CHECK(changes.begin() == changes.end());
   CHECK(change.kind == plasmid::ChangeKind::set && change.is_shared && change.participant == "a");
@@ -75,7 +75,7 @@ void errors() {
   host.tick(START);
   ahead.tick(START + 24h * 1000);
   ahead.shared().set("k", "v");
-  meet(host, ahead);
+  run_round(host, ahead);
   CHECK(host.shared().refusals() > 0 && host.shared().get("k") == "v");
   CHECK(host.shared().last_refusal()->find("ahead is 1000 days ahead") != std::string::npos);
 

@@ -11,11 +11,11 @@ namespace {
 static_assert(std::is_nothrow_move_constructible_v<plasmid::Batch>);
 static_assert(!std::is_copy_constructible_v<plasmid::Batch>);
 
-// A chain that begins with a temporary batch returns the batch, and not a reference to it.
+// Chaining on a temporary batch returns it by value, so no reference can dangle.
 using Chained = decltype(std::declval<plasmid::Batch>().set("k", "v").delete_key("l"));
 static_assert(std::is_same_v<Chained, plasmid::Batch>);
 
-// Any time will do.
+// An arbitrary start time.
 const std::chrono::system_clock::time_point START{1000h};
 
 using plasmid::ChangeKind;
@@ -72,7 +72,7 @@ void following() {
   a.set("load", "1");
   a.set("empty", "");
   b.set("own", "v");
-  meet(a, b);
+  run_round(a, b);
   std::size_t joins = 0, sets = 0;
   auto changes = b.changes();
   for (const auto& change : changes) {
@@ -89,7 +89,7 @@ void following() {
   // Each loop continues where the last one has stopped, also after a break.
   a.set("load", "2");
   a.delete_key("empty");
-  meet(a, b);
+  run_round(a, b);
   for (const auto& change : changes) {
     CHECK(change.key == "load" && change.value == "2");
     break;
@@ -103,7 +103,7 @@ void following() {
   CHECK(std::distance(of_own.begin(), of_own.end()) == 3);
   a.leave();
   b.set("own", "w");
-  meet(a, b);
+  run_round(a, b);
   CHECK(of_a.begin()->kind == ChangeKind::leave && of_a.begin() == of_a.end());
   // A reader can be moved, and can outlive its host.
   {
@@ -128,8 +128,8 @@ void waiting() {
     a.set("k", "v");
   }
   fails_with(PLASMID_TIMED_OUT, "knows 0 other hosts", [&] { a.wait_seen(0ms); });
-  meet(b, a);
-  meet(b, a);
+  run_round(b, a);
+  run_round(b, a);
   a.wait_seen(0ms, version);
   fails_with(PLASMID_TIMED_OUT, "but 2 must have version 1", [&] { a.wait_seen(1ms, version, 2); });
   a.close();
@@ -137,24 +137,24 @@ void waiting() {
   fails_with(PLASMID_CLOSED, "PLASMID_CLOSED", [&] { (void)news.wait(); });
 }
 
-void coming_and_going() {
+void leaving_and_rejoining() {
   plasmid::Host a("a"), b("b"), c("c");
   a.set("k", "v");
   b.set("k", "v");
   c.set("k", "v");
-  meet(a, b);
-  meet(c, b);
+  run_round(a, b);
+  run_round(c, b);
   CHECK(b.presence("a") == Presence::present && b.presence("nobody") == std::nullopt);
   CHECK(b.generation_of("a") == a.generation() && b.generation_of("nobody") == std::nullopt);
   CHECK(b.last_heard("a") == std::nullopt && b.staleness("a") == std::nullopt);
-  meet(a, b);
-  meet(a, b);
+  run_round(a, b);
+  run_round(a, b);
   CHECK(a.acked_version("b") == 1 && a.acked_version("nobody") == std::nullopt);
   CHECK(a.acked_by(1) == 1 && a.acked_by(2) == 0);
 
   CHECK(a.leave() == 2);
   fails_with(PLASMID_LEFT, "left", [&] { a.set("k", "w"); });
-  meet(a, b);
+  run_round(a, b);
   CHECK(b.evict("c") == 2);
   fails_with(PLASMID_NOT_FOUND, "participant", [&] { b.evict("nobody"); });
   fails_with(PLASMID_INVALID_ARGUMENT, "itself", [&] { b.evict("b"); });
@@ -174,10 +174,10 @@ void coming_and_going() {
   const auto generation = a.generation();
   CHECK(a.renew() > generation);
   a.set("k", "w");
-  meet(a, b);
+  run_round(a, b);
   CHECK(b.presence("a") == Presence::present && b.get_from("a", "k") == "w");
   b.tick();
-  meet(a, b);
+  run_round(a, b);
   b.tick(std::chrono::system_clock::now() + 5s);
   CHECK(b.last_heard("b") == 0ms && b.staleness("b") == 0ms);
   CHECK(b.last_heard("a") >= 4s && b.staleness("a") < 1h);
@@ -202,9 +202,8 @@ void snapshots() {
              [&] { (void)plasmid::Host::restore(bytes, config); });
 }
 
-// The file is in the folder of the test, or in the present folder.
-void durable(const std::string& folder) {
-  const auto path = folder + "/of wrapper";
+void durable(const std::string& dir) {
+  const auto path = dir + "/of wrapper";
   const auto config = [&] { return plasmid::Config().set_path(path); };
   std::uint64_t generation = 0;
   {
@@ -226,9 +225,9 @@ void secrets() {
   plasmid::Host a("a", plasmid::Config().add_secret(old)), stranger("stranger");
   plasmid::Host b("b", plasmid::Config().add_secret(old).set_accept_unsealed(true));
   a.set("k", "v");
-  meet(a, b);
+  run_round(a, b);
   CHECK(b.get_from("a", "k") == "v");
-  meet(stranger, b);
+  run_round(stranger, b);
   b.set_secrets({fresh, old});
   fails_with(PLASMID_UNSEALED, "not sealed", [&] { (void)b.receive(stranger.initiate()); });
   fails_with(PLASMID_UNKNOWN_SECRET, "keyring", [&] { (void)a.receive(b.initiate()); });
@@ -243,7 +242,7 @@ int main(int argc, char** argv) {
   batches();
   following();
   waiting();
-  coming_and_going();
+  leaving_and_rejoining();
   snapshots();
   secrets();
   durable(argc > 1 ? argv[1] : ".");

@@ -16,7 +16,7 @@ static uint64_t compacted_version(const plasmid_host *host, const char *particip
   return version;
 }
 
-// A host that does not compact by itself.
+// Create a host with automatic compaction disabled.
 static plasmid_host *manual(const char *id) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -47,20 +47,20 @@ static void deletions(void) {
     size_t keys = 77;
     OK(plasmid_host_key_count(both[i], BYTES("a"), &keys));
     CHECK(keys == 1);
-    // A deletion has no value. An empty value is not NULL.
+    // A deletion has a NULL value, whereas an empty value is not NULL.
     plasmid_entries *entries = NULL;
     OK(plasmid_host_history(both[i], BYTES("a"), BYTES("k"), &entries));
     next_is(entries, "k", NULL, 3);
     next_is(entries, "k", "", 1);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
     OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
     next_is(entries, "k", "", 1);
     next_is(entries, "l", "v", 2);
     next_is(entries, "k", NULL, 3);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
     OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_KEY, &entries));
     next_is(entries, "l", "v", 2);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
   }
   plasmid_host_free(a);
   plasmid_host_free(b);
@@ -82,7 +82,7 @@ static void keys_expire(void) {
   OK(plasmid_host_tick(a, 1000050));
   CHECK(!has(a, "a", "short") && has(a, "a", "long") && has(a, "a", "kept"));
   CHECK(version_of(a, "a") == 5);
-  // Readers need no clock.
+  // Expiry reaches peers as a deletion, so b needs no clock.
   exchange(a, b);
   CHECK(!has(b, "a", "short") && has(b, "a", "long") && has(b, "a", "kept"));
   OK(plasmid_host_tick(a, UINT64_MAX));
@@ -112,7 +112,7 @@ static void compaction(void) {
   CHECK(version == 77 && compacted_version(a, "a") == 0);
   OK(plasmid_host_compact(a, 2, &version));
   CHECK(version == 2 && compacted_version(a, "a") == 2);
-  // The version never goes back.
+  // The compacted version never decreases.
   OK(plasmid_host_compact(a, 1, &version));
   CHECK(version == 2);
   OK(plasmid_host_compact(a, PLASMID_ALL, NULL));
@@ -126,15 +126,15 @@ static void compaction(void) {
     plasmid_entries *entries = NULL;
     OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
     next_is(entries, "k", "2", 2);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
   }
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_compacted_version(b, BYTES("nobody"), &version));
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
 
-// A batch stays whole while one of its values is the newest of its key, unless everything is
-// compacted.
+// Compaction keeps a batch whole while any of its values is current. PLASMID_ALL rewrites those
+// values first, so that the batch can be removed.
 static void compaction_of_batches(void) {
   plasmid_host *a = manual("a"), *b = manual("b");
   plasmid_batch *batch = NULL;
@@ -160,7 +160,7 @@ static void compaction_of_batches(void) {
     next_is(entries, "stays", "1", 1);
     next_is(entries, "k", "3", 3);
     next_is(entries, "goes", NULL, 4);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
   }
 
   const uint64_t before = version_of(a, "a");
@@ -172,38 +172,38 @@ static void compaction_of_batches(void) {
     OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
     next_is(entries, "k", "3", 3);
     next_is(entries, "stays", "1", version);
-    is_at_its_end(entries);
+    check_end_and_free(entries);
   }
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
 
 // By default, a host keeps its own map small, however much it writes.
-static void a_host_compacts_by_itself(void) {
-  plasmid_host *by_itself = host_of("a", NULL), *by_hand = manual("b");
+static void a_host_compacts_automatically(void) {
+  plasmid_host *automatic = host_of("a", NULL), *by_hand = manual("b");
   for (int i = 0; i < 10000; i++) {
-    OK(plasmid_host_set(by_itself, BYTES("k"), &i, sizeof i, NULL));
+    OK(plasmid_host_set(automatic, BYTES("k"), &i, sizeof i, NULL));
     OK(plasmid_host_set(by_hand, BYTES("k"), &i, sizeof i, NULL));
   }
-  CHECK(compacted_version(by_itself, "a") > 9000 && compacted_version(by_hand, "b") == 0);
-  plasmid_host_free(by_itself);
+  CHECK(compacted_version(automatic, "a") > 9000 && compacted_version(by_hand, "b") == 0);
+  plasmid_host_free(automatic);
   plasmid_host_free(by_hand);
 
   // Old tombstones are removed.
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   OK(plasmid_config_set_tombstone_age_ms(config, 100));
-  by_itself = host_of("a", config);
+  automatic = host_of("a", config);
   plasmid_config_free(config);
-  OK(plasmid_host_tick(by_itself, 1000));
-  OK(plasmid_host_set(by_itself, BYTES("stays"), out, sizeof out, NULL));
-  OK(plasmid_host_set(by_itself, BYTES("goes"), BYTES("v"), NULL));
-  OK(plasmid_host_delete(by_itself, BYTES("goes"), NULL));
-  OK(plasmid_host_tick(by_itself, 1050));
-  CHECK(compacted_version(by_itself, "a") == 0);
-  OK(plasmid_host_tick(by_itself, 1200));
-  CHECK(compacted_version(by_itself, "a") >= 3);
-  plasmid_host_free(by_itself);
+  OK(plasmid_host_tick(automatic, 1000));
+  OK(plasmid_host_set(automatic, BYTES("stays"), out, sizeof out, NULL));
+  OK(plasmid_host_set(automatic, BYTES("goes"), BYTES("v"), NULL));
+  OK(plasmid_host_delete(automatic, BYTES("goes"), NULL));
+  OK(plasmid_host_tick(automatic, 1050));
+  CHECK(compacted_version(automatic, "a") == 0);
+  OK(plasmid_host_tick(automatic, 1200));
+  CHECK(compacted_version(automatic, "a") >= 3);
+  plasmid_host_free(automatic);
 }
 
 int main(void) {
@@ -211,6 +211,6 @@ int main(void) {
   keys_expire();
   compaction();
   compaction_of_batches();
-  a_host_compacts_by_itself();
+  a_host_compacts_automatically();
   return 0;
 }

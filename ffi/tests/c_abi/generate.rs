@@ -1,12 +1,12 @@
-//! Makes include/plasmid.h from ffi/plasmid.h.in and the sources.
+//! Generates include/plasmid.h from the template ffi/plasmid.h.in and the Rust sources.
 
 use std::collections::BTreeMap;
 use std::fs;
 
 use crate::toolchain::repository;
 
-/// The text of the header. In plasmid.h.in, a line `@name` stands for the declaration of that name,
-/// with its documentation. A line `@ path` stands for an example, inside a comment.
+/// Expands the template. A line `@name` is replaced by the declaration of `name` and its
+/// documentation. A line `@ path` is replaced by that file, formatted as part of a block comment.
 pub(crate) fn header() -> String {
     let read = |path| fs::read_to_string(repository().join(path)).expect(path);
     let mut declarations = declarations();
@@ -19,30 +19,30 @@ pub(crate) fn header() -> String {
             }
         } else if let Some(name) = line.strip_prefix('@') {
             let declaration = declarations.remove(name);
-            header += &declaration.unwrap_or_else(|| panic!("no source declares {name}, or twice"));
+            header += &declaration.unwrap_or_else(|| panic!("@{name} is unknown or repeated"));
         } else {
             header += line;
             header.push('\n');
         }
     }
     let missing: Vec<&String> = declarations.keys().collect();
-    assert!(missing.is_empty(), "plasmid.h.in does not say where to put {missing:?}");
+    assert!(missing.is_empty(), "plasmid.h.in has no @ line for {missing:?}");
     header
 }
 
-/// Every declaration in the sources, by name.
+/// Runs cbindgen, and returns its C declarations by name.
 fn declarations() -> BTreeMap<String, String> {
     let ffi = repository().join("ffi");
     let config = cbindgen::Config::from_file(ffi.join("cbindgen.toml")).expect("cbindgen.toml");
     let builder = cbindgen::Builder::new().with_config(config).with_src(ffi.join("src/lib.rs"));
     let mut generated = Vec::new();
     builder.generate().expect("cbindgen reads the sources").write(&mut generated);
-    let generated = String::from_utf8(generated).expect("a header is text");
+    let generated = String::from_utf8(generated).expect("the header is UTF-8");
     let declarations = generated.trim().split("\n\n");
-    declarations.map(|text| (name(text).to_owned(), shorten(text))).collect()
+    declarations.map(|text| (name(text).to_owned(), collapse_comments(text))).collect()
 }
 
-/// The name that a declaration defines.
+/// Extracts the name from the C declaration of a constant, type or function.
 fn name(declaration: &str) -> &str {
     let code = declaration.rsplit("\n */\n").next().unwrap_or_default();
     let before = if code.starts_with("#define ") {
@@ -55,8 +55,9 @@ fn name(declaration: &str) -> &str {
     before.and_then(|before| before.rsplit([' ', '*']).next()).unwrap_or_default()
 }
 
-/// Write comments of one line as one line.
-fn shorten(declaration: &str) -> String {
+/// Collapses each doc comment with a single line of text to `/** text */`, if that fits in 100
+/// columns.
+fn collapse_comments(declaration: &str) -> String {
     let lines: Vec<&str> = declaration.lines().collect();
     let (mut short, mut at) = (String::new(), 0);
     while at < lines.len() {

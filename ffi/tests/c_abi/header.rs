@@ -1,4 +1,4 @@
-//! The headers: plasmid.h is generated from the sources, and C and C++ compilers accept both.
+//! Checks that plasmid.h is up to date, and that both headers are documented and compile.
 
 use std::fs;
 use std::path::PathBuf;
@@ -49,7 +49,7 @@ const START_HERE: [&str; 37] = [
 
 const C: [&str; 4] = ["c99", "c11", "c17", "c2x"];
 const CPP: [&str; 3] = ["c++17", "c++20", "c++2b"];
-/// The oldest standard for plasmid.h. plasmid.hpp needs a newer one.
+/// The oldest C++ standard that plasmid.h supports. plasmid.hpp needs C++17.
 const OLDEST_CPP: &str = "c++11";
 
 fn header() -> PathBuf {
@@ -89,9 +89,8 @@ fn everything_in_the_header_has_a_comment() {
     assert!(documented > 70, "only {documented} items were recognised");
 }
 
-/// Most programs need only these functions.
 #[test]
-fn the_header_begins_with_the_most_important_functions() {
+fn the_header_starts_with_the_most_important_functions() {
     let text = header_text();
     let declared = text.split("PLASMID_API").skip_while(|part| !part.contains("- Start here -"));
     let names: Vec<&str> = declared
@@ -103,8 +102,8 @@ fn the_header_begins_with_the_most_important_functions() {
     assert_eq!(first, START_HERE);
 }
 
-/// The first line of each public declaration in plasmid.hpp: in the namespaces, and in the public
-/// parts of classes, structs and enums. Members are indented by two spaces.
+/// Returns the index of the first line of each public declaration in plasmid.hpp, both at namespace
+/// level and in classes, structs and enums. Relies on members being indented by two spaces.
 fn public_items(lines: &[&str]) -> Vec<usize> {
     let (mut items, mut is_public, mut follows_template) = (Vec::new(), false, false);
     for (number, line) in lines.iter().enumerate() {
@@ -114,20 +113,20 @@ fn public_items(lines: &[&str]) -> Vec<usize> {
             "private:" | "protected:" => is_public = false,
             _ => {}
         }
-        // Skip the bodies of functions, the rest of long declarations, and everything else.
-        let is_reached = depth == 0 || (depth == 2 && is_public);
+        // Deeper indentation means a function body, a continuation line or a nested class.
+        let is_visible = depth == 0 || (depth == 2 && is_public);
         let is_other = ["/", "}", "#", "namespace ", "inline namespace "]
             .iter()
             .any(|s| line.trim().starts_with(s));
         let is_macro_body =
             line.ends_with('\\') || (number > 0 && lines[number - 1].ends_with('\\'));
-        if !is_reached || is_other || is_macro_body || line.is_empty() {
+        if !is_visible || is_other || is_macro_body || line.is_empty() {
             continue;
         }
         if depth == 0 {
             is_public = ["struct ", "enum "].iter().any(|s| line.starts_with(s));
         }
-        // A setter has two versions. Only the first one has a comment.
+        // Skip the rvalue overload of a setter, which shares the comment of the lvalue overload.
         if !follows_template && !line.contains("&& {") {
             items.push(number);
         }

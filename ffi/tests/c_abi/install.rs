@@ -1,17 +1,17 @@
-//! The installed files, as build systems find them.
+//! Tests `make install`, and that pkg-config and CMake find the installed library.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use crate::toolchain::{Language, compiler, is_present, make, prefix, repository, run, scratch};
+use crate::toolchain::{Language, compiler, is_installed, make, prefix, repository, run, scratch};
 
-/// Run pkg-config for the installed library.
+/// Runs pkg-config for the library in the test prefix.
 fn pkg_config(arguments: &[&str]) -> Vec<String> {
     pkg_config_in(&prefix().join("lib"), arguments)
 }
 
-/// Run pkg-config for the library in that folder.
+/// Runs pkg-config for the library in the directory `lib`.
 pub(crate) fn pkg_config_in(lib: &Path, arguments: &[&str]) -> Vec<String> {
     let output = run(Command::new("pkg-config")
         .args(arguments)
@@ -21,14 +21,14 @@ pub(crate) fn pkg_config_in(lib: &Path, arguments: &[&str]) -> Vec<String> {
     text.split_whitespace().map(str::to_string).collect()
 }
 
-/// Run a program that finds the library by its SONAME.
+/// Runs a dynamically linked program, with the test prefix on its library path.
 fn run_with_library(program: &Path) {
     run(Command::new(program).env("LD_LIBRARY_PATH", prefix().join("lib")));
 }
 
 #[test]
 fn pkg_config_finds_the_library() {
-    if !is_present("pkg-config") {
+    if !is_installed("pkg-config") {
         return;
     }
     assert_eq!(pkg_config(&["--modversion"]), [env!("CARGO_PKG_VERSION")]);
@@ -43,24 +43,29 @@ fn pkg_config_finds_the_library() {
         .arg(&shared));
     run_with_library(&shared);
 
-    // A program that contains all its libraries, and one that contains only this one.
-    let whole = directory.join("whole");
+    // Link a fully static program, and then one that links only libplasmid statically.
+    let static_program = directory.join("static_program");
     let flags = pkg_config(&["--static", "--cflags", "--libs"]);
-    run(compiler(Language::C("c99")).arg("-static").arg(&source).args(flags).arg("-o").arg(&whole));
-    run(&mut Command::new(&whole));
+    run(compiler(Language::C("c99"))
+        .arg("-static")
+        .arg(&source)
+        .args(flags)
+        .arg("-o")
+        .arg(&static_program));
+    run(&mut Command::new(&static_program));
     let flags = pkg_config(&["--cflags", "--libs-only-L"]);
     run(compiler(Language::C("c99"))
         .arg(&source)
         .args(flags)
         .arg("-l:libplasmid.a")
         .arg("-o")
-        .arg(&whole));
-    run(&mut Command::new(&whole));
+        .arg(&static_program));
+    run(&mut Command::new(&static_program));
 }
 
 #[test]
 fn cmake_finds_the_library() {
-    if !is_present("cmake") {
+    if !is_installed("cmake") {
         return;
     }
     let directory = scratch("cmake");
@@ -71,8 +76,8 @@ fn cmake_finds_the_library() {
          find_package(plasmid {}.{} REQUIRED CONFIG)\n\
          add_executable(shared {root}/examples/two_hosts.c)\n\
          target_link_libraries(shared plasmid::plasmid)\n\
-         add_executable(whole {root}/examples/two_hosts.cpp)\n\
-         target_link_libraries(whole plasmid::static)\n",
+         add_executable(static_program {root}/examples/two_hosts.cpp)\n\
+         target_link_libraries(static_program plasmid::static)\n",
         env!("CARGO_PKG_VERSION_MAJOR"),
         env!("CARGO_PKG_VERSION_MINOR"),
         root = repository().display(),
@@ -87,9 +92,9 @@ fn cmake_finds_the_library() {
         .arg(format!("-DCMAKE_PREFIX_PATH={}", prefix().display())));
     run(Command::new("cmake").arg("--build").arg(&build));
     run(&mut Command::new(build.join("shared")));
-    run(&mut Command::new(build.join("whole")));
+    run(&mut Command::new(build.join("static_program")));
 
-    // This version has another SONAME, so it must not be found.
+    // A request for an incompatible version must fail.
     let other = scratch("cmake_other");
     let project = "cmake_minimum_required(VERSION 3.16)\n\
                    project(consumer C)\n\
@@ -116,7 +121,7 @@ fn directories_can_be_chosen() {
         .arg(format!("PLASMID_BUILD={}", build.display())));
     let lib = stage.join("opt/plasmid/lib/x86_64");
     assert!(lib.join("libplasmid.a").exists() && stage.join("opt/headers/plasmid.hpp").exists());
-    if !is_present("pkg-config") {
+    if !is_installed("pkg-config") {
         return;
     }
     assert_eq!(pkg_config_in(&lib, &["--cflags"]), ["-I/opt/headers"]);
@@ -134,5 +139,5 @@ fn nothing_is_installed_before_it_is_built() {
         .expect("make runs");
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && error.contains("run make first"), "{error}");
-    assert_eq!(fs::read_dir(stage).expect("a folder").count(), 0);
+    assert_eq!(fs::read_dir(stage).expect("a directory").count(), 0);
 }

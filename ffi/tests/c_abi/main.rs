@@ -1,8 +1,8 @@
 //! Tests of libplasmid for C and C++ programs: the headers, the exported symbols, the installed
 //! files, and programs that use them.
 //!
-//! The feature `deep-tests` adds the slow ones: valgrind, forced panics, a file for every host,
-//! Debian packages, and musl.
+//! The feature `deep-tests` adds the slow tests: valgrind, forced panics, replays with durable
+//! hosts, Debian packages, and musl.
 
 #![cfg_attr(
     not(feature = "deep-tests"),

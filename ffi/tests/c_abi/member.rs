@@ -1,4 +1,4 @@
-//! The examples in the headers, as two processes that find each other.
+//! Runs the examples from the two headers as two processes, which must discover each other.
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use crate::toolchain::{Language, Linking, build, prefix};
 
-/// A running process. It ends with this value.
+/// A running example program. It is killed on drop.
 struct Member {
     process: Child,
     lines: Receiver<String>,
@@ -17,7 +17,7 @@ struct Member {
 
 impl Member {
     fn start(program: &Path, cluster: &str) -> Member {
-        // Each line must arrive at once.
+        // Force line buffering. Output to a pipe would otherwise stay in the program's buffer.
         let mut process = Command::new("stdbuf")
             .arg("-oL")
             .arg(program)
@@ -39,7 +39,7 @@ impl Member {
 
     /// The first two lines that the process prints, sorted.
     fn lines(&self) -> [String; 2] {
-        // A program that is broken prints nothing.
+        // The timeout keeps the test from hanging if the program prints nothing.
         let next = |_| self.lines.recv_timeout(Duration::from_secs(60)).expect("a line");
         let mut lines = [0, 1].map(next);
         lines.sort_unstable();

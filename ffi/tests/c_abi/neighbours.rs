@@ -1,4 +1,4 @@
-//! A program with another Rust library and its own Zstandard beside libplasmid.
+//! Checks that libplasmid links alongside another Rust library and a program's own Zstandard.
 
 use std::fs;
 use std::path::PathBuf;
@@ -6,7 +6,7 @@ use std::process::Command;
 
 use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
 
-/// Another Rust library. Its function panics for 0, and catches that.
+/// The source of the other Rust library. Its function catches the panic of a division by zero.
 const LIBRARY: &str = r#"
 #[unsafe(no_mangle)]
 pub extern "C" fn neighbour_divide(a: i32, b: i32) -> i32 {
@@ -14,10 +14,11 @@ pub extern "C" fn neighbour_divide(a: i32, b: i32) -> i32 {
 }
 "#;
 
-/// That library, with as many names of the standard library in it as possible.
+/// Builds [`LIBRARY`] as a static library, whose copy of the standard library provides as many
+/// potentially clashing symbols as possible.
 fn neighbour() -> PathBuf {
-    let folder = scratch("neighbour");
-    let (source, archive) = (folder.join("neighbour.rs"), folder.join("libneighbour.a"));
+    let dir = scratch("neighbour");
+    let (source, archive) = (dir.join("neighbour.rs"), dir.join("libneighbour.a"));
     fs::write(&source, LIBRARY).expect("a file");
     run(Command::new("rustc")
         .args(["--edition=2024", "--crate-type=staticlib", "-Copt-level=2", "-Clto=fat", "-o"])
@@ -28,9 +29,9 @@ fn neighbour() -> PathBuf {
 }
 
 #[test]
-fn libraries_keep_to_themselves() {
+fn symbols_do_not_clash_with_other_libraries() {
     let neighbour = neighbour();
-    for linking in [Linking::Shared, Linking::Static, Linking::Whole] {
+    for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
         let program = scratch("program").join("program");
         run(compiler(Language::C("c99"))
             .arg("-I")

@@ -1,30 +1,31 @@
-//! What `make` builds for others: Debian packages, and a library for musl. Both take a release
-//! build, so these tests are slow.
+//! Tests the Debian packages and the musl build. Both need a release build, so these tests are
+//! slow.
 
 use std::fs;
 use std::path::Path;
 use std::process::Command;
 
 use crate::install::pkg_config_in;
-use crate::toolchain::{is_present, make, repository, run, scratch, skip};
+use crate::toolchain::{is_installed, make, repository, run, scratch, skip};
 
 #[cfg(feature = "deep-tests")]
 #[test]
 fn debian_packages_can_be_installed() {
-    if !is_present("dpkg-shlibdeps") || !is_present("pkg-config") {
+    if !is_installed("dpkg-shlibdeps") || !is_installed("pkg-config") {
         return;
     }
     let packages = scratch("packages");
     run(make("deb").arg(format!("PLASMID_DEB={}", packages.display())));
 
-    // dpkg installs them into a folder. It still compares what they depend on with the packages of
-    // this machine.
+    // Install into a scratch root. With a copy of this machine's package database, dpkg still
+    // checks the dependencies.
     let (root, database) = (scratch("root"), scratch("database"));
-    for folder in ["info", "updates", "triggers"] {
-        fs::create_dir(database.join(folder)).expect("a new folder");
+    for dir in ["info", "updates", "triggers"] {
+        fs::create_dir(database.join(dir)).expect("a new directory");
     }
     fs::copy("/var/lib/dpkg/status", database.join("status")).expect("a list of packages");
-    let files = fs::read_dir(&packages).expect("a folder").map(|file| file.expect("a file").path());
+    let files =
+        fs::read_dir(&packages).expect("a directory").map(|file| file.expect("a file").path());
     run(Command::new("dpkg")
         .arg("--force-not-root")
         .arg(format!("--admindir={}", database.display()))
@@ -32,15 +33,15 @@ fn debian_packages_can_be_installed() {
         .arg("--install")
         .args(files.filter(|file| file.extension().is_some_and(|extension| extension == "deb"))));
 
-    let libraries = fs::read_dir(root.join("usr/lib")).expect("a folder");
-    let lib = libraries.map(|folder| folder.expect("a folder").path()).next().expect("one folder");
+    let libraries = fs::read_dir(root.join("usr/lib")).expect("a directory");
+    let lib = libraries.map(|dir| dir.expect("a directory").path()).next().expect("one directory");
     let (source, program) = (repository().join("examples/two_hosts.c"), root.join("program"));
     let flags = pkg_config_in(&lib, &["--cflags", "--libs", &define_prefix(&root)]);
     run(Command::new("cc").arg(&source).args(flags).arg("-o").arg(&program));
     run(Command::new(&program).env("LD_LIBRARY_PATH", &lib));
 }
 
-/// The packages are for /usr, and this test has them in another folder.
+/// Returns the pkg-config flag that relocates the packages' prefix from `/usr` to `root/usr`.
 fn define_prefix(root: &Path) -> String {
     format!("--define-variable=prefix={}", root.join("usr").display())
 }
@@ -49,10 +50,10 @@ fn define_prefix(root: &Path) -> String {
 #[test]
 fn programs_can_use_musl() {
     const TARGET: &str = "x86_64-unknown-linux-musl";
-    if !is_present("musl-gcc") || !is_present("pkg-config") {
+    if !is_installed("musl-gcc") || !is_installed("pkg-config") {
         return;
     }
-    // This does nothing if the target is there.
+    // This does nothing if the target is already installed.
     let added = Command::new("rustup").args(["target", "add", TARGET]).output();
     if !added.is_ok_and(|output| output.status.success()) {
         skip(&format!("the Rust target {TARGET}"));

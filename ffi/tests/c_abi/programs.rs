@@ -1,12 +1,12 @@
-//! The C and C++ programs in tests/c and examples. Each checks itself, and fails if something is
-//! wrong.
+//! Builds and runs the C and C++ programs in tests/c and examples. A program reports a failed check
+//! through its exit status.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::toolchain::{
-    Language, Linking, build, compiler, compiler_of, install, is_present, prefix, repository, run,
-    run_in_valgrind, scratch,
+    Language, Linking, build, compiler, compiler_of, install, is_installed, prefix, repository,
+    run, run_in_valgrind, scratch,
 };
 
 const C99: Language = Language::C("c99");
@@ -14,7 +14,7 @@ const C11: Language = Language::C("c11");
 const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
-/// The programs in tests/c. Their argument is a folder for files.
+/// The programs in tests/c. Each is passed a scratch directory as its argument.
 const PROGRAMS: [(&str, Language); 27] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
@@ -62,7 +62,7 @@ fn programs_succeed_with_the_shared_library() {
 fn programs_succeed_with_the_static_library() {
     let programs = [
         ("tests/c/host.c", C11, Linking::Static),
-        ("tests/c/host.c", C11, Linking::Whole),
+        ("tests/c/host.c", C11, Linking::FullyStatic),
         ("tests/c/wrapper.cpp", CPP20, Linking::Static),
         ("tests/c/fork.c", C11, Linking::Static),
     ];
@@ -94,21 +94,21 @@ fn the_wrapper_works_without_exceptions() {
     run(&mut Command::new(program));
 }
 
-/// The examples in every way in which users may build them: with gcc and clang, all standards, and
-/// both libraries.
+/// Builds the examples with gcc and clang, in every supported standard, and with both shared and
+/// static linking.
 #[test]
 fn the_examples_can_be_built_in_every_way() {
     let expected = "a knows that b's shape is round\nb knows that a's color is red\n";
-    let folder = scratch("variants");
-    let (object, program) = (folder.join("object.o"), folder.join("program"));
-    for project in ["gcc", "clang"].into_iter().filter(|project| is_present(project)) {
+    let dir = scratch("variants");
+    let (object, program) = (dir.join("object.o"), dir.join("program"));
+    for family in ["gcc", "clang"].into_iter().filter(|family| is_installed(family)) {
         for (source, language) in EXAMPLES.into_iter().chain(MEMBERS) {
             let standards = match language {
                 Language::C(_) => ["c99", "c11", "c17", "c2x"].map(Language::C).to_vec(),
                 Language::Cpp(_) => ["c++17", "c++20", "c++2b"].map(Language::Cpp).to_vec(),
             };
             for language in standards {
-                run(compiler_of(project, language)
+                run(compiler_of(family, language)
                     .arg("-I")
                     .arg(prefix().join("include"))
                     .arg("-c")
@@ -116,7 +116,7 @@ fn the_examples_can_be_built_in_every_way() {
                     .arg("-o")
                     .arg(&object));
                 for linking in [Linking::Shared, Linking::Static] {
-                    run(compiler_of(project, language)
+                    run(compiler_of(family, language)
                         .arg(&object)
                         .args(linking.flags(prefix()))
                         .arg("-o")
@@ -126,7 +126,7 @@ fn the_examples_can_be_built_in_every_way() {
                     }
                     let printed = run(&mut Command::new(&program)).stdout;
                     let printed = String::from_utf8_lossy(&printed);
-                    assert_eq!(printed, expected, "{source}: {project} {language:?} {linking:?}");
+                    assert_eq!(printed, expected, "{source}: {family} {language:?} {linking:?}");
                 }
             }
         }
@@ -136,7 +136,7 @@ fn the_examples_can_be_built_in_every_way() {
 #[cfg(feature = "deep-tests")]
 #[test]
 fn valgrind_finds_no_errors_in_the_programs() {
-    // valgrind itself needs memory for each thread, so it disturbs the program that measures this.
+    // Skip node_starts.c: it measures memory use, which valgrind's per-thread overhead distorts.
     let programs = PROGRAMS.into_iter().filter(|(source, _)| *source != "tests/c/node_starts.c");
     for (source, language) in programs.chain(EXAMPLES) {
         let program = build(source, language, Linking::Shared, prefix());
@@ -144,9 +144,9 @@ fn valgrind_finds_no_errors_in_the_programs() {
     }
 }
 
-/// A library with functions that panic.
+/// Builds and installs the library with the feature `forced-panic`. Returns the prefix.
 fn panicking_library() -> PathBuf {
-    // It has a target directory of its own, because the other tests must not get these functions.
+    // Use a separate target directory, so that the other tests do not link this build.
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).join("forced_panic");
     run(Command::new(env!("CARGO"))
         .args(["build", "--quiet", "-p", "plasmid-ffi", "--features", "forced-panic"])
@@ -160,7 +160,7 @@ fn panicking_library() -> PathBuf {
 #[test]
 fn a_panic_becomes_a_status() {
     let prefix = panicking_library();
-    for linking in [Linking::Shared, Linking::Static, Linking::Whole] {
+    for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
         run(&mut Command::new(build("tests/c/panic.c", C99, linking, &prefix)));
     }
     run_in_valgrind(&build("tests/c/panic.c", C99, Linking::Shared, &prefix), &[]);

@@ -1,5 +1,5 @@
-//! The recordings that tests/transcripts/RECORDINGS.md describes, replayed by a C program: every
-//! transcript, and every golden vector.
+//! Replays the recordings of all transcripts and golden vectors through the C API. See
+//! tests/transcripts/RECORDINGS.md.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,13 +10,13 @@ use plasmid_tests::transcript::Storage;
 
 use crate::toolchain::{Language, Linking, build, prefix, run, run_in_valgrind, scratch};
 
-/// The recordings, and the program that replays one of them.
+/// Generates the recordings and builds tests/c/replay.c. Returns the paths of both.
 fn recorded(storage: Storage) -> (Vec<PathBuf>, PathBuf) {
-    let folder = scratch("recordings");
-    recordings::write(&folder, storage).expect("the transcripts are part of the language");
-    let files = fs::read_dir(folder).expect("the recordings");
+    let dir = scratch("recordings");
+    recordings::write(&dir, storage).expect("the transcripts are valid");
+    let files = fs::read_dir(dir).expect("the recordings");
     let files: Vec<PathBuf> = files.map(|file| file.expect("a recording").path()).collect();
-    assert!(files.len() > 70, "only {} recordings were made", files.len());
+    assert!(files.len() > 70, "only {} recordings were generated", files.len());
     (files, build("tests/c/replay.c", Language::C("c99"), Linking::Shared, prefix()))
 }
 
@@ -38,16 +38,16 @@ fn every_call_has_the_same_result_in_c() {
     replay_all(Storage::Memory);
 }
 
-/// These hosts write thousands of changes to the disk, and wait for each.
+/// This test is slow because the hosts fsync thousands of changes.
 #[cfg(feature = "deep-tests")]
 #[test]
 fn every_call_has_the_same_result_in_c_with_files() {
     replay_all(Storage::File);
 }
 
-/// Otherwise, a replay that compares nothing would succeed.
+/// Tests the replay program itself: corrupting any recorded result must make it fail at that line.
 #[test]
-fn a_replay_finds_each_change() {
+fn a_replay_detects_every_corrupted_result() {
     let (recordings, program) = recorded(Storage::Memory);
     let two_hosts = recordings.iter().find(|path| path.ends_with("two_hosts.txt"));
     let recording = fs::read_to_string(two_hosts.expect("the transcript")).expect("text");
@@ -61,7 +61,7 @@ fn a_replay_finds_each_change() {
     };
     let mut end = 0;
     for (at, line) in recording.lines().enumerate() {
-        // The last byte of the line.
+        // Corrupt the last byte of the line, which is part of the result.
         end += line.len();
         let mut changed = recording.clone();
         let byte = if line.ends_with('0') { "1" } else { "0" };
@@ -78,7 +78,8 @@ fn valgrind_finds_no_errors_in_replays() {
     let (recordings, program) = recorded(Storage::Memory);
     for recording in recordings {
         let name = recording.file_name().unwrap_or_default().to_string_lossy();
-        // Streams that fail could leak the most.
+        // valgrind is slow, so check only the vectors and failing streams, where leaks are most
+        // likely.
         if name.starts_with("golden_") || name == "streams_fail_permanently.txt" {
             run_in_valgrind(&program, &[&recording, &scratch("files")]);
         }

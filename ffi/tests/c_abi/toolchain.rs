@@ -1,4 +1,4 @@
-//! The compilers of this machine, and an installed libplasmid for them.
+//! Helpers that install libplasmid, and that compile and run C and C++ programs against it.
 
 use std::fs;
 use std::io::Write;
@@ -19,14 +19,14 @@ pub(crate) enum Language {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Linking {
     Shared,
-    /// The program contains libplasmid.
+    /// Only libplasmid is linked statically.
     Static,
-    /// The program contains all its libraries, also the C library.
-    Whole,
+    /// All libraries are linked statically, including libc.
+    FullyStatic,
 }
 
 impl Linking {
-    /// The flags for a program that uses the library in `prefix`. They come after the sources.
+    /// Returns the linker flags for the library in `prefix`. They must follow the source files.
     pub(crate) fn flags(self, prefix: &Path) -> Vec<String> {
         let lib = prefix.join("lib").display().to_string();
         let archive = format!("{lib}/libplasmid.a");
@@ -35,7 +35,7 @@ impl Linking {
                 vec![format!("-L{lib}"), "-lplasmid".into(), format!("-Wl,-rpath,{lib}")]
             }
             Linking::Static => vec![archive],
-            Linking::Whole => vec!["-static".into(), archive],
+            Linking::FullyStatic => vec!["-static".into(), archive],
         }
     }
 }
@@ -45,52 +45,52 @@ pub(crate) fn repository() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("ffi/ is in the repository")
 }
 
-/// An empty directory. Each test has its own.
+/// Creates an empty directory that is private to the current test.
 pub(crate) fn scratch(name: &str) -> PathBuf {
     let test = std::thread::current().name().unwrap_or("test").replace("::", "_");
     let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("c_abi").join(test).join(name);
     if path.exists() {
         fs::remove_dir_all(&path).expect("empty the scratch directory");
     }
-    fs::create_dir_all(&path).expect("make the scratch directory");
+    fs::create_dir_all(&path).expect("create the scratch directory");
     path
 }
 
-/// Where the tested library is installed, with the same commands that users run. It was moved
-/// there after it was installed, so all tests show that this works.
+/// Installs the library once with `make install`, and returns its prefix. The prefix is moved after
+/// installation, so every test also checks that it is relocatable.
 pub(crate) fn prefix() -> &'static Path {
     static PREFIX: OnceLock<PathBuf> = OnceLock::new();
     PREFIX.get_or_init(|| {
-        let installed = install(&built(), &scratch("installed"));
+        let installed = install(&build_dir(), &scratch("installed"));
         let moved = scratch("moved").join("prefix");
         fs::rename(installed, &moved).expect("move the prefix");
         moved
     })
 }
 
-/// Cargo builds the library into the directory of this test program.
-fn built() -> PathBuf {
+/// The directory of this test executable, which is also where Cargo puts the library.
+fn build_dir() -> PathBuf {
     let test = std::env::current_exe().expect("the path of this program");
     test.parent().expect("a program is in a directory").to_path_buf()
 }
 
-/// Install the library from the directory `build` to `prefix`.
+/// Installs the library from the directory `build` into `prefix`.
 pub(crate) fn install(build: &Path, prefix: &Path) -> PathBuf {
     let build = format!("PLASMID_BUILD={}", build.display());
     run(make("archive").arg(&build));
     run(make("install")
         .arg(&build)
         .arg(format!("PREFIX={}", prefix.display()))
-        // This must work for root, who often has no cargo.
+        // Hide cargo: `sudo make install` must work without a Rust toolchain.
         .env("PATH", "/usr/bin:/bin"));
     prefix.to_path_buf()
 }
 
-/// `make`, as users call it.
+/// Returns a `make` command for a target of ffi/install.mk.
 pub(crate) fn make(target: &str) -> Command {
     let mut command = Command::new("make");
     command.args(["--no-print-directory", "-f", "ffi/install.mk", target]);
-    // If make runs this test, it has set these variables.
+    // Do not inherit settings from an outer `make` that is running the tests.
     for variable in ["MAKEFLAGS", "DESTDIR", "PREFIX", "LIBDIR", "INCLUDEDIR", "TARGET"] {
         command.env_remove(variable);
     }
@@ -98,15 +98,15 @@ pub(crate) fn make(target: &str) -> Command {
     command
 }
 
-/// The compiler for that language. Every warning is an error.
+/// Returns a gcc or g++ command for `language`, with warnings as errors.
 pub(crate) fn compiler(language: Language) -> Command {
     compiler_of("gcc", language)
 }
 
-/// The compiler of that project, gcc or clang.
-pub(crate) fn compiler_of(project: &str, language: Language) -> Command {
-    let (program, standard) = match (language, project) {
-        (Language::C(standard), _) => (project, standard),
+/// Like [`compiler`], for the given compiler family: `"gcc"` or `"clang"`.
+pub(crate) fn compiler_of(family: &str, language: Language) -> Command {
+    let (program, standard) = match (language, family) {
+        (Language::C(standard), _) => (family, standard),
         (Language::Cpp(standard), "clang") => ("clang++", standard),
         (Language::Cpp(standard), _) => ("g++", standard),
     };
@@ -115,7 +115,7 @@ pub(crate) fn compiler_of(project: &str, language: Language) -> Command {
     command
 }
 
-/// Compile `source` without linking it.
+/// Checks that the code in `source` compiles.
 pub(crate) fn compile(name: &str, language: Language, source: &str) {
     let directory = scratch(name);
     let extension = if matches!(language, Language::C(_)) { "c" } else { "cpp" };
@@ -128,7 +128,8 @@ pub(crate) fn compile(name: &str, language: Language, source: &str) {
         .arg(path));
 }
 
-/// Compile `source`, which is a path in the repository, and link it with the library in `prefix`.
+/// Compiles the repository file `source`, and links it with the library in `prefix`. Returns the
+/// path of the executable.
 pub(crate) fn build(source: &str, language: Language, linking: Linking, prefix: &Path) -> PathBuf {
     let name = source.replace(['/', '.'], "_");
     let program =
@@ -145,7 +146,7 @@ pub(crate) fn build(source: &str, language: Language, linking: Linking, prefix: 
     program
 }
 
-/// Run a command that must succeed.
+/// Runs a command, and panics if it fails.
 pub(crate) fn run(command: &mut Command) -> Output {
     let output = command.output().unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(
@@ -158,9 +159,9 @@ pub(crate) fn run(command: &mut Command) -> Output {
     output
 }
 
-/// Run a program in valgrind, which must find no errors and no leaks.
+/// Runs a program under valgrind, and panics on memory errors or leaks.
 pub(crate) fn run_in_valgrind(program: &Path, arguments: &[&Path]) {
-    if !is_present("valgrind") {
+    if !is_installed("valgrind") {
         return;
     }
     run(Command::new("valgrind")
@@ -168,22 +169,22 @@ pub(crate) fn run_in_valgrind(program: &Path, arguments: &[&Path]) {
         .args(["--errors-for-leak-kinds=definite,indirect", "--fair-sched=yes"])
         .arg(program)
         .args(arguments)
-        // The backtrace of a panic is never freed.
+        // Printing a panic backtrace allocates memory that valgrind would report as leaked.
         .env("RUST_BACKTRACE", "0"));
 }
 
-/// Whether a tool is installed. If not, its test is skipped, and prints that.
-pub(crate) fn is_present(tool: &str) -> bool {
-    let is_present = Command::new(tool).arg("--version").output().is_ok();
-    if !is_present {
+/// Returns whether `tool` is installed. If not, prints a notice that the test is skipped.
+pub(crate) fn is_installed(tool: &str) -> bool {
+    let is_installed = Command::new(tool).arg("--version").output().is_ok();
+    if !is_installed {
         skip(tool);
     }
-    is_present
+    is_installed
 }
 
-/// Print that a test is skipped because of a missing tool.
+/// Prints a notice that a test is skipped because `tool` is missing.
 pub(crate) fn skip(tool: &str) {
-    // The test runner hides the output of `eprintln!`.
+    // Write directly, because the test harness captures `eprintln!`.
     let _ =
         writeln!(std::io::stderr(), "SKIPPED: a test that needs {tool}, which is not installed");
 }
