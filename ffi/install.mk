@@ -1,13 +1,13 @@
 # Builds libplasmid for C and C++ programs, and installs it:
 #
 #   make                                          builds the library into target/release
-#   make install [PREFIX=/usr/local] [DESTDIR=]   copies it. This needs no Rust, so root can do it
-#   make deb                                      makes Debian packages, in target/deb
+#   make install [PREFIX=/usr/local] [DESTDIR=]   installs it (works without Rust, e.g. under sudo)
+#   make deb                                      builds Debian packages in target/deb
 #
-# With TARGET=x86_64-unknown-linux-musl, the first two do so for programs that use musl.
+# For musl, pass TARGET=x86_64-unknown-linux-musl to `make` and `make install`.
 #
-# The Makefile of the repository includes this file. It also works alone, in the root of the
-# repository: make -f ffi/install.mk library
+# The top-level Makefile includes this file. It also works on its own, from the repository root:
+# `make -f ffi/install.mk library`
 
 CARGO ?= cargo
 NM ?= nm
@@ -26,20 +26,20 @@ plasmid_abi := $(shell echo $(plasmid_version) | cut -d . -f 1,2)
 plasmid_soname := libplasmid.so.$(plasmid_abi)
 
 .PHONY: library archive install deb packages
-# Rust makes no shared libraries for musl. `cargo build` would build the rlib too, and then it does
-# not optimise across crates.
+# Rust does not build shared libraries for musl. This uses `cargo rustc` because `cargo build` would
+# also build the rlib, which disables link-time optimisation.
 library:
 	$(CARGO) rustc --release -p plasmid-ffi --lib $(addprefix --target=,$(TARGET)) \
 		$(if $(findstring musl,$(TARGET)),,--crate-type cdylib) --crate-type staticlib
 	$(plasmid_make) archive
 
-# The archive that Rust makes also contains the standard library and Zstandard, with all their
-# names. So a program could not link it beside another Rust library, or beside its own Zstandard.
-# This makes one object file of it, in which only the functions of plasmid.h can be seen from
-# outside. Functions that they do not need are left out, and so is the bitcode of the standard
-# library: other versions of LLVM cannot read it, and a linker with LLVM's plugin would try to.
+# The static library from rustc exports all symbols of the Rust standard library and of Zstandard.
+# They would clash with another Rust library, or with a program's own Zstandard. So this target
+# prelinks it into one object file that exports only the functions of plasmid.h. It drops unused
+# code. It also drops embedded LLVM bitcode, which a linker plugin from another LLVM version would
+# try to read, and fail.
 #
-# musl has no functions that unwind the stack after a panic, so the ones of Rust are added.
+# musl has no stack unwinder, which panics need, so Rust's libunwind is linked in.
 archive: names = $(PLASMID_BUILD)/libplasmid.names
 archive: object = $(PLASMID_BUILD)/libplasmid.o
 archive:
@@ -52,8 +52,8 @@ archive:
 	@rm -f $(PLASMID_BUILD)/libplasmid.a
 	@$(AR) rcs $(PLASMID_BUILD)/libplasmid.a $(object)
 
-# The installed files find each other by relative paths, so the whole prefix can be moved. `@UP@`
-# leads from a directory in LIBDIR to PREFIX.
+# The installed files refer to each other by relative paths, so the prefix is relocatable. `@UP@` is
+# the relative path from a subdirectory of LIBDIR to PREFIX.
 plasmid_up = $$(realpath -ms --relative-to=$(LIBDIR)/pkgconfig $(PREFIX))
 plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmid_soname)|g' \
 	-e "s|@UP@|$(plasmid_up)|g" \
@@ -75,7 +75,7 @@ install:
 	@$(plasmid_fill) ffi/plasmidConfig.cmake.in > $(lib)/cmake/plasmid/plasmidConfig.cmake
 	@$(plasmid_fill) ffi/plasmidConfigVersion.cmake.in \
 		> $(lib)/cmake/plasmid/plasmidConfigVersion.cmake
-	@# Programs find a new library in /usr/local/lib only after this, which needs root.
+	@# Refresh the loader's cache so that programs find the library. This fails without root.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
 deb: library
