@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use plasmid::{Batch, Host};
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::handle::{Held, Ref, free, holds};
+use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
 
@@ -15,11 +15,11 @@ use crate::status::plasmid_status;
 ///
 /// Only one thread at a time can use a batch. A concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_batch {
-    held: Held<Mutex<State>>,
+    inner: Inner<Mutex<BatchState>>,
 }
-holds!(plasmid_batch, Mutex<State>);
+impl_handle!(plasmid_batch, Mutex<BatchState>);
 
-pub(crate) struct State {
+pub(crate) struct BatchState {
     host: Host,
     batch: Batch,
 }
@@ -34,10 +34,10 @@ pub unsafe extern "C" fn plasmid_batch_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, batch) = unsafe { (Ref::new(host), Out::new("batch", batch)) };
-    host.make(batch, |host| {
+    host.create(batch, |host| {
         // If a panic has poisoned the host, fail now instead of at the commit.
         host.read(|_| ())?;
-        Ok(Mutex::new(State { host: host.clone(), batch: Batch::new() }))
+        Ok(Mutex::new(BatchState { host: host.clone(), batch: Batch::new() }))
     })
 }
 

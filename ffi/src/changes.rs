@@ -6,9 +6,9 @@ use std::sync::Mutex;
 use plasmid::{Change, Changes, Error, Filter, Host};
 
 use crate::boundary::{Buffer, Out};
-use crate::handle::{Held, Ref, free, holds};
+use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
-use crate::iterate::end;
+use crate::iterate::exhausted;
 use crate::slice::plasmid_slice;
 use crate::status::{Outcome, plasmid_status};
 
@@ -63,16 +63,16 @@ pub const PLASMID_MAX_CURSOR_BYTES: usize = 128;
 const _: () = assert!(PLASMID_MAX_CURSOR_BYTES == plasmid::MAX_CURSOR_BYTES);
 
 /// The default of `page_size`.
-const PAGE_SIZE: usize = 1024;
+const DEFAULT_PAGE_SIZE: usize = 1024;
 
 /// A reader of a host's change feed. It tracks its own position in the feed.
 ///
 /// The host stores nothing per reader, so there can be any number of readers. A reader keeps its
 /// host's file open after `plasmid_host_free`, until the reader is freed too.
 pub struct plasmid_changes {
-    held: Held<Mutex<Reader>>,
+    inner: Inner<Mutex<Reader>>,
 }
-holds!(plasmid_changes, Mutex<Reader>);
+impl_handle!(plasmid_changes, Mutex<Reader>);
 
 /// One change, as returned by `plasmid_changes_next`.
 #[repr(C)]
@@ -133,8 +133,8 @@ impl Reader {
     /// the end of the feed.
     fn next(&mut self) -> Outcome<plasmid_change> {
         self.advance()?;
-        let page = self.page.as_ref().ok_or_else(end)?;
-        let change = page.get(self.next).ok_or_else(end)?;
+        let page = self.page.as_ref().ok_or_else(exhausted)?;
+        let change = page.get(self.next).ok_or_else(exhausted)?;
         self.next += 1;
         let origin = change.origin();
         Ok(plasmid_change {
@@ -203,14 +203,14 @@ pub unsafe extern "C" fn plasmid_host_changes(
         let options = (!options.is_null()).then(|| options.read_unaligned());
         (Ref::new(host), options, Out::new("changes", changes))
     };
-    host.make(changes, |host| {
+    host.create(changes, |host| {
         // If a panic has poisoned the host, fail now instead of at the first read.
         host.read(|_| ())?;
         let mut reader = Reader {
             host: host.clone(),
             prefix: Vec::new(),
             participant: Vec::new(),
-            page_size: PAGE_SIZE,
+            page_size: DEFAULT_PAGE_SIZE,
             cursor: Vec::new(),
             page: None,
             next: 0,

@@ -9,7 +9,7 @@ use plasmid::{Config, DurableState, Host, Options, Secret, core};
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::fork;
-use crate::handle::{self, Handle, Held, Object, Ref, free, holds};
+use crate::handle::{self, Handle, Inner, Object, Ref, free, impl_handle};
 use crate::status::{Failure, Outcome, plasmid_status};
 
 /// When not all updates fit in a message, send all updates of one participant before those of the
@@ -36,14 +36,14 @@ pub const PLASMID_DIGESTS_SKETCH: u32 = 2;
 /// Errors are sticky: once a setter has failed, `plasmid_node_new` and `plasmid_host_new` return
 /// the same error for this config. So you can set all options, and check only the final call.
 pub struct plasmid_config {
-    held: Held<Shared>,
+    inner: Inner<LockedSettings>,
 }
-holds!(plasmid_config, Shared);
+impl_handle!(plasmid_config, LockedSettings);
 
 /// The object behind a `plasmid_config`. Concurrent calls block instead of returning
 /// `PLASMID_BUSY`.
 #[derive(Default)]
-pub(crate) struct Shared(Mutex<Settings>);
+pub(crate) struct LockedSettings(Mutex<Settings>);
 
 #[derive(Default)]
 pub(crate) struct Settings {
@@ -56,7 +56,7 @@ pub(crate) struct Settings {
     pub(crate) network: Network,
     /// The error of the first setter that failed. It is returned instead of a new host or node,
     /// which would otherwise silently run without the requested option.
-    refused: Option<Failure>,
+    first_error: Option<Failure>,
 }
 
 /// The options that only nodes have, as in `plasmid::NodeOptions`.
@@ -72,16 +72,16 @@ impl Ref<'_, plasmid_config> {
     pub(crate) fn set(self, work: impl FnOnce(&mut Settings) -> Outcome) -> plasmid_status {
         self.call(|mut settings| {
             work(&mut settings).inspect_err(|failure| {
-                settings.refused.get_or_insert_with(|| failure.clone());
+                settings.first_error.get_or_insert_with(|| failure.clone());
             })
         })
     }
 }
 
-impl Object for Shared {
-    type State<'a> = MutexGuard<'a, Settings>;
+impl Object for LockedSettings {
+    type Guard<'a> = MutexGuard<'a, Settings>;
 
-    fn enter(&self) -> Outcome<MutexGuard<'_, Settings>> {
+    fn acquire(&self) -> Outcome<MutexGuard<'_, Settings>> {
         self.0.lock().map_err(|_| Failure::panicked())
     }
 }
@@ -133,18 +133,18 @@ impl Settings {
 }
 
 /// Creates the handle of a host or a node from `config`. A NULL config means the default options.
-pub(crate) fn make_with<H: Handle>(
+pub(crate) fn create_from_config<H: Handle>(
     config: Ref<'_, plasmid_config>,
     out: Out<*mut H>,
-    make: impl FnOnce(&Settings) -> Outcome<H::Object>,
+    create: impl FnOnce(&Settings) -> Outcome<H::Object>,
 ) -> plasmid_status {
-    fork::watch();
+    fork::register_once();
     if config.is_null() {
-        handle::make(out, || make(&Settings::default()))
+        handle::create(out, || create(&Settings::default()))
     } else {
-        config.make(out, |settings| match &settings.refused {
+        config.create(out, |settings| match &settings.first_error {
             Some(failure) => Err(failure.clone()),
-            None => make(&settings),
+            None => create(&settings),
         })
     }
 }
@@ -154,7 +154,7 @@ pub(crate) fn make_with<H: Handle>(
 pub unsafe extern "C" fn plasmid_config_new(config: *mut *mut plasmid_config) -> plasmid_status {
     // SAFETY: the C program passes a valid pointer, as the header requires.
     let config = unsafe { Out::new("config", config) };
-    handle::make(config, || Ok(Shared::default()))
+    handle::create(config, || Ok(LockedSettings::default()))
 }
 
 /// Free a config. NULL is allowed.

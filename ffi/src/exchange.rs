@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use plasmid::Exchange;
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::handle::{Held, Ref, free, holds};
+use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
 use crate::stream::rounds;
@@ -16,9 +16,9 @@ use crate::stream::rounds;
 /// Each connection needs its own exchange. Only one thread at a time can use an exchange. A
 /// concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_exchange {
-    held: Held<Mutex<Exchange>>,
+    inner: Inner<Mutex<Exchange>>,
 }
-holds!(plasmid_exchange, Mutex<Exchange>);
+impl_handle!(plasmid_exchange, Mutex<Exchange>);
 
 /// Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
 /// round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
@@ -33,7 +33,7 @@ pub unsafe extern "C" fn plasmid_exchange_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, exchange) = unsafe { (Ref::new(host), Out::new("exchange", exchange)) };
-    host.make(exchange, |host| Ok(Mutex::new(host.exchange(rounds(one_round)?)?)))
+    host.create(exchange, |host| Ok(Mutex::new(host.exchange(rounds(one_round)?)?)))
 }
 
 /// Free an exchange. NULL is allowed.
@@ -83,9 +83,9 @@ pub unsafe extern "C" fn plasmid_exchange_transmit(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (exchange, out) = unsafe { (Ref::new(exchange), Buffer::new(out, out_cap, out_len)) };
     exchange.call(|mut exchange| {
-        let room = out.check()?;
-        let bytes = exchange.transmit(room.capacity)?;
-        room.put(&bytes)
+        let out = out.check()?;
+        let bytes = exchange.transmit(out.capacity)?;
+        out.put(&bytes)
     })
 }
 

@@ -3,9 +3,9 @@
 use std::sync::Once;
 
 /// Registers the fork handler, once per process.
-pub(crate) fn watch() {
-    static WATCH: Once = Once::new();
-    WATCH.call_once(register);
+pub(crate) fn register_once() {
+    static ONCE: Once = Once::new();
+    ONCE.call_once(register);
 }
 
 #[cfg(unix)]

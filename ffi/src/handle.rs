@@ -14,60 +14,60 @@ use crate::status::{
     plasmid_status,
 };
 
-/// An opaque C type, such as `plasmid_host`. Each one is a wrapper around [`Held`] that gives it a
+/// An opaque C type, such as `plasmid_host`. Each one is a wrapper around [`Inner`] that gives it a
 /// distinct name in the header.
 pub(crate) trait Handle: Sized + Send + Sync {
     type Object: Object;
 
-    fn new(held: Held<Self::Object>) -> Self;
+    fn new(inner: Inner<Self::Object>) -> Self;
 
-    fn held(&self) -> &Held<Self::Object>;
+    fn inner(&self) -> &Inner<Self::Object>;
 }
 
 /// Implements [`Handle`] for `$handle`, whose object has the type `$object`.
-macro_rules! holds {
+macro_rules! impl_handle {
     ($handle:ident, $object:ty) => {
         impl $crate::handle::Handle for $handle {
             type Object = $object;
 
-            fn new(held: $crate::handle::Held<$object>) -> Self {
-                $handle { held }
+            fn new(inner: $crate::handle::Inner<$object>) -> Self {
+                $handle { inner }
             }
 
-            fn held(&self) -> &$crate::handle::Held<$object> {
-                &self.held
+            fn inner(&self) -> &$crate::handle::Inner<$object> {
+                &self.inner
             }
         }
     };
 }
-pub(crate) use holds;
+pub(crate) use impl_handle;
 
 /// The contents of a handle. If creation failed, `object` holds the error, and every call on the
 /// handle returns it.
-pub(crate) struct Held<T> {
+pub(crate) struct Inner<T> {
     object: Outcome<T>,
-    errors: Errors,
+    errors: ErrorTexts,
 }
 
 /// The object behind a handle.
 pub(crate) trait Object: Send + Sync {
     /// The reference or lock guard through which a call accesses the object.
-    type State<'a>
+    type Guard<'a>
     where
         Self: 'a;
 
     /// Acquires the object for one call.
-    fn enter(&self) -> Outcome<Self::State<'_>>;
+    fn acquire(&self) -> Outcome<Self::Guard<'_>>;
 }
 
 /// An object for one thread at a time. A concurrent call fails with `PLASMID_BUSY`.
 impl<T: Send> Object for Mutex<T> {
-    type State<'a>
+    type Guard<'a>
         = MutexGuard<'a, T>
     where
         T: 'a;
 
-    fn enter(&self) -> Outcome<MutexGuard<'_, T>> {
+    fn acquire(&self) -> Outcome<MutexGuard<'_, T>> {
         self.try_lock().map_err(|error| match error {
             TryLockError::WouldBlock => {
                 Failure::new(PLASMID_BUSY, "another thread is using this handle; try again")
@@ -80,18 +80,18 @@ impl<T: Send> Object for Mutex<T> {
 /// The latest error text for each status. With a single text per handle, another thread could
 /// replace it with the text of a different status before the caller reads it.
 #[derive(Default)]
-struct Errors(Mutex<Vec<(plasmid_status, Cow<'static, str>)>>);
+struct ErrorTexts(Mutex<Vec<(plasmid_status, Cow<'static, str>)>>);
 
-impl Errors {
+impl ErrorTexts {
     fn lock(&self) -> MutexGuard<'_, Vec<(plasmid_status, Cow<'static, str>)>> {
         // Poisoning is harmless: texts are only replaced or copied as a whole.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn keep(&self, failure: &Failure) {
+    fn record(&self, failure: &Failure) {
         let (mut texts, text) = (self.lock(), failure.text.clone());
         match texts.iter_mut().find(|(status, _)| *status == failure.status) {
-            Some(kept) => kept.1 = text,
+            Some(entry) => entry.1 = text,
             None => texts.push((failure.status, text)),
         }
     }
@@ -99,8 +99,8 @@ impl Errors {
     /// Returns the latest text for `status`, or an empty string if there is none.
     fn text(&self, status: plasmid_status) -> Cow<'static, str> {
         let texts = self.lock();
-        let kept = texts.iter().find(|kept| kept.0 == status);
-        kept.map(|(_, text)| text.clone()).unwrap_or_default()
+        let entry = texts.iter().find(|entry| entry.0 == status);
+        entry.map(|(_, text)| text.clone()).unwrap_or_default()
     }
 }
 
@@ -123,35 +123,35 @@ impl<'a, H: Handle> Ref<'a, H> {
 
     /// Runs `work` on the handle's object. Catches panics, and records any error text in the
     /// handle.
-    pub(crate) fn attempt<T>(
+    pub(crate) fn try_call<T>(
         self,
-        work: impl FnOnce(<H::Object as Object>::State<'a>) -> Outcome<T>,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,
     ) -> Outcome<T> {
-        let Some(Held { object, errors }) = self.0.map(H::held) else {
+        let Some(Inner { object, errors }) = self.0.map(H::inner) else {
             let name = type_name::<H>().rsplit("::").next().unwrap_or_default();
             return Err(Failure::invalid(format!("the {name} is NULL")));
         };
-        let result = catch(|| work(object.as_ref().map_err(Clone::clone)?.enter()?));
-        result.inspect_err(|failure| errors.keep(failure))
+        let result = catch(|| work(object.as_ref().map_err(Clone::clone)?.acquire()?));
+        result.inspect_err(|failure| errors.record(failure))
     }
 
-    /// Like [`attempt`](Self::attempt), but returns only the status.
+    /// Like [`try_call`](Self::try_call), but returns only the status.
     pub(crate) fn call(
         self,
-        work: impl FnOnce(<H::Object as Object>::State<'a>) -> Outcome,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome,
     ) -> plasmid_status {
-        status_of(&self.attempt(work))
+        status_of(&self.try_call(work))
     }
 
     /// Runs `work` on the handle's object, and writes the result to `out` as a new handle. An error
     /// text is recorded in both handles.
-    pub(crate) fn make<M: Handle>(
+    pub(crate) fn create<M: Handle>(
         self,
         out: Out<*mut M>,
-        work: impl FnOnce(<H::Object as Object>::State<'a>) -> Outcome<M::Object>,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<M::Object>,
     ) -> plasmid_status {
         match out.required() {
-            Ok(place) => put_made(place, self.attempt(work)),
+            Ok(place) => put_new_handle(place, self.try_call(work)),
             Err(failure) => self.call(|_| Err(failure)),
         }
     }
@@ -162,29 +162,29 @@ impl<'a, H: Handle> Ref<'a, H> {
         let Some(handle) = self.0 else {
             return PLASMID_INVALID_ARGUMENT;
         };
-        status_of(&catch(|| out.check()?.put_start(handle.held().errors.text(status).as_bytes())))
+        status_of(&catch(|| out.check()?.put_start(handle.inner().errors.text(status).as_bytes())))
     }
 }
 
 /// Runs `work`, and writes the result to `out` as a new handle.
-pub(crate) fn make<M: Handle>(
+pub(crate) fn create<M: Handle>(
     out: Out<*mut M>,
     work: impl FnOnce() -> Outcome<M::Object>,
 ) -> plasmid_status {
     match out.required() {
-        Ok(place) => put_made(place, catch(work)),
+        Ok(place) => put_new_handle(place, catch(work)),
         Err(failure) => failure.status,
     }
 }
 
-/// Wraps `made` in a new handle, to be released with [`free`], and writes the handle to `place`.
+/// Wraps `object` in a new handle, to be released with [`free`], and writes the handle to `place`.
 /// Writes NULL if allocation fails.
-fn put_made<M: Handle>(place: Slot<*mut M>, made: Outcome<M::Object>) -> plasmid_status {
-    let (status, errors) = (status_of(&made), Errors::default());
-    if let Err(failure) = &made {
-        errors.keep(failure);
+fn put_new_handle<M: Handle>(place: Slot<*mut M>, object: Outcome<M::Object>) -> plasmid_status {
+    let (status, errors) = (status_of(&object), ErrorTexts::default());
+    if let Err(failure) = &object {
+        errors.record(failure);
     }
-    let handle = allocate(M::new(Held { object: made, errors }));
+    let handle = allocate(M::new(Inner { object, errors }));
     place.put(handle);
     if handle.is_null() { PLASMID_INTERNAL } else { status }
 }
@@ -254,9 +254,9 @@ mod tests {
             assert_eq!(plasmid_batch_new(host, &raw mut batch), PLASMID_OK);
             assert_eq!(plasmid_stream_new(host, 0, &raw mut stream), PLASMID_OK);
 
-            let batch_object = (*batch).held().object.as_ref().ok();
-            let stream_object = (*stream).held().object.as_ref().ok();
-            let uses = (batch_object.map(Object::enter), stream_object.map(Object::enter));
+            let batch_object = (*batch).inner().object.as_ref().ok();
+            let stream_object = (*stream).inner().object.as_ref().ok();
+            let uses = (batch_object.map(Object::acquire), stream_object.map(Object::acquire));
             assert!(matches!(uses, (Some(Ok(_)), Some(Ok(_)))));
             assert_eq!(plasmid_batch_set(batch, key, 3, key, 3), PLASMID_BUSY);
             assert_eq!(plasmid_stream_rounds(stream, &raw mut rounds), PLASMID_BUSY);

@@ -5,8 +5,8 @@ use std::ffi::c_void;
 use plasmid::{Answer, Error, Host, core};
 
 use crate::boundary::{Buffer, Input, Out, Room};
-use crate::config::{make_with, plasmid_config};
-use crate::handle::{Held, Object, Ref, free, holds};
+use crate::config::{create_from_config, plasmid_config};
+use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::status::{Outcome, plasmid_status};
 
 /// The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more.
@@ -30,14 +30,14 @@ pub const PLASMID_DATAGRAM_BYTES: usize = 1200;
 /// message locks the host only while its updates are applied. Handles that were created from a
 /// host, such as streams, can outlive it.
 pub struct plasmid_host {
-    held: Held<Host>,
+    inner: Inner<Host>,
 }
-holds!(plasmid_host, Host);
+impl_handle!(plasmid_host, Host);
 
 impl Object for Host {
-    type State<'a> = &'a Host;
+    type Guard<'a> = &'a Host;
 
-    fn enter(&self) -> Outcome<&Host> {
+    fn acquire(&self) -> Outcome<&Host> {
         Ok(self)
     }
 }
@@ -75,7 +75,7 @@ pub unsafe extern "C" fn plasmid_host_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (id, config, host) =
         unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("host", host)) };
-    make_with(config, host, |settings| settings.host(id.bytes()?))
+    create_from_config(config, host, |settings| settings.host(id.bytes()?))
 }
 
 /// Free a host. NULL is allowed.
@@ -137,9 +137,9 @@ pub unsafe extern "C" fn plasmid_host_initiate(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
     host.call(|host| {
-        let room = out.check()?;
-        let message = host.initiate(room.capacity);
-        put_message(room, message)
+        let out = out.check()?;
+        let message = host.initiate(out.capacity);
+        put_message(out, message)
     })
 }
 
@@ -182,23 +182,23 @@ pub unsafe extern "C" fn plasmid_host_receive(
         )
     };
     host.call(|host| {
-        let room = out.check()?;
+        let out = out.check()?;
         let data = data.bytes()?;
         let answer =
-            if data.is_empty() { Ok(Answer::default()) } else { host.receive(data, room.capacity) };
-        let is_worth_it = answer.as_ref().is_ok_and(|answer| answer.again);
-        put_message(room, answer.map(|answer| answer.message.unwrap_or_default()))?;
-        again.put_if_wanted(is_worth_it.into());
+            if data.is_empty() { Ok(Answer::default()) } else { host.receive(data, out.capacity) };
+        let has_more = answer.as_ref().is_ok_and(|answer| answer.again);
+        put_message(out, answer.map(|answer| answer.message.unwrap_or_default()))?;
+        again.put_if_wanted(has_more.into());
         Ok(())
     })
 }
 
 /// Copies `message` to the buffer, or returns its error. A budget that is too small is reported as
 /// a short buffer, with the required size in `*out_len`.
-fn put_message(room: Room, message: Result<Vec<u8>, Error>) -> Outcome {
+fn put_message(out: Room, message: Result<Vec<u8>, Error>) -> Outcome {
     match message {
-        Ok(message) => room.put(&message),
-        Err(Error::Host(core::Error::BudgetTooSmall { needed })) => Err(room.too_short(needed)),
+        Ok(message) => out.put(&message),
+        Err(Error::Host(core::Error::BudgetTooSmall { needed })) => Err(out.too_short(needed)),
         Err(error) => Err(error.into()),
     }
 }

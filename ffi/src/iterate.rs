@@ -7,10 +7,10 @@ use std::sync::Mutex;
 use plasmid::{Participant, Update};
 
 use crate::boundary::{Input, Out};
-use crate::handle::{Held, Ref, free, holds};
+use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
-use crate::presence::{millis, presence_of, wanted};
-use crate::read::{UNKNOWN, found};
+use crate::participant::{millis, presence_filter, presence_of};
+use crate::read::{UNKNOWN_PARTICIPANT, or_not_found};
 use crate::rows::Rows;
 use crate::slice::plasmid_slice;
 use crate::status::{Failure, Outcome, plasmid_status};
@@ -24,11 +24,11 @@ pub const PLASMID_BY_VERSION: u32 = 1;
 
 /// An iterator over participants. Later changes to the host do not affect it.
 pub struct plasmid_participants {
-    held: Held<Mutex<Rows<Known>>>,
+    inner: Inner<Mutex<Rows<ParticipantRow>>>,
 }
-holds!(plasmid_participants, Mutex<Rows<Known>>);
+impl_handle!(plasmid_participants, Mutex<Rows<ParticipantRow>>);
 
-pub(crate) struct Known {
+pub(crate) struct ParticipantRow {
     id: Range<usize>,
     presence: u32,
     last_heard_ms: u64,
@@ -37,18 +37,18 @@ pub(crate) struct Known {
 /// An iterator over each participant's value for one key. Later changes to the host do not affect
 /// it.
 pub struct plasmid_values {
-    held: Held<Mutex<Rows<[Range<usize>; 2]>>>,
+    inner: Inner<Mutex<Rows<[Range<usize>; 2]>>>,
 }
-holds!(plasmid_values, Mutex<Rows<[Range<usize>; 2]>>);
+impl_handle!(plasmid_values, Mutex<Rows<[Range<usize>; 2]>>);
 
 /// An iterator over entries of one participant or of the shared map. Later changes to the host do
 /// not affect it.
 pub struct plasmid_entries {
-    held: Held<Mutex<Rows<Entry>>>,
+    inner: Inner<Mutex<Rows<EntryRow>>>,
 }
-holds!(plasmid_entries, Mutex<Rows<Entry>>);
+impl_handle!(plasmid_entries, Mutex<Rows<EntryRow>>);
 
-pub(crate) struct Entry {
+pub(crate) struct EntryRow {
     key: Range<usize>,
     /// `None` if the key was deleted.
     value: Option<Range<usize>>,
@@ -104,13 +104,13 @@ pub unsafe extern "C" fn plasmid_host_participants(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, participants) = unsafe { (Ref::new(host), Out::new("participants", participants)) };
-    host.make(participants, |host| {
-        let (presence, mut rows) = (wanted(presence)?, Rows::new());
+    host.create(participants, |host| {
+        let (presence, mut rows) = (presence_filter(presence)?, Rows::new());
         for participant in host.view()?.participants() {
             if presence.is_none_or(|presence| presence == participant.status()) {
                 let id = rows.copy(participant.id());
                 let last_heard_ms = participant.last_heard().map_or(u64::MAX, millis);
-                rows.push(Known { id, presence: presence_of(participant), last_heard_ms });
+                rows.push(ParticipantRow { id, presence: presence_of(participant), last_heard_ms });
             }
         }
         Ok(Mutex::new(rows))
@@ -130,7 +130,7 @@ pub unsafe extern "C" fn plasmid_participants_next(
         unsafe { (Ref::new(participants), Out::new("participant", participant)) };
     participants.call(|mut participants| {
         let place = participant.required()?;
-        let (next, bytes) = participants.next().ok_or_else(end)?;
+        let (next, bytes) = participants.next().ok_or_else(exhausted)?;
         place.put(plasmid_participant {
             id: plasmid_slice::lend(Some(&bytes[next.id.clone()])),
             presence: next.presence,
@@ -162,7 +162,7 @@ pub unsafe extern "C" fn plasmid_host_get_from_all(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, key, values) =
         unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
-    host.make(values, |host| {
+    host.create(values, |host| {
         let mut rows = Rows::new();
         for (participant, value) in host.view()?.get_from_all(key.bytes()?) {
             let row = [rows.copy(participant), rows.copy(value)];
@@ -185,7 +185,7 @@ pub unsafe extern "C" fn plasmid_values_next(
     let (values, value) = unsafe { (Ref::new(values), Out::new("value", value)) };
     values.call(|mut values| {
         let place = value.required()?;
-        let (next, bytes) = values.next().ok_or_else(end)?;
+        let (next, bytes) = values.next().ok_or_else(exhausted)?;
         let [participant, value] =
             next.clone().map(|range| plasmid_slice::lend(Some(&bytes[range])));
         place.put(plasmid_value { participant, value });
@@ -269,7 +269,7 @@ pub unsafe extern "C" fn plasmid_entries_next(
     let (entries, entry) = unsafe { (Ref::new(entries), Out::new("entry", entry)) };
     entries.call(|mut entries| {
         let place = entry.required()?;
-        let (next, bytes) = entries.next().ok_or_else(end)?;
+        let (next, bytes) = entries.next().ok_or_else(exhausted)?;
         place.put(plasmid_entry {
             key: plasmid_slice::lend(Some(&bytes[next.key.clone()])),
             value: plasmid_slice::lend(next.value.clone().map(|value| &bytes[value])),
@@ -293,26 +293,27 @@ fn iterate(
     out: Out<*mut plasmid_entries>,
     read: impl for<'a> FnOnce(Participant<'a>) -> Outcome<Vec<Update<'a>>>,
 ) -> plasmid_status {
-    host.make(out, |host| {
+    host.create(out, |host| {
         // Copying can be slow, so read from a view instead of holding the host's lock.
         let view = host.view()?;
-        let participant = found(view.participant(participant.bytes()?), UNKNOWN)?;
-        Ok(rows(read(participant)?))
+        let participant =
+            or_not_found(view.participant(participant.bytes()?), UNKNOWN_PARTICIPANT)?;
+        Ok(entry_rows(read(participant)?))
     })
 }
 
 /// Copies `updates` into the rows of a `plasmid_entries` iterator.
-pub(crate) fn rows(updates: Vec<Update<'_>>) -> Mutex<Rows<Entry>> {
+pub(crate) fn entry_rows(updates: Vec<Update<'_>>) -> Mutex<Rows<EntryRow>> {
     let mut entries = Rows::new();
     for Update { key, value, version, .. } in updates {
         let key = entries.copy(key);
         let value = value.map(|value| entries.copy(value));
-        entries.push(Entry { key, value, version });
+        entries.push(EntryRow { key, value, version });
     }
     Mutex::new(entries)
 }
 
 /// The error that an exhausted iterator returns.
-pub(crate) fn end() -> Failure {
+pub(crate) fn exhausted() -> Failure {
     Failure::not_found("there are no more items")
 }

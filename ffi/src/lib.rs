@@ -25,12 +25,12 @@ mod handle;
 mod host;
 mod iterate;
 mod limits;
+#[cfg(unix)]
+mod monitor;
 mod news;
 #[cfg(unix)]
 mod node;
-#[cfg(unix)]
-mod observe;
-mod presence;
+mod participant;
 mod read;
 mod rows;
 mod secrets;
@@ -52,12 +52,12 @@ pub use forced_panic::*;
 pub use host::*;
 pub use iterate::*;
 pub use limits::*;
+#[cfg(unix)]
+pub use monitor::*;
 pub use news::*;
 #[cfg(unix)]
 pub use node::*;
-#[cfg(unix)]
-pub use observe::*;
-pub use presence::*;
+pub use participant::*;
 pub use read::*;
 pub use secrets::*;
 pub use shared::*;

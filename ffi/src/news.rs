@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid::News;
 
 use crate::boundary::Out;
-use crate::handle::{Held, Object, Ref, free, holds};
+use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
 
@@ -19,14 +19,14 @@ use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
 /// Local writes are news too. Spurious wakeups are possible. Each waiting thread needs its own
 /// notifier. A notifier can outlive its host.
 pub struct plasmid_news {
-    held: Held<News>,
+    inner: Inner<News>,
 }
-holds!(plasmid_news, News);
+impl_handle!(plasmid_news, News);
 
 impl Object for News {
-    type State<'a> = &'a News;
+    type Guard<'a> = &'a News;
 
-    fn enter(&self) -> Outcome<&News> {
+    fn acquire(&self) -> Outcome<&News> {
         Ok(self)
     }
 }
@@ -39,7 +39,7 @@ pub unsafe extern "C" fn plasmid_news_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, news) = unsafe { (Ref::new(host), Out::new("news", news)) };
-    host.make(news, |host| Ok(host.news()?))
+    host.create(news, |host| Ok(host.news()?))
 }
 
 /// Free a notifier. NULL is allowed.

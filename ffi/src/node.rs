@@ -6,22 +6,22 @@ use std::time::Duration;
 use plasmid::{Host, Node, NodeOptions};
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::config::{Settings, make_with, plasmid_config};
-use crate::handle::{Held, Object, Ref, free, holds};
+use crate::config::{Settings, create_from_config, plasmid_config};
+use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
 /// A running member of a cluster. Its background thread discovers the other members and stays in
 /// sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
 pub struct plasmid_node {
-    held: Held<Node>,
+    inner: Inner<Node>,
 }
-holds!(plasmid_node, Node);
+impl_handle!(plasmid_node, Node);
 
 impl Object for Node {
-    type State<'a> = &'a Node;
+    type Guard<'a> = &'a Node;
 
-    fn enter(&self) -> Outcome<&Node> {
+    fn acquire(&self) -> Outcome<&Node> {
         Ok(self)
     }
 }
@@ -77,7 +77,7 @@ pub unsafe extern "C" fn plasmid_node_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (id, config, node) =
         unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("node", node)) };
-    make_with(config, node, |settings| settings.node(id.bytes()?))
+    create_from_config(config, node, |settings| settings.node(id.bytes()?))
 }
 
 /// Free a node. NULL is allowed. If the node is still running, this closes it like
@@ -114,7 +114,7 @@ pub unsafe extern "C" fn plasmid_node_host(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
-    node.make(host, |node| Ok(Host::clone(node.host())))
+    node.create(host, |node| Ok(Host::clone(node.host())))
 }
 
 /// Block until the node has found another node and received that node's entire state, for at most

@@ -27,8 +27,8 @@ pub unsafe extern "C" fn plasmid_host_get(
         (Ref::new(host), Input::new("key", key, key_len), Buffer::new(out, out_cap, out_len))
     };
     host.read(|host| {
-        let room = out.check()?;
-        room.put(found(host.get(key.bytes()?), "the key has no value")?)
+        let out = out.check()?;
+        out.put(or_not_found(host.get(key.bytes()?), "the key has no value")?)
     })
 }
 
@@ -58,9 +58,9 @@ pub unsafe extern "C" fn plasmid_host_get_from(
         )
     };
     host.read(|host| {
-        let (room, participant, key) = (out.check()?, participant.bytes()?, key.bytes()?);
-        let participant = found(host.participant(participant), UNKNOWN)?;
-        room.put(found(participant.get(key), "the key has no value")?)
+        let (out, participant, key) = (out.check()?, participant.bytes()?, key.bytes()?);
+        let participant = or_not_found(host.participant(participant), UNKNOWN_PARTICIPANT)?;
+        out.put(or_not_found(participant.get(key), "the key has no value")?)
     })
 }
 
@@ -86,8 +86,8 @@ pub unsafe extern "C" fn plasmid_host_get_bytes_from(
             Out::new("value", value),
         )
     };
-    host.make(value, |host| {
-        found(
+    host.create(value, |host| {
+        or_not_found(
             host.get_from(participant.bytes()?, key.bytes()?)?,
             "the host knows no such participant or key",
         )
@@ -117,7 +117,7 @@ pub unsafe extern "C" fn plasmid_host_generation(
     generation: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("generation", generation), core::Host::generation) }
+    unsafe { read_number(host, Out::new("generation", generation), core::Host::generation) }
 }
 
 /// Get the maximum length of a message, in bytes (`plasmid_config_set_max_message_bytes`). Larger
@@ -128,7 +128,9 @@ pub unsafe extern "C" fn plasmid_host_max_message_bytes(
     bytes: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("bytes", bytes), |host| host.config().limits.message_bytes) }
+    unsafe {
+        read_number(host, Out::new("bytes", bytes), |host| host.config().limits.message_bytes)
+    }
 }
 
 /// Get the budget that the host's latest answer would have needed to carry its largest update
@@ -140,7 +142,7 @@ pub unsafe extern "C" fn plasmid_host_room_needed(
     bytes: *mut usize,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("bytes", bytes), core::Host::room_needed) }
+    unsafe { read_number(host, Out::new("bytes", bytes), core::Host::room_needed) }
 }
 
 /// Get the number of received messages that revealed another process using this host's id.
@@ -153,7 +155,7 @@ pub unsafe extern "C" fn plasmid_host_conflicts(
     count: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("count", count), core::Host::conflicts) }
+    unsafe { read_number(host, Out::new("count", count), core::Host::conflicts) }
 }
 
 /// Get the number of peers that have acknowledged this host's own map up to at least `version`,
@@ -168,7 +170,7 @@ pub unsafe extern "C" fn plasmid_host_acked_by(
     count: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("count", count), |host| host.acked_by(version)) }
+    unsafe { read_number(host, Out::new("count", count), |host| host.acked_by(version)) }
 }
 
 /// Get the number of times that the host could not apply received updates, of a participant or of
@@ -180,7 +182,7 @@ pub unsafe extern "C" fn plasmid_host_skipped(
     count: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("count", count), core::Host::skipped) }
+    unsafe { read_number(host, Out::new("count", count), core::Host::skipped) }
 }
 
 /// Get the number of departed (left or evicted) participants that the host has forgotten to stay
@@ -191,13 +193,13 @@ pub unsafe extern "C" fn plasmid_host_forgotten(
     count: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("count", count), |host| host.view().forgotten()) }
+    unsafe { read_number(host, Out::new("count", count), |host| host.view().forgotten()) }
 }
 
-pub(crate) const UNKNOWN: &str = "the host does not know this participant";
+pub(crate) const UNKNOWN_PARTICIPANT: &str = "the host does not know this participant";
 
 /// Converts `None` into `PLASMID_NOT_FOUND` with the error text `otherwise`.
-pub(crate) fn found<T>(value: Option<T>, otherwise: &'static str) -> Outcome<T> {
+pub(crate) fn or_not_found<T>(value: Option<T>, otherwise: &'static str) -> Outcome<T> {
     value.ok_or_else(|| Failure::not_found(otherwise))
 }
 
@@ -206,7 +208,7 @@ pub(crate) fn found<T>(value: Option<T>, otherwise: &'static str) -> Outcome<T> 
 /// # Safety
 ///
 /// `host` must meet the requirements of [`Ref::new`].
-pub(crate) unsafe fn number<T>(
+pub(crate) unsafe fn read_number<T>(
     host: *const plasmid_host,
     out: Out<T>,
     read: impl FnOnce(&core::Host) -> T,

@@ -8,8 +8,8 @@ use plasmid::core;
 use crate::boundary::{Buffer, Input, Out};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
-use crate::iterate::{plasmid_entries, rows};
-use crate::read::{found, number};
+use crate::iterate::{entry_rows, plasmid_entries};
+use crate::read::{or_not_found, read_number};
 use crate::status::plasmid_status;
 use crate::write::change;
 
@@ -134,8 +134,8 @@ pub unsafe extern "C" fn plasmid_shared_get(
         (Ref::new(host), Input::new("key", key, key_len), Buffer::new(out, out_cap, out_len))
     };
     host.read(|host| {
-        let room = out.check()?;
-        room.put(found(host.view().get_shared(key.bytes()?), "the shared key has no value")?)
+        let out = out.check()?;
+        out.put(or_not_found(host.view().get_shared(key.bytes()?), "the shared key has no value")?)
     })
 }
 
@@ -151,7 +151,7 @@ pub unsafe extern "C" fn plasmid_shared_entries(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, entries) = unsafe { (Ref::new(host), Out::new("entries", entries)) };
     // Copying can be slow, so read from a view instead of holding the host's lock.
-    host.make(entries, |host| Ok(rows(host.view()?.shared_entries())))
+    host.create(entries, |host| Ok(entry_rows(host.view()?.shared_entries())))
 }
 
 /// Get the number of keys in the shared map, not counting deleted or expired keys.
@@ -178,7 +178,7 @@ pub unsafe extern "C" fn plasmid_shared_refusals(
     count: *mut u64,
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
-    unsafe { number(host, Out::new("count", count), core::Host::shared_refusals) }
+    unsafe { read_number(host, Out::new("count", count), core::Host::shared_refusals) }
 }
 
 /// Copy a description of the latest refused write to `out` (see `plasmid_shared_refusals`). It
@@ -195,8 +195,9 @@ pub unsafe extern "C" fn plasmid_shared_last_refusal(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
     host.read(|host| {
-        let room = out.check()?;
-        let refusal = found(host.last_shared_refusal(), "no write of a shared key was refused")?;
-        room.put(refusal.to_string().as_bytes())
+        let out = out.check()?;
+        let refusal =
+            or_not_found(host.last_shared_refusal(), "no write of a shared key was refused")?;
+        out.put(refusal.to_string().as_bytes())
     })
 }

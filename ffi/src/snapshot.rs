@@ -3,22 +3,22 @@
 use std::ffi::c_void;
 
 use crate::boundary::{Input, Out};
-use crate::config::{make_with, plasmid_config};
-use crate::handle::{Held, Object, Ref, free, holds};
+use crate::config::{create_from_config, plasmid_config};
+use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
 use crate::status::{Outcome, plasmid_status};
 
 /// An immutable byte buffer that the library has allocated. It is thread-safe.
 pub struct plasmid_bytes {
-    held: Held<Vec<u8>>,
+    inner: Inner<Vec<u8>>,
 }
-holds!(plasmid_bytes, Vec<u8>);
+impl_handle!(plasmid_bytes, Vec<u8>);
 
 impl Object for Vec<u8> {
-    type State<'a> = &'a [u8];
+    type Guard<'a> = &'a [u8];
 
-    fn enter(&self) -> Outcome<&[u8]> {
+    fn acquire(&self) -> Outcome<&[u8]> {
         Ok(self)
     }
 }
@@ -37,7 +37,7 @@ pub unsafe extern "C" fn plasmid_host_snapshot(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, bytes) = unsafe { (Ref::new(host), Out::new("bytes", bytes)) };
-    host.make(bytes, |host| Ok(host.snapshot()?))
+    host.create(bytes, |host| Ok(host.snapshot()?))
 }
 
 /// Create an in-memory host from the output of `plasmid_host_snapshot`. The id and the maps come
@@ -64,7 +64,7 @@ pub unsafe extern "C" fn plasmid_host_restore(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (data, config, host) =
         unsafe { (Input::new("data", data, data_len), Ref::new(config), Out::new("host", host)) };
-    make_with(config, host, |settings| settings.restore(data.bytes()?))
+    create_from_config(config, host, |settings| settings.restore(data.bytes()?))
 }
 
 /// Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`.

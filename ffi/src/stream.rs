@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use plasmid::{Host, Mode, Rounds, Stream};
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::handle::{Held, Ref, free, holds};
+use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
 
@@ -26,16 +26,16 @@ pub const PLASMID_PUSH_PULL: u32 = 1;
 /// incoming bytes to `plasmid_stream_receive`. Each connection needs its own stream. Only one
 /// thread at a time can use a stream. A concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_stream {
-    held: Held<Mutex<State>>,
+    inner: Inner<Mutex<StreamState>>,
 }
-holds!(plasmid_stream, Mutex<State>);
+impl_handle!(plasmid_stream, Mutex<StreamState>);
 
-pub(crate) struct State {
+pub(crate) struct StreamState {
     pub(crate) host: Host,
     stream: Stream,
     rounds: Rounds,
     /// Whether the stream has been used, after which its mode cannot change.
-    is_begun: bool,
+    is_started: bool,
 }
 
 /// Converts the C argument `one_round`, which must be 0 or 1.
@@ -60,10 +60,10 @@ pub unsafe extern "C" fn plasmid_stream_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, stream) = unsafe { (Ref::new(host), Out::new("stream", stream)) };
-    host.make(stream, |host| {
+    host.create(stream, |host| {
         let rounds = rounds(one_round)?;
         let stream = host.create_stream(rounds, Mode::Pull)?;
-        Ok(Mutex::new(State { host: host.clone(), stream, rounds, is_begun: false }))
+        Ok(Mutex::new(StreamState { host: host.clone(), stream, rounds, is_started: false }))
     })
 }
 
@@ -110,7 +110,7 @@ pub unsafe extern "C" fn plasmid_stream_set_mode(
                 )));
             }
         };
-        if state.is_begun {
+        if state.is_started {
             return Err(Failure::invalid("the stream has started, so its mode cannot change"));
         }
         state.stream = state.host.create_stream(state.rounds, mode)?;
@@ -125,7 +125,7 @@ pub unsafe extern "C" fn plasmid_stream_gossip(stream: *mut plasmid_stream) -> p
     // SAFETY: the C program passes a valid handle, as the header requires.
     let stream = unsafe { Ref::new(stream) };
     stream.call(|mut state| {
-        state.is_begun = true;
+        state.is_started = true;
         state.stream.gossip();
         Ok(())
     })
@@ -149,7 +149,7 @@ pub unsafe extern "C" fn plasmid_stream_receive(
     let (stream, data) = unsafe { (Ref::new(stream), Input::new("data", data, data_len)) };
     stream.call(|mut state| {
         let bytes = data.bytes()?;
-        state.is_begun = true;
+        state.is_started = true;
         Ok(state.stream.receive(bytes)?)
     })
 }
@@ -168,10 +168,10 @@ pub unsafe extern "C" fn plasmid_stream_transmit(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (stream, out) = unsafe { (Ref::new(stream), Buffer::new(out, out_cap, out_len)) };
     stream.call(|mut state| {
-        let room = out.check()?;
-        state.is_begun = true;
-        let bytes = state.stream.transmit(room.capacity)?;
-        room.put(&bytes)
+        let out = out.check()?;
+        state.is_started = true;
+        let bytes = state.stream.transmit(out.capacity)?;
+        out.put(&bytes)
     })
 }
 

@@ -8,10 +8,10 @@ use std::time::Duration;
 use plasmid::{MemberState, Stats};
 
 use crate::boundary::{Buffer, Out};
-use crate::handle::{Held, Ref, free, holds};
-use crate::iterate::end;
+use crate::handle::{Inner, Ref, free, impl_handle};
+use crate::iterate::exhausted;
 use crate::node::plasmid_node;
-use crate::read::found;
+use crate::read::or_not_found;
 use crate::rows::Rows;
 use crate::slice::plasmid_slice;
 use crate::status::plasmid_status;
@@ -30,11 +30,11 @@ pub const PLASMID_MEMBER_STOPPED: u32 = 4;
 
 /// An iterator over the members of a cluster. Later changes do not affect it.
 pub struct plasmid_members {
-    held: Held<Mutex<Rows<Member>>>,
+    inner: Inner<Mutex<Rows<MemberRow>>>,
 }
-holds!(plasmid_members, Mutex<Rows<Member>>);
+impl_handle!(plasmid_members, Mutex<Rows<MemberRow>>);
 
-pub(crate) struct Member {
+pub(crate) struct MemberRow {
     id: Range<usize>,
     state: u32,
     address: Option<Range<usize>>,
@@ -75,13 +75,13 @@ pub unsafe extern "C" fn plasmid_node_members(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, members) = unsafe { (Ref::new(node), Out::new("members", members)) };
-    node.make(members, |node| {
+    node.create(members, |node| {
         let mut rows = Rows::new();
         for member in node.members()? {
             let id = rows.copy(&member.id);
             let address = member.addresses.first();
             let address = address.map(|address| rows.copy(address.to_string().as_bytes()));
-            rows.push(Member { id, state: state_of(member.state), address });
+            rows.push(MemberRow { id, state: state_of(member.state), address });
         }
         Ok(Mutex::new(rows))
     })
@@ -108,7 +108,7 @@ pub unsafe extern "C" fn plasmid_members_next(
     let (members, member) = unsafe { (Ref::new(members), Out::new("member", member)) };
     members.call(|mut members| {
         let place = member.required()?;
-        let (next, bytes) = members.next().ok_or_else(end)?;
+        let (next, bytes) = members.next().ok_or_else(exhausted)?;
         place.put(plasmid_member {
             id: plasmid_slice::lend(Some(&bytes[next.id.clone()])),
             state: next.state,
@@ -140,7 +140,8 @@ pub unsafe extern "C" fn plasmid_node_address(
     let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
     node.call(|node| {
         let out = out.check()?;
-        let address = found(node.addresses().into_iter().next(), "this node has no known address")?;
+        let address =
+            or_not_found(node.addresses().into_iter().next(), "this node has no known address")?;
         out.put(address.to_string().as_bytes())
     })
 }
@@ -168,7 +169,7 @@ pub unsafe extern "C" fn plasmid_node_event(
     node.call(|node| {
         let (out, number) = (out.check()?, number.required()?);
         let events = node.events(after, Duration::from_millis(timeout_ms));
-        let event = events.first().ok_or_else(end)?;
+        let event = events.first().ok_or_else(exhausted)?;
         out.put(event.text.as_bytes())?;
         number.put(event.number);
         Ok(())

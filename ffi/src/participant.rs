@@ -8,7 +8,7 @@ use plasmid::{Participant, Status};
 use crate::boundary::{Input, Out};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
-use crate::read::{UNKNOWN, found};
+use crate::read::{UNKNOWN_PARTICIPANT, or_not_found};
 use crate::status::{Failure, Outcome, plasmid_status};
 
 /// For `plasmid_host_participants`: all known participants, whether present or not.
@@ -55,7 +55,7 @@ pub(crate) const fn presence_of(participant: Participant<'_>) -> u32 {
 }
 
 /// Converts a `PLASMID_PARTICIPANT_*` constant into a filter. `None` matches every status.
-pub(crate) fn wanted(presence: u32) -> Outcome<Option<Status>> {
+pub(crate) fn presence_filter(presence: u32) -> Outcome<Option<Status>> {
     match presence {
         PLASMID_PARTICIPANT_ANY => Ok(None),
         PLASMID_PARTICIPANT_PRESENT => Ok(Some(Status::Present)),
@@ -179,7 +179,7 @@ pub unsafe extern "C" fn plasmid_host_last_heard(
     };
     read(host, participant, ms, |participant| {
         let heard = participant.last_heard().map(millis);
-        found(heard, "there is no evidence that this participant is alive")
+        or_not_found(heard, "there is no evidence that this participant is alive")
     })
 }
 
@@ -206,7 +206,7 @@ pub unsafe extern "C" fn plasmid_host_staleness(
     };
     read(host, participant, ms, |participant| {
         let staleness = participant.staleness().map(millis);
-        found(staleness, "this copy was never known to be complete")
+        or_not_found(staleness, "this copy was never known to be complete")
     })
 }
 
@@ -231,7 +231,7 @@ pub unsafe extern "C" fn plasmid_host_acked_version(
     host.read(|host| {
         let version = version.required()?;
         let acked = host.acked_version(peer.bytes()?);
-        version.put(found(acked, "this peer has not acknowledged any version")?);
+        version.put(or_not_found(acked, "this peer has not acknowledged any version")?);
         Ok(())
     })
 }
@@ -249,7 +249,7 @@ fn read<T>(
 ) -> plasmid_status {
     host.read(|host| {
         let out = out.required()?;
-        out.put(read(found(host.participant(participant.bytes()?), UNKNOWN)?)?);
+        out.put(read(or_not_found(host.participant(participant.bytes()?), UNKNOWN_PARTICIPANT)?)?);
         Ok(())
     })
 }
