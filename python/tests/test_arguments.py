@@ -270,7 +270,7 @@ def test_streams_and_batches_have_no_public_constructor() -> None:
 
 
 @pytest.mark.parametrize(
-    ("limit", "least", "maximum"),
+    ("limit", "minimum", "maximum"),
     [
         ("key_bytes", 1, 65535),
         ("value_bytes", 0, 256 << 20),
