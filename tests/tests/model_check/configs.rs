@@ -1,6 +1,6 @@
-//! What the searches explore.
+//! The configurations in which the model of copies is explored.
 
-use crate::events::{Config, Counts};
+use crate::actions::{Config, Counts};
 use crate::requests::Reading;
 use crate::rules::Width;
 
@@ -12,17 +12,17 @@ pub(crate) const SMALL: Config = Config {
     readings: &[Reading::Exact],
     wants: false,
     late_requests: false,
-    astray: false,
+    misdelivery: false,
     widths: &[Width::Narrow],
     counts: Counts::NONE,
     prelude: &[],
 };
 
-/// The same, with sketches that are read completely or in part, and with wants.
+/// `SMALL` with wants, and with sketches that are decoded completely or in part.
 const SKETCHES: Config =
     Config { readings: Reading::OF_SKETCHES, wants: true, late_requests: true, ..SMALL };
 
-/// What every run explores.
+/// The configurations that every run explores.
 pub(crate) const QUICK: [Config; 7] = [
     Config {
         name: "catching up",
@@ -65,7 +65,7 @@ pub(crate) const QUICK: [Config; 7] = [
         ..SKETCHES
     },
     Config {
-        name: "updates in pieces",
+        name: "updates in fragments",
         readings: &[Reading::Whole],
         wants: true,
         widths: &[Width::Half],
@@ -74,7 +74,7 @@ pub(crate) const QUICK: [Config; 7] = [
     },
 ];
 
-/// What `DEEP=1` explores too: about ten million states.
+/// Additional configurations for `DEEP=1`: about ten million states.
 pub(crate) const DEEP: [Config; 14] = [
     Config {
         name: "catching up with two compactions and three sets, nothing late",
@@ -84,7 +84,7 @@ pub(crate) const DEEP: [Config; 14] = [
         ..SMALL
     },
     Config {
-        name: "updates in pieces, with deletes",
+        name: "updates in fragments, with deletes",
         readings: &[Reading::Whole],
         wants: true,
         widths: &[Width::Half],
@@ -92,14 +92,14 @@ pub(crate) const DEEP: [Config; 14] = [
         ..SMALL
     },
     Config {
-        name: "catching up, digests late and answers astray",
+        name: "catching up, digests late and answers misdelivered",
         late_requests: true,
-        astray: true,
+        misdelivery: true,
         counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
         ..SMALL
     },
     Config {
-        name: "catching up, two letters late",
+        name: "catching up, two late messages",
         late: 2,
         late_requests: true,
         counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
@@ -118,8 +118,8 @@ pub(crate) const DEEP: [Config; 14] = [
         ..SMALL
     },
     Config {
-        name: "a restart without state, letters astray",
-        astray: true,
+        name: "a restart without state, misdelivered messages",
+        misdelivery: true,
         counts: Counts {
             sets: 2,
             deletes: 1,
@@ -143,8 +143,8 @@ pub(crate) const DEEP: [Config; 14] = [
         ..SMALL
     },
     Config {
-        name: "leaving and evicting, letters astray",
-        astray: true,
+        name: "leaving and evicting, misdelivered messages",
+        misdelivery: true,
         counts: Counts {
             sets: 1,
             restarts: 1,
@@ -165,13 +165,13 @@ pub(crate) const DEEP: [Config; 14] = [
         name: "digests that are answered with wants",
         wants: true,
         late_requests: true,
-        astray: true,
+        misdelivery: true,
         counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
         ..SMALL
     },
     Config {
-        name: "sketches and wants, letters astray",
-        astray: true,
+        name: "sketches and wants, misdelivered messages",
+        misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
         counts: Counts { sets: 2, deletes: 1, compacts: 1, ..Counts::NONE },
         ..SKETCHES
@@ -196,10 +196,10 @@ pub(crate) const DEEP: [Config; 14] = [
     },
 ];
 
-/// What `DEEP=2` explores too. This takes many minutes.
+/// Additional configurations for `DEEP=2`, which take many minutes.
 pub(crate) const DEEPEST: [Config; 13] = [
     Config {
-        name: "sketches and wants with several generations, two letters late",
+        name: "sketches and wants with several generations, two late messages",
         late: 2,
         counts: Counts { sets: 2, restarts: 1, setbacks: 1, ..Counts::NONE },
         ..SKETCHES
@@ -218,23 +218,23 @@ pub(crate) const DEEPEST: [Config; 13] = [
         ..SKETCHES
     },
     Config {
-        name: "sketches and wants with three sets, letters astray",
-        astray: true,
+        name: "sketches and wants with three sets, misdelivered messages",
+        misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
         counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
         ..SKETCHES
     },
     Config {
-        name: "updates in pieces, several generations",
+        name: "updates in fragments, several generations",
         late_requests: false,
         widths: &[Width::Half],
         counts: Counts { sets: 2, compacts: 1, restarts: 1, setbacks: 1, ..Counts::NONE },
         ..SKETCHES
     },
     Config {
-        name: "digests late and answers astray, narrow and wide",
+        name: "digests late and answers misdelivered, narrow and wide",
         late_requests: true,
-        astray: true,
+        misdelivery: true,
         widths: &[Width::Narrow, Width::Wide],
         counts: Counts { sets: 3, deletes: 1, compacts: 1, ..Counts::NONE },
         ..SMALL
@@ -247,8 +247,8 @@ pub(crate) const DEEPEST: [Config; 13] = [
         ..SMALL
     },
     Config {
-        name: "several generations, letters astray",
-        astray: true,
+        name: "several generations, misdelivered messages",
+        misdelivery: true,
         counts: Counts {
             sets: 2,
             deletes: 1,
@@ -262,7 +262,7 @@ pub(crate) const DEEPEST: [Config; 13] = [
     },
     Config {
         name: "everything that removes a participant",
-        astray: true,
+        misdelivery: true,
         counts: Counts {
             sets: 1,
             restarts: 1,
@@ -281,7 +281,7 @@ pub(crate) const DEEPEST: [Config; 13] = [
         ..SMALL
     },
     Config {
-        name: "two compactions, two letters late",
+        name: "two compactions, two late messages",
         late: 2,
         counts: Counts { sets: 2, deletes: 1, compacts: 2, ..Counts::NONE },
         ..SMALL

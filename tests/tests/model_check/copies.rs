@@ -1,13 +1,13 @@
-//! The model of copies, as the search sees it.
+//! Implements [`Model`] for the model of copies.
 
-use crate::check::{Apart, Model};
-use crate::events::{Action, Config};
+use crate::actions::{Action, Config};
+use crate::converge::converge;
 use crate::fingerprint;
 use crate::guards::Rules;
-use crate::settle::settle;
-use crate::world::State;
+use crate::search::{Divergence, Model};
+use crate::state::State;
 
-/// The hosts that a configuration describes, under these rules.
+/// The model of copies, with one configuration and one set of guards.
 pub(crate) struct Copies<'a> {
     pub(crate) config: &'a Config,
     pub(crate) rules: Rules,
@@ -21,7 +21,7 @@ impl Model for Copies<'_> {
         self.config.name
     }
 
-    /// The state after the prelude.
+    /// Returns the state after the configuration's prelude.
     fn start(&self) -> State {
         let mut state = State::new(self.config.counts);
         for action in self.config.prelude {
@@ -38,17 +38,17 @@ impl Model for Copies<'_> {
         state.step(action, self.rules)
     }
 
-    fn of_state(&self, state: &State) -> u64 {
+    fn fingerprint(&self, state: &State) -> u64 {
         fingerprint::of_state(state, self.config)
     }
 
-    fn of_copies(&self, state: &State) -> u64 {
+    fn convergence_fingerprint(&self, state: &State) -> u64 {
         fingerprint::of_copies(state, self.config)
     }
 
-    /// The hosts meet in two opposite orders.
-    fn settle(&self, state: &State) -> Result<u32, Box<Apart<State>>> {
-        let forwards = settle(state, self.config, self.rules, false)?;
-        Ok(forwards.max(settle(state, self.config, self.rules, true)?))
+    /// Checks convergence twice, with the pairs of hosts in opposite orders.
+    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
+        let forwards = converge(state, self.config, self.rules, false)?;
+        Ok(forwards.max(converge(state, self.config, self.rules, true)?))
     }
 }

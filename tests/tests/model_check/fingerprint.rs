@@ -1,13 +1,13 @@
-//! The states of this model as [fingerprints](crate::set).
+//! Computes the [fingerprints](crate::fingerprint_set) of states in the model of copies.
 
-use crate::events::{Config, Counts};
+use crate::actions::{Config, Counts};
+use crate::fingerprint_set::mix;
 use crate::replica::{CatchUp, Log, Replica};
 use crate::requests::{Form, Request};
 use crate::rules::{Delta, Half, KeepList};
-use crate::set::mix;
-use crate::world::{Letter, State};
+use crate::state::{Message, State};
 
-/// Small numbers in one large number.
+/// Packs small numbers into one word.
 struct Bits(u64);
 
 impl Bits {
@@ -82,8 +82,8 @@ fn counts(counts: &Counts) -> u64 {
     all.iter().fold(Bits(0), |bits, count| bits.add(4, *count)).0
 }
 
-/// The fingerprint of the whole state. Hosts with the same role can change places, so states that
-/// differ only in the names of such hosts are one state.
+/// Returns the fingerprint of the whole state. States that differ only by swapping hosts of the
+/// same role have the same fingerprint (symmetry reduction).
 pub(crate) fn of_state(state: &State, config: &Config) -> u64 {
     let mut hash = mix(copies(state, config, true), counts(&state.counts));
     for word in state.history.words() {
@@ -92,7 +92,7 @@ pub(crate) fn of_state(state: &State, config: &Config) -> u64 {
     hash
 }
 
-/// The fingerprint of the part that decides how the hosts become equal.
+/// Returns the fingerprint of the part of the state that affects convergence.
 pub(crate) fn of_copies(state: &State, config: &Config) -> u64 {
     copies(state, config, false)
 }
@@ -100,32 +100,35 @@ pub(crate) fn of_copies(state: &State, config: &Config) -> u64 {
 fn copies(state: &State, config: &Config, whole: bool) -> u64 {
     let mut sum = 0u64;
     for host in 0..config.hosts {
-        // W and the host that evicts have roles of their own.
+        // The owner and the evicting host are not interchangeable with other hosts.
         let role: u8 = match host {
             0 => 0,
             1 if config.counts.evictions > 0 => 1,
             _ => 2,
         };
-        let mut bits = copy(&state.copies[host]).add(2, state.heard[host]).add(2, role);
+        let mut bits =
+            copy(&state.copies[host]).add(2, state.evictions_received[host]).add(2, role);
         if whole {
-            bits = state.gone[host].iter().fold(bits, |bits, gone| bits.add(3, *gone));
+            bits = state.disappeared[host]
+                .iter()
+                .fold(bits, |bits, disappeared| bits.add(3, *disappeared));
         }
-        let letters = if whole { letters_of(state, host) } else { 0 };
-        sum = sum.wrapping_add(mix(mix(1, bits.0), letters));
+        let messages = if whole { messages_of(state, host) } else { 0 };
+        sum = sum.wrapping_add(mix(mix(1, bits.0), messages));
     }
     let evictions = state.evictions.iter().fold(Bits(0), |bits, it| bits.add(4, *it));
     mix(sum, evictions.add(1, state.alive).0)
 }
 
-/// The letters on their way to `host`, whatever their order.
-fn letters_of(state: &State, host: usize) -> u64 {
+/// Returns an order-independent hash of the in-flight requests from `host` and updates for it.
+fn messages_of(state: &State, host: usize) -> u64 {
     let mut sum = 0u64;
-    for letter in &state.letters {
-        let (to, kind, word) = match letter {
-            Letter::None => continue,
-            Letter::Request(of, it) => (*of, 1, request(it)),
-            Letter::Delta(to, it) => (*to, 2, delta(it)),
-            Letter::Eviction(to, number) => (*to, 3, u64::from(*number)),
+    for message in &state.in_flight {
+        let (to, kind, word) = match message {
+            Message::None => continue,
+            Message::Request(of, it) => (*of, 1, request(it)),
+            Message::Delta(to, it) => (*to, 2, delta(it)),
+            Message::Eviction(to, number) => (*to, 3, u64::from(*number)),
         };
         if to as usize == host {
             sum = sum.wrapping_add(mix(mix(kind, word), 1));

@@ -1,6 +1,6 @@
-//! The guards in the rules. Each has a name, so that a search can run without it.
+//! Names for the conditions in the rules, so that a search can disable them individually.
 
-/// One guard: a condition in the rules that looks unnecessary, until it is missing.
+/// A condition in the rules that can be disabled. [`Guard::text`] describes each one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Guard {
     NoGap,
@@ -18,7 +18,7 @@ pub(crate) enum Guard {
     HorizonIsForwarded,
     Generations,
     GenerationsAreNew,
-    RequestsAreHeard,
+    RequestsRevealConflicts,
     OwnStateIsRefused,
     EvictionOutranks,
     PartialReadingProvesNothing,
@@ -34,20 +34,22 @@ pub(crate) enum Guard {
 }
 
 impl Guard {
-    /// What the guard says, in a line of a transcript.
+    /// A one-line description, for the header of a counterexample.
     pub(crate) fn text(self) -> &'static str {
         match self {
             Guard::NoGap => "rule 1: a delta starts at or below the version of the copy",
             Guard::KeepListIsNeeded => {
-                "rule 1: a delta from beyond a compaction brings a keep list"
+                "rule 1: a delta from beyond a compaction includes a keep list"
             }
             Guard::KeepListCoversAll => "rule 1: a catch-up checks everything that the copy holds",
             Guard::MissedSendsNothing => {
                 "rule 2: a host that missed the compaction too sends nothing"
             }
-            Guard::MissedIsRefused => "rule 2: late messages of such a host are ignored",
+            Guard::MissedIsRefused => {
+                "rule 2: deltas from a host that missed the compaction too are ignored"
+            }
             Guard::CatchingUpSendsNothing => "rule 3: a copy that is catching up is not sent",
-            Guard::OwnerIsTold => "rule 3: but the owner is told of a newer generation",
+            Guard::OwnerIsTold => "exception to rule 3: the owner is told of a newer generation",
             Guard::SuspectsAreNotSent => "rule 3: suspects are never sent, and not in keep lists",
             Guard::SuspectsWait => "rule 4: suspects are dropped at the horizon, not before",
             Guard::EndsWhenChecked => "rule 4: a catch-up ends when all old entries were checked",
@@ -59,28 +61,28 @@ impl Guard {
             Guard::Generations => {
                 "a newer generation replaces the copy, and an older one is ignored"
             }
-            Guard::GenerationsAreNew => "no generation is taken twice",
-            Guard::RequestsAreHeard => "a digest can tell an owner of a newer generation",
-            Guard::OwnStateIsRefused => "a host never applies updates of itself",
+            Guard::GenerationsAreNew => "no generation is used twice",
+            Guard::RequestsRevealConflicts => "a digest can tell an owner of a newer generation",
+            Guard::OwnStateIsRefused => "an owner never applies received updates to its own map",
             Guard::EvictionOutranks => "an eviction is above every version of its generation",
             Guard::PartialReadingProvesNothing => {
-                "a sketch that was read in part proves nothing about the reader"
+                "a partly decoded sketch does not prove a conflict"
             }
             Guard::EmptyDeltaProvesNothing => {
-                "a delta without updates proves no version of its receiver"
+                "a delta without updates does not prove that its start version exists"
             }
             Guard::WantsNameOneGeneration => {
-                "a want names a version only if both copies have the same generation"
+                "a want contains a version only if both copies have the same generation"
             }
             Guard::WantsGetNewGenerations => {
                 "a want is answered even with a generation without updates"
             }
             Guard::CatchUpsAreDescribed => {
-                "beside sketches and wants, a host describes its catch-ups"
+                "a host reports its catch-ups along with sketches and wants"
             }
-            Guard::FragmentsAreDescribed => "a host describes the updates that it has in part",
+            Guard::FragmentsAreDescribed => "a host reports its partly received updates",
             Guard::UnfinishedIsCompared => "unfinished copies are compared even if nothing differs",
-            Guard::CatchUpsAreWanted => "a host also wants what its catch-up needs",
+            Guard::CatchUpsAreWanted => "a host sends a want to continue its catch-up",
             Guard::UnreadSketchIsAnswered => {
                 "a sketch that cannot be read is answered with another description"
             }
@@ -91,35 +93,32 @@ impl Guard {
     }
 }
 
-/// The rules, with all guards or without some.
+/// The set of enabled guards.
 #[derive(Clone, Copy)]
 pub(crate) struct Rules {
     missing: u32,
 }
 
 impl Rules {
-    /// The rules with all guards.
+    /// All guards enabled.
     pub(crate) const ALL: Rules = Rules { missing: 0 };
 
-    /// The rules without these guards.
+    /// Enables all guards except `guards`.
     pub(crate) fn without(guards: &[Guard]) -> Rules {
         Rules { missing: guards.iter().fold(0, |set, guard| set | (1 << *guard as u32)) }
     }
 
-    /// Whether the guard is there.
     #[inline]
-    pub(crate) fn keep(self, guard: Guard) -> bool {
+    pub(crate) fn has(self, guard: Guard) -> bool {
         self.missing & (1 << guard as u32) == 0
     }
 
-    /// Whether all guards are there.
-    pub(crate) fn are_all(self) -> bool {
+    pub(crate) fn has_all(self) -> bool {
         self.missing == 0
     }
 
-    /// Whether the guard is missing.
     #[inline]
-    pub(crate) fn lack(self, guard: Guard) -> bool {
-        !self.keep(guard)
+    pub(crate) fn lacks(self, guard: Guard) -> bool {
+        !self.has(guard)
     }
 }

@@ -1,9 +1,11 @@
-//! What must hold after every change of a copy, given what the owner did.
+//! The safety invariants, which compare each change of a copy with the owner's history.
+//!
+//! Their numbers are those of the invariants in ARCHITECTURE.md.
 
 use crate::replica::{EVICTED, KEYS, Replica};
-use crate::world::{GENERATIONS, VERSIONS};
+use crate::state::{GENERATIONS, VERSIONS};
 
-/// What the owner did with one version.
+/// The operation of the owner that produced a version.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Op {
     /// The owner set a key.
@@ -17,7 +19,7 @@ pub(crate) enum Op {
 }
 
 impl Op {
-    /// The operation as a byte, which is never 0.
+    /// Encodes the operation as a nonzero byte.
     fn byte(self) -> u8 {
         match self {
             Op::Set(key) => 0x10 | key,
@@ -37,7 +39,7 @@ impl Op {
         }
     }
 
-    /// Whether the operation changes that key.
+    /// Returns whether the operation changes `key`.
     fn concerns(self, key: usize) -> bool {
         match self {
             Op::Set(it) | Op::Delete(it) => it as usize == key,
@@ -47,28 +49,28 @@ impl Op {
     }
 }
 
-/// Everything that the owner did, by generation and version. Version 0 marks the generations that
-/// were taken.
+/// All operations of the owner, indexed by generation and version. The slot of version 0 is nonzero
+/// if the generation has been used.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct History {
     ops: [[u8; VERSIONS]; GENERATIONS],
 }
 
 impl History {
-    /// The owner has begun that generation.
+    /// Creates a history with one empty generation.
     pub(crate) fn new(generation: u8) -> History {
         let mut history = History { ops: [[0; VERSIONS]; GENERATIONS] };
-        history.begin(generation);
+        history.start(generation);
         history
     }
 
-    /// The owner begins a generation without state.
-    pub(crate) fn begin(&mut self, generation: u8) {
+    /// Records that the owner starts a generation with an empty map.
+    pub(crate) fn start(&mut self, generation: u8) {
         self.ops[generation as usize] = [0; VERSIONS];
         self.ops[generation as usize][0] = 1;
     }
 
-    /// The owner continues in another generation, with all of its state.
+    /// Records that the owner moves to generation `to` and keeps its map.
     pub(crate) fn raise(&mut self, from: u8, to: u8) {
         self.ops[to as usize] = self.ops[from as usize];
     }
@@ -77,18 +79,18 @@ impl History {
         self.ops[generation as usize][version as usize] = op.byte();
     }
 
-    /// The greatest generation that was ever taken.
+    /// Returns the highest generation used so far.
     pub(crate) fn newest(&self) -> u8 {
         let taken = self.ops.iter().rposition(|ops| ops[0] != 0);
         taken.expect("the owner has a generation") as u8
     }
 
-    /// Whether the first key was set in that generation.
+    /// Returns whether key 0 was set in `generation`.
     pub(crate) fn has_set_first(&self, generation: u8) -> bool {
         self.ops[generation as usize].contains(&Op::Set(0).byte())
     }
 
-    /// The whole history as numbers, for a fingerprint.
+    /// Returns the history as words, for a fingerprint.
     pub(crate) fn words(&self) -> impl Iterator<Item = u64> + '_ {
         self.ops.iter().map(|ops| u64::from_le_bytes(*ops))
     }
@@ -97,7 +99,7 @@ impl History {
         if version == 0 { None } else { Op::of(self.ops[generation as usize][version as usize]) }
     }
 
-    /// The last operation that changed that key, and its version.
+    /// Returns the last operation that changed `key`, and its version.
     fn last(&self, generation: u8, key: usize) -> Option<(u8, Op)> {
         (1..VERSIONS as u8).rev().find_map(|version| {
             let op = self.op(generation, version)?;
@@ -105,7 +107,7 @@ impl History {
         })
     }
 
-    /// The first delete of that key after `version`. Leaving deletes all keys.
+    /// Returns the version of the first delete of `key` after `version`. Leaving deletes all keys.
     fn deleted_after(&self, generation: u8, key: usize, version: u8) -> Option<u8> {
         (version + 1..VERSIONS as u8).find(|later| match self.op(generation, *later) {
             Some(Op::Delete(it)) => it as usize == key,
@@ -114,36 +116,36 @@ impl History {
         })
     }
 
-    /// Whether a copy can have reached that generation and version.
+    /// Returns whether a correct copy can have this generation and version.
     pub(crate) fn has_reached(&self, (generation, version): (u8, u8)) -> bool {
         let is_taken = self.ops[generation as usize][0] != 0;
         is_taken && (version == EVICTED || version <= self.written(generation))
     }
 
-    /// The last version that was written in that generation.
+    /// Returns the last version written in `generation`.
     fn written(&self, generation: u8) -> u8 {
         let versions = &self.ops[generation as usize][1..];
         versions.iter().rposition(|op| *op != 0).map_or(0, |last| last as u8 + 1)
     }
 }
 
-/// For each key that readers saw disappear: the first delete that can be the reason. 0: the key has
-/// not disappeared.
-pub(crate) type Gone = [u8; KEYS];
+/// For each key that has disappeared from a copy, the version of the earliest delete that explains
+/// it. 0 for all other keys.
+pub(crate) type Disappeared = [u8; KEYS];
 
-/// Check a copy that has changed.
+/// Checks all invariants for a copy that changed from `before` to `after`.
 pub(crate) fn check(
     before: &Replica,
     after: &Replica,
     history: &History,
-    gone: &mut Gone,
+    disappeared: &mut Disappeared,
 ) -> Result<(), String> {
     if after.reached() < before.reached() {
         let (from, to) = (rank(before), rank(after));
         return Err(format!("invariant 4: the copy falls from {from} to {to}"));
     }
     if before.generation != after.generation || after.evicted {
-        *gone = Gone::default();
+        *disappeared = Disappeared::default();
     }
     if after.evicted {
         return Ok(());
@@ -151,10 +153,10 @@ pub(crate) fn check(
     if after.max_version > history.written(after.generation) {
         return Err(format!("invariant 9: version {} was never written", after.max_version));
     }
-    for (key, gone) in gone.iter_mut().enumerate() {
+    for (key, disappeared) in disappeared.iter_mut().enumerate() {
         check_entry(after, key, history)?;
         if before.generation == after.generation && !before.evicted {
-            check_reader(before, after, key, history, gone)?;
+            check_reader(before, after, key, history, disappeared)?;
         }
         check_prefix(after, key, history)?;
     }
@@ -167,7 +169,7 @@ pub(crate) fn check(
     Ok(())
 }
 
-/// The owner wrote every entry of the copy.
+/// Checks invariant 9: the copy's entry for `key` was written by the owner.
 fn check_entry(copy: &Replica, key: usize, history: &History) -> Result<(), String> {
     let entry = copy.log.keys[key];
     let op = if entry.deleted { Op::Delete(key as u8) } else { Op::Set(key as u8) };
@@ -178,20 +180,22 @@ fn check_entry(copy: &Replica, key: usize, history: &History) -> Result<(), Stri
     Ok(())
 }
 
-/// Invariant 9: no reader goes back in time, and every key that disappears was deleted.
+/// Checks invariant 9: a value never gets older, and a key disappears only if it was deleted.
 fn check_reader(
     before: &Replica,
     after: &Replica,
     key: usize,
     history: &History,
-    gone: &mut u8,
+    disappeared: &mut u8,
 ) -> Result<(), String> {
     let (old, new, name) = (before.shown(key), after.shown(key), name(key));
     if old == 0 && new > 0 {
-        if new < *gone {
-            return Err(format!("invariant 9: {name}@{new} is back after its delete @{gone}"));
+        if new < *disappeared {
+            return Err(format!(
+                "invariant 9: {name}@{new} is back after its delete @{disappeared}"
+            ));
         }
-        *gone = 0;
+        *disappeared = 0;
     }
     if new > 0 && new < old {
         return Err(format!("invariant 9: {name}@{new} after {name}@{old}"));
@@ -199,13 +203,13 @@ fn check_reader(
     if new == 0 && old > 0 {
         let deleted = history.deleted_after(after.generation, key, old);
         let missing = || format!("invariant 9: {name}@{old} disappears, but was not deleted");
-        *gone = deleted.ok_or_else(missing)?;
+        *disappeared = deleted.ok_or_else(missing)?;
     }
     Ok(())
 }
 
-/// Invariant 5: a copy has what its owner has up to the version of the copy. What the owner deleted
-/// is only visible while the copy is catching up.
+/// Checks invariant 5: if the copy has reached the owner's last change of `key`, it shows that
+/// change. A deleted key may stay visible only during a catch-up or as a suspect.
 fn check_prefix(copy: &Replica, key: usize, history: &History) -> Result<(), String> {
     let Some((version, op)) = history.last(copy.generation, key) else { return Ok(()) };
     let (shown, name, is_suspect) = (copy.shown(key), name(key), copy.is_suspect(key));
@@ -224,7 +228,7 @@ fn check_prefix(copy: &Replica, key: usize, history: &History) -> Result<(), Str
     Ok(())
 }
 
-/// How far a copy is, in words.
+/// Formats the generation and version of a copy.
 fn rank(copy: &Replica) -> String {
     if copy.evicted {
         return format!("generation {} evicted", copy.generation);
@@ -232,7 +236,7 @@ fn rank(copy: &Replica) -> String {
     format!("generation {} max {}", copy.generation, copy.max_version)
 }
 
-/// The name of a key.
+/// Returns the letter that stands for a key in traces.
 pub(crate) fn name(key: usize) -> char {
     char::from(b'a' + key as u8)
 }

@@ -1,33 +1,50 @@
-//! A model check of the rules for copies: how a copy follows its owner through compactions,
-//! restarts, departures and evictions, in every order of events that a bad network allows, and with
-//! every form in which hosts describe what they hold. This checks the rules, not the code: nothing
-//! of the library runs here.
+//! An exhaustive model check of the replication rules. It checks the design: no library code runs.
 //!
-//! `without.rs` shows that each guard in the rules is needed. `schedules.rs` shows that known bugs
-//! of other systems cannot happen here. By default, the search takes seconds. `DEEP=1` visits about
-//! ten million states, and `DEEP=2` takes many minutes.
+//! The *model of copies* has one owner and a few hosts that copy its map through compactions,
+//! restarts, departures and evictions. Messages are lost, delayed, duplicated and reordered. A
+//! second, smaller model covers the shared map (`shared.rs`).
 //!
-//! `shared.rs` is a second, smaller model: of the keys that every host can write.
+//! * `rules.rs`, `requests.rs`, `replica.rs` and `round.rs` contain the rules.
+//! * `state.rs` and `actions.rs` define the state machine, and `configs.rs` bounds it.
+//! * `invariants.rs` checks safety after every step, and `converge.rs` checks liveness.
+//! * `guards.rs` names the conditions in the rules, and `necessity.rs` shows that they are needed.
+//! * `schedules.rs` replays known bugs of other systems.
+//!
+//! `cargo test -p plasmid-tests --test model_check` takes seconds. With `DEEP=1` it visits about
+//! ten million states, and with `DEEP=2` it takes many minutes.
+//!
+//! # Adding or changing a rule
+//!
+//! 1. Change the rule in the model. For a new condition, add a `Guard` with a description, and
+//!    apply the condition only if `rules.has(guard)`.
+//! 2. Add every new field of a copy or message to `fingerprint.rs`. Otherwise the search treats
+//!    different states as equal and silently skips them. Print the field in `trace.rs`.
+//! 3. Make sure that a configuration in `configs.rs` reaches the new case.
+//! 4. Run the check, also with `DEEP=1`. A violation prints a shortest counterexample.
+//! 5. Add a test to `necessity.rs` that disables the guard. Run it with `UPDATE=1` to write its
+//!    counterexample to `tests/counterexamples/`, and review that file.
+//! 6. Make the same change in the core, and add a transcript for it. Nothing checks automatically
+//!    that the model and the code agree.
 
-mod check;
+mod actions;
 mod configs;
+mod converge;
 mod copies;
-mod events;
+mod counterexamples;
 mod fingerprint;
+mod fingerprint_set;
 mod guards;
 mod invariants;
+mod necessity;
 mod replica;
 mod requests;
 mod round;
 mod rules;
 mod schedules;
-mod set;
-mod settle;
+mod search;
 mod shared;
-mod transcript;
-mod ways;
-mod without;
-mod world;
+mod state;
+mod trace;
 
 use std::env;
 
@@ -35,12 +52,13 @@ use configs::{DEEP, DEEPEST, QUICK};
 use copies::Copies;
 use guards::Rules;
 
-/// The fewest states that the default configurations have together.
-const FEWEST_STATES: usize = 300_000;
+/// A lower bound on the number of visited states, which detects a search that ends too early.
+const MIN_STATES: usize = 300_000;
 
-/// The search visits every state that can be reached, and checks every change. In every state, the
-/// faults can stop. Then the hosts must become equal. The search lets them meet in two opposite
-/// orders. Copies only ever advance, so no order can continue for ever, and none leads elsewhere.
+/// Checks the invariants on every transition, and convergence from every reachable state.
+///
+/// Convergence is checked for only two opposite orders of rounds. That is enough because copies
+/// only advance: every order terminates, and all orders reach the same result.
 #[test]
 fn the_rules_hold_in_every_state() {
     let depth = depth();
@@ -48,13 +66,14 @@ fn the_rules_hold_in_every_state() {
     let deepest = if depth >= 2 { &DEEPEST[..] } else { &[] };
     let configs = QUICK.iter().chain(deep).chain(deepest);
     let models = configs.map(|config| Copies { config, rules: Rules::ALL });
-    let way =
-        |model: &Copies<'_>, broken: &_| transcript::of_broken(model.config, Rules::ALL, broken);
-    let states = check::explore_all(models, way);
-    assert!(states >= FEWEST_STATES, "only {states} states");
+    let trace = |model: &Copies<'_>, violation: &_| {
+        trace::of_violation(model.config, Rules::ALL, violation)
+    };
+    let states = search::explore_all(models, trace);
+    assert!(states >= MIN_STATES, "only {states} states");
 }
 
-/// The depth of the search that the environment selects.
+/// Returns the environment variable `DEEP`, or 0.
 fn depth() -> u32 {
     env::var("DEEP").map_or(0, |text| text.parse().expect("a number"))
 }

@@ -1,14 +1,14 @@
-//! What a host holds of the participant.
+//! A host's copy of the owner's map.
 
 use crate::guards::{Guard, Rules};
 
-/// How many keys the participant has.
+/// The number of keys in the owner's map.
 pub(crate) const KEYS: usize = 2;
-/// The version that an evicted copy has reached. It is above every other version.
+/// The pseudo-version of an evicted copy, which is above every real version.
 pub(crate) const EVICTED: u8 = 15;
 
-/// The newest entry of one key: none (version 0), a value, or a tombstone. The value itself is left
-/// out. No version is used twice, so the version stands for the value.
+/// The newest entry of one key: none (version 0), a value, or a tombstone. Values are not modelled,
+/// because the version identifies them.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Entry {
     /// The version of the change. 0: there is no entry.
@@ -26,7 +26,7 @@ pub(crate) struct Compaction {
     pub(crate) up_to: u8,
 }
 
-/// Entries in the order of their versions: those of a copy, or those in a delta.
+/// The entries of a copy or of a delta.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Log {
     /// The newest entry of each key.
@@ -36,13 +36,13 @@ pub(crate) struct Log {
 }
 
 impl Log {
-    /// The versions in the log as a set of bits.
+    /// Returns the versions in the log as a bit set.
     pub(crate) fn versions(&self) -> u64 {
         let keys = self.keys.iter().fold(0, |set, entry| set | (1 << entry.version));
         (keys | (1 << self.compaction.version)) & !1
     }
 
-    /// The entries whose versions are in `set`.
+    /// Returns the entries whose versions are in the bit set `set`.
     pub(crate) fn only(&self, set: u64) -> Log {
         let mut log = *self;
         for entry in &mut log.keys {
@@ -57,51 +57,51 @@ impl Log {
     }
 }
 
-/// The bits of the versions in (`from`, `to`].
+/// Returns the versions in (`from`, `to`] as a bit set.
 pub(crate) fn within(from: u8, to: u8) -> u64 {
     ((2 << to) - 1) & !((2 << from) - 1)
 }
 
-/// How far a copy has caught up after it missed a compaction.
+/// The progress of a copy that is catching up after a missed compaction.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct CatchUp {
     /// The owner compacted up to this version, so the copy may lack deletes up to here.
     pub(crate) compacted_to: u8,
     /// The entries up to this version were compared with keep lists.
     pub(crate) checked_to: u8,
-    /// The entries up to this version must be compared.
+    /// The entries up to this version must be compared with keep lists.
     pub(crate) check_until: u8,
 }
 
-/// What one host holds of the participant. The owner's own state is one of these too.
+/// One host's copy of the owner's map, or the owner's map itself.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Replica {
     /// 0: the participant is unknown.
     pub(crate) generation: u8,
     /// This generation was evicted. Then nothing else is stored.
     pub(crate) evicted: bool,
-    /// The participant left. Then only the version of that is stored.
+    /// The owner has left. Then only the generation and `max_version` are stored.
     pub(crate) left: bool,
     pub(crate) max_version: u8,
     pub(crate) gc_version: u8,
     pub(crate) log: Log,
-    /// Bit k: a keep list did not contain the entry of key k.
+    /// A bit set of the suspects: the keys whose entry was missing from a keep list.
     pub(crate) suspects: u8,
-    /// How far the copy has caught up, if it missed a compaction.
+    /// `Some` while the copy is catching up after a missed compaction.
     pub(crate) catch_up: Option<CatchUp>,
-    /// The greatest version that may have replaced something and is missing here.
+    /// The highest version that may have replaced a suspect. Suspects stay until it has arrived.
     pub(crate) horizon: u8,
-    /// The version of the next update, if the first half of it has arrived. 0: it has not.
+    /// The version of the update whose first half has arrived, or 0.
     pub(crate) fragment: u8,
 }
 
 impl Replica {
-    /// An empty copy.
+    /// Creates an empty copy.
     pub(crate) fn new(generation: u8) -> Replica {
         Replica { generation, ..Replica::default() }
     }
 
-    /// The copy of a generation that was evicted.
+    /// Creates the copy of an evicted generation.
     pub(crate) fn evicted(generation: u8) -> Replica {
         Replica { generation, evicted: true, ..Replica::default() }
     }
@@ -111,47 +111,46 @@ impl Replica {
         (self.generation, if self.evicted { EVICTED } else { self.max_version })
     }
 
-    /// The numbers that the copy adds to a sketch. A participant that has not written adds nothing.
+    /// Returns the generation and version that the copy adds to a sketch, or (0, 0) if the owner
+    /// has not written anything.
     pub(crate) fn numbers(&self) -> (u8, u8) {
         let reached = self.reached();
         if reached.1 == 0 { (0, 0) } else { reached }
     }
 
-    /// Whether the copy has to catch up, or holds a part of its next update.
+    /// Returns whether the copy is catching up or holds a fragment.
     pub(crate) fn is_unfinished(&self) -> bool {
         self.catch_up.is_some() || self.fragment > 0
     }
 
-    /// The version of the value that readers see. 0: they see none.
+    /// Returns the version of the visible value of `key`, or 0 if there is none.
     pub(crate) fn shown(&self, key: usize) -> u8 {
         let entry = self.log.keys[key];
         if entry.deleted { 0 } else { entry.version }
     }
 
-    /// Whether the entry of that key is a suspect.
     pub(crate) fn is_suspect(&self, key: usize) -> bool {
         self.suspects & (1 << key) != 0
     }
 
-    /// The owner sets or deletes a key.
+    /// Sets or deletes a key in the owner's map.
     pub(crate) fn write(&mut self, key: usize, deleted: bool) {
         self.max_version += 1;
         self.log.keys[key] = Entry { version: self.max_version, deleted };
     }
 
-    /// The owner compacts its map.
+    /// Compacts the owner's map.
     pub(crate) fn compact(&mut self, up_to: u8) {
         self.max_version += 1;
         self.log.compaction = Compaction { version: self.max_version, up_to };
         self.remove_tombstones(up_to);
     }
 
-    /// The participant left with that version. Nothing else is stored.
+    /// Empties the copy, and records that the owner left at `version`.
     pub(crate) fn leave(&mut self, version: u8) {
         *self = Replica { left: true, max_version: version, ..Replica::new(self.generation) };
     }
 
-    /// Remove the tombstones up to that version.
     fn remove_tombstones(&mut self, up_to: u8) {
         self.gc_version = self.gc_version.max(up_to);
         for entry in &mut self.log.keys {
@@ -161,11 +160,11 @@ impl Replica {
         }
     }
 
-    /// Rule 4: drop the suspects, and compact as the owner did, when everything has arrived that
-    /// may have replaced them.
+    /// Rule 4: once the catch-up has ended and the copy has reached its horizon, drops the suspects
+    /// and applies the owner's last compaction.
     pub(crate) fn drop_suspects(&mut self, rules: Rules) {
         let is_complete = self.max_version >= self.horizon && self.catch_up.is_none();
-        if is_complete || rules.lack(Guard::SuspectsWait) {
+        if is_complete || rules.lacks(Guard::SuspectsWait) {
             for key in 0..KEYS {
                 if self.is_suspect(key) {
                     self.log.keys[key] = Entry::default();
@@ -176,11 +175,11 @@ impl Replica {
         }
     }
 
-    /// The entries that may be sent, and that keep lists name: all but the suspects (rule 3).
+    /// Returns the entries that may appear in deltas and keep lists: all but the suspects (rule 3).
     pub(crate) fn sendable(&self, rules: Rules) -> Log {
         let mut log = self.log;
         for (key, entry) in log.keys.iter_mut().enumerate() {
-            if self.is_suspect(key) && rules.keep(Guard::SuspectsAreNotSent) {
+            if self.is_suspect(key) && rules.has(Guard::SuspectsAreNotSent) {
                 *entry = Entry::default();
             }
         }

@@ -1,6 +1,8 @@
-//! What hosts say about their copies to get updates, and what their peers read from it. There are
-//! three forms: a digest names the version of the copy. From a sketch, the peer reads the
-//! difference, or only a part of it. A want names what the sender lacks, but no generation.
+//! Requests for updates, and the conclusions that a receiver draws from them.
+//!
+//! A digest contains the generation and version of the sender's copy. A sketch yields their
+//! differences from the receiver's copy, possibly only in part. A want contains the version after
+//! which the sender needs updates, but no generation.
 
 use crate::guards::{Guard, Rules};
 use crate::replica::{CatchUp, Replica};
@@ -10,15 +12,15 @@ use crate::replica::{CatchUp, Replica};
 pub(crate) enum Form {
     /// A line of a digest.
     Digest,
-    /// Two numbers in a sketch. The sketch is abstract here: its receiver learns the difference
-    /// from its own two numbers, or a part of the difference.
+    /// A generation and a version in a sketch. The encoding is not modelled: [`Reading`] determines
+    /// which of the two numbers the receiver recovers.
     Sketch,
     /// A line of a want.
     Want,
 }
 
 impl Form {
-    /// The form in words.
+    /// The name of the form in traces.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Form::Digest => "a digest",
@@ -28,39 +30,39 @@ impl Form {
     }
 }
 
-/// How much of a request its receiver reads.
+/// The outcome of decoding a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Reading {
-    /// All of a digest or a want.
+    /// A digest or a want, which is always decoded completely.
     Exact,
-    /// All of a sketch, and no other difference is left in it.
+    /// A sketch that is decoded completely.
     Whole,
-    /// Both numbers of a sketch, but other differences are left in it.
+    /// A sketch that yields the owner's generation and version, but has undecoded cells left.
     Both,
-    /// Only the generation, although both numbers differ.
+    /// A sketch that yields only the generation, although the version differs too.
     Generation,
-    /// Only the version, although both numbers differ.
+    /// A sketch that yields only the version, although the generation differs too.
     Version,
-    /// Neither number. The catch-up stands beside the sketch, so it is read all the same.
+    /// A sketch that yields neither number. The catch-up is sent separately, so it is still read.
     Neither,
 }
 
 impl Reading {
-    /// All that can happen to a sketch of which something is read.
+    /// All outcomes for a sketch that is decoded at least in part.
     pub(crate) const OF_SKETCHES: &[Reading] =
         &[Reading::Whole, Reading::Both, Reading::Generation, Reading::Version, Reading::Neither];
 
-    /// The form that is read like this.
+    /// The form of request that has this outcome. `Exact` maps to `Digest`.
     pub(crate) fn form(self) -> Form {
         if self == Reading::Exact { Form::Digest } else { Form::Sketch }
     }
 
-    /// Whether this reading differs from the earlier ones in the list, for a reader with the
-    /// numbers `mine`.
+    /// Returns false if this outcome has the same effect as an earlier variant, so that the search
+    /// can skip it. `mine` and `theirs` are the generation and version at `reader` and at its peer.
     pub(crate) fn is_distinct(self, reader: u8, mine: (u8, u8), theirs: (u8, u8)) -> bool {
         match self {
             Reading::Exact | Reading::Whole => true,
-            // It differs in what it proves about the reader itself.
+            // Unlike `Whole`, this cannot prove a conflict, which matters only to the owner.
             Reading::Both => reader == 0,
             Reading::Generation | Reading::Version => mine.0 != theirs.0 && mine.1 != theirs.1,
             Reading::Neither => mine != theirs,
@@ -75,13 +77,13 @@ impl Reading {
         !matches!(self, Reading::Generation | Reading::Neither)
     }
 
-    /// Whether no difference can be hidden.
+    /// Returns whether the request was decoded completely.
     fn is_whole(self) -> bool {
         matches!(self, Reading::Exact | Reading::Whole)
     }
 }
 
-/// What a host says about its copy.
+/// A host's description of its copy, which it sends to get updates.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Request {
     pub(crate) form: Form,
@@ -89,54 +91,54 @@ pub(crate) struct Request {
     /// is unknown. In a sketch, it can also mean that the participant has not written. A want has
     /// no generation.
     pub(crate) reached: (u8, u8),
-    /// How far the copy has caught up.
+    /// The progress of the sender's catch-up, if any.
     pub(crate) catch_up: Option<CatchUp>,
     /// The version of the update that has arrived in part. 0: there is none.
     pub(crate) fragment: u8,
-    /// The generation of the sender, if the sender is the participant itself. Otherwise 0. A
-    /// message names its sender, even if the sketch does not contain it yet.
+    /// The sender's generation if the sender is the owner, otherwise 0. This models the message
+    /// header, which identifies the sender even if the sketch does not contain it yet.
     pub(crate) owner: u8,
 }
 
 impl Request {
-    /// A description of the copy of `host`, as a digest or as a sketch.
+    /// Builds the request that describes the copy of `host`.
     pub(crate) fn of(host: u8, copy: &Replica, form: Form, rules: Rules) -> Request {
         let reached = if form == Form::Sketch { copy.numbers() } else { copy.reached() };
         let owner = if host == 0 { copy.generation } else { 0 };
-        let is_described = form == Form::Digest || rules.keep(Guard::CatchUpsAreDescribed);
+        let is_described = form == Form::Digest || rules.has(Guard::CatchUpsAreDescribed);
         let catch_up = copy.catch_up.filter(|_| is_described);
-        let fragment = if rules.keep(Guard::FragmentsAreDescribed) { copy.fragment } else { 0 };
+        let fragment = if rules.has(Guard::FragmentsAreDescribed) { copy.fragment } else { 0 };
         Request { form, reached, catch_up, fragment, owner }
     }
 }
 
-/// What a host has read about the copy of its peer.
+/// The state of a peer's copy, as decoded from its request.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Theirs {
+pub(crate) struct PeerCopy {
     /// The generation, and the version or `EVICTED`. `None`: the peer does not know the
     /// participant.
     pub(crate) reached: Option<(u8, u8)>,
-    /// How far the copy has caught up.
+    /// The progress of the peer's catch-up, if any.
     pub(crate) catch_up: Option<CatchUp>,
     /// The version of the update that has arrived in part. 0: there is none.
     pub(crate) fragment: u8,
-    /// The peer is the participant itself.
+    /// Whether the peer is the owner.
     pub(crate) is_owner: bool,
 }
 
-impl Theirs {
+impl PeerCopy {
     /// The peer does not know the participant.
-    pub(crate) const UNKNOWN: Theirs =
-        Theirs { reached: None, catch_up: None, fragment: 0, is_owner: false };
+    pub(crate) const UNKNOWN: PeerCopy =
+        PeerCopy { reached: None, catch_up: None, fragment: 0, is_owner: false };
 }
 
-/// What the holder of `copy` reads from a request. `None`: nothing.
+/// Decodes a request at the host that holds `copy`. Returns `None` if there is nothing to compare.
 pub(crate) fn read(
     copy: &Replica,
     request: &Request,
     reading: Reading,
     rules: Rules,
-) -> Option<Theirs> {
+) -> Option<PeerCopy> {
     let Request { form, reached, catch_up, fragment, owner } = *request;
     let is_owner = owner > 0;
     let reached = match form {
@@ -144,47 +146,50 @@ pub(crate) fn read(
         Form::Sketch => {
             let reached = difference(copy.numbers(), reached, reading)?;
             let is_compared = is_owner || catch_up.is_some() || copy.is_unfinished();
-            if reached == copy.numbers()
-                && !(is_compared && rules.keep(Guard::UnfinishedIsCompared))
+            if reached == copy.numbers() && !(is_compared && rules.has(Guard::UnfinishedIsCompared))
             {
                 return None;
             }
-            // A sender that has not written is in no sketch, but it knows itself.
+            // An owner that has not written is absent from its sketch. Use the header's generation.
             let owner = is_owner.then_some((owner, 0));
             if reached == (0, 0) { owner } else { Some(reached) }
         }
         Form::Want => wanted_from(copy, reached.1, is_owner, rules)?,
     };
-    Some(Theirs { reached, catch_up, fragment, is_owner })
+    Some(PeerCopy { reached, catch_up, fragment, is_owner })
 }
 
-/// The numbers of the peer's copy, as far as the difference was read. `None`: no copy can have
-/// these numbers, so one of them was not read.
+/// Returns the peer's generation and version, assuming that an undecoded number equals ours.
+/// Returns `None` if that gives an impossible pair.
 fn difference(mine: (u8, u8), theirs: (u8, u8), reading: Reading) -> Option<(u8, u8)> {
     let generation = if reading.finds_generation() { theirs.0 } else { mine.0 };
     let version = if reading.finds_version() { theirs.1 } else { mine.1 };
     ((generation, version) == (0, 0) || version > 0).then_some((generation, version))
 }
 
-/// What the holder of `copy` concludes from a want: the peer has everything up to `from`, in the
-/// generation of this copy.
+/// Infers the peer's generation and version from a want for the updates after `from`. A want has no
+/// generation, so that of `copy` is assumed.
+///
+/// Returns `None` if this host has no copy, and `Some(None)` if the peer is taken to have none.
 fn wanted_from(copy: &Replica, from: u8, is_owner: bool, rules: Rules) -> Option<Option<(u8, u8)>> {
     if copy.generation == 0 {
         return None;
     }
-    // The peer has nothing of this generation, so it may hold an older one. Then even a generation
-    // without updates is news.
-    let is_news = copy.reached().1 == 0 || is_owner;
+    // If `from` is 0, the peer may hold an older generation. It then needs the new generation even
+    // if that has no updates.
+    let has_new_data = copy.reached().1 == 0 || is_owner;
     Some(match from {
-        0 if is_news && rules.keep(Guard::WantsGetNewGenerations) => Some((copy.generation - 1, 0)),
+        0 if has_new_data && rules.has(Guard::WantsGetNewGenerations) => {
+            Some((copy.generation - 1, 0))
+        }
         0 => None,
         from => Some((copy.generation, from)),
     })
 }
 
-/// What `host` wants from a peer with such a copy. `None`: nothing. The owner wants nothing,
-/// because nobody can bring its own state further.
-pub(crate) fn want(host: u8, copy: &Replica, theirs: &Theirs, rules: Rules) -> Option<Request> {
+/// Returns the want that `host` sends to a peer with the copy `theirs`, if any. The owner never
+/// sends one, because it accepts no updates of its own map.
+pub(crate) fn want(host: u8, copy: &Replica, theirs: &PeerCopy, rules: Rules) -> Option<Request> {
     let reached = theirs.reached.filter(|_| host > 0)?;
     let is_same = copy.generation > 0 && reached.0 == copy.generation;
     let can_check =
@@ -193,24 +198,25 @@ pub(crate) fn want(host: u8, copy: &Replica, theirs: &Theirs, rules: Rules) -> O
         0 => reached.1 > 0,
         _ => reached > copy.reached(),
     };
-    let is_helped = copy.catch_up.is_some_and(can_check) && rules.keep(Guard::CatchUpsAreWanted);
-    if !is_behind && !is_helped {
+    let can_catch_up = copy.catch_up.is_some_and(can_check) && rules.has(Guard::CatchUpsAreWanted);
+    if !is_behind && !can_catch_up {
         return None;
     }
-    let counts = is_same || rules.lack(Guard::WantsNameOneGeneration);
+    let counts = is_same || rules.lacks(Guard::WantsNameOneGeneration);
     let from = if counts { copy.max_version } else { 0 };
     let want = Request { reached: (0, from), ..Request::of(host, copy, Form::Want, rules) };
     Some(if counts { want } else { Request { catch_up: None, fragment: 0, ..want } })
 }
 
-/// What a request proves about the participant itself, when the participant reads it. If a sketch
-/// was read in part, one of the two numbers may be missing. A want names no generation.
+/// Returns the generation and version that a request proves the peer to hold, or (0, 0). The owner
+/// uses this to detect conflicts. A partly decoded sketch proves nothing because a number may be
+/// missing, and a want proves nothing because it has no generation.
 pub(crate) fn proven(
     request: &Request,
-    theirs: &Theirs,
+    theirs: &PeerCopy,
     reading: Reading,
     rules: Rules,
 ) -> (u8, u8) {
-    let is_certain = reading.is_whole() || rules.lack(Guard::PartialReadingProvesNothing);
+    let is_certain = reading.is_whole() || rules.lacks(Guard::PartialReadingProvesNothing);
     theirs.reached.filter(|_| request.form != Form::Want && is_certain).unwrap_or_default()
 }

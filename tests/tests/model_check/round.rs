@@ -1,58 +1,58 @@
-//! One round of two hosts, from the first message to the last. Nothing is lost between them.
+//! A complete round between two hosts, without message loss.
 
 use crate::guards::{Guard, Rules};
-use crate::requests::{Form, Reading, Request, Theirs};
+use crate::requests::{Form, PeerCopy, Reading, Request};
 use crate::rules::{Width, answer};
-use crate::world::{Letter, State};
+use crate::state::{Message, State};
 
-/// How the initiator of a round describes what it holds.
+/// The content of the Syn.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Opening {
-    /// As a digest.
     Digest,
-    /// As a sketch that the responder can read.
+    /// A sketch that the responder can decode.
     Sketch,
-    /// As a sketch that the responder cannot read. It then describes itself, and the round has four
-    /// messages.
-    Unread,
+    /// A sketch that the responder cannot decode. The responder then sends its own sketch, and the
+    /// round has four messages.
+    Undecodable,
 }
 
 impl Opening {
-    /// How a later round begins, if this one did not help. The next sketch is larger.
+    /// Returns the opening to use after a round without progress. An undecodable sketch is followed
+    /// by a larger, decodable one.
     pub(crate) fn later(self) -> Opening {
-        if self == Opening::Unread { Opening::Sketch } else { self }
+        if self == Opening::Undecodable { Opening::Sketch } else { self }
     }
 
-    /// The openings that are possible if requests are read in these ways.
+    /// Returns the openings that a configuration with these readings allows.
     pub(crate) fn all(readings: &[Reading]) -> &'static [Opening] {
         let has = |form: Form| readings.iter().any(|reading| reading.form() == form);
         match (has(Form::Digest), has(Form::Sketch)) {
             (_, false) => &[Opening::Digest],
-            (false, true) => &[Opening::Sketch, Opening::Unread],
-            (true, true) => &[Opening::Digest, Opening::Sketch, Opening::Unread],
+            (false, true) => &[Opening::Sketch, Opening::Undecodable],
+            (true, true) => &[Opening::Digest, Opening::Sketch, Opening::Undecodable],
         }
     }
 }
 
-/// How two hosts meet.
+/// The parameters of a round.
 #[derive(Clone, Copy)]
-pub(crate) struct Meeting {
+pub(crate) struct Round {
     pub(crate) rules: Rules,
     pub(crate) opening: Opening,
     pub(crate) width: Width,
 }
 
-impl Meeting {
-    /// `a` begins a round with `b`.
-    pub(crate) fn hold(self, state: &mut State, a: u8, b: u8) -> Result<(), String> {
+impl Round {
+    /// Runs a round with the initiator `a` and the responder `b`.
+    pub(crate) fn run(self, state: &mut State, a: u8, b: u8) -> Result<(), String> {
         let rules = self.rules;
         let reading = match self.opening {
             Opening::Digest => Reading::Exact,
             Opening::Sketch => Reading::Whole,
-            Opening::Unread => {
-                if rules.keep(Guard::UnreadSketchIsAnswered) {
+            Opening::Undecodable => {
+                if rules.has(Guard::UnreadSketchIsAnswered) {
                     let described = state.describe(b, Form::Sketch, rules);
-                    self.end(state, a, b, Letter::None, Some(described))?;
+                    self.end(state, a, b, Message::None, Some(described))?;
                 }
                 return Ok(());
             }
@@ -60,28 +60,28 @@ impl Meeting {
         let syn = state.describe(a, reading.form(), rules);
         let delta = self.answer(state, b, a, &syn, reading)?;
         let want = match state.want(b, &syn, reading, rules) {
-            Letter::Request(_, want) => Some(want),
+            Message::Request(_, want) => Some(want),
             _ => None,
         };
         self.end(state, a, b, delta, want)
     }
 
-    /// `a` receives the second message: a delta, and a request of `b`. Then the last messages
-    /// follow.
+    /// Delivers the SynAck, which consists of `delta` and `request`, to `a`, and finishes the
+    /// round.
     fn end(
         self,
         state: &mut State,
         a: u8,
         b: u8,
-        delta: Letter,
+        delta: Message,
         request: Option<Request>,
     ) -> Result<(), String> {
         let rules = self.rules;
-        // The owner answers before it learns anything about itself. Others apply the delta first.
+        // The owner answers before it looks for conflicts. Other hosts apply the delta first.
         if a > 0 {
             state.arrive(&delta, rules)?;
         }
-        let (mut answered, mut want) = (Letter::None, Letter::None);
+        let (mut answered, mut want) = (Message::None, Message::None);
         if let Some(request) = request {
             let is_sketch = request.form == Form::Sketch;
             let reading = if is_sketch { Reading::Whole } else { Reading::Exact };
@@ -90,22 +90,21 @@ impl Meeting {
             }
             answered = self.answer(state, a, b, &request, reading)?;
         }
-        if answered == Letter::None {
+        if answered == Message::None {
             answered = self.correct(state, a, b, &delta);
         }
         if a == 0 {
             state.arrive(&delta, rules)?;
         }
         state.arrive(&answered, rules)?;
-        if let Letter::Request(_, want) = want {
+        if let Message::Request(_, want) = want {
             let last = self.answer(state, b, a, &want, Reading::Exact)?;
             state.arrive(&last, rules)?;
         }
         Ok(())
     }
 
-    /// What `from` sends to `to` when it reads that request. After that, it learns from the
-    /// request.
+    /// Returns the answer of `from` to a request of `to`. The owner then checks for a conflict.
     fn answer(
         self,
         state: &mut State,
@@ -113,7 +112,7 @@ impl Meeting {
         to: u8,
         request: &Request,
         reading: Reading,
-    ) -> Result<Letter, String> {
+    ) -> Result<Message, String> {
         let delta = state.answer(from, to, request, reading, self.width, self.rules);
         if from == 0 {
             state.learn(request, reading, self.rules)?;
@@ -121,20 +120,20 @@ impl Meeting {
         Ok(delta)
     }
 
-    /// If `a` was sent an older generation than it knows, it sends the newer one to `b`.
-    fn correct(self, state: &State, a: u8, b: u8, delta: &Letter) -> Letter {
+    /// Returns a delta with the newer generation if `b` has sent `a` an outdated one.
+    fn correct(self, state: &State, a: u8, b: u8, delta: &Message) -> Message {
         let copy = &state.copies[a as usize];
         match delta {
-            Letter::Delta(_, delta)
+            Message::Delta(_, delta)
                 if delta.generation < copy.generation
-                    && self.rules.keep(Guard::OlderIsCorrected) =>
+                    && self.rules.has(Guard::OlderIsCorrected) =>
             {
                 let reached = Some((delta.generation, delta.from));
-                let theirs = Theirs { reached, is_owner: b == 0, ..Theirs::UNKNOWN };
-                let news = answer(copy, &theirs, self.width, self.rules);
-                news.map_or(Letter::None, |news| Letter::Delta(b, news))
+                let theirs = PeerCopy { reached, is_owner: b == 0, ..PeerCopy::UNKNOWN };
+                let next_delta = answer(copy, &theirs, self.width, self.rules);
+                next_delta.map_or(Message::None, |next_delta| Message::Delta(b, next_delta))
             }
-            _ => Letter::None,
+            _ => Message::None,
         }
     }
 }

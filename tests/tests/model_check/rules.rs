@@ -1,47 +1,47 @@
-//! The rules of the protocol as pure functions on small numbers: what a host sends to a peer that
-//! lacks something, and what the peer does with it. They follow the four rules in `catch_up.rs` of
-//! the core. Nothing of the library runs here: this is what the library should do.
+//! The rules for building and applying a delta, as pure functions on small numbers.
+//!
+//! "Rule 1" to "rule 4" refer to the list in `core/src/replica/catch_up.rs`.
 
 use crate::guards::{Guard, Rules};
 use crate::replica::{CatchUp, EVICTED, Log, Replica, within};
-use crate::requests::Theirs;
+use crate::requests::PeerCopy;
 
-/// How much a delta contains.
+/// The capacity of a delta, which stands in for the budget.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Width {
     /// At most one entry, and a keep list that covers one version.
     Narrow,
-    /// Everything.
+    /// All pending entries and the whole keep list.
     Wide,
     /// Half of an entry, and a keep list that covers one version.
     Half,
 }
 
-/// Which half of its entry a delta contains.
+/// One of the two fragments of an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Half {
     First,
-    /// The receiver has said that it holds the first half.
+    /// Sent once the receiver has reported that it holds the first half.
     Second,
 }
 
 /// The versions that the sender still holds in (`catch_up.checked_to`, `end`].
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct KeepList {
-    /// The catch-up that the list begins or continues.
+    /// The catch-up that the list starts or continues.
     pub(crate) catch_up: CatchUp,
     /// The version at which the list ends.
     pub(crate) end: u8,
-    /// The versions as bits.
+    /// A bit set.
     pub(crate) versions: u64,
 }
 
-/// A delta of the participant.
+/// The updates of the owner's map in one message.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Delta {
     /// The generation of the sender's copy.
     pub(crate) generation: u8,
-    /// The participant was evicted. Then nothing below counts.
+    /// The owner was evicted. Then the following fields are ignored.
     pub(crate) evicted: bool,
     /// The participant left with version `to`.
     pub(crate) left: bool,
@@ -50,7 +50,7 @@ pub(crate) struct Delta {
     /// The updates are complete up to this version.
     pub(crate) to: u8,
     pub(crate) entries: Log,
-    /// `entries` is only a half of one entry after `to`.
+    /// If `Some`, the delta contains only this half of the first entry after `to`.
     pub(crate) half: Option<Half>,
     /// The `gc_version` of the sender's copy.
     pub(crate) gc_version: u8,
@@ -60,24 +60,24 @@ pub(crate) struct Delta {
 }
 
 impl Delta {
-    /// What the sender's copy has reached for certain.
+    /// Returns the generation and version that the sender's copy has provably reached.
     pub(crate) fn reaches(&self, rules: Rules) -> (u8, u8) {
-        let is_empty = self.from == self.to && rules.keep(Guard::EmptyDeltaProvesNothing);
+        let is_empty = self.from == self.to && rules.has(Guard::EmptyDeltaProvesNothing);
         let version = if is_empty { self.gc_version } else { self.to };
         (self.generation, if self.evicted { EVICTED } else { version })
     }
 
-    /// Whether the delta only names a generation.
+    /// Returns whether the delta contains only a generation.
     fn is_bare(&self) -> bool {
         self.to == 0 && !self.evicted && self.half.is_none()
     }
 
-    /// Whether the delta brings anything new to a copy of the same generation.
-    fn is_news(&self, copy: &Replica) -> bool {
+    /// Returns whether the delta contains anything new for a copy of the same generation.
+    fn has_new_data(&self, copy: &Replica) -> bool {
         let continues = |keep: KeepList| {
-            let begins =
+            let starts =
                 copy.catch_up.is_none_or(|mine| mine.compacted_to < keep.catch_up.compacted_to);
-            begins || copy.is_continued_by(&keep)
+            starts || copy.is_continued_by(&keep)
         };
         let version = self.entries.versions();
         let is_new_half = self.half.is_some() && version & !within(0, copy.max_version) != 0;
@@ -86,7 +86,7 @@ impl Delta {
 }
 
 impl Replica {
-    /// Whether that keep list continues where the check of this copy stands.
+    /// Returns whether `keep` advances the catch-up of this copy without leaving a gap.
     fn is_continued_by(&self, keep: &KeepList) -> bool {
         self.catch_up.is_some_and(|mine| {
             let theirs = keep.catch_up;
@@ -97,9 +97,14 @@ impl Replica {
     }
 }
 
-/// What the holder of `copy` sends to a peer whose copy is as `theirs` says.
-pub(crate) fn answer(copy: &Replica, theirs: &Theirs, width: Width, rules: Rules) -> Option<Delta> {
-    let ranked = rules.keep(Guard::Generations);
+/// Returns the delta that the holder of `copy` sends to a peer with the copy `theirs`, if any.
+pub(crate) fn answer(
+    copy: &Replica,
+    theirs: &PeerCopy,
+    width: Width,
+    rules: Rules,
+) -> Option<Delta> {
+    let ranked = rules.has(Guard::Generations);
     if copy.generation == 0 || (theirs.reached.is_none() && copy.reached().1 == 0) {
         return None;
     }
@@ -123,31 +128,32 @@ pub(crate) fn answer(copy: &Replica, theirs: &Theirs, width: Width, rules: Rules
         horizon: copy.max_version,
         keep: None,
     };
-    // Rule 3.
+    // Rule 3: a copy that is catching up is not sent, except to show the owner a newer generation.
     let is_older = reached.0 != 0 && !same;
-    let is_told = is_older && theirs.is_owner && rules.keep(Guard::OwnerIsTold);
-    if copy.catch_up.is_some() && !is_told && rules.keep(Guard::CatchingUpSendsNothing) {
+    let is_told = is_older && theirs.is_owner && rules.has(Guard::OwnerIsTold);
+    if copy.catch_up.is_some() && !is_told && rules.has(Guard::CatchingUpSendsNothing) {
         return None;
     }
     if copy.evicted {
         return (!same || !is_evicted).then_some(Delta { from: 0, ..delta });
     }
-    if same && is_evicted && rules.keep(Guard::EvictionOutranks) {
+    if same && is_evicted && rules.has(Guard::EvictionOutranks) {
         return None;
     }
     if is_older && (theirs.is_owner || copy.max_version == 0) {
-        // An owner applies no updates of itself. It only needs to know that the generation exists.
+        // Send only the generation: there are no updates, or the peer is the owner and ignores
+        // them.
         return Some(Delta { left: false, to: 0, gc_version: 0, horizon: 0, ..delta });
     }
     if copy.left {
         return (!same || from < copy.max_version).then_some(delta);
     }
-    // Rule 2, for the sender.
+    // Rule 2: send nothing if this copy has missed the same compaction as the peer's.
     let missed_it_too = |theirs: CatchUp| copy.gc_version < theirs.compacted_to;
-    if catch_up.is_some_and(missed_it_too) && rules.keep(Guard::MissedSendsNothing) {
+    if catch_up.is_some_and(missed_it_too) && rules.has(Guard::MissedSendsNothing) {
         return None;
     }
-    if rules.keep(Guard::HorizonIsForwarded) {
+    if rules.has(Guard::HorizonIsForwarded) {
         delta.horizon = copy.max_version.max(copy.horizon);
     }
     let log = copy.sendable(rules);
@@ -158,9 +164,9 @@ pub(crate) fn answer(copy: &Replica, theirs: &Theirs, width: Width, rules: Rules
     let pending = log.versions() & !within(0, from);
     let first = pending & pending.wrapping_neg();
     if width == Width::Half && pending != 0 {
-        let is_begun = theirs.fragment > 0 && first == 1 << theirs.fragment;
+        let has_first_half = theirs.fragment > 0 && first == 1 << theirs.fragment;
         delta.entries = log.only(first);
-        delta.half = Some(if is_begun { Half::Second } else { Half::First });
+        delta.half = Some(if has_first_half { Half::Second } else { Half::First });
         delta.to = from;
         return Some(delta);
     }
@@ -170,8 +176,8 @@ pub(crate) fn answer(copy: &Replica, theirs: &Theirs, width: Width, rules: Rules
     Some(delta)
 }
 
-/// The next keep list for a copy at version `from`, if it needs one. If the sender's compaction is
-/// beyond everything that the copy has, the list begins a new catch-up.
+/// Returns the next keep list for a copy at version `from`, if it needs one. The list starts a new
+/// catch-up if `gc_version` is above both `from` and the compaction of the current catch-up.
 fn keep_list(
     log: &Log,
     gc_version: u8,
@@ -180,54 +186,54 @@ fn keep_list(
     width: Width,
 ) -> Option<KeepList> {
     let is_newer = catch_up.is_none_or(|theirs| theirs.compacted_to < gc_version);
-    let begins = from < gc_version && is_newer;
-    let begun = CatchUp { compacted_to: gc_version, checked_to: 0, check_until: from };
-    let catch_up = if begins { begun } else { catch_up? };
+    let starts = from < gc_version && is_newer;
+    let started = CatchUp { compacted_to: gc_version, checked_to: 0, check_until: from };
+    let catch_up = if starts { started } else { catch_up? };
     let CatchUp { checked_to, check_until, .. } = catch_up;
-    if !begins && checked_to >= check_until {
+    if !starts && checked_to >= check_until {
         return None;
     }
     let end = if width == Width::Wide { check_until } else { check_until.min(checked_to + 1) };
     Some(KeepList { catch_up, end, versions: log.versions() & within(checked_to, end) })
 }
 
-/// What a host did with a delta.
+/// The result of receiving a delta.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The host applied the delta, although it may have been old.
+    /// The delta was accepted. It may have contained nothing new.
     Applied,
-    /// The copy is above the delta, for example because it has a newer generation.
+    /// The copy supersedes the delta, for example because it has a newer generation.
     Outranked,
     /// The delta starts above the version of the copy (rule 1).
     Gap,
-    /// The delta brings no keep list for the entries of the copy (rule 1).
+    /// The copy has missed a compaction, and the delta lacks a suitable keep list (rule 1).
     NoKeepList,
     /// The sender has missed the same compaction (rule 2).
     Missed,
 }
 
-/// A host that is not the owner receives a delta.
+/// Applies a delta to the copy `held` of a host other than the owner.
 pub(crate) fn receive(held: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
-    let ranked = rules.keep(Guard::Generations);
+    let ranked = rules.has(Guard::Generations);
     if ranked && delta.generation < held.generation {
         return Outcome::Outranked;
     }
     let is_newer = held.generation == 0 || (ranked && delta.generation > held.generation);
-    if !is_newer && held.evicted && (rules.keep(Guard::EvictionOutranks) || delta.evicted) {
+    if !is_newer && held.evicted && (rules.has(Guard::EvictionOutranks) || delta.evicted) {
         return Outcome::Outranked;
     }
     if delta.evicted {
         *held = Replica::evicted(delta.generation);
         return Outcome::Applied;
     }
-    // The news of a generation makes no participant known.
+    // A generation without updates does not create a copy of an unknown participant.
     if held.generation == 0 && delta.is_bare() {
         return Outcome::Applied;
     }
     // A newer generation replaces the whole copy at once.
     let is_new = is_newer || held.evicted;
     let mut copy = if is_new { Replica::new(delta.generation) } else { *held };
-    if delta.from > copy.max_version && rules.keep(Guard::NoGap) {
+    if delta.from > copy.max_version && rules.has(Guard::NoGap) {
         return Outcome::Gap;
     }
     if copy.left || (delta.left && !is_new && delta.to <= copy.max_version) {
@@ -235,38 +241,38 @@ pub(crate) fn receive(held: &mut Replica, delta: &Delta, rules: Rules) -> Outcom
     }
     if delta.left {
         copy.leave(delta.to);
-    } else if is_new || delta.is_news(&copy) {
+    } else if is_new || delta.has_new_data(&copy) {
         let outcome = apply(&mut copy, delta, rules);
         if outcome != Outcome::Applied {
             return outcome;
         }
     }
-    // An unknown participant stays unknown as long as nothing of it has arrived.
+    // An unknown participant stays unknown until an update or a fragment arrives.
     if held.generation > 0 || copy.max_version > 0 || copy.fragment > 0 {
         *held = copy;
     }
     Outcome::Applied
 }
 
-/// Apply entries and a keep list to a copy of the same generation.
+/// Applies entries and a keep list to a copy of the same generation.
 fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
-    // Rule 2, for the receiver.
+    // Rule 2: ignore a sender that has missed the same compaction.
     let missed_it_too = copy.catch_up.is_some_and(|mine| delta.gc_version < mine.compacted_to);
-    if missed_it_too && rules.keep(Guard::MissedIsRefused) {
+    if missed_it_too && rules.has(Guard::MissedIsRefused) {
         return Outcome::Missed;
     }
-    // Rule 1: a compaction beyond everything that the copy has needs a keep list to begin with.
+    // Rule 1: if the sender has compacted beyond this copy, a keep list must start a catch-up.
     let is_newer = copy.catch_up.is_none_or(|mine| mine.compacted_to < delta.gc_version);
     if delta.gc_version > copy.max_version && is_newer {
-        let begun = delta.keep.filter(|keep| {
+        let started = delta.keep.filter(|keep| {
             let CatchUp { compacted_to, checked_to, check_until } = keep.catch_up;
             let covers_all =
-                check_until >= copy.max_version || rules.lack(Guard::KeepListCoversAll);
+                check_until >= copy.max_version || rules.lacks(Guard::KeepListCoversAll);
             compacted_to == delta.gc_version && checked_to == 0 && covers_all
         });
-        match begun {
+        match started {
             Some(keep) => copy.catch_up = Some(keep.catch_up),
-            None if rules.keep(Guard::KeepListIsNeeded) => return Outcome::NoKeepList,
+            None if rules.has(Guard::KeepListIsNeeded) => return Outcome::NoKeepList,
             None => {}
         }
     }
@@ -282,13 +288,13 @@ fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
         Some(half) => append_half(copy, &delta.entries, half),
     }
     copy.horizon = copy.horizon.max(delta.horizon);
-    // Rule 4.
+    // Rule 4: the catch-up ends when all old entries are checked and the compaction is reached.
     if let Some(CatchUp { compacted_to, checked_to, check_until }) = copy.catch_up {
-        let is_checked = checked_to >= check_until || rules.lack(Guard::EndsWhenChecked);
-        let is_reached = copy.max_version >= compacted_to || rules.lack(Guard::EndsWhenReached);
+        let is_checked = checked_to >= check_until || rules.lacks(Guard::EndsWhenChecked);
+        let is_reached = copy.max_version >= compacted_to || rules.lacks(Guard::EndsWhenReached);
         if is_checked && is_reached {
             copy.catch_up = None;
-            if rules.keep(Guard::EndCompacts) {
+            if rules.has(Guard::EndCompacts) {
                 copy.gc_version = copy.gc_version.max(compacted_to);
             }
         }
@@ -297,7 +303,7 @@ fn apply(copy: &mut Replica, delta: &Delta, rules: Rules) -> Outcome {
     Outcome::Applied
 }
 
-/// Append entries that are complete up to the version `to`.
+/// Appends entries that are complete up to the version `to`.
 fn append(copy: &mut Replica, entries: &Log, to: u8) {
     let before = copy.max_version;
     for (key, entry) in entries.keys.iter().enumerate() {
@@ -315,14 +321,13 @@ fn append(copy: &mut Replica, entries: &Log, to: u8) {
     }
 }
 
-/// Store the first half of an entry, or append the entry if its second half has arrived.
+/// Stores the first half of an entry, or appends the entry when its second half arrives.
 fn append_half(copy: &mut Replica, entries: &Log, half: Half) {
     let version = entries.versions().ilog2() as u8;
     match half {
         Half::First if copy.fragment == 0 => copy.fragment = version,
         Half::Second if copy.fragment == version => append(copy, entries, version),
-        // The host holds a part of another update. It can give that up at any time, which is an
-        // event of its own.
+        // The half does not continue the stored fragment. `Action::GiveUp` discards that fragment.
         Half::First | Half::Second => {}
     }
 }

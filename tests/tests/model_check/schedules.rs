@@ -1,20 +1,20 @@
-//! Schedules with names: bugs of other systems, under these rules, and without the guard that was
-//! missing there. Others show what the rules do not promise.
+//! Hand-written sequences of actions. Most replay a bug of another system, once with all guards and
+//! once without the guard that prevents it. The rest show the limits of the rules.
 
+use crate::actions::Action::{Compact, Delete, Deliver, Die, Entry, Evict, Restart, Set};
+use crate::actions::{Action, Config, Counts, Discovery};
 use crate::configs::SMALL;
-use crate::events::Action::{Compact, Delete, Deliver, Die, Entry, Evict, Restart, Set};
-use crate::events::{Action, Config, Counts, Way};
+use crate::converge::converge;
 use crate::guards::{Guard, Rules};
 use crate::replica::Replica;
 use crate::requests::{Form, Reading, Request, read};
-use crate::round::{Meeting, Opening};
+use crate::round::{Opening, Round};
 use crate::rules::Width::{Narrow, Wide};
 use crate::rules::{Delta, Outcome, Width, answer, receive};
-use crate::settle::settle;
-use crate::transcript;
-use crate::world::State;
+use crate::state::State;
+use crate::trace;
 
-/// The participant, A, B and C.
+/// Four hosts: the owner W, and A, B and C.
 const FOUR: Config = Config {
     name: "schedule",
     hosts: 4,
@@ -37,59 +37,60 @@ const A: u8 = 1;
 const B: u8 = 2;
 const C: u8 = 3;
 
-/// `to` sends a digest, and `from` answers with what `to` lacks.
+/// Returns the action in which `to` sends a digest and `from` answers with a delta.
 const fn update(from: u8, to: u8, width: Width) -> Action {
-    Action::Update(from, to, Way::DIGEST, width)
+    Action::Update(from, to, Discovery::DIGEST, width)
 }
 
-/// A digest line for a copy.
+/// Returns the digest line of a copy.
 fn digest(copy: &Replica) -> Request {
     Request::of(A, copy, Form::Digest, Rules::ALL)
 }
 
-/// What the owner sends to a reader.
-fn news(own: &Replica, reader: &Replica) -> Option<Delta> {
+/// Returns the next narrow delta that the owner sends to `reader`.
+fn next_delta(own: &Replica, reader: &Replica) -> Option<Delta> {
     let theirs = read(own, &digest(reader), Reading::Exact, Rules::ALL)?;
     answer(own, &theirs, Narrow, Rules::ALL)
 }
 
-/// Run steps that violate nothing.
+/// Applies and prints the steps. Panics on a violation.
 fn play(steps: &[Action], rules: Rules) -> State {
     let mut state = State::new(FOUR.counts);
     for step in steps {
-        print!("{}", transcript::step(&state, *step, rules));
+        print!("{}", trace::step(&state, *step, rules));
         state.step(*step, rules).expect("the steps violate nothing");
     }
     state
 }
 
-/// Check that all hosts become equal, whatever the order in which they meet.
+/// Asserts that the hosts get in sync, for both orders of rounds.
 fn assert_converges(state: &State, rules: Rules) {
     for backwards in [false, true] {
-        if let Err(apart) = settle(state, &FOUR, rules, backwards) {
-            panic!("{}\n{}", apart.why, transcript::standing(&apart.end, &FOUR));
+        if let Err(divergence) = converge(state, &FOUR, rules, backwards) {
+            panic!("{}\n{}", divergence.why, trace::all_copies(&divergence.end, &FOUR));
         }
     }
 }
 
-/// Let all living hosts meet until nothing can change any more, and show what they hold.
-fn meet(state: &mut State, rules: Rules) {
+/// Lets all live hosts gossip for long enough to reach a fixed point, and prints their copies.
+fn gossip(state: &mut State, rules: Rules) {
     for _ in 0..40 {
         for from in u8::from(!state.alive)..4 {
             for to in (u8::from(!state.alive)..4).filter(|to| *to != from) {
-                // This is only about the end. Violations on the way do not count.
+                // Ignore violations, because callers check only the final state.
                 let _ = state.step(update(from, to, Narrow), rules);
-                if state.heard[from as usize] > state.heard[to as usize] {
+                if state.evictions_received[from as usize] > state.evictions_received[to as usize] {
                     let _ = state.step(Entry(from, to), rules);
                 }
             }
         }
     }
-    print!("{}", transcript::standing(state, &FOUR));
+    print!("{}", trace::all_copies(state, &FOUR));
 }
 
-/// Issue 110 of chitchat: C has b. While C is cut off, b is deleted, and its tombstone is removed.
-/// Then C meets A, which has begun to catch up with that compaction, but has not come to b yet.
+/// The schedule of quickwit-oss/chitchat#110. C holds the key b. While C is offline, the owner
+/// deletes b and removes the tombstone. Then C gossips with A, whose catch-up has not reached b
+/// yet.
 const ZOMBIE: [Action; 7] = [
     Set(0),
     Set(1),
@@ -105,7 +106,7 @@ fn a_zombie_key_does_not_come_back() {
     let mut state = play(&ZOMBIE, Rules::ALL);
     assert_eq!(state.copies[A as usize].shown(1), 0, "C has missed the compaction");
     assert_converges(&state, Rules::ALL);
-    meet(&mut state, Rules::ALL);
+    gossip(&mut state, Rules::ALL);
     for copy in state.copies {
         assert_eq!((copy.shown(0), copy.shown(1), copy.max_version), (1, 0, 4));
     }
@@ -115,7 +116,7 @@ fn a_zombie_key_does_not_come_back() {
 fn without_rule_2_the_zombie_key_stays() {
     let rules = Rules::without(&[Guard::MissedSendsNothing, Guard::MissedIsRefused]);
     let mut state = play(&ZOMBIE, rules);
-    meet(&mut state, rules);
+    gossip(&mut state, rules);
     let own = state.copies[W as usize];
     assert_eq!(own.shown(1), 0);
     assert_eq!(state.copies[A as usize].shown(1), 2, "b is back at A");
@@ -124,13 +125,13 @@ fn without_rule_2_the_zombie_key_stays() {
     }
 }
 
-/// Issue 14991 of scylladb: a node is removed. A peer that does not know this sends its state to
-/// the one that removed it, and so on in circles.
+/// The schedule of scylladb/scylladb#14991. A node is removed, and a peer that missed the removal
+/// reintroduces it at the other hosts, over and over.
 const REMOVED: [Action; 8] = [
     Set(0),
     update(W, A, Wide),
     update(W, B, Wide),
-    Action::UpdateLate(B, C, Way::DIGEST, Wide),
+    Action::UpdateLate(B, C, Discovery::DIGEST, Wide),
     Die,
     Evict,
     update(A, C, Wide),
@@ -141,12 +142,12 @@ const REMOVED: [Action; 8] = [
 fn a_removed_node_does_not_come_back() {
     let mut state = play(&REMOVED, Rules::ALL);
     assert_converges(&state, Rules::ALL);
-    meet(&mut state, Rules::ALL);
+    gossip(&mut state, Rules::ALL);
     for host in [A, B, C] {
         assert!(state.copies[host as usize].evicted);
         let mut later = state;
-        later.step(Deliver(0, host), Rules::ALL).expect("the late letter violates nothing");
-        assert!(later == state, "the late letter changes nothing");
+        later.step(Deliver(0, host), Rules::ALL).expect("the late message violates nothing");
+        assert!(later == state, "the late message changes nothing");
     }
 }
 
@@ -165,20 +166,20 @@ fn if_evictions_have_no_rank_a_removed_node_keeps_coming_back() {
     assert!(returns >= 30, "it came back {returns} times");
 }
 
-/// A participant that is alive hears of its eviction, and comes back in a higher generation.
+/// A live owner that learns of its eviction rejoins in a higher generation.
 #[test]
 fn an_evicted_participant_that_is_alive_comes_back() {
     let steps = [Set(0), update(W, A, Wide), Evict, update(A, B, Wide), update(B, W, Wide), Set(1)];
     let mut state = play(&steps, Rules::ALL);
     assert_converges(&state, Rules::ALL);
-    meet(&mut state, Rules::ALL);
+    gossip(&mut state, Rules::ALL);
     for copy in state.copies {
         let shown = (copy.generation, copy.evicted, copy.shown(0), copy.shown(1));
         assert_eq!(shown, (3, false, 1, 2));
     }
 }
 
-/// W had written a@1, b@2 and a@3, and starts again without its state.
+/// W writes a@1 and b@2, restarts without its state, and writes a@1 again.
 const RESTARTED: [Action; 6] =
     [Set(0), Set(1), update(W, A, Wide), Restart, Set(0), update(A, B, Wide)];
 
@@ -186,23 +187,23 @@ const RESTARTED: [Action; 6] =
 fn a_restart_with_the_same_id_replaces_the_old_copies() {
     let mut state = play(&RESTARTED, Rules::ALL);
     assert_converges(&state, Rules::ALL);
-    meet(&mut state, Rules::ALL);
+    gossip(&mut state, Rules::ALL);
     for copy in state.copies {
         assert_eq!((copy.generation, copy.shown(0), copy.shown(1)), (3, 1, 0));
     }
 }
 
 #[test]
-fn without_generations_nobody_hears_what_was_written_after_a_restart() {
+fn without_generations_old_copies_survive_a_restart() {
     let rules = Rules::without(&[Guard::Generations]);
     let mut state = play(&RESTARTED, rules);
-    meet(&mut state, rules);
+    gossip(&mut state, rules);
     assert_eq!(state.copies[W as usize].shown(1), 0);
     assert_eq!(state.copies[A as usize].shown(1), 2, "A still has the old b");
 }
 
-/// The owner keeps compacting, each time beyond everything that the reader has. Returns the number
-/// of narrow rounds until the reader is in sync, with `pause` rounds between two compactions.
+/// Lets a copy catch up with narrow deltas while the owner compacts every `pause` rounds, each time
+/// beyond the copy's version. Returns the rounds needed to get in sync, or `None` after 50.
 fn chase(pause: u32) -> Option<u32> {
     let mut own = Replica::new(1);
     let mut reader = Replica::default();
@@ -210,7 +211,7 @@ fn chase(pause: u32) -> Option<u32> {
         own.write(key, false);
     }
     while reader.max_version < own.max_version {
-        let delta = news(&own, &reader).expect("the reader is behind");
+        let delta = next_delta(&own, &reader).expect("the reader is behind");
         receive(&mut reader, &delta, Rules::ALL);
     }
     own.write(1, true);
@@ -220,10 +221,10 @@ fn chase(pause: u32) -> Option<u32> {
             own.write(0, false);
             own.compact(own.max_version);
         }
-        if let Some(delta) = news(&own, &reader) {
+        if let Some(delta) = next_delta(&own, &reader) {
             let before = reader.max_version;
             assert!(receive(&mut reader, &delta, Rules::ALL) == Outcome::Applied);
-            assert!(reader.max_version >= before, "the reader never starts again");
+            assert!(reader.max_version >= before, "the reader never starts over");
         }
         let same = reader.shown(0) == own.shown(0) && reader.shown(1) == own.shown(1);
         if same && reader.max_version == own.max_version && reader.catch_up.is_none() {
@@ -233,19 +234,19 @@ fn chase(pause: u32) -> Option<u32> {
     None
 }
 
-/// A catch-up takes some rounds: here four, one for each version that the reader holds. It begins
-/// again with every compaction beyond what the reader has. So the reader gets in sync if it has
-/// received the whole keep list before the owner compacts again.
+/// This catch-up takes four rounds, one per version that the copy holds. Every compaction beyond
+/// the copy's version restarts the check. So the copy gets in sync only if the whole keep list
+/// arrives between two compactions.
 #[test]
 fn a_lagging_reader_gets_in_sync_while_its_owner_keeps_compacting() {
     assert_eq!(chase(4), Some(4));
     assert_eq!(chase(100), Some(4));
-    assert_eq!(chase(1), None, "the check always begins again before it ends");
+    assert_eq!(chase(1), None, "the check always restarts before it ends");
 }
 
-/// The rules do not promise this. A has b and is catching up, so A sends nothing (rule 3). B has
-/// missed the compaction, so A ignores it (rule 2). The owner could help both, but it is dead. This
-/// lasts until a host evicts the owner.
+/// A known limitation. A holds the key b but is catching up, so it sends nothing (rule 3). B has
+/// missed the compaction, so A ignores it (rule 2). Only the owner could help, and it is dead. The
+/// copies differ until a host evicts the owner.
 #[test]
 fn without_its_owner_a_copy_may_never_catch_up() {
     let steps = [
@@ -259,26 +260,26 @@ fn without_its_owner_a_copy_may_never_catch_up() {
         Die,
     ];
     let mut state = play(&steps, Rules::ALL);
-    meet(&mut state, Rules::ALL);
+    gossip(&mut state, Rules::ALL);
     assert!(state.copies[A as usize].catch_up.is_some());
     assert_eq!((state.copies[A as usize].shown(1), state.copies[B as usize].shown(1)), (2, 0));
     state.step(Evict, Rules::ALL).expect("an eviction violates nothing");
-    assert!(settle(&state, &FOUR, Rules::ALL, false).is_ok_and(|rounds| rounds > 0));
-    meet(&mut state, Rules::ALL);
+    assert!(converge(&state, &FOUR, Rules::ALL, false).is_ok_and(|rounds| rounds > 0));
+    gossip(&mut state, Rules::ALL);
     assert!([A, B, C].iter().all(|host| state.copies[*host as usize].evicted));
 }
 
-/// A round of A with B, which has everything. B cannot read the sketch of A.
-fn unread(rules: Rules) -> State {
+/// Runs a round from A to the up-to-date host B, which cannot decode the sketch of A.
+fn undecodable_round(rules: Rules) -> State {
     let mut state = play(&[Set(0), update(W, B, Wide)], rules);
-    let meeting = Meeting { rules, opening: Opening::Unread, width: Wide };
-    meeting.hold(&mut state, A, B).expect("the round violates nothing");
+    let round = Round { rules, opening: Opening::Undecodable, width: Wide };
+    round.run(&mut state, A, B).expect("the round violates nothing");
     state
 }
 
 #[test]
 fn a_sketch_that_cannot_be_read_costs_one_more_message() {
-    assert_eq!(unread(Rules::ALL).copies[A as usize].shown(0), 1);
-    let without = unread(Rules::without(&[Guard::UnreadSketchIsAnswered]));
+    assert_eq!(undecodable_round(Rules::ALL).copies[A as usize].shown(0), 1);
+    let without = undecodable_round(Rules::without(&[Guard::UnreadSketchIsAnswered]));
     assert_eq!(without.copies[A as usize].shown(0), 0);
 }

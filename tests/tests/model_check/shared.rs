@@ -1,36 +1,37 @@
-//! A model check of the rules for shared keys, which every host can write. Begin with `host.rs`: it
-//! contains all the rules. `world.rs` says what can happen, and what must hold then. As in the
-//! model of copies, nothing of the library runs here.
+//! A model check of the shared map, which every host can write. No library code runs here.
 //!
-//! The network loses, repeats and delays messages as it likes. So the model has no messages on
-//! their way: every write that was ever made can arrive at every host, at any time and again. A
-//! host that starts from an older file holds some older writes. That is the same as a host that
-//! starts with nothing and receives these writes again.
+//! `host.rs` implements the rules, and `rules.rs` names them so that `necessity.rs` can disable
+//! them one at a time. `state.rs` contains the actions and checks 1 to 3, and `converge.rs` check
+//! 4. To change a rule, follow the steps in `main.rs`. The fingerprints are in `model.rs`.
+//!
+//! Messages are not modelled. Instead, every past write can arrive at any host, at any time and
+//! repeatedly, which covers loss, delay and duplication. It also covers a restart from an outdated
+//! file: that is equivalent to restarting empty and receiving the old writes again.
 
 mod configs;
+mod converge;
 mod host;
 mod model;
+mod necessity;
 mod rules;
-mod settle;
-mod transcript;
-mod without;
-mod world;
+mod state;
+mod trace;
 mod write;
 
-use crate::check::explore_all;
 use crate::depth;
+use crate::search::explore_all;
 use configs::{DEEP, QUICK};
 use model::Shared;
 use rules::Rules;
 
-/// The fewest states that the default configurations have together.
-const FEWEST_STATES: usize = 100_000;
+/// A lower bound on the number of visited states, which detects a search that ends too early.
+const MIN_STATES: usize = 100_000;
 
 #[test]
 fn the_rules_for_shared_keys_hold_in_every_state() {
     let deep = if depth() >= 1 { &DEEP[..] } else { &[] };
     let configs = QUICK.iter().chain(deep);
     let models = configs.map(|config| Shared { config, rules: Rules::ALL });
-    let states = explore_all(models, transcript::of_broken);
-    assert!(states >= FEWEST_STATES, "only {states} states");
+    let states = explore_all(models, trace::of_violation);
+    assert!(states >= MIN_STATES, "only {states} states");
 }

@@ -1,6 +1,6 @@
-//! What the searches explore.
+//! The configurations in which the model of the shared map is explored.
 
-use super::world::{Config, Counts};
+use super::state::{Config, Counts};
 
 /// Two hosts and two keys. The clock of the second host is two hours ahead.
 pub(crate) const SMALL: Config = Config {
@@ -9,10 +9,10 @@ pub(crate) const SMALL: Config = Config {
     files: false,
     keys: 2,
     remembered: 1,
-    counts: Counts { sets: 0, leases: 0, deletes: 0, leaps: 0, restarts: 0 },
+    counts: Counts { sets: 0, leases: 0, deletes: 0, jumps: 0, restarts: 0 },
 };
 
-/// What every run explores.
+/// The configurations that every run explores.
 pub(crate) const QUICK: [Config; 7] = [
     Config {
         name: "shared keys: sets and deletes",
@@ -26,13 +26,13 @@ pub(crate) const QUICK: [Config; 7] = [
         ..SMALL
     },
     Config {
-        name: "shared keys: values with an end",
+        name: "shared keys: values with a TTL",
         counts: Counts { sets: 1, leases: 2, deletes: 2, ..SMALL.counts },
         ..SMALL
     },
     Config {
-        name: "shared keys: a clock that leaps",
-        counts: Counts { sets: 2, deletes: 2, leaps: 1, restarts: 1, ..SMALL.counts },
+        name: "shared keys: a clock that jumps",
+        counts: Counts { sets: 2, deletes: 2, jumps: 1, restarts: 1, ..SMALL.counts },
         ..SMALL
     },
     Config {
@@ -44,7 +44,7 @@ pub(crate) const QUICK: [Config; 7] = [
     Config {
         name: "shared keys: hosts with files",
         files: true,
-        counts: Counts { sets: 2, deletes: 1, leaps: 1, restarts: 1, ..SMALL.counts },
+        counts: Counts { sets: 2, deletes: 1, jumps: 1, restarts: 1, ..SMALL.counts },
         ..SMALL
     },
     Config {
@@ -55,7 +55,7 @@ pub(crate) const QUICK: [Config; 7] = [
     },
 ];
 
-/// What `DEEP=1` explores too.
+/// Additional configurations for `DEEP=1`.
 pub(crate) const DEEP: [Config; 6] = [
     Config {
         name: "shared keys: three keys",
@@ -73,7 +73,7 @@ pub(crate) const DEEP: [Config; 6] = [
     Config {
         name: "shared keys: hosts with files, and more writes",
         files: true,
-        counts: Counts { sets: 2, leases: 1, deletes: 2, leaps: 1, ..SMALL.counts },
+        counts: Counts { sets: 2, leases: 1, deletes: 2, jumps: 1, ..SMALL.counts },
         ..SMALL
     },
     Config {
@@ -83,7 +83,7 @@ pub(crate) const DEEP: [Config; 6] = [
         ..SMALL
     },
     Config {
-        name: "shared keys: many values with an end",
+        name: "shared keys: many values with a TTL",
         counts: Counts { sets: 2, leases: 2, deletes: 2, restarts: 1, ..SMALL.counts },
         ..SMALL
     },

@@ -1,111 +1,111 @@
-//! One host with its shared keys: how it writes them, and what it does with the writes of others.
+//! The rules by which a host writes shared keys and merges the writes of its peers.
 
 use super::rules::{Rule, Rules};
-use super::write::{List, What, Write, order};
+use super::write::{Kind, List, Write, order};
 
-/// The most keys in a model.
+/// The maximum number of keys.
 pub(crate) const KEYS: usize = 3;
 /// Times are in hours.
 pub(crate) const HOUR: u8 = 1;
-/// A short year. It only has to be longer than the differences between right clocks.
+/// A year, scaled down. It only has to exceed the skew between correct clocks.
 pub(crate) const YEAR: u8 = 10;
-/// The greatest time that a write can have.
-pub(crate) const LAST: u8 = 31;
+/// The maximum timestamp of a write.
+pub(crate) const MAX_TIME: u8 = 31;
 
 /// The clock of a host.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Clock {
-    /// The clock is right, or nearly right.
+    /// The clock is correct, apart from a small skew.
     Right(u8),
-    /// The clock is as far ahead as possible. The right time follows.
-    Leapt(u8),
-    /// The host was never told the time. It uses the time of the newest write that it knows.
+    /// The clock has jumped to `MAX_TIME`. The field is the correct time.
+    Jumped(u8),
+    /// The host has no clock. The field is the newest timestamp that it has accepted.
     Unset(u8),
 }
 
-/// One host.
+/// The state of one host.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Host {
-    /// The last write of each key, as far as the host knows.
+    /// The winning write of each key at this host.
     pub(crate) held: [Option<Write>; KEYS],
-    /// The last write of each key by this host, if it waits for the disk. Until it is stored, no
-    /// reader and no other host sees it.
+    /// For each key, this host's last write that is not on disk yet. Readers and peers cannot see
+    /// it.
     pub(crate) waiting: [Option<Write>; KEYS],
     pub(crate) clock: Clock,
-    /// The number of keys that the host remembers of each list.
+    /// The maximum number of keys that the host keeps on each [`List`].
     pub(crate) remembered: usize,
-    /// The newest write of each key that ever arrived, even if the host did not take it. The rules
-    /// do not use this, but the checks do.
-    pub(crate) told: [Option<Write>; KEYS],
+    /// The newest write of each key that has arrived, even if the host discarded it. Only the
+    /// checks use this field, not the rules.
+    pub(crate) received: [Option<Write>; KEYS],
 }
 
 impl Host {
     pub(crate) fn new(clock: Clock, remembered: usize) -> Host {
         let none = [None; KEYS];
-        Host { held: none, waiting: none, clock, remembered, told: none }
+        Host { held: none, waiting: none, clock, remembered, received: none }
     }
 
     pub(crate) fn now(&self) -> u8 {
         match self.clock {
             Clock::Right(now) | Clock::Unset(now) => now,
-            Clock::Leapt(_) => LAST,
+            Clock::Jumped(_) => MAX_TIME,
         }
     }
 
-    /// Whether the key has a value after that write.
+    /// Returns whether `write` sets a value that has not expired by this host's clock.
     pub(crate) fn shows(&self, write: Option<Write>) -> bool {
-        let set = write.filter(|write| write.what == What::Set);
-        set.is_some_and(|set| set.end == 0 || self.now() < set.end)
+        let set = write.filter(|write| write.kind == Kind::Set);
+        set.is_some_and(|set| set.expiry == 0 || self.now() < set.expiry)
     }
 
-    /// The newest write of a key, even if it still waits for the disk.
+    /// Returns the newest write of `key`, including one that is not on disk yet.
     pub(crate) fn newest(&self, key: u8, rules: Rules) -> Option<Write> {
         let (held, waiting) = (self.held[key as usize], self.waiting[key as usize]);
-        // The clock may have been corrected since that write.
+        // Ignore a pending write whose timestamp comes from a clock that has since been corrected.
         let waiting = waiting.filter(|waiting| !self.is_too_far_ahead(*waiting, YEAR));
-        let is_older = order(waiting) < order(held) && rules.keep(Rule::ShownCounts);
-        if is_older || rules.lack(Rule::WaitingCounts) { held } else { waiting.or(held) }
+        let is_older = order(waiting) < order(held) && rules.has(Rule::WritesExceedVisible);
+        if is_older || rules.lacks(Rule::WritesExceedPending) { held } else { waiting.or(held) }
     }
 
-    /// The writes of a key that the next one must replace. The checks use this.
+    /// Returns the writes of `key` that this host's next write must supersede. For the checks.
     pub(crate) fn seen(&self, key: u8) -> impl Iterator<Item = Write> {
-        let seen = [self.told[key as usize], self.waiting[key as usize]];
+        let seen = [self.received[key as usize], self.waiting[key as usize]];
         seen.into_iter().flatten().filter(|seen| !self.is_too_far_ahead(*seen, YEAR))
     }
 
-    /// A new write of a key, which the host has not taken yet. `None`: no time is left for it.
-    pub(crate) fn write(&self, key: u8, what: What, ends: bool, rules: Rules) -> Option<Write> {
+    /// Builds a write without applying it. Returns `None` if its timestamp would exceed `MAX_TIME`.
+    pub(crate) fn write(&self, key: u8, kind: Kind, has_ttl: bool, rules: Rules) -> Option<Write> {
         let held = self.newest(key, rules);
         let after = held.map_or(0, |held| held.time + 1);
-        let after = if rules.keep(Rule::WritesExceed) { after } else { 0 };
-        let end = match what {
-            What::Set if ends => self.now().saturating_add(HOUR),
-            What::Set => 0,
-            What::Delete | What::Expire => held.map_or(0, |held| held.end),
+        let after = if rules.has(Rule::WritesExceed) { after } else { 0 };
+        let expiry = match kind {
+            Kind::Set if has_ttl => self.now().saturating_add(HOUR),
+            Kind::Set => 0,
+            Kind::Delete | Kind::Expire => held.map_or(0, |held| held.expiry),
         };
-        let write = Write { key, time: self.now().max(after).max(1), hash: 1, what, end };
-        let time = write.time.max(self.floor(write, rules));
-        (time <= LAST).then_some(Write { time, ..write })
+        let write = Write { key, time: self.now().max(after).max(1), hash: 1, kind, expiry };
+        let time = write.time.max(self.earliest_time(write, rules));
+        (time <= MAX_TIME).then_some(Write { time, ..write })
     }
 
-    /// The first time at which the host would remember the write, whatever its key is.
-    fn floor(&self, write: Write, rules: Rules) -> u8 {
-        let Some(list) = write.list(rules).filter(|_| rules.keep(Rule::WritesHavePlace)) else {
+    /// Returns the earliest timestamp at which `write` would stay on its list, whatever its key.
+    fn earliest_time(&self, write: Write, rules: Rules) -> u8 {
+        let Some(list) = write.list(rules).filter(|_| rules.has(Rule::WritesAreRemembered)) else {
             return 0;
         };
-        let held = self.on(list, rules);
+        let held = self.writes_on(list, rules);
         let oldest = held.clone().map(|held| held.time).min();
         oldest.filter(|_| held.count() >= self.remembered).map_or(0, |oldest| oldest + 1)
     }
 
-    /// A write arrives: from another host, or from the program.
+    /// Merges a write from a peer or from the local program.
     pub(crate) fn receive(&mut self, write: Write, rules: Rules) {
         if !self.is_too_far_ahead(write, YEAR) {
             self.note(write);
         }
-        let most = if rules.keep(Rule::FutureIsMoreThanAYear) { YEAR } else { HOUR };
-        let is_refused = rules.keep(Rule::FutureIsRefused) && self.is_too_far_ahead(write, most);
-        if self.is_news(write, rules) && self.has_place(write, rules) && !is_refused {
+        let max = if rules.has(Rule::FutureIsMoreThanAYear) { YEAR } else { HOUR };
+        let is_refused = rules.has(Rule::FutureIsRefused) && self.is_too_far_ahead(write, max);
+        if self.has_new_data(write, rules) && self.would_remember(write, rules) && !is_refused {
             if let Clock::Unset(newest) = &mut self.clock {
                 *newest = write.time.max(*newest);
             }
@@ -114,53 +114,54 @@ impl Host {
         }
     }
 
-    fn is_news(&self, write: Write, rules: Rules) -> bool {
+    fn has_new_data(&self, write: Write, rules: Rules) -> bool {
         let held = self.held[write.key as usize];
-        if rules.lack(Rule::NewerWins) {
+        if rules.lacks(Rule::NewerWins) {
             return held != Some(write);
         }
         let (new, old) = (order(Some(write)), order(held));
-        if rules.keep(Rule::HashesDecide) { new > old } else { new.0 > old.0 }
+        if rules.has(Rule::HashesDecide) { new > old } else { new.0 > old.0 }
     }
 
-    /// Whether the host would remember the write.
-    pub(crate) fn has_place(&self, write: Write, rules: Rules) -> bool {
-        let Some(list) = write.list(rules).filter(|_| rules.keep(Rule::ForgottenIsNotTaken)) else {
+    /// Returns false if the list of `write` is full of newer writes, which would displace it at
+    /// once.
+    pub(crate) fn would_remember(&self, write: Write, rules: Rules) -> bool {
+        let Some(list) = write.list(rules).filter(|_| rules.has(Rule::ForgottenIsSkipped)) else {
             return true;
         };
-        let held = self.on(list, rules);
+        let held = self.writes_on(list, rules);
         let oldest = held.clone().map(|held| held.age()).min();
         let is_after = |oldest| {
-            oldest < write.age() || oldest == write.age() && rules.keep(Rule::EqualsHavePlace)
+            oldest < write.age() || oldest == write.age() && rules.has(Rule::TiesAreRemembered)
         };
         held.count() < self.remembered || oldest.is_some_and(is_after)
     }
 
-    /// The writes that the host holds of a list.
-    fn on(&self, list: List, rules: Rules) -> impl Iterator<Item = Write> + Clone {
+    /// Returns the host's writes that are on `list`.
+    fn writes_on(&self, list: List, rules: Rules) -> impl Iterator<Item = Write> + Clone {
         let held = self.held.into_iter().flatten();
         held.filter(move |held| held.list(rules) == Some(list))
     }
 
-    /// Forget the oldest keys of each list, if there are too many.
+    /// Drops the oldest keys of each list that is over capacity.
     fn forget(&mut self, rules: Rules) {
-        for list in [List::Deleted, List::Ending] {
-            while self.on(list, rules).count() > self.remembered {
-                let oldest = self.on(list, rules).min_by_key(Write::age);
+        for list in [List::Deleted, List::Expiring] {
+            while self.writes_on(list, rules).count() > self.remembered {
+                let oldest = self.writes_on(list, rules).min_by_key(Write::age);
                 self.drop_if(|held| Some(held) == oldest);
             }
         }
         let now = self.now();
         let is_deleted = |held: Write| held.list(rules) == Some(List::Deleted);
-        if rules.lack(Rule::DeletesStay) {
+        if rules.lacks(Rule::DeletesStay) {
             self.drop_if(is_deleted);
         }
-        if rules.lack(Rule::AgeDoesNotCount) {
+        if rules.lacks(Rule::AgeDoesNotCount) {
             self.drop_if(|held| is_deleted(held) && now >= held.time + HOUR);
         }
     }
 
-    /// The clock of the host goes on.
+    /// Advances the clock, if it is a correct one.
     pub(crate) fn pass_time(&mut self, hours: u8, rules: Rules) {
         if let Clock::Right(now) = &mut self.clock {
             *now += hours;
@@ -174,27 +175,28 @@ impl Host {
         }
     }
 
-    /// The clock of the host is right again.
+    /// Undoes a jump of the clock, and drops the writes that are then too far ahead.
     pub(crate) fn correct_clock(&mut self, rules: Rules) {
-        if let Clock::Leapt(now) = self.clock {
+        if let Clock::Jumped(now) = self.clock {
             self.clock = Clock::Right(now);
         }
         let host = *self;
         let is_ahead = |write| host.is_too_far_ahead(write, YEAR);
-        if rules.keep(Rule::FutureIsDropped) {
+        if rules.has(Rule::FutureIsDropped) {
             self.drop_if(is_ahead);
         }
-        self.told = self.told.map(|told| told.filter(|told| !is_ahead(*told)));
+        self.received =
+            self.received.map(|received| received.filter(|received| !is_ahead(*received)));
     }
 
-    fn is_too_far_ahead(&self, write: Write, most: u8) -> bool {
-        !matches!(self.clock, Clock::Unset(_)) && write.time > self.now().saturating_add(most)
+    fn is_too_far_ahead(&self, write: Write, max: u8) -> bool {
+        !matches!(self.clock, Clock::Unset(_)) && write.time > self.now().saturating_add(max)
     }
 
     fn note(&mut self, write: Write) {
-        let told = &mut self.told[write.key as usize];
-        if order(Some(write)) > order(*told) {
-            *told = Some(write);
+        let received = &mut self.received[write.key as usize];
+        if order(Some(write)) > order(*received) {
+            *received = Some(write);
         }
     }
 }

@@ -1,14 +1,14 @@
-//! The model of shared keys, as the search sees it.
+//! Implements [`Model`] for the model of the shared map.
 
+use super::converge::converge;
 use super::host::{Clock, Host};
 use super::rules::{Rule, Rules};
-use super::settle::settle;
-use super::world::{Action, Config, Counts, HOSTS, State, WRITES};
-use super::write::{What, Write};
-use crate::check::{Apart, Model};
-use crate::set::mix;
+use super::state::{Action, Config, Counts, HOSTS, State, WRITES};
+use super::write::{Kind, Write};
+use crate::fingerprint_set::mix;
+use crate::search::{Divergence, Model};
 
-/// The model, as the search sees it.
+/// The model of the shared map, with one configuration and one set of rules.
 pub(crate) struct Shared<'a> {
     pub(crate) config: &'a Config,
     pub(crate) rules: Rules,
@@ -26,20 +26,20 @@ impl Model for Shared<'_> {
         let mut hosts = [Host::new(Clock::Unset(0), self.config.remembered); HOSTS];
         for (at, (host, clock)) in hosts.iter_mut().zip(self.config.clocks).enumerate() {
             host.clock = clock.map_or(Clock::Unset(0), Clock::Right);
-            host.remembered += if self.rules.lack(Rule::AllRememberTheSame) { at } else { 0 };
+            host.remembered += if self.rules.lacks(Rule::AllRememberTheSame) { at } else { 0 };
         }
         State { hosts, writes: [None; WRITES], counts: self.config.counts }
     }
 
     fn actions(&self, state: &State, into: &mut Vec<Action>) {
-        let Counts { sets, leases, deletes, leaps, restarts } = state.counts;
-        let has_room = state.writes.contains(&None);
+        let Counts { sets, leases, deletes, jumps, restarts } = state.counts;
+        let has_free_slot = state.writes.contains(&None);
         for (at, host) in (0..self.config.clocks.len() as u8).zip(&state.hosts) {
-            for key in (0..self.config.keys).filter(|_| has_room) {
+            for key in (0..self.config.keys).filter(|_| has_free_slot) {
                 let newest = host.newest(key, self.rules);
                 let shows = host.shows(newest);
-                let has_ended = newest.is_some_and(|newest| newest.what == What::Set) && !shows;
-                let is_expired = has_ended && self.rules.lack(Rule::EndedValuesAreHidden);
+                let has_ended = newest.is_some_and(|newest| newest.kind == Kind::Set) && !shows;
+                let is_expired = has_ended && self.rules.lacks(Rule::ExpiredValuesAreHidden);
                 into.extend((sets > 0).then_some(Action::Set(at, key)));
                 into.extend((leases > 0).then_some(Action::Lease(at, key)));
                 into.extend((deletes > 0 && shows).then_some(Action::Delete(at, key)));
@@ -50,8 +50,8 @@ impl Model for Shared<'_> {
             let writes = state.writes.iter().flatten();
             into.extend(writes.map(|write| Action::Arrive(*write, at)));
             match host.clock {
-                Clock::Right(_) if leaps > 0 => into.push(Action::Leap(at)),
-                Clock::Leapt(_) => into.push(Action::Correct(at)),
+                Clock::Right(_) if jumps > 0 => into.push(Action::Jump(at)),
+                Clock::Jumped(_) => into.push(Action::Correct(at)),
                 _ => {}
             }
             into.extend((restarts > 0).then_some(Action::Restart(at)));
@@ -62,38 +62,38 @@ impl Model for Shared<'_> {
         state.step(action, self.config, self.rules)
     }
 
-    fn of_state(&self, state: &State) -> u64 {
-        let Counts { sets, leases, deletes, leaps, restarts } = state.counts;
-        let counts = [sets, leases, deletes, leaps, restarts, 0, 0, 0];
+    fn fingerprint(&self, state: &State) -> u64 {
+        let Counts { sets, leases, deletes, jumps, restarts } = state.counts;
+        let counts = [sets, leases, deletes, jumps, restarts, 0, 0, 0];
         mix(fingerprint(state), u64::from_le_bytes(counts))
     }
 
-    fn of_copies(&self, state: &State) -> u64 {
+    fn convergence_fingerprint(&self, state: &State) -> u64 {
         fingerprint(state)
     }
 
-    fn settle(&self, state: &State) -> Result<u32, Box<Apart<State>>> {
-        let forwards = settle(state, self.config, self.rules, false)?;
-        Ok(forwards.max(settle(state, self.config, self.rules, true)?))
+    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
+        let forwards = converge(state, self.config, self.rules, false)?;
+        Ok(forwards.max(converge(state, self.config, self.rules, true)?))
     }
 }
 
-/// The fingerprint of everything but the counts.
+/// Returns the fingerprint of the state without `counts`.
 fn fingerprint(state: &State) -> u64 {
     let writes = state.writes.iter().fold(0u64, |sum, it| sum.wrapping_add(word(*it)));
     state.hosts.iter().fold(writes, |hash, host| {
         let clock = match host.clock {
             Clock::Right(now) => u64::from(now),
-            Clock::Leapt(now) => 1 << 8 | u64::from(now),
+            Clock::Jumped(now) => 1 << 8 | u64::from(now),
             Clock::Unset(now) => 2 << 8 | u64::from(now),
         };
-        let all = host.held.iter().chain(&host.told).chain(&host.waiting);
+        let all = host.held.iter().chain(&host.received).chain(&host.waiting);
         all.fold(mix(hash, clock), |hash, write| mix(hash, word(*write)))
     })
 }
 
-/// A write as a number.
+/// Hashes a write.
 fn word(write: Option<Write>) -> u64 {
-    let Some(Write { key, time, hash, what, end }) = write else { return 0 };
-    mix(1, u64::from_le_bytes([key, time, hash, what as u8, end, 0, 0, 0]))
+    let Some(Write { key, time, hash, kind, expiry }) = write else { return 0 };
+    mix(1, u64::from_le_bytes([key, time, hash, kind as u8, expiry, 0, 0, 0]))
 }

@@ -1,69 +1,69 @@
-//! The rules for shared keys. Each has a name, so that a search can run without it.
+//! Names for the rules of the shared map, so that a search can disable them individually.
 
-/// One rule.
+/// A rule that can be disabled. [`Rule::text`] describes each one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Rule {
     NewerWins,
     WritesExceed,
-    WritesHavePlace,
-    WaitingCounts,
-    ShownCounts,
+    WritesAreRemembered,
+    WritesExceedPending,
+    WritesExceedVisible,
     HashesDecide,
     DigestsShowHashes,
     DeletesStay,
-    DeletesAreTold,
+    DigestsListDeletes,
     AllRememberTheSame,
     AgeDoesNotCount,
-    EndsAreCountedApart,
-    DeletesKeepTheEnd,
-    EndedValuesAreHidden,
+    TtlKeysHaveOwnList,
+    DeletesKeepExpiry,
+    ExpiredValuesAreHidden,
     FutureIsRefused,
     FutureIsMoreThanAYear,
     FutureIsDropped,
-    ForgottenIsNotTaken,
-    EqualsHavePlace,
+    ForgottenIsSkipped,
+    TiesAreRemembered,
 }
 
 impl Rule {
-    /// What the rule says, in a line of a transcript.
+    /// A one-line description, for the header of a counterexample.
     pub(crate) fn text(self) -> &'static str {
         match self {
             Rule::NewerWins => {
-                "a host takes a write only if it is newer than the one that it holds"
+                "a host accepts a write only if it is newer than the one that it holds"
             }
             Rule::WritesExceed => "a write is newer than the one that it replaces",
-            Rule::WritesHavePlace => {
-                "a delete is newer than the oldest one, if its host cannot remember more"
+            Rule::WritesAreRemembered => {
+                "if the list of deletes is full, a new delete is newer than the oldest on it"
             }
-            Rule::WaitingCounts => {
-                "a write is also newer than the one that waits for the disk of its host"
+            Rule::WritesExceedPending => {
+                "a write is also newer than its host's pending write of the key"
             }
-            Rule::ShownCounts => {
+            Rule::WritesExceedVisible => {
                 "while a write waits for the disk, the next one is also newer than what readers see"
             }
             Rule::HashesDecide => "of two writes at the same time, the greater hash wins",
             Rule::DigestsShowHashes => "digests show the hash of a write",
-            Rule::DeletesStay => "a deleted key stays, without a value",
-            Rule::DeletesAreTold => "digests contain deleted keys",
+            Rule::DeletesStay => "a delete leaves a tombstone",
+            Rule::DigestsListDeletes => "digests contain deleted keys",
             Rule::AllRememberTheSame => "all hosts remember the same number of deletes",
             Rule::AgeDoesNotCount => "hosts remember the newest deletes, however old they are",
-            Rule::EndsAreCountedApart => "keys with an end are counted apart from deletes",
-            Rule::DeletesKeepTheEnd => "if a key with an end is deleted, it still counts as one",
-            Rule::EndedValuesAreHidden => "a value that has ended is hidden, and not deleted",
+            Rule::TtlKeysHaveOwnList => "keys with a TTL and deleted keys are on separate lists",
+            Rule::DeletesKeepExpiry => "a deleted key with a TTL stays on the list of TTL keys",
+            Rule::ExpiredValuesAreHidden => "an expired value is hidden, not deleted",
             Rule::FutureIsRefused => "a host refuses a write that is too far ahead of its clock",
-            Rule::FutureIsMoreThanAYear => "too far ahead is more than a year, and not an hour",
+            Rule::FutureIsMoreThanAYear => "a write may be up to a year ahead, not just an hour",
             Rule::FutureIsDropped => {
                 "when its clock is corrected, a host drops the writes that are too far ahead"
             }
-            Rule::EqualsHavePlace => {
-                "a host that remembers a delete also takes another delete of the key at that time"
+            Rule::TiesAreRemembered => {
+                "a host that remembers a delete accepts one with the same key and timestamp"
             }
-            Rule::ForgottenIsNotTaken => "a host takes no write that it would forget at once",
+            Rule::ForgottenIsSkipped => "a host skips a write that it would forget at once",
         }
     }
 }
 
-/// All rules, or all but one.
+/// The set of enabled rules: all, or all but one.
 #[derive(Clone, Copy)]
 pub(crate) struct Rules {
     missing: Option<Rule>,
@@ -76,18 +76,15 @@ impl Rules {
         Rules { missing: Some(rule) }
     }
 
-    /// Whether the rule is there.
-    pub(crate) fn keep(self, rule: Rule) -> bool {
+    pub(crate) fn has(self, rule: Rule) -> bool {
         self.missing != Some(rule)
     }
 
-    /// Whether the rule is missing.
-    pub(crate) fn lack(self, rule: Rule) -> bool {
-        !self.keep(rule)
+    pub(crate) fn lacks(self, rule: Rule) -> bool {
+        !self.has(rule)
     }
 
-    /// Whether all rules are there.
-    pub(crate) fn are_all(self) -> bool {
+    pub(crate) fn has_all(self) -> bool {
         self.missing.is_none()
     }
 }

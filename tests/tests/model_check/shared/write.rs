@@ -4,14 +4,13 @@ use std::fmt;
 
 use super::rules::{Rule, Rules};
 
-/// What a write does to its key.
+/// The effect of a write on its key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum What {
-    /// It sets a value. The value itself is left out, because no two writes are equal.
+pub(crate) enum Kind {
+    /// Sets a value. Values are not modelled, because all writes are distinct anyway.
     Set,
-    /// It deletes the key.
     Delete,
-    /// A host deletes the key by itself, because the value has ended. The rules forbid this.
+    /// An automatic delete of an expired value. The rules forbid this.
     Expire,
 }
 
@@ -19,59 +18,59 @@ pub(crate) enum What {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Write {
     pub(crate) key: u8,
-    /// The time of the write. It is the version.
+    /// The timestamp, which serves as the version.
     pub(crate) time: u8,
-    /// A hash of what was written. In the model, all of it is apart from the version. So equal
-    /// versions are frequent.
+    /// A hash of the content, which breaks ties. Unlike in the library, no part of it is in the
+    /// version, so equal versions are frequent.
     pub(crate) hash: u8,
-    pub(crate) what: What,
-    /// The time at which the value ends. 0: it does not end. A delete has the end of the value
-    /// that it replaces.
-    pub(crate) end: u8,
+    pub(crate) kind: Kind,
+    /// The time at which the value expires, or 0 for never. A delete inherits the expiry of the
+    /// value that it replaces.
+    pub(crate) expiry: u8,
 }
 
-/// A list of keys that hosts forget at some time.
+/// A bounded list of keys. When it overflows, the host forgets its oldest key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum List {
-    /// The deleted keys without an end.
+    /// The deleted keys without a TTL.
     Deleted,
-    /// The keys with an end, deleted or not.
-    Ending,
+    /// The keys with a TTL, deleted or not.
+    Expiring,
 }
 
 impl Write {
-    /// The list that contains the key after this write. `None`: hosts never forget the key.
+    /// Returns the list that the key is on after this write, or `None` for a permanent value.
     pub(crate) fn list(&self, rules: Rules) -> Option<List> {
-        let has_value = self.what == What::Set;
-        if has_value && self.end == 0 {
+        let has_value = self.kind == Kind::Set;
+        if has_value && self.expiry == 0 {
             return None;
         }
-        let is_ending = self.end > 0
-            && rules.keep(Rule::EndsAreCountedApart)
-            && (has_value || rules.keep(Rule::DeletesKeepTheEnd));
-        Some(if is_ending { List::Ending } else { List::Deleted })
+        let is_expiring = self.expiry > 0
+            && rules.has(Rule::TtlKeysHaveOwnList)
+            && (has_value || rules.has(Rule::DeletesKeepExpiry));
+        Some(if is_expiring { List::Expiring } else { List::Deleted })
     }
 
-    /// The order in which hosts forget the keys of a list.
+    /// Returns the sort key within a list. The lowest is forgotten first.
     pub(crate) fn age(&self) -> (u8, u8) {
         (self.time, self.key)
     }
 }
 
-/// The order of the writes of one key. The greatest wins.
+/// Returns the sort key among the writes of one key. The highest wins.
 pub(crate) fn order(write: Option<Write>) -> (u8, u8) {
     write.map_or((0, 0), |write| (write.time, write.hash))
 }
 
-/// The name of a key.
-pub(crate) fn named(key: u8) -> char {
+/// Returns the letter that stands for a key in traces.
+pub(crate) fn key_name(key: u8) -> char {
     char::from(b'a' + key)
 }
 
 impl fmt::Display for Write {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sign = if self.what == What::Set { "" } else { "-" };
-        write!(f, "{sign}{}@{}.{}", named(self.key), self.time, self.hash)?;
-        if self.end > 0 { write!(f, "<{}", self.end) } else { Ok(()) }
+        let sign = if self.kind == Kind::Set { "" } else { "-" };
+        write!(f, "{sign}{}@{}.{}", key_name(self.key), self.time, self.hash)?;
+        if self.expiry > 0 { write!(f, "<{}", self.expiry) } else { Ok(()) }
     }
 }

@@ -1,56 +1,61 @@
-//! Steps as lines that people can read.
+//! Formats the actions and states of the model of copies as text. `tests/counterexamples/README.md`
+//! explains the notation.
 
 use std::fmt::Write as _;
 
-use crate::check::Broken;
+use crate::actions::{Action, Config, Discovery};
 use crate::copies::Copies;
-use crate::events::{Action, Config, Way};
 use crate::guards::Rules;
 use crate::invariants::name;
 use crate::replica::{CatchUp, KEYS, Log, Replica};
 use crate::requests::{Form, Reading, Request};
 use crate::rules::{Delta, Half, Outcome};
-use crate::world::{Letter, State};
+use crate::search::Violation;
+use crate::state::{Message, State};
 
-/// The names of the hosts. W is the participant.
+/// The names of the hosts. W is the owner.
 const HOSTS: [&str; 4] = ["W", "A", "B", "C"];
 
-/// All steps up to a violation, the prelude included.
-pub(crate) fn of_broken(config: &Config, rules: Rules, broken: &Broken<Copies<'_>>) -> String {
+/// Formats the steps that lead to a violation, including the prelude.
+pub(crate) fn of_violation(
+    config: &Config,
+    rules: Rules,
+    violation: &Violation<Copies<'_>>,
+) -> String {
     let mut state = State::new(config.counts);
     let mut text = String::new();
-    for action in config.prelude.iter().chain(&broken.steps) {
+    for action in config.prelude.iter().chain(&violation.steps) {
         text += &step(&state, *action, rules);
-        // The last step can be the violation.
+        // Ignore the error: the last step may be the violation.
         let _ = state.step(*action, rules);
     }
-    if let Some(end) = &broken.end {
-        text += "the hosts keep meeting until nothing changes:\n";
-        text += &standing(end, config);
+    if let Some(end) = &violation.end {
+        text += "the hosts keep gossiping until nothing changes:\n";
+        text += &all_copies(end, config);
     }
-    writeln!(text, "violation: {}", broken.why).expect("a string has room");
-    text.lines().map(folded).collect()
+    writeln!(text, "violation: {}", violation.why).expect("writing to a string cannot fail");
+    text.lines().map(wrap).collect()
 }
 
-/// A line with a line break, and with more if it is too long.
-fn folded(line: &str) -> String {
-    const MOST_COLUMNS: usize = 100;
-    let comma = line.get(..MOST_COLUMNS).and_then(|start| start.rfind(", "));
+/// Wraps a long line at commas, and appends a newline.
+fn wrap(line: &str) -> String {
+    const MAX_COLUMNS: usize = 100;
+    let comma = line.get(..MAX_COLUMNS).and_then(|start| start.rfind(", "));
     match comma {
-        Some(at) if line.len() > MOST_COLUMNS => {
-            format!("{}\n{}", &line[..=at], folded(&format!("        {}", &line[at + 2..])))
+        Some(at) if line.len() > MAX_COLUMNS => {
+            format!("{}\n{}", &line[..=at], wrap(&format!("        {}", &line[at + 2..])))
         }
         _ => format!("{line}\n"),
     }
 }
 
-/// What all hosts hold.
-pub(crate) fn standing(state: &State, config: &Config) -> String {
+/// Formats the copy of each live host.
+pub(crate) fn all_copies(state: &State, config: &Config) -> String {
     let living = usize::from(!state.alive)..config.hosts;
     living.map(|host| format!("    {}: {}\n", HOSTS[host], copy(&state.copies[host]))).collect()
 }
 
-/// What an action does in `state`.
+/// Formats an action and its effect on `state`.
 pub(crate) fn step(state: &State, action: Action, rules: Rules) -> String {
     let mut text = line(state, action, rules) + "\n";
     let is_delivered = matches!(
@@ -58,12 +63,12 @@ pub(crate) fn step(state: &State, action: Action, rules: Rules) -> String {
         Action::Update(..) | Action::Entry(..) | Action::Answer(..) | Action::Deliver(..)
     );
     if is_delivered {
-        text += &arrival(state, &state.letter(action, rules), rules);
+        text += &arrival(state, &state.message(action, rules), rules);
     }
-    // W may have read that there is a newer generation of itself.
+    // Also show the owner's state if the action made it take a new generation.
     let mut after = *state;
-    let is_sound = after.step(action, rules).is_ok();
-    if !is_sound && state.read_by_owner(action, rules).is_some() {
+    let is_valid = after.step(action, rules).is_ok();
+    if !is_valid && state.read_by_owner(action, rules).is_some() {
         text += "    W reads this, and learns of a version that it never wrote\n";
     }
     let is_raised = state.alive && state.copies[0].generation < after.copies[0].generation;
@@ -84,9 +89,9 @@ fn line(state: &State, action: Action, rules: Rules) -> String {
         Action::Restart | Action::SetBack => restart(state, action, rules),
         Action::Die => "W dies".to_owned(),
         Action::Evict => format!("A evicts generation {} of W", state.copies[1].generation),
-        Action::Forget(host) => format!("{} starts again without its copies", host_name(host)),
-        Action::Lose(_) => "a letter is lost".to_owned(),
-        Action::GiveUp(host) => format!("{} gives up the half of an update", host_name(host)),
+        Action::Forget(host) => format!("{} restarts without its copies", host_name(host)),
+        Action::Lose(_) => "a message is lost".to_owned(),
+        Action::GiveUp(host) => format!("{} discards its fragment", host_name(host)),
         Action::Describe(of, form) => {
             let (form, holds) = (form.name(), copy(&state.copies[of as usize]));
             format!("{} sends {form}, late ({holds})", host_name(of))
@@ -99,15 +104,17 @@ fn line(state: &State, action: Action, rules: Rules) -> String {
             let (host, how) = (host_name(host), how_read(reading));
             format!("{host} reads the late request{how}, late: {}", wanted(state, action, rules))
         }
-        Action::Update(from, to, way, _) | Action::UpdateLate(from, to, way, _)
-            if way.wants && state.letter(action, rules) == Letter::None =>
+        Action::Update(from, to, discovery, _) | Action::UpdateLate(from, to, discovery, _)
+            if discovery.wants && state.message(action, rules) == Message::None =>
         {
-            let (to, from, how) = (host_name(to), host_name(from), how_read(way.reading));
+            let (to, from, how) = (host_name(to), host_name(from), how_read(discovery.reading));
             format!("{to} reads what {from} holds{how}, and gets nothing")
         }
-        Action::Update(from, _, way, _) => sent(state, action, from, &by_way(way), rules),
-        Action::UpdateLate(from, _, way, _) => {
-            sent(state, action, from, &format!("{}, late", by_way(way)), rules)
+        Action::Update(from, _, discovery, _) => {
+            sent(state, action, from, &of_discovery(discovery), rules)
+        }
+        Action::UpdateLate(from, _, discovery, _) => {
+            sent(state, action, from, &format!("{}, late", of_discovery(discovery)), rules)
         }
         Action::Entry(from, _) => sent(state, action, from, "", rules),
         Action::EntryLate(from, _) => sent(state, action, from, ", late", rules),
@@ -119,7 +126,7 @@ fn line(state: &State, action: Action, rules: Rules) -> String {
             sent(state, action, from, &how, rules)
         }
         Action::Deliver(..) => {
-            format!("late to {}", letter_line(state, &state.letter(action, rules)))
+            format!("late to {}", message_line(state, &state.message(action, rules)))
         }
     }
 }
@@ -133,35 +140,35 @@ fn restart(state: &State, action: Action, rules: Rules) -> String {
     after.step(action, rules).expect("a restart violates nothing");
     let clock = if action == Action::SetBack { " after its clock was set back" } else { "" };
     let generation = after.copies[0].generation;
-    format!("W starts again without its state{clock}, in generation {generation}")
+    format!("W restarts without its state{clock}, in generation {generation}")
 }
 
 fn sent(state: &State, action: Action, from: u8, how: &str, rules: Rules) -> String {
-    let letter = state.letter(action, rules);
-    if letter == Letter::None {
+    let message = state.message(action, rules);
+    if message == Message::None {
         return format!("{} has nothing to send{how}", host_name(from));
     }
-    let line = letter_line(state, &letter).replacen(':', &format!("{how}:"), 1);
+    let line = message_line(state, &message).replacen(':', &format!("{how}:"), 1);
     format!("{} -> {line}", host_name(from))
 }
 
-fn letter_line(state: &State, letter: &Letter) -> String {
-    match letter {
-        Letter::None => "nobody: nothing".to_owned(),
-        Letter::Request(of, it) => format!("{}: {}", host_name(*of), request(it)),
-        Letter::Delta(to, it) => format!("{}: {}", host_name(*to), delta(it)),
-        Letter::Eviction(to, number) => {
+fn message_line(state: &State, message: &Message) -> String {
+    match message {
+        Message::None => "no message".to_owned(),
+        Message::Request(of, it) => format!("{}: {}", host_name(*of), request(it)),
+        Message::Delta(to, it) => format!("{}: {}", host_name(*to), delta(it)),
+        Message::Eviction(to, number) => {
             let generation = state.evictions[*number as usize];
             format!("{}: the entry of A that evicts generation {generation} of W", host_name(*to))
         }
     }
 }
 
-/// What the receiver does with a letter.
-fn arrival(state: &State, letter: &Letter, rules: Rules) -> String {
-    let (Letter::Delta(to, _) | Letter::Eviction(to, _)) = letter else { return String::new() };
+/// Formats the effect of a message on its receiver.
+fn arrival(state: &State, message: &Message, rules: Rules) -> String {
+    let (Message::Delta(to, _) | Message::Eviction(to, _)) = message else { return String::new() };
     let mut after = *state;
-    let outcome = after.arrive(letter, rules);
+    let outcome = after.arrive(message, rules);
     let (old, new) = (&state.copies[*to as usize], &after.copies[*to as usize]);
     let host = host_name(*to);
     if old != new {
@@ -178,7 +185,7 @@ fn arrival(state: &State, letter: &Letter, rules: Rules) -> String {
     format!("    {host} {why}\n")
 }
 
-/// How much of a sketch was read.
+/// Describes how much of a sketch was decoded.
 fn how_read(reading: Reading) -> &'static str {
     match reading {
         Reading::Exact => "",
@@ -190,23 +197,23 @@ fn how_read(reading: Reading) -> &'static str {
     }
 }
 
-fn by_way(way: Way) -> String {
-    let wants = if way.wants { ", for a want" } else { "" };
-    format!("{wants}{}", how_read(way.reading))
+fn of_discovery(discovery: Discovery) -> String {
+    let wants = if discovery.wants { ", for a want" } else { "" };
+    format!("{wants}{}", how_read(discovery.reading))
 }
 
 fn to_late(state: &State, at: u8, reading: Reading) -> String {
-    let form = match &state.letters[at as usize] {
-        Letter::Request(_, Request { form: Form::Sketch, .. }) => "sketch",
-        Letter::Request(_, Request { form: Form::Want, .. }) => "want",
+    let form = match &state.in_flight[at as usize] {
+        Message::Request(_, Request { form: Form::Sketch, .. }) => "sketch",
+        Message::Request(_, Request { form: Form::Want, .. }) => "want",
         _ => "digest",
     };
     format!("{}, for the late {form}", how_read(reading))
 }
 
 fn wanted(state: &State, action: Action, rules: Rules) -> String {
-    match state.letter(action, rules) {
-        Letter::Request(_, it) => request(&it),
+    match state.message(action, rules) {
+        Message::Request(_, it) => request(&it),
         _ => "it wants nothing".to_owned(),
     }
 }
@@ -247,7 +254,7 @@ fn delta(delta: &Delta) -> String {
     text
 }
 
-/// The entries of a log. Suspects have a question mark.
+/// Formats the entries of a log. Suspects get a question mark.
 fn entries(log: &Log, suspects: u8) -> String {
     let mut text = String::new();
     for key in 0..KEYS {

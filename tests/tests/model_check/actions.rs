@@ -1,11 +1,14 @@
-//! What can happen, how often, and what can happen now.
+//! The actions of the model, and the configuration that bounds them.
+//!
+//! A *late* message is not delivered when it is sent. It stays in flight, where further actions can
+//! deliver it any number of times, or lose it.
 
 use crate::replica::KEYS;
 use crate::requests::{Form, Reading};
 use crate::rules::Width;
-use crate::world::{Letter, State};
+use crate::state::{Message, State};
 
-/// How often each thing may still happen. What the network does is not counted.
+/// The remaining number of actions of each kind. Actions of the network are unlimited.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     /// The owner sets a key.
@@ -14,9 +17,9 @@ pub(crate) struct Counts {
     pub(crate) deletes: u8,
     /// The owner compacts its map.
     pub(crate) compacts: u8,
-    /// The owner starts again without its state, in a new generation.
+    /// The owner restarts without its state, in a higher generation.
     pub(crate) restarts: u8,
-    /// The same, but its clock was set back. So the generation is lower.
+    /// The owner restarts without its state, in a lower generation because its clock was set back.
     pub(crate) setbacks: u8,
     /// The owner leaves.
     pub(crate) leaves: u8,
@@ -24,12 +27,12 @@ pub(crate) struct Counts {
     pub(crate) deaths: u8,
     /// Host 1 evicts the owner.
     pub(crate) evictions: u8,
-    /// Another host starts again without its state.
+    /// A host other than the owner restarts without its state.
     pub(crate) forgets: u8,
 }
 
 impl Counts {
-    /// Nothing may happen.
+    /// Allows only actions of the network.
     pub(crate) const NONE: Counts = Counts {
         sets: 0,
         deletes: 0,
@@ -43,47 +46,47 @@ impl Counts {
     };
 }
 
-/// What a search explores: the hosts, what may happen, and the start.
+/// The bounds and the initial state of one search.
 #[derive(Clone, Copy)]
 pub(crate) struct Config {
-    /// The name, for output.
+    /// The name, for log messages.
     pub(crate) name: &'static str,
-    /// The number of hosts, the participant included.
+    /// The number of hosts, including the owner.
     pub(crate) hosts: usize,
-    /// How many letters can be on their way at once.
+    /// The maximum number of messages in flight.
     pub(crate) late: usize,
-    /// How hosts read the descriptions of others.
+    /// The possible outcomes of decoding a request. They also select digests, sketches or both.
     pub(crate) readings: &'static [Reading],
-    /// Hosts also send wants, outside of a whole round.
+    /// Whether sending a want is an action. The convergence check always uses wants.
     pub(crate) wants: bool,
-    /// Requests can be late too. Otherwise only deltas can.
+    /// Whether requests can be late. Otherwise only deltas can.
     pub(crate) late_requests: bool,
-    /// A letter can arrive at the wrong host.
-    pub(crate) astray: bool,
-    /// How much deltas contain.
+    /// Whether a message can be delivered to the wrong host.
+    pub(crate) misdelivery: bool,
+    /// The possible sizes of a delta.
     pub(crate) widths: &'static [Width],
     pub(crate) counts: Counts,
-    /// The steps that have already happened at the start.
+    /// Actions that are applied before the search starts.
     pub(crate) prelude: &'static [Action],
 }
 
 impl Config {
-    /// Every way in which a host can learn what another one lacks.
-    fn ways(&self) -> impl Iterator<Item = Way> + use<> {
+    /// Returns all ways in which a host can learn which updates its peer lacks.
+    fn discoveries(&self) -> impl Iterator<Item = Discovery> + use<> {
         let wants: &[bool] = if self.wants { &[false, true] } else { &[false] };
         let each = |reading: &'static Reading| {
-            wants.iter().map(|wants| Way { reading: *reading, wants: *wants })
+            wants.iter().map(|wants| Discovery { reading: *reading, wants: *wants })
         };
         self.readings.iter().flat_map(each)
     }
 
-    /// The forms in which hosts describe what they hold.
+    /// Returns the enabled forms among digest and sketch.
     fn forms(&self) -> impl Iterator<Item = Form> {
         let is_read = |form: &Form| self.readings_of(*form).count() > 0;
         [Form::Digest, Form::Sketch].into_iter().filter(is_read)
     }
 
-    /// How hosts read a request of that form.
+    /// Returns the possible outcomes of decoding a request of this form.
     fn readings_of(&self, form: Form) -> impl Iterator<Item = Reading> + use<> {
         let is_want = form == Form::Want;
         let readings = if is_want { &[] } else { self.readings };
@@ -92,21 +95,22 @@ impl Config {
     }
 }
 
-/// How a host learns what another one lacks.
+/// The way in which the sender of a delta learns which updates the receiver lacks.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Way {
-    /// How the description is read.
+pub(crate) struct Discovery {
+    /// The outcome of decoding the digest or sketch.
     pub(crate) reading: Reading,
-    /// The host that lacks something reads the description of the other, and then sends a want.
+    /// If true, the receiver decodes the sender's digest or sketch and replies with a want.
+    /// Otherwise the sender decodes the receiver's.
     pub(crate) wants: bool,
 }
 
-impl Way {
-    /// The host that lacks something sends a digest.
-    pub(crate) const DIGEST: Way = Way { reading: Reading::Exact, wants: false };
+impl Discovery {
+    /// The host that lacks updates sends a digest.
+    pub(crate) const DIGEST: Discovery = Discovery { reading: Reading::Exact, wants: false };
 }
 
-/// One thing that can happen.
+/// One step of the model. Hosts, keys and messages in flight are identified by their index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Action {
     /// The owner sets a key.
@@ -117,61 +121,61 @@ pub(crate) enum Action {
     Compact(u8),
     /// The owner leaves.
     Leave,
-    /// The owner starts again without its state.
+    /// The owner restarts without its state, in a higher generation.
     Restart,
-    /// The same, but its clock was set back.
+    /// The owner restarts without its state, in a lower generation.
     SetBack,
     /// The owner dies.
     Die,
-    /// Host 1 evicts the participant.
+    /// Host 1 evicts the owner.
     Evict,
-    /// A host starts again without its copies.
+    /// The given host restarts without its copies.
     Forget(u8),
-    /// `.0` learns in that way what `.1` lacks, and sends it. The delta arrives at once.
-    Update(u8, u8, Way, Width),
-    /// The same, but the delta is late.
-    UpdateLate(u8, u8, Way, Width),
-    /// The next entry of host 1 goes from `.0` to `.1`. It is an eviction.
+    /// Host `.0` sends host `.1` a delta with updates that `.1` lacks. The delta arrives at once.
+    Update(u8, u8, Discovery, Width),
+    /// Like `Update`, but the delta stays in flight.
+    UpdateLate(u8, u8, Discovery, Width),
+    /// Host `.0` sends host `.1` the next eviction entry from the map of host 1.
     Entry(u8, u8),
-    /// The same, but the entry is late.
+    /// Like `Entry`, but the entry stays in flight.
     EntryLate(u8, u8),
-    /// A host describes what it holds. The request is late.
+    /// The given host sends a digest or sketch, which stays in flight.
     Describe(u8, Form),
-    /// `.0` reads the description of `.1` at once, and sends a want that is late.
+    /// Host `.0` decodes a digest or sketch of host `.1`, and sends a want that stays in flight.
     WantFrom(u8, u8, Reading),
-    /// `.1` reads the late request `.0`. Its answer arrives at once.
+    /// Host `.1` answers the in-flight request `.0` with a delta, which arrives at once.
     Answer(u8, u8, Reading, Width),
-    /// The same, but the answer is late too. It takes the place of the request.
+    /// Like `Answer`, but the delta stays in flight, in place of the request.
     AnswerLate(u8, u8, Reading, Width),
-    /// `.1` reads the late request `.0`. Its want takes the place of the request.
+    /// Host `.1` answers the in-flight request `.0` with a want, which replaces that request.
     Want(u8, u8, Reading),
-    /// The letter `.0` arrives at `.1`. It can arrive again.
+    /// The in-flight message `.0` arrives at host `.1`. It stays in flight and can arrive again.
     Deliver(u8, u8),
-    /// A letter is lost.
+    /// The given in-flight message is lost.
     Lose(u8),
-    /// A host gives up an update that has arrived in part.
+    /// The given host discards a partly received update.
     GiveUp(u8),
 }
 
 impl State {
-    /// Everything that can happen now. Some of it may change nothing.
+    /// Appends all actions that are possible in this state. Some may have no effect.
     pub(crate) fn actions(&self, config: &Config, into: &mut Vec<Action>) {
         self.actions_of_the_owner(into);
         if self.counts.evictions > 0 {
             into.push(Action::Evict);
         }
-        let has_room = self.letters[..config.late].contains(&Letter::None);
+        let has_free_slot = self.in_flight[..config.late].contains(&Message::None);
         let first = usize::from(!self.alive) as u8;
         let hosts = first..config.hosts as u8;
         for to in hosts.clone() {
             if self.copies[to as usize].fragment > 0 {
                 into.push(Action::GiveUp(to));
             }
-            if has_room && config.late_requests && (to > 0 || config.wants) {
+            if has_free_slot && config.late_requests && (to > 0 || config.wants) {
                 into.extend(config.forms().map(|form| Action::Describe(to, form)));
             }
             for from in hosts.clone().filter(|from| *from != to) {
-                self.actions_of_a_pair(config, has_room, from, to, into);
+                self.actions_of_a_pair(config, has_free_slot, from, to, into);
             }
         }
         if self.counts.forgets > 0 {
@@ -179,47 +183,47 @@ impl State {
             into.extend((first..hosts.end).map(Action::Forget));
         }
         for at in 0..config.late as u8 {
-            self.actions_of_a_letter(config, at, first, into);
+            self.actions_of_a_message(config, at, first, into);
         }
     }
 
     fn actions_of_a_pair(
         &self,
         config: &Config,
-        has_room: bool,
+        has_free_slot: bool,
         from: u8,
         to: u8,
         into: &mut Vec<Action>,
     ) {
-        for way in config.ways() {
-            let (reader, of) = if way.wants { (to, from) } else { (from, to) };
+        for discovery in config.discoveries() {
+            let (reader, of) = if discovery.wants { (to, from) } else { (from, to) };
             let theirs = self.copies[of as usize].numbers();
-            if !self.is_distinct(way.reading, reader, theirs) {
+            if !self.is_distinct(discovery.reading, reader, theirs) {
                 continue;
             }
             for width in config.widths {
-                into.push(Action::Update(from, to, way, *width));
-                if has_room {
-                    into.push(Action::UpdateLate(from, to, way, *width));
+                into.push(Action::Update(from, to, discovery, *width));
+                if has_free_slot {
+                    into.push(Action::UpdateLate(from, to, discovery, *width));
                 }
             }
-            if has_room && config.late_requests && way.wants {
-                into.push(Action::WantFrom(to, from, way.reading));
+            if has_free_slot && config.late_requests && discovery.wants {
+                into.push(Action::WantFrom(to, from, discovery.reading));
             }
         }
-        if self.heard[from as usize] > self.heard[to as usize] {
+        if self.evictions_received[from as usize] > self.evictions_received[to as usize] {
             into.push(Action::Entry(from, to));
-            if has_room {
+            if has_free_slot {
                 into.push(Action::EntryLate(from, to));
             }
         }
     }
 
-    fn actions_of_a_letter(&self, config: &Config, at: u8, first: u8, into: &mut Vec<Action>) {
+    fn actions_of_a_message(&self, config: &Config, at: u8, first: u8, into: &mut Vec<Action>) {
         let hosts = first..config.hosts as u8;
-        match &self.letters[at as usize] {
-            Letter::None => return,
-            Letter::Request(of, request) => {
+        match &self.in_flight[at as usize] {
+            Message::None => return,
+            Message::Request(of, request) => {
                 for from in hosts.filter(|from| from != of) {
                     for reading in config.readings_of(request.form) {
                         if !self.is_distinct(reading, from, request.reached) {
@@ -235,8 +239,8 @@ impl State {
                     }
                 }
             }
-            Letter::Delta(to, _) | Letter::Eviction(to, _) => {
-                let hosts = hosts.filter(|host| host == to || config.astray);
+            Message::Delta(to, _) | Message::Eviction(to, _) => {
+                let hosts = hosts.filter(|host| host == to || config.misdelivery);
                 into.extend(hosts.map(|host| Action::Deliver(at, host)));
             }
         }
@@ -265,7 +269,7 @@ impl State {
             into.push(Action::Leave);
         }
         for key in 0..KEYS {
-            // The keys are alike, so the first one that is ever set can be called a.
+            // Symmetry reduction: keys are interchangeable, so key 0 is always set first.
             let is_first = key == 0 || self.history.has_set_first(own.generation);
             if self.counts.sets > 0 && is_first {
                 into.push(Action::Set(key as u8));

@@ -1,78 +1,78 @@
-//! What can happen to a few hosts with shared keys, and what must hold after every change.
+//! The state and actions of the model of the shared map, and the checks after each step.
 
 use super::host::{Clock, Host, KEYS};
 use super::rules::Rules;
-use super::write::{What, Write, named, order};
+use super::write::{Kind, Write, key_name, order};
 
-/// The most hosts in a model.
+/// The maximum number of hosts.
 pub(crate) const HOSTS: usize = 3;
-/// The most writes in a model.
+/// The maximum number of writes.
 pub(crate) const WRITES: usize = 8;
 
-/// How often each thing may still happen. What the network does is not counted.
+/// The remaining number of actions of each kind. Actions of the network are unlimited.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Counts {
     /// A program sets a key.
     pub(crate) sets: u8,
-    /// The same, and the value ends after an hour.
+    /// A program sets a key with a TTL of one hour.
     pub(crate) leases: u8,
     /// A program deletes a key.
     pub(crate) deletes: u8,
-    /// The clock of a host leaps ahead. Then all hosts must have a clock: a host without one takes
-    /// the writes that the others refuse, until it is told the time.
-    pub(crate) leaps: u8,
-    /// A host starts again without its state.
+    /// The clock of a host jumps ahead. Use this only if all hosts have a clock, because a host
+    /// without one accepts the writes that the other hosts refuse.
+    pub(crate) jumps: u8,
+    /// A host restarts without its state.
     pub(crate) restarts: u8,
 }
 
-/// What a search explores.
+/// The bounds of one search.
 pub(crate) struct Config {
     pub(crate) name: &'static str,
-    /// The clocks of the hosts. `None`: the host is never told the time.
+    /// The initial time at each host, or `None` for a host without a clock.
     pub(crate) clocks: &'static [Option<u8>],
-    /// The hosts store their writes in a file, before anybody sees them.
+    /// Whether hosts are durable: a write becomes visible only after `Action::Store`.
     pub(crate) files: bool,
     pub(crate) keys: u8,
-    /// The number of deletes that a host remembers, and of keys with an end. It is 65,536 in
-    /// reality.
+    /// The number of deleted keys that a host remembers, and separately of keys with a TTL. The
+    /// library uses 65,536.
     pub(crate) remembered: usize,
     pub(crate) counts: Counts,
 }
 
-/// One thing that can happen.
+/// One step of the model. Hosts and keys are identified by their index.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Action {
     /// The program at host `.0` sets the key `.1`.
     Set(u8, u8),
-    /// The same, and the value ends after an hour.
+    /// Like `Set`, with a TTL of one hour.
     Lease(u8, u8),
     /// The program at host `.0` deletes the key `.1`.
     Delete(u8, u8),
-    /// The host `.0` deletes the key `.1`, because the value has ended.
+    /// Host `.0` deletes the expired key `.1`. Possible only with a rule disabled.
     Expire(u8, u8),
     /// A write arrives at a host.
     Arrive(Write, u8),
-    /// The write of the key `.1` that waits at host `.0` is stored.
+    /// Host `.0` finishes storing its pending write of the key `.1`.
     Store(u8, u8),
-    /// The clock of a host leaps ahead.
-    Leap(u8),
-    /// The clock of a host is right again.
+    /// The clock of a host jumps ahead.
+    Jump(u8),
+    /// The clock of a host is corrected.
     Correct(u8),
-    /// A host starts again without its state.
+    /// A host restarts without its state.
     Restart(u8),
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) struct State {
     pub(crate) hosts: [Host; HOSTS],
-    /// Every write that was ever made.
+    /// All writes published so far.
     pub(crate) writes: [Option<Write>; WRITES],
     pub(crate) counts: Counts,
 }
 
 impl State {
-    /// Whether hosts may have forgotten that write: enough keys of the same list have a newer one.
-    /// This is the only reason for which an older value may come back.
+    /// Returns whether enough newer writes of other keys exist to push `write` off its list. Only
+    /// then may an older value of its key reappear.
     pub(crate) fn may_be_forgotten(&self, write: Write, config: &Config) -> bool {
         let Some(list) = write.list(Rules::ALL) else { return false };
         let is_newer = |other: &Write| {
@@ -84,19 +84,19 @@ impl State {
         keys.count_ones() as usize >= config.remembered
     }
 
-    /// The write that an action makes. `None`: no time is left for it.
+    /// Returns the write that `action` produces. Returns `None` if the action is not a write, or if
+    /// the timestamp would overflow.
     pub(crate) fn written(&self, action: Action, rules: Rules) -> Option<Write> {
-        let (host, key, what, ends) = match action {
-            Action::Set(host, key) => (host, key, What::Set, false),
-            Action::Lease(host, key) => (host, key, What::Set, true),
-            Action::Delete(host, key) => (host, key, What::Delete, false),
-            Action::Expire(host, key) => (host, key, What::Expire, false),
+        let (host, key, kind, has_ttl) = match action {
+            Action::Set(host, key) => (host, key, Kind::Set, false),
+            Action::Lease(host, key) => (host, key, Kind::Set, true),
+            Action::Delete(host, key) => (host, key, Kind::Delete, false),
+            Action::Expire(host, key) => (host, key, Kind::Expire, false),
             _ => return None,
         };
-        let mut write = self.hosts[host as usize].write(key, what, ends, rules)?;
-        // Of several writes at the same time, each has a greater hash than the one before. That is
-        // enough: if their hosts do not know of each other, the writes also happen in the opposite
-        // order.
+        let mut write = self.hosts[host as usize].write(key, kind, has_ttl, rules)?;
+        // Writes with equal timestamps get ascending hashes. This loses no cases, because the
+        // search also tries concurrent writes in the opposite order.
         let is_same = |other: &&Write| (other.key, other.time) == (write.key, write.time);
         let waiting = self.hosts.iter().flat_map(|host| &host.waiting);
         let same = self.writes.iter().chain(waiting).flatten().filter(is_same);
@@ -104,7 +104,7 @@ impl State {
         Some(write)
     }
 
-    /// Let an action happen, and check every change.
+    /// Applies an action. Returns an error if a check fails.
     pub(crate) fn step(
         &mut self,
         action: Action,
@@ -115,7 +115,7 @@ impl State {
             Action::Set(..) => &mut self.counts.sets,
             Action::Lease(..) => &mut self.counts.leases,
             Action::Delete(..) => &mut self.counts.deletes,
-            Action::Leap(_) => &mut self.counts.leaps,
+            Action::Jump(_) => &mut self.counts.jumps,
             Action::Restart(_) => &mut self.counts.restarts,
             Action::Expire(..) | Action::Arrive(..) | Action::Store(..) | Action::Correct(_) => {
                 &mut 1
@@ -130,11 +130,11 @@ impl State {
             Action::Arrive(write, host) => self.arrive(write, host, config, rules),
             Action::Store(host, key) => {
                 let stored = self.hosts[host as usize].waiting[key as usize].take();
-                self.publish(stored.expect("a write waits"), host, config, rules)
+                self.publish(stored.expect("a pending write"), host, config, rules)
             }
-            Action::Leap(host) => {
+            Action::Jump(host) => {
                 let host = &mut self.hosts[host as usize];
-                host.clock = Clock::Leapt(host.now());
+                host.clock = Clock::Jumped(host.now());
                 Ok(())
             }
             Action::Correct(host) => {
@@ -151,7 +151,8 @@ impl State {
         }
     }
 
-    /// Check 1: a write replaces every write that its host has seen, and its host remembers it.
+    /// Performs a local write. Check 1: it supersedes every write of the key that the host has
+    /// seen, and the host does not forget it at once.
     fn write(
         &mut self,
         action: Action,
@@ -162,10 +163,10 @@ impl State {
     ) -> Result<(), String> {
         let before = self.hosts[host as usize];
         let Some(write) = self.written(action, rules) else {
-            // If the clock of the host is as far ahead as possible, no later time is left. The host
-            // can write the key again when its clock is corrected.
-            let is_wrong = matches!(before.clock, Clock::Leapt(_));
-            let why = || format!("check 1: {} can never be written again", named(key));
+            // Running out of timestamps is acceptable only while the host's own clock has jumped.
+            // The host can write the key again once its clock is corrected.
+            let is_wrong = matches!(before.clock, Clock::Jumped(_));
+            let why = || format!("check 1: {} can never be written again", key_name(key));
             return if is_wrong { Ok(()) } else { Err(why()) };
         };
         // The time must be greater. A greater hash is not enough, because it is random.
@@ -175,7 +176,7 @@ impl State {
                 "check 1: {write} does not replace {seen}, which its host had seen"
             ));
         }
-        if !before.has_place(write, rules) {
+        if !before.would_remember(write, rules) {
             return Err(format!("check 1: {write} is forgotten at once"));
         }
         if !config.files {
@@ -185,7 +186,7 @@ impl State {
         Ok(())
     }
 
-    /// From now on, readers and other hosts can see a write.
+    /// Makes a write visible to readers and peers.
     fn publish(
         &mut self,
         write: Write,
@@ -194,12 +195,13 @@ impl State {
         rules: Rules,
     ) -> Result<(), String> {
         let free = self.writes.iter_mut().find(|free| free.is_none());
-        *free.expect("there is room for all writes") = Some(write);
+        *free.expect("a free write slot") = Some(write);
         self.arrive(write, host, config, rules)
     }
 
-    /// Check 2: a host never goes back to an older write, unless it may have forgotten the newer
-    /// one. Check 3: no value disappears before its end, unless a program deletes it.
+    /// Delivers a write. Check 2: a host never reverts to an older write, unless it may have
+    /// forgotten the newer one. Check 3: no value disappears before it expires, unless a program
+    /// deletes it.
     fn arrive(
         &mut self,
         write: Write,
@@ -212,16 +214,17 @@ impl State {
         let after = self.hosts[host as usize];
         for key in 0..KEYS {
             let (old, new) = (before.held[key], after.held[key]);
-            let newest = after.told[key].filter(|told| !self.may_be_forgotten(*told, config));
+            let newest =
+                after.received[key].filter(|received| !self.may_be_forgotten(*received, config));
             match (old, new, newest) {
                 _ if old == new => {}
                 (_, Some(new), Some(newest)) if order(Some(new)) < order(Some(newest)) => {
                     return Err(format!("check 2: {new} is back after {newest}"));
                 }
-                (Some(old), Some(Write { what: What::Expire, .. }), _)
+                (Some(old), Some(Write { kind: Kind::Expire, .. }), _)
                     if before.shows(Some(old)) =>
                 {
-                    return Err(format!("check 3: {old} disappears before its end"));
+                    return Err(format!("check 3: {old} disappears before it expires"));
                 }
                 _ => {}
             }

@@ -1,0 +1,127 @@
+//! Check 4: once the faults stop, hosts that keep gossiping get in sync. They then send no more
+//! writes, however much time passes.
+
+use super::host::{HOUR, YEAR};
+use super::rules::{Rule, Rules};
+use super::state::{Action, Config, State};
+use super::write::{Kind, Write, order};
+use crate::search::Divergence;
+
+/// Hosts that still send after this many passes over all pairs are considered livelocked.
+const MAX_PASSES: u32 = 12;
+
+/// The form in which a host summarizes its state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Form {
+    /// A sketch contains only the version of a write, which is its timestamp.
+    Sketch,
+    /// A digest contains the version and the hash.
+    Digest,
+}
+
+/// Gossips until no host sends a write, and checks the result. Returns the number of passes over
+/// all pairs.
+pub(crate) fn converge(
+    state: &State,
+    config: &Config,
+    rules: Rules,
+    backwards: bool,
+) -> Result<u32, Box<Divergence<State>>> {
+    let mut state = *state;
+    let divergence =
+        |why: &str, end| Err(Box::new(Divergence { why: format!("check 4: {why}"), end }));
+    for host in &mut state.hosts {
+        // Writes that are not on disk yet are lost.
+        host.waiting = Default::default();
+        host.correct_clock(rules);
+        host.pass_time(2 * HOUR, rules);
+    }
+    let started = state;
+    let mut passes = 0;
+    loop {
+        // Alternate between sketches and digests. Real hosts also send a digest periodically.
+        let form = if passes % 2 == 0 { Form::Sketch } else { Form::Digest };
+        match pass(&mut state, config, rules, form, backwards) {
+            Ok(0) if form == Form::Digest => break,
+            Ok(_) if passes < MAX_PASSES => passes += 1,
+            Ok(_) => return divergence("the hosts never stop sending", state),
+            Err(why) => return divergence(&why, state),
+        }
+    }
+    state.hosts.iter_mut().for_each(|host| host.pass_time(YEAR, rules));
+    if pass(&mut state, config, rules, Form::Digest, backwards) != Ok(0) {
+        return divergence("the hosts send again, only because time has passed", state);
+    }
+    let hosts = &state.hosts[..config.clocks.len()];
+    for key in 0..config.keys.into() {
+        let held = hosts[0].held[key];
+        if hosts.iter().any(|host| host.held[key] != held) {
+            return divergence("the hosts hold different writes", state);
+        }
+        let all = started.hosts.iter().filter_map(|host| host.held[key]);
+        let newest = all.max_by_key(|write| order(Some(*write)));
+        let newest = newest.filter(|newest| !state.may_be_forgotten(*newest, config));
+        match (newest, held) {
+            (Some(newest), Some(held)) if newest != held => {
+                return divergence(&format!("{held} is back after {newest}"), state);
+            }
+            // Only losing a permanent value is an error. Losing a tombstone is harmless unless an
+            // older value returns, which the arm above detects.
+            (Some(newest), None) if newest.list(Rules::ALL).is_none() => {
+                return divergence(&format!("{newest} is lost"), state);
+            }
+            _ => {}
+        }
+    }
+    Ok(passes)
+}
+
+/// Runs one round between each pair of hosts. Returns the number of writes sent.
+fn pass(
+    state: &mut State,
+    config: &Config,
+    rules: Rules,
+    form: Form,
+    backwards: bool,
+) -> Result<u32, String> {
+    let hosts = config.clocks.len() as u8;
+    let mut pairs: Vec<(u8, u8)> =
+        (0..hosts).flat_map(|a| (a + 1..hosts).map(move |b| (a, b))).collect();
+    let mut keys: Vec<usize> = (0..config.keys.into()).collect();
+    if backwards {
+        pairs.reverse();
+        keys.reverse();
+    }
+    let mut sent = 0;
+    for (a, b) in pairs {
+        let (held, theirs) = (state.hosts[a as usize].held, state.hosts[b as usize].held);
+        for key in &keys {
+            let (mine, theirs) = (held[*key], theirs[*key]);
+            let messages = [(mine, theirs, b), (theirs, mine, a)];
+            for (write, other, to) in messages {
+                let Some(write) = write.filter(|write| is_missing(*write, other, form, rules))
+                else {
+                    continue;
+                };
+                sent += 1;
+                let step = state.step(Action::Arrive(write, to), config, rules);
+                // With a rule disabled, leave violations to the search, which gives a trace.
+                step.or_else(|why| if rules.has_all() { Err(why) } else { Ok(()) })?;
+            }
+        }
+    }
+    Ok(sent)
+}
+
+/// Returns whether a host sends `write` to a peer that holds `theirs` for the same key.
+fn is_missing(write: Write, theirs: Option<Write>, form: Form, rules: Rules) -> bool {
+    let is_listed = |write: &Write| write.kind == Kind::Set || rules.has(Rule::DigestsListDeletes);
+    let theirs = theirs.filter(is_listed);
+    let shows_hash = form == Form::Digest && rules.has(Rule::DigestsShowHashes);
+    let line = |write| {
+        let (time, hash) = order(write);
+        (time, if shows_hash { hash } else { 0 })
+    };
+    // Even if digests omit deletes, a host sends its delete to a peer that lists the key.
+    (theirs.is_some() || is_listed(&write)) && line(Some(write)) > line(theirs)
+}

@@ -1,0 +1,353 @@
+//! The state of the model of copies, and the effect of each action on it. The state consists of the
+//! owner (W in traces), a few hosts with copies of its map, and the messages in flight.
+
+use crate::actions::{Action, Counts, Discovery};
+use crate::guards::{Guard, Rules};
+use crate::invariants::{self, Disappeared, History, Op};
+use crate::replica::{KEYS, Replica};
+use crate::requests::{Form, PeerCopy, Reading, Request, proven, read, want};
+use crate::rules::{Delta, Outcome, Width, answer, receive};
+
+/// The maximum number of hosts. Host 0 is the owner, and only host 1 evicts it.
+pub(crate) const HOSTS: usize = 4;
+/// The maximum number of messages in flight.
+pub(crate) const MAX_IN_FLIGHT: usize = 2;
+/// The number of generations, with 0 for "unknown".
+pub(crate) const GENERATIONS: usize = 7;
+/// The number of versions, with 0 for "nothing".
+pub(crate) const VERSIONS: usize = 8;
+/// The maximum number of evictions.
+pub(crate) const EVICTIONS: usize = 2;
+/// The owner's initial generation. Generation 1 is reserved for `Action::SetBack`.
+const FIRST_GENERATION: u8 = 2;
+
+/// A message. While in flight, it can arrive any number of times, in any order, or never.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Message {
+    /// No message, or a free slot.
+    #[default]
+    None,
+    /// A request from host `.0`. Any other host can answer it.
+    Request(u8, Request),
+    /// A delta for host `.0`.
+    Delta(u8, Delta),
+    /// An eviction entry for host `.0`. The field `.1` is an index into `State::evictions`.
+    Eviction(u8, u8),
+}
+
+/// The hosts and the network, plus the history that the invariants need.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) struct State {
+    /// Each host's copy of the owner's map. Index 0 is the original.
+    pub(crate) copies: [Replica; HOSTS],
+    /// For each host, the number of entries of `evictions` that it has received.
+    pub(crate) evictions_received: [u8; HOSTS],
+    /// The generations that host 1 has evicted, in order. They are the entries of its own map.
+    pub(crate) evictions: [u8; EVICTIONS],
+    /// Whether the owner is alive.
+    pub(crate) alive: bool,
+    pub(crate) in_flight: [Message; MAX_IN_FLIGHT],
+    /// The remaining number of actions of each kind.
+    pub(crate) counts: Counts,
+    pub(crate) history: History,
+    /// For each host, the keys that have disappeared from its copy.
+    pub(crate) disappeared: [Disappeared; HOSTS],
+}
+
+impl State {
+    /// Creates the initial state, in which the owner has not written anything.
+    pub(crate) fn new(counts: Counts) -> State {
+        let mut copies = [Replica::default(); HOSTS];
+        copies[0] = Replica::new(FIRST_GENERATION);
+        State {
+            copies,
+            evictions_received: [0; HOSTS],
+            evictions: [0; EVICTIONS],
+            alive: true,
+            in_flight: [Message::None; MAX_IN_FLIGHT],
+            counts,
+            history: History::new(FIRST_GENERATION),
+            disappeared: [[0; KEYS]; HOSTS],
+        }
+    }
+
+    /// Returns the message that an action sends or delivers.
+    pub(crate) fn message(&self, action: Action, rules: Rules) -> Message {
+        match action {
+            Action::Update(from, to, discovery, width)
+            | Action::UpdateLate(from, to, discovery, width) => {
+                let Message::Request(_, request) = self.request(from, to, discovery, rules) else {
+                    return Message::None;
+                };
+                let reading = if discovery.wants { Reading::Exact } else { discovery.reading };
+                self.answer(from, to, &request, reading, width, rules)
+            }
+            Action::Answer(at, from, reading, width)
+            | Action::AnswerLate(at, from, reading, width) => match &self.in_flight[at as usize] {
+                Message::Request(of, request) => {
+                    self.answer(from, *of, request, reading, width, rules)
+                }
+                _ => Message::None,
+            },
+            Action::Entry(_, to) | Action::EntryLate(_, to) => {
+                Message::Eviction(to, self.evictions_received[to as usize])
+            }
+            Action::Describe(of, form) => Message::Request(of, self.describe(of, form, rules)),
+            Action::WantFrom(host, of, reading) => {
+                self.request(of, host, Discovery { reading, wants: true }, rules)
+            }
+            Action::Want(at, host, reading) => match &self.in_flight[at as usize] {
+                Message::Request(_, request) => self.want(host, request, reading, rules),
+                _ => Message::None,
+            },
+            Action::Deliver(at, to) => match self.in_flight[at as usize] {
+                Message::Delta(_, delta) => Message::Delta(to, delta),
+                Message::Eviction(_, number) => Message::Eviction(to, number),
+                other => other,
+            },
+            _ => Message::None,
+        }
+    }
+
+    /// Returns the digest or sketch of `host`.
+    pub(crate) fn describe(&self, host: u8, form: Form, rules: Rules) -> Request {
+        Request::of(host, &self.copies[host as usize], form, rules)
+    }
+
+    /// Returns the request that `to` sends to get updates from `from`.
+    fn request(&self, from: u8, to: u8, discovery: Discovery, rules: Rules) -> Message {
+        let form = discovery.reading.form();
+        if discovery.wants {
+            return self.want(to, &self.describe(from, form, rules), discovery.reading, rules);
+        }
+        Message::Request(to, self.describe(to, form, rules))
+    }
+
+    /// Returns the want with which `host` replies to a request, or `Message::None`.
+    pub(crate) fn want(
+        &self,
+        host: u8,
+        request: &Request,
+        reading: Reading,
+        rules: Rules,
+    ) -> Message {
+        let copy = &self.copies[host as usize];
+        let theirs = read(copy, request, reading, rules);
+        let wanted = theirs.and_then(|theirs| want(host, copy, &theirs, rules));
+        wanted.map_or(Message::None, |wanted| Message::Request(host, wanted))
+    }
+
+    /// Returns the delta with which `from` answers a request of `to`, or `Message::None`.
+    pub(crate) fn answer(
+        &self,
+        from: u8,
+        to: u8,
+        request: &Request,
+        reading: Reading,
+        width: Width,
+        rules: Rules,
+    ) -> Message {
+        let copy = &self.copies[from as usize];
+        let theirs = read(copy, request, reading, rules);
+        let delta = theirs.and_then(|theirs| answer(copy, &theirs, width, rules));
+        delta.map_or(Message::None, |delta| Message::Delta(to, delta))
+    }
+
+    /// Returns the request that the owner decodes during `action`, if any.
+    pub(crate) fn read_by_owner(&self, action: Action, rules: Rules) -> Option<(Request, Reading)> {
+        match action {
+            Action::Update(from, to, discovery, _) | Action::UpdateLate(from, to, discovery, _) => {
+                let (reader, other) = if discovery.wants { (to, from) } else { (from, to) };
+                let read =
+                    (self.describe(other, discovery.reading.form(), rules), discovery.reading);
+                (reader == 0).then_some(read)
+            }
+            Action::WantFrom(0, of, reading) => {
+                Some((self.describe(of, reading.form(), rules), reading))
+            }
+            Action::Answer(at, 0, reading, _)
+            | Action::AnswerLate(at, 0, reading, _)
+            | Action::Want(at, 0, reading) => match self.in_flight[at as usize] {
+                Message::Request(_, request) => Some((request, reading)),
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    /// Lets the owner check a request for a conflict, after it has answered the request.
+    pub(crate) fn learn(
+        &mut self,
+        request: &Request,
+        reading: Reading,
+        rules: Rules,
+    ) -> Result<(), String> {
+        match read(&self.copies[0], request, reading, rules) {
+            Some(theirs) if rules.has(Guard::RequestsRevealConflicts) => {
+                self.check_conflict(proven(request, &theirs, reading, rules), rules)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Applies an action. Returns an error if that violates an invariant.
+    pub(crate) fn step(&mut self, action: Action, rules: Rules) -> Result<(), String> {
+        // As in the library, the answer is built before the owner checks for a conflict.
+        let message = self.message(action, rules);
+        if let Some((request, reading)) = self.read_by_owner(action, rules) {
+            self.learn(&request, reading, rules)?;
+        }
+        match action {
+            Action::Update(..) | Action::Entry(..) | Action::Answer(..) | Action::Deliver(..) => {
+                return self.arrive(&message, rules).map(|_| ());
+            }
+            Action::UpdateLate(..)
+            | Action::EntryLate(..)
+            | Action::Describe(..)
+            | Action::WantFrom(..) => {
+                if !self.in_flight.contains(&message) {
+                    let free = self.in_flight.iter().position(|message| *message == Message::None);
+                    self.in_flight[free.expect("a free message slot")] = message;
+                }
+            }
+            Action::AnswerLate(at, ..) | Action::Want(at, ..) => {
+                if message != Message::None && !self.in_flight.contains(&message) {
+                    self.in_flight[at as usize] = message;
+                }
+            }
+            Action::Lose(at) => self.in_flight[at as usize] = Message::None,
+            Action::GiveUp(host) => self.copies[host as usize].fragment = 0,
+            Action::Evict => return self.evict(),
+            Action::Restart => {
+                self.counts.restarts -= 1;
+                self.restart(self.history.newest() + 1);
+            }
+            Action::SetBack => {
+                self.counts.setbacks -= 1;
+                self.restart(FIRST_GENERATION - 1);
+            }
+            Action::Forget(host) => {
+                self.counts.forgets -= 1;
+                self.copies[host as usize] = Replica::default();
+                self.evictions_received[host as usize] = 0;
+                self.disappeared[host as usize] = Disappeared::default();
+            }
+            Action::Die => {
+                self.counts.deaths -= 1;
+                self.alive = false;
+            }
+            Action::Set(_) | Action::Delete(_) | Action::Compact(_) | Action::Leave => {
+                self.write(action);
+            }
+        }
+        Ok(())
+    }
+
+    /// Applies an action that changes the owner's map.
+    fn write(&mut self, action: Action) {
+        let own = &mut self.copies[0];
+        let op = match action {
+            Action::Set(key) | Action::Delete(key) => {
+                let deleted = matches!(action, Action::Delete(_));
+                let count = if deleted { &mut self.counts.deletes } else { &mut self.counts.sets };
+                *count -= 1;
+                own.write(key as usize, deleted);
+                if deleted { Op::Delete(key) } else { Op::Set(key) }
+            }
+            Action::Compact(up_to) => {
+                self.counts.compacts -= 1;
+                own.compact(up_to);
+                Op::Compact(up_to)
+            }
+            _ => {
+                self.counts.leaves -= 1;
+                own.leave(own.max_version + 1);
+                Op::Leave
+            }
+        };
+        self.history.record(own.generation, own.max_version, op);
+    }
+
+    fn restart(&mut self, generation: u8) {
+        self.alive = true;
+        self.copies[0] = Replica::new(generation);
+        self.evictions_received[0] = 0;
+        self.history.start(generation);
+    }
+
+    /// Lets host 1 evict the generation of its copy.
+    fn evict(&mut self) -> Result<(), String> {
+        let copy = self.copies[1];
+        if copy.generation == 0 || copy.evicted || copy.left {
+            return Ok(());
+        }
+        self.counts.evictions -= 1;
+        self.evictions[self.evictions_received[1] as usize] = copy.generation;
+        self.evictions_received[1] += 1;
+        self.replace(1, Replica::evicted(copy.generation))
+    }
+
+    /// Delivers a message to its receiver.
+    pub(crate) fn arrive(&mut self, message: &Message, rules: Rules) -> Result<Outcome, String> {
+        let (to, delta) = match message {
+            Message::None | Message::Request(..) => return Ok(Outcome::Applied),
+            Message::Delta(to, delta) => (*to as usize, *delta),
+            Message::Eviction(to, number) => {
+                let to = *to as usize;
+                if *number > self.evictions_received[to] {
+                    return Ok(Outcome::Gap);
+                }
+                self.evictions_received[to] = self.evictions_received[to].max(number + 1);
+                (to, eviction(self.evictions[*number as usize]))
+            }
+        };
+        if to == 0 && rules.has(Guard::OwnStateIsRefused) {
+            self.check_conflict(delta.reaches(rules), rules)?;
+            return Ok(Outcome::Outranked);
+        }
+        let mut copy = self.copies[to];
+        let outcome = receive(&mut copy, &delta, rules);
+        self.replace(to, copy)?;
+        Ok(outcome)
+    }
+
+    /// Handles proof that a peer holds the owner's map at the generation and version `proven`. If
+    /// that is ahead of the owner, the owner takes a higher generation and keeps its map.
+    fn check_conflict(&mut self, proven: (u8, u8), rules: Rules) -> Result<(), String> {
+        let own = self.copies[0];
+        if proven <= own.reached() {
+            return Ok(());
+        }
+        if !self.history.has_reached(proven) {
+            let (generation, version) = proven;
+            return Err(format!(
+                "invariant 9: W is told of generation {generation} max {version}, never written"
+            ));
+        }
+        let next = proven.0 + 1;
+        let unused = next.max(self.history.newest() + 1);
+        let next = if rules.has(Guard::GenerationsAreNew) { unused } else { next };
+        self.history.raise(own.generation, next);
+        self.copies[0].generation = next;
+        Ok(())
+    }
+
+    fn replace(&mut self, host: usize, copy: Replica) -> Result<(), String> {
+        let before = self.copies[host];
+        if before == copy {
+            return Ok(());
+        }
+        self.copies[host] = copy;
+        if host == 0 {
+            return Err("invariant 7: a peer changes the map of W".to_owned());
+        }
+        invariants::check(&before, &copy, &self.history, &mut self.disappeared[host])
+    }
+}
+
+/// Returns a delta with the same effect as an eviction entry for `generation`.
+fn eviction(generation: u8) -> Delta {
+    let evicted = Replica::evicted(generation);
+    let delta = answer(&evicted, &PeerCopy::UNKNOWN, Width::Narrow, Rules::ALL);
+    delta.expect("an eviction is sent even to a host without a copy")
+}
