@@ -1,14 +1,13 @@
-//! A program that writes to a host with a file until it is killed. `bin/writer.rs` is the program,
-//! and the tests in `tests/crash/` start and kill it. These modules are the language between the
-//! two: the orders of the program, the changes that it makes, and the lines that it prints.
+//! Code shared by the crash tests (`tests/crash/`) and the process that they kill
+//! (`bin/writer.rs`): its arguments, its workload, its output and its faulty disks.
 
-pub mod careless;
+pub mod args;
+pub mod faulty_disk;
 pub mod line;
-pub mod orders;
 pub mod writes;
 
-/// The id of the program's participant.
+/// The participant id of the writer.
 pub const ID: &[u8] = b"writer";
 
-/// The budget of a message. Everything fits into it.
+/// A budget that is large enough for the writer's whole map.
 pub const BUDGET: usize = 16 << 20;

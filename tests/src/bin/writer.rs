@@ -1,9 +1,9 @@
-//! A process that writes to a host with a file, and answers one peer, until it is killed:
-//! `writer PATH LIFE THREADS ...` (see [`Orders`]).
+//! The child process of the crash tests. It writes to a durable host and answers messages until it
+//! is killed. [`Args`] describes its arguments.
 //!
-//! It reads commands from its input. `go` starts the threads, `hear HEX` passes a message to the
-//! host, and `close` closes the host and ends the process. It prints [`Line`]s. When its input or
-//! its output is closed, it ends.
+//! It reads commands from stdin: `go` starts the threads, `receive HEX` passes a message to the
+//! host, and `close` closes the host and exits. It prints [`Line`]s to stdout. It also exits when
+//! stdin or stdout is closed.
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -16,21 +16,21 @@ use plasmid::{Config, DurableState, Error, FileDisk, Host, LocalState, Process};
 use plasmid_core::persist;
 use plasmid_tests::dump::Copy;
 use plasmid_tests::words;
-use plasmid_tests::writer::careless::Careless;
+use plasmid_tests::writer::args::Args;
+use plasmid_tests::writer::faulty_disk::FaultyDisk;
 use plasmid_tests::writer::line::{Line, Opened};
-use plasmid_tests::writer::orders::Orders;
 use plasmid_tests::writer::{BUDGET, ID};
 
-/// How often the clock of the host is set.
+/// The interval between ticks of the host.
 const TICK: Duration = Duration::from_millis(5);
 
 fn main() -> ExitCode {
-    let Some(orders) = Orders::parse(env::args_os().skip(1)) else {
+    let Some(args) = Args::parse(env::args_os().skip(1)) else {
         print(&Line::Failed("wrong arguments".to_owned()));
         return ExitCode::FAILURE;
     };
-    let writer = match open(&orders) {
-        Ok(host) => Arc::new(Writer { host, orders, is_closing: AtomicBool::new(false) }),
+    let writer = match open(&args) {
+        Ok(host) => Arc::new(Writer { host, args, is_closing: AtomicBool::new(false) }),
         Err(error) => {
             print(&Line::Refused(format!("{error:?}")));
             return ExitCode::FAILURE;
@@ -39,7 +39,7 @@ fn main() -> ExitCode {
     for line in io::stdin().lines().map_while(Result::ok) {
         match line.split_once(' ').unwrap_or((&line, "")) {
             ("go", _) => writer.go(),
-            ("hear", message) => writer.hear(message),
+            ("receive", message) => writer.receive(message),
             _ => {
                 writer.is_closing.store(true, Ordering::SeqCst);
                 match writer.host.close() {
@@ -50,15 +50,15 @@ fn main() -> ExitCode {
             }
         }
     }
-    // This drops nothing. So a host that was not told to close stays as if it had been killed.
+    // `exit` skips destructors, so without the command `close` the file is left as after a kill.
     std::process::exit(0)
 }
 
-fn open(orders: &Orders) -> Result<Host, Error> {
-    let Orders { life, is_relaxed, has_history, .. } = *orders;
+fn open(args: &Args) -> Result<Host, Error> {
+    let Args { run, is_relaxed, has_history, .. } = *args;
     let config = Config { state: LocalState { history: has_history }, ..Config::default() };
-    let disk = Careless::new(FileDisk::open(&orders.path)?, orders.fault);
-    let process = Process { generation: 1, nonce: life, seed: life };
+    let disk = FaultyDisk::new(FileDisk::open(&args.path)?, args.fault);
+    let process = Process { generation: 1, nonce: run, seed: run };
     let state = DurableState::on(disk).with_process(process);
     let host = Host::open(ID, config, if is_relaxed { state.relaxed() } else { state })?;
     if let Some(own) = host.view()?.participant(ID).map(Copy::of) {
@@ -70,15 +70,15 @@ fn open(orders: &Orders) -> Result<Host, Error> {
 
 struct Writer {
     host: Host,
-    orders: Orders,
-    /// From now on, calls may fail because the host is closed.
+    args: Args,
+    /// Set before the host is closed. Errors caused by closing are then expected.
     is_closing: AtomicBool,
 }
 
 impl Writer {
-    /// Start the threads that write, and the one that sets the clock.
+    /// Starts the writing threads and the ticking thread.
     fn go(self: &Arc<Self>) {
-        for at in 0..self.orders.threads {
+        for at in 0..self.args.threads {
             let writer = Arc::clone(self);
             thread::spawn(move || writer.write(at));
         }
@@ -91,23 +91,24 @@ impl Writer {
     }
 
     fn write(&self, thread: u64) {
-        for write in self.orders.writes(thread) {
+        for write in self.args.writes(thread) {
             let written = self.host.change(|host| {
                 let before = persist::made(host);
-                let version = write.make(host)?;
+                let version = write.apply(host)?;
                 Ok((version, persist::made(host) > before))
             });
             let Some((version, is_change)) = self.check(written.and_then(|made| made)) else {
                 return;
             };
-            print(&Line::Did { thread, version, is_change });
-            if self.orders.pause_us > 0 {
-                thread::sleep(Duration::from_micros(self.orders.pause_us));
+            print(&Line::Acknowledged { thread, version, is_change });
+            if self.args.pause_us > 0 {
+                thread::sleep(Duration::from_micros(self.args.pause_us));
             }
         }
     }
 
-    /// The clock of the host runs a thousand times too fast, so that rare work happens often.
+    /// Ticks the host, and reports the version that is now on disk. The clock runs 1,000 times too
+    /// fast, so that periodic work happens often.
     fn tick(&self) -> Option<()> {
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let now = Duration::from_millis((now.as_secs_f64() * 1e6) as u64 % (1 << 47));
@@ -119,16 +120,16 @@ impl Writer {
         Some(())
     }
 
-    fn hear(&self, message: &str) {
+    fn receive(&self, message: &str) {
         let Ok(message) = words::hex(message) else {
-            return fail("these are not the bytes of a message");
+            return fail("the message is not valid hex");
         };
         if let Some(answer) = self.check(self.host.receive(&message, BUDGET)) {
             print(&Line::Answer(answer.message.unwrap_or_default()));
         }
     }
 
-    /// The result of a call. `None`: it has failed, or the host is closed.
+    /// Converts `result` to an `Option`, and reports any error that closing does not explain.
     fn check<T>(&self, result: Result<T, Error>) -> Option<T> {
         let is_closing = self.is_closing.load(Ordering::SeqCst);
         match result {
@@ -144,7 +145,7 @@ fn fail(text: &str) {
     print(&Line::Failed(text.to_owned()));
 }
 
-/// If nobody reads the lines any more, the process ends.
+/// Prints and flushes a line. Exits if stdout is closed.
 fn print(line: &Line) {
     let text = format!("{line}\n");
     let mut out = io::stdout().lock();

@@ -1,25 +1,25 @@
-//! The lines that the program prints. So a test knows everything that the program was promised
-//! before it was killed. A line that was cut off does not count.
+//! The output of the writer process, from which a test learns which changes were acknowledged
+//! before the kill.
 
 use std::fmt::{self, Display, Write as _};
 use std::str::FromStr;
 
 use crate::words;
 
-/// One line.
+/// One line of the writer's output.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Line {
-    /// The file is open, and contains this. The program writes nothing before it is told to.
+    /// The file is open. The process does not write until it receives the command `go`.
     Open(Opened),
     /// The file could not be opened.
     Refused(String),
-    /// A call of a thread has returned, so its change must never be lost.
-    Did {
+    /// A write has returned. Unless the host is relaxed, its change must survive a crash.
+    Acknowledged {
         /// The number of the thread.
         thread: u64,
         /// The version that the call has returned.
         version: u64,
-        /// The call has changed something. Otherwise the version is that of an earlier change.
+        /// Whether the call changed anything. If not, `version` belongs to an earlier change.
         is_change: bool,
     },
     /// All changes up to that version are on the disk, even if the host is relaxed.
@@ -28,11 +28,11 @@ pub enum Line {
     Answer(Vec<u8>),
     /// The host was closed.
     Closed,
-    /// Something failed that must not fail.
+    /// An unexpected error.
     Failed(String),
 }
 
-/// The host's own participant, when the file was opened.
+/// The state of the writer's own map, as recovered from the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Opened {
     /// The generation.
@@ -50,8 +50,8 @@ impl Display for Line {
                 write!(f, "open {generation} {max_version} {fingerprint}")
             }
             Line::Refused(text) => write!(f, "refused {text}"),
-            Line::Did { thread, version, is_change } => {
-                write!(f, "did {thread} {version} {}", u8::from(*is_change))
+            Line::Acknowledged { thread, version, is_change } => {
+                write!(f, "acknowledged {thread} {version} {}", u8::from(*is_change))
             }
             Line::Stored(version) => write!(f, "stored {version}"),
             Line::Answer(message) => write!(f, "answer {}", digits(message)),
@@ -66,7 +66,7 @@ impl FromStr for Line {
 
     fn from_str(line: &str) -> Result<Self, String> {
         let (verb, rest) = line.split_once(' ').unwrap_or((line, ""));
-        let fault = || format!("not a line of the program: {line}");
+        let fault = || format!("invalid output line: {line}");
         let numbers = || -> Result<Vec<u64>, String> {
             rest.split(' ').map(|word| word.parse().map_err(|_| fault())).collect()
         };
@@ -77,9 +77,9 @@ impl FromStr for Line {
                 }
                 _ => return Err(fault()),
             },
-            "did" => match numbers()?[..] {
+            "acknowledged" => match numbers()?[..] {
                 [thread, version, is_change] => {
-                    Line::Did { thread, version, is_change: is_change > 0 }
+                    Line::Acknowledged { thread, version, is_change: is_change > 0 }
                 }
                 _ => return Err(fault()),
             },
@@ -93,7 +93,7 @@ impl FromStr for Line {
     }
 }
 
-/// Bytes as hex digits.
+/// Formats bytes as hex digits.
 pub fn digits(bytes: &[u8]) -> String {
     bytes.iter().fold(String::with_capacity(2 * bytes.len()), |mut out, byte| {
         let _ = write!(out, "{byte:02x}");

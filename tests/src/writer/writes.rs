@@ -1,5 +1,5 @@
-//! The changes that a thread of the program makes. The same seed gives the same changes. So a test
-//! knows what the program has written, and what it was about to write when it was killed.
+//! The deterministic workload of a writer thread. A test generates the same sequence, and so knows
+//! both the completed writes and the one that a kill may have interrupted.
 
 use fastrand::Rng;
 use plasmid_core::{Batch, Error, Host};
@@ -10,20 +10,19 @@ pub type Op = (Vec<u8>, Option<Vec<u8>>);
 /// One call on the host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// Change keys, in ascending order. Several keys make a batch.
+    /// Sets or deletes keys, in ascending order. Several keys form a batch.
     Ops(Vec<Op>),
-    /// Compact the map.
+    /// Compacts the map.
     Compact,
 }
 
 impl Write {
-    /// Make the call. Returns the version of the change, or the version up to which the map is
-    /// compacted.
+    /// Performs the write. Returns its version, or the new `gc_version` for a compaction.
     ///
     /// # Errors
     ///
-    /// The error of the host.
-    pub fn make(&self, host: &mut Host) -> Result<u64, Error> {
+    /// Fails if the host refuses the write.
+    pub fn apply(&self, host: &mut Host) -> Result<u64, Error> {
         match self {
             Write::Compact => host.compact(None),
             Write::Ops(ops) => match &ops[..] {
@@ -44,39 +43,39 @@ impl Write {
     }
 }
 
-/// The sizes of the changes.
+/// The parameters of a workload.
 #[derive(Clone, Copy, Debug)]
 pub struct Load {
     /// The number of keys. All threads write the same keys.
     pub keys: u8,
-    /// The most random bytes of a value. A few values are longer.
+    /// The maximum number of random bytes in a value. One in 256 values may have up to 40,000.
     pub value: usize,
 }
 
-/// The endless changes of one thread. No two values are equal.
+/// An infinite iterator over the writes of one thread. All values are unique.
 #[derive(Clone, Debug)]
 pub struct Writes {
     rng: Rng,
     load: Load,
-    life: u64,
+    run: u64,
     thread: u64,
     number: u64,
 }
 
 impl Writes {
-    /// The changes of a thread, from the first one on.
-    pub fn new(load: Load, life: u64, thread: u64) -> Self {
-        let rng = Rng::with_seed(life << 8 | thread);
-        Writes { rng, load, life, thread, number: 0 }
+    /// Creates the sequence for `thread` in the process with the sequence number `run`.
+    pub fn new(load: Load, run: u64, thread: u64) -> Self {
+        let rng = Rng::with_seed(run << 8 | thread);
+        Writes { rng, load, run, thread, number: 0 }
     }
 
     fn value(&mut self, at: usize) -> Vec<u8> {
-        let Writes { life, thread, number, .. } = *self;
-        let mut value = format!("{life}.{thread}.{number}.{at} ").into_bytes();
-        // A few values take several sectors and pages.
-        let most = if self.rng.u8(..) == 0 { 40_000 } else { self.load.value };
+        let Writes { run, thread, number, .. } = *self;
+        let mut value = format!("{run}.{thread}.{number}.{at} ").into_bytes();
+        // A few values span several disk sectors and pages.
+        let max = if self.rng.u8(..) == 0 { 40_000 } else { self.load.value };
         let start = value.len();
-        value.resize(start + self.rng.usize(..most), 0);
+        value.resize(start + self.rng.usize(..max), 0);
         self.rng.fill(&mut value[start..]);
         value
     }

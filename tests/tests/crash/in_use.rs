@@ -1,21 +1,21 @@
-//! Two processes that want to use one file at the same time.
+//! Tests the lock that keeps a second process from opening the same file.
 
 use std::path::Path;
 
 use plasmid::{Config, DurableState, Error, FileError, Host};
 use plasmid_tests::writer::ID;
-use plasmid_tests::writer::careless::Fault;
-use plasmid_tests::writer::orders::Orders;
+use plasmid_tests::writer::args::Args;
+use plasmid_tests::writer::faulty_disk::Fault;
 use plasmid_tests::writer::writes::Load;
 
-use crate::life::{Heard, Life};
 use crate::process::Process;
-use crate::state::folder;
+use crate::scenario::directory;
+use crate::writer::{Output, Writer};
 
-fn start(path: &Path, life: u64) -> Life {
-    Life::start(Orders {
+fn start(path: &Path, run: u64) -> Writer {
+    Writer::start(Args {
         path: path.to_owned(),
-        life,
+        run,
         threads: 2,
         is_relaxed: false,
         has_history: true,
@@ -25,18 +25,17 @@ fn start(path: &Path, life: u64) -> Life {
     })
 }
 
-fn open(path: &Path, life: u64) -> Life {
-    let mut life = start(path, life);
-    let heard = life.listen(Process::deadline()).expect("the file opens");
-    assert!(matches!(heard, Heard::Line(None)) && life.opened.is_some());
-    life
+fn open(path: &Path, run: u64) -> Writer {
+    let mut writer = start(path, run);
+    let output = writer.listen(Process::deadline()).expect("the file opens");
+    assert!(matches!(output, Output::Line(None)) && writer.opened.is_some());
+    writer
 }
 
-/// The first process does not notice the second one. When the first one was killed, the file is
-/// free.
+/// The refused attempt does not disturb the first process. Killing that process releases the lock.
 #[test]
 fn a_second_process_is_refused_while_the_first_one_lives() {
-    let path = folder("in_use").join("state");
+    let path = directory("in_use").join("state");
     let mut first = open(&path, 1);
     let mut second = start(&path, 2);
     let refused = second.listen(Process::deadline()).map(drop);
@@ -45,12 +44,12 @@ fn a_second_process_is_refused_while_the_first_one_lives() {
     let refused = refused.map(drop);
     assert!(matches!(refused, Err(Error::File { error: FileError::InUse, .. })), "{refused:?}");
 
-    first.tell("go");
-    while first.did.len() < 20 {
+    first.send("go");
+    while first.acknowledged.len() < 20 {
         first.listen(Process::deadline()).expect("the first process continues");
     }
     first.kill().expect("nothing has failed");
     let opened = open(&path, 3).opened.expect("the file is free");
-    let did = first.did.iter().map(|(version, _)| *version).max();
-    assert!(opened.generation == 1 && Some(opened.max_version) >= did);
+    let acknowledged = first.acknowledged.iter().map(|(version, _)| *version).max();
+    assert!(opened.generation == 1 && Some(opened.max_version) >= acknowledged);
 }

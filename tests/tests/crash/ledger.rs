@@ -1,5 +1,5 @@
-//! Everything that a file must contain, and everything that it may contain. The ledger remembers
-//! this while one process after the other uses the file.
+//! The oracle of the crash tests. It tracks, across processes, which changes the file must contain
+//! and which it may contain.
 
 use std::collections::BTreeMap;
 
@@ -7,40 +7,40 @@ use plasmid_tests::dump::Copy;
 use plasmid_tests::writer::line::Opened;
 use plasmid_tests::writer::writes::Op;
 
-use crate::life::Life;
+use crate::writer::Writer;
 
-/// The generation with which the next process begins.
+/// The generation that the next process is expected to start with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Next {
-    /// The same generation.
+enum NextGeneration {
+    /// No visible change can have been lost.
     Same,
-    /// A new one.
+    /// A relaxed process was killed, so visible changes may have been lost.
     New,
     /// The same or a new one: a relaxed process was killed while it opened the file or closed the
     /// host.
     Either,
 }
 
-/// Everything that the test knows about a file.
+/// The expected contents of one file.
 #[derive(Debug)]
 pub(crate) struct Ledger {
     has_history: bool,
     generation: Option<u64>,
-    next: Next,
-    /// The changes of each version, and whether this list of them is certainly complete. If a batch
-    /// deletes a key that has no value, this is no change. The test cannot know that.
+    next: NextGeneration,
+    /// The operations of each version, and whether all of them are known to be stored. The host
+    /// omits a batch's delete of a missing key, and the test cannot tell when that happened.
     known: BTreeMap<u64, (Vec<Op>, bool)>,
-    /// The changes that threads were about to make when their process was killed.
+    /// The writes that may have been in progress when a process was killed.
     attempts: Vec<Vec<Op>>,
     /// Changes up to this version must not be lost.
-    floor: u64,
+    durable_version: u64,
     /// The map is compacted at least up to this version.
     compacted: u64,
-    /// The checksum of each entry that others have received, by generation and version.
-    shown: BTreeMap<(u64, u64), u32>,
-    /// How often a process began with a new generation.
+    /// The checksum of each entry sent to a peer, by generation and version.
+    sent: BTreeMap<(u64, u64), u32>,
+    /// The number of processes that started with a new generation.
     pub(crate) generations: u64,
-    /// The acknowledged changes that relaxed hosts have lost.
+    /// The number of acknowledged changes that relaxed hosts lost.
     pub(crate) lost: u64,
 }
 
@@ -49,40 +49,40 @@ impl Ledger {
         Ledger {
             has_history,
             generation: None,
-            next: Next::Same,
+            next: NextGeneration::Same,
             known: BTreeMap::new(),
             attempts: Vec::new(),
-            floor: 0,
+            durable_version: 0,
             compacted: 0,
-            shown: BTreeMap::new(),
+            sent: BTreeMap::new(),
             generations: 0,
             lost: 0,
         }
     }
 
-    /// A process has opened the file.
+    /// Checks the generation and version that a process found when it opened the file.
     pub(crate) fn open(&mut self, opened: Opened) -> Result<(), String> {
         let Opened { generation, max_version, .. } = opened;
         if let Some(before) = self.generation {
             let is_new = generation != before;
-            if generation < before || (is_new && self.next == Next::Same) {
+            if generation < before || (is_new && self.next == NextGeneration::Same) {
                 return Err(format!("generation {generation} follows {before}"));
             }
-            if !is_new && self.next == Next::New {
+            if !is_new && self.next == NextGeneration::New {
                 return Err(format!("changes may be lost, but generation {generation} continues"));
             }
             self.generations += u64::from(is_new);
         }
-        if max_version < self.floor {
-            return Err(format!("lost: version {max_version} follows {}", self.floor));
+        if max_version < self.durable_version {
+            return Err(format!("lost: version {max_version} follows {}", self.durable_version));
         }
         self.lost += self.known.split_off(&(max_version + 1)).len() as u64;
         self.generation = Some(generation);
-        (self.next, self.floor) = (Next::Same, max_version);
+        (self.next, self.durable_version) = (NextGeneration::Same, max_version);
         Ok(())
     }
 
-    /// Compare the contents of the file with what must be there. `None`: it is empty.
+    /// Checks the map recovered from the file. `copy` is `None` if nothing was ever stored.
     pub(crate) fn check(&mut self, copy: Option<&Copy>) -> Result<(), String> {
         let updates = copy.map_or(&[][..], |copy| &copy.updates);
         let mut found: BTreeMap<u64, Vec<Op>> = BTreeMap::new();
@@ -106,26 +106,26 @@ impl Ledger {
         for (key, (version, value)) in newest_of(&self.known, u64::MAX) {
             let (at, held) = newest.get(key).copied().unwrap_or_default();
             let is_there = held == value && (value.is_none() || at == version);
-            // A thread was about to delete the key, and a compaction has removed the tombstone.
+            // An unacknowledged delete may have succeeded, and its tombstone been compacted away.
             let is_deleted = held.is_none() && version < gc_version && self.attempts_delete(key);
             if at <= version && !is_there && !is_deleted {
                 let key = key.escape_ascii();
                 return Err(format!("lost: key {key} has version {at}, not {version}"));
             }
         }
-        // From now on, this is what the file contains, and no thread is about to write.
+        // The recovered map is the baseline for the next process.
         self.known = found.into_iter().map(|(version, ops)| (version, (ops, true))).collect();
         self.attempts.clear();
         self.compacted = gc_version;
         Ok(())
     }
 
-    /// Whether a thread was about to delete that key.
+    /// Returns whether a delete of `key` may have been in progress at a kill.
     fn attempts_delete(&self, key: &[u8]) -> bool {
         self.attempts.iter().flatten().any(|op| op.0 == key && op.1.is_none())
     }
 
-    /// Every change after the last compaction must be there.
+    /// Checks that `found` contains every known change after the version `from`.
     fn check_history(&self, found: &BTreeMap<u64, Vec<Op>>, from: u64) -> Result<(), String> {
         for (version, (ops, is_complete)) in self.known.range(from + 1..) {
             let held = found.get(version).map_or(&[][..], |ops| ops);
@@ -137,55 +137,56 @@ impl Ledger {
         Ok(())
     }
 
-    /// A process has ended.
-    pub(crate) fn end(&mut self, mut life: Life) -> Result<(), String> {
-        let is_relaxed = life.orders.is_relaxed;
-        let Some(opened) = life.opened else {
-            if is_relaxed && self.next == Next::Same {
-                self.next = Next::Either;
+    /// Records the writes and messages of a process that has exited, and checks their consistency.
+    pub(crate) fn end(&mut self, mut writer: Writer) -> Result<(), String> {
+        let is_relaxed = writer.args.is_relaxed;
+        let Some(opened) = writer.opened else {
+            if is_relaxed && self.next == NextGeneration::Same {
+                self.next = NextGeneration::Either;
             }
             return Ok(());
         };
-        for (version, ops) in std::mem::take(&mut life.did) {
+        for (version, ops) in std::mem::take(&mut writer.acknowledged) {
             let is_complete = ops.len() == 1;
             let is_new = self.known.insert(version, (ops, is_complete)).is_none();
             if !is_new || version <= opened.max_version {
                 return Err(format!("version {version} was acknowledged twice"));
             }
         }
-        self.attempts.extend(life.attempts());
-        life.shown.sort_by_key(|shown| shown.version);
-        for shown in &life.shown {
-            let name = (shown.generation, shown.version);
-            let checksum = crc32c::crc32c(&shown.bytes);
-            if *self.shown.entry(name).or_insert(checksum) != checksum {
-                return Err(format!("two updates have the name {name:?}"));
+        self.attempts.extend(writer.attempts());
+        writer.sent.sort_by_key(|sent| sent.version);
+        for sent in &writer.sent {
+            let name = (sent.generation, sent.version);
+            let checksum = crc32c::crc32c(&sent.bytes);
+            if *self.sent.entry(name).or_insert(checksum) != checksum {
+                return Err(format!("two updates have the generation and version {name:?}"));
             }
-            if shown.generation != opened.generation {
-                return Err(format!("a process that began as {opened:?} has sent {name:?}"));
+            if sent.generation != opened.generation {
+                return Err(format!("a process that started as {opened:?} has sent {name:?}"));
             }
-            if !shown.is_compaction {
-                self.attribute(shown.version, &shown.ops)?;
+            if !sent.is_compaction {
+                self.attribute(sent.version, &sent.ops)?;
             }
         }
-        let is_safe = life.is_closed || !is_relaxed;
+        let is_safe = writer.is_closed || !is_relaxed;
         if is_safe {
-            // Changes that others have received must not be lost either.
-            let shown = life.shown.last().map_or(0, |shown| shown.version);
-            let did = self.known.last_key_value().map_or(0, |(version, _)| *version);
-            self.floor = self.floor.max(shown).max(did);
-            self.compacted = self.compacted.max(life.compacted);
+            // Like acknowledged changes, changes sent to a peer must not be lost.
+            let sent = writer.sent.last().map_or(0, |sent| sent.version);
+            let acknowledged = self.known.last_key_value().map_or(0, |(version, _)| *version);
+            self.durable_version = self.durable_version.max(sent).max(acknowledged);
+            self.compacted = self.compacted.max(writer.compacted);
         }
-        self.floor = self.floor.max(life.stored);
-        self.next = match (is_safe, life.is_closing) {
-            (true, _) => Next::Same,
-            (false, true) => Next::Either,
-            (false, false) => Next::New,
+        self.durable_version = self.durable_version.max(writer.stored);
+        self.next = match (is_safe, writer.is_closing) {
+            (true, _) => NextGeneration::Same,
+            (false, true) => NextGeneration::Either,
+            (false, false) => NextGeneration::New,
         };
         Ok(())
     }
 
-    /// Find out who has made the changes of that version.
+    /// Checks that an observed entry comes from an acknowledged write, an interrupted write or a
+    /// compaction, and adds it to `known`.
     fn attribute(&mut self, version: u64, ops: &[Op]) -> Result<(), String> {
         if let Some((known, _)) = self.known.get(&version) {
             if ops.iter().all(|op| known.contains(op)) {
@@ -198,8 +199,8 @@ impl Ledger {
             is_part && attempt.iter().all(|op| op.1.is_none() || ops.contains(op))
         };
         if let Some(at) = self.attempts.iter().position(is_this) {
-            // No two values are equal, so this attempt has succeeded. But equal deletes can be
-            // attempts of several threads.
+            // Values are unique, so an attempt with a value explains only one version. One with
+            // only deletes is kept, because several threads can attempt the same deletes.
             if self.attempts[at].iter().any(|op| op.1.is_some()) {
                 self.attempts.swap_remove(at);
             }
@@ -213,7 +214,7 @@ impl Ledger {
             };
             if !ops.iter().all(|op| op.1.is_some() && is_repeated(op)) {
                 let keys: Vec<_> = ops.iter().map(|op| String::from_utf8_lossy(&op.0)).collect();
-                return Err(format!("nobody has written version {version} with {keys:?}"));
+                return Err(format!("no thread wrote version {version} with {keys:?}"));
             }
         }
         self.known.insert(version, (ops.to_vec(), true));
@@ -221,7 +222,7 @@ impl Ledger {
     }
 }
 
-/// The newest change of each key below a version.
+/// Returns the newest change of each key with a version less than `below`.
 fn newest_of(
     known: &BTreeMap<u64, (Vec<Op>, bool)>,
     below: u64,

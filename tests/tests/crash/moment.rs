@@ -1,4 +1,4 @@
-//! The moment at which a process is killed.
+//! Chooses when to kill a process.
 
 use std::time::Duration;
 
@@ -7,28 +7,28 @@ use fastrand::Rng;
 /// The moment at which a process is killed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Moment {
-    /// So long after its start.
+    /// This long after the process starts.
     Opening(Duration),
     /// As soon as the file is open.
     Open,
-    /// After so many acknowledged changes.
+    /// After this many acknowledged changes.
     Acknowledged(usize),
-    /// After it has written for so long.
+    /// This long after the process starts writing.
     Writing(Duration),
-    /// So long after a message was sent to it.
-    Hearing(Duration),
-    /// So long after it began to write the next file.
+    /// This long after a message is sent to the process.
+    Receiving(Duration),
+    /// This long after the process creates a replacement for its file.
     Replacing(Duration),
-    /// So long after it was told to close the host.
+    /// This long after the command `close`.
     Closing(Duration),
-    /// Never: it closes the host.
+    /// The process is not killed, and shuts down cleanly.
     Never,
 }
 
 impl Moment {
-    /// Any of them. `opening` is the time that it takes to open the file.
-    pub(crate) fn any(rng: &mut Rng, opening: Duration) -> Moment {
-        let mut up_to = |most: Duration| Duration::from_micros(rng.u64(..=most.as_micros() as u64));
+    /// Picks a random moment. `opening` is the expected time to open the file.
+    pub(crate) fn random(rng: &mut Rng, opening: Duration) -> Moment {
+        let mut up_to = |max: Duration| Duration::from_micros(rng.u64(..=max.as_micros() as u64));
         let ms = Duration::from_millis;
         let (soon, later) = (up_to(ms(1)), up_to(ms(40)));
         let opening = up_to(opening + opening / 4);
@@ -37,7 +37,7 @@ impl Moment {
             4 => Moment::Open,
             5..9 => Moment::Acknowledged(rng.usize(1..200)),
             9..13 => Moment::Writing(later),
-            13..15 => Moment::Hearing(soon),
+            13..15 => Moment::Receiving(soon),
             15..17 => Moment::Replacing(soon / 4),
             17..19 => Moment::Closing(soon * 2),
             _ => Moment::Never,

@@ -1,6 +1,6 @@
-//! The power fails: the process is killed, and the file system loses what was not synced.
+//! Simulates power cuts: the process is killed, and the file system loses data that was not synced.
 
-mod forgetful;
+mod directory;
 mod fuse;
 
 use std::io::Write as _;
@@ -8,10 +8,10 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use fastrand::Rng;
-use plasmid_tests::writer::careless::Fault;
+use plasmid_tests::writer::faulty_disk::Fault;
 
-use crate::figures::Figures;
-use crate::state::{Mode, State};
+use crate::scenario::{Mode, Scenario};
+use crate::stats::Stats;
 use crate::{number, run_all};
 
 use self::fuse::Mounted;
@@ -19,14 +19,13 @@ use self::fuse::Mounted;
 /// The default number of power cuts.
 const CUTS: u64 = 60;
 
-/// The path at which a file system is mounted.
-fn place(name: &str) -> PathBuf {
+fn mount_point(name: &str) -> PathBuf {
     std::env::temp_dir().join(format!("plasmid-killed-{}-{name}", std::process::id()))
 }
 
-/// Whether this machine can mount such a file system. If not, this prints the reason.
-fn is_possible(what: &str) -> bool {
-    let mounted = Mounted::new(&place(what));
+/// Returns whether this machine can mount FUSE. If not, reports the test `what` as skipped.
+fn can_mount(what: &str) -> bool {
+    let mounted = Mounted::new(&mount_point(what));
     if let Err(error) = &mounted {
         // The test runner would hide the text of `eprintln!`.
         let _ = writeln!(std::io::stderr(), "SKIPPED: {what}: cannot mount a file system: {error}");
@@ -34,68 +33,69 @@ fn is_possible(what: &str) -> bool {
     mounted.is_ok()
 }
 
-/// Start processes that use one file, until there were so many power cuts. Returns how many of the
-/// cuts lost anything.
+/// Runs processes on one file until `cuts` power cuts have happened. Returns the statistics, and
+/// the number of cuts that lost data.
 ///
-/// After some processes, the power stays. Then the next process reads bytes that may not be
-/// durable, and must make them so before anybody sees them.
-fn live(
+/// A third of the processes end without a power cut. The next process then reads bytes that may not
+/// be durable, and must sync them before it shows them to readers or peers.
+fn run_with_cuts(
     name: &str,
     cuts: u64,
     seed: u64,
     mode: Mode,
     fault: Fault,
-) -> Result<(Figures, u64), String> {
+) -> Result<(Stats, u64), String> {
     let text = |error: std::io::Error| format!("the file system: {error}");
-    let at = place(name);
+    let at = mount_point(name);
     let mut mounted = Mounted::new(&at).map_err(text)?;
     let mut rng = Rng::with_seed(!seed);
-    let mut state = State::new(&at.join("state"), seed, mode, fault);
+    let mut scenario = Scenario::new(&at.join("state"), seed, mode, fault);
     let mut losses = 0;
     let mut left = cuts;
     while left > 0 {
-        state.live()?;
+        scenario.run_process()?;
         if rng.u8(..3) == 0 {
             continue;
         }
         left -= 1;
         losses += u64::from(mounted.cut_power(&mut rng).map_err(text)?);
     }
-    Ok((state.end()?, losses))
+    Ok((scenario.end()?, losses))
 }
 
 #[test]
 fn no_acknowledged_change_is_lost_when_the_power_fails() {
-    if !is_possible("power cuts") {
+    if !can_mount("power cuts") {
         return;
     }
     let (cuts, seed) = (number("CUTS", CUTS), number("SEED", 1));
-    let states = cuts.div_ceil(50).max(6);
+    let scenarios = cuts.div_ceil(50).max(6);
     let losses = AtomicU64::new(0);
-    let sum = run_all("power cuts", states, |at| {
+    let sum = run_all("power cuts", scenarios, |at| {
         let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
-        let cuts = cuts.div_ceil(states);
-        let (figures, lost) = live(&at.to_string(), cuts, seed << 32 | at, mode, Fault::None)?;
+        let cuts = cuts.div_ceil(scenarios);
+        let (stats, lost) =
+            run_with_cuts(&at.to_string(), cuts, seed << 32 | at, mode, Fault::None)?;
         losses.fetch_add(lost, Ordering::Relaxed);
-        Ok(figures)
+        Ok(stats)
     });
     let losses = losses.into_inner();
     println!("{losses} of {cuts} power cuts lost something that was not synced");
-    assert!(sum.lives >= cuts && sum.acknowledged > cuts, "{sum:?}");
+    assert!(sum.processes >= cuts && sum.acknowledged > cuts, "{sum:?}");
     assert!(cuts < CUTS || losses > 0, "no power cut has lost anything");
 }
 
-/// This test shows that the one above can fail.
+/// Checks the test itself: it must detect a missing fsync of the file or of the directory.
 #[test]
-fn a_host_that_does_not_sync_is_found() {
-    if !is_possible("power cuts of careless hosts") {
+fn a_missing_fsync_is_detected() {
+    if !can_mount("power cuts with faulty disks") {
         return;
     }
-    for fault in [Fault::NoSync, Fault::NoSyncOfPlace] {
+    for fault in [Fault::NoSync, Fault::NoDirectorySync] {
         let name = format!("{fault:?}");
-        // Some runs end because the file is damaged. One must end because a change is lost.
+        // Every run fails, some with a corrupt file. At least one must report a lost change.
         let mut found = (1..=20).map(|seed| {
-            live(&name, 200, seed, Mode::Full, fault).expect_err("the host loses changes")
+            run_with_cuts(&name, 200, seed, Mode::Full, fault).expect_err("the host loses changes")
         });
         assert!(found.any(|error| error.contains("lost")), "{fault:?} loses nothing");
     }

@@ -1,4 +1,4 @@
-//! The process that is killed: a test sends commands to it, and receives its lines.
+//! Spawns the program `writer`, sends it commands and reads its output.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
@@ -6,11 +6,11 @@ use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use plasmid_tests::writer::args::Args;
 use plasmid_tests::writer::line::Line;
-use plasmid_tests::writer::orders::Orders;
 
-/// If a process prints nothing for so long while a test waits, the test fails.
-const PATIENCE: Duration = Duration::from_secs(60);
+/// The maximum time to wait for an expected line of output.
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A running process.
 #[derive(Debug)]
@@ -20,20 +20,18 @@ pub(crate) struct Process {
     lines: Receiver<Line>,
 }
 
-/// The next thing that a process does.
+/// The result of reading from the process.
 #[derive(Debug)]
 pub(crate) enum Next {
     Line(Line),
-    /// It has printed nothing in time.
-    Late,
-    /// It has ended.
-    Over,
+    Timeout,
+    Exited,
 }
 
 impl Process {
-    pub(crate) fn start(orders: &Orders) -> Process {
+    pub(crate) fn start(args: &Args) -> Process {
         let mut child = Command::new(env!("CARGO_BIN_EXE_writer"))
-            .args(orders.arguments())
+            .args(args.arguments())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -45,32 +43,32 @@ impl Process {
         Process { child, commands, lines }
     }
 
-    /// Send a command. The process may have ended.
-    pub(crate) fn tell(&mut self, command: &str) {
+    /// Sends a command. Does nothing if the process has exited.
+    pub(crate) fn send(&mut self, command: &str) {
         let _ = writeln!(self.commands, "{command}");
     }
 
-    /// The next line, if it comes in time.
+    /// Waits for the next output line, until the deadline `until`.
     pub(crate) fn next(&self, until: Instant) -> Next {
         match self.lines.recv_timeout(until.saturating_duration_since(Instant::now())) {
             Ok(line) => Next::Line(line),
-            Err(RecvTimeoutError::Timeout) => Next::Late,
-            Err(RecvTimeoutError::Disconnected) => Next::Over,
+            Err(RecvTimeoutError::Timeout) => Next::Timeout,
+            Err(RecvTimeoutError::Disconnected) => Next::Exited,
         }
     }
 
-    /// The time until which a test waits for a line that must come.
+    /// Returns the deadline for an expected line of output.
     pub(crate) fn deadline() -> Instant {
-        Instant::now() + PATIENCE
+        Instant::now() + TIMEOUT
     }
 
-    /// Kill the process. Returns the lines that the test has not received yet.
+    /// Kills the process, and returns its unread output.
     pub(crate) fn kill(&mut self) -> Vec<Line> {
         let _ = self.child.kill();
         self.rest()
     }
 
-    /// Wait until the process ends. Returns the lines that the test has not received yet.
+    /// Waits for the process to exit, and returns its unread output.
     pub(crate) fn rest(&mut self) -> Vec<Line> {
         let lines = self.lines.iter().collect();
         let _ = self.child.wait();
@@ -78,7 +76,7 @@ impl Process {
     }
 }
 
-/// Pass on the whole lines. If the last one was cut off, it does not count.
+/// Parses the output and forwards it to `sender`. A truncated last line is ignored.
 fn listen(output: ChildStdout, sender: &Sender<Line>) {
     let mut output = BufReader::with_capacity(1 << 16, output);
     let mut line = Vec::new();

@@ -1,4 +1,4 @@
-//! Mounts the folder that loses what was not synced, so that other processes can use it.
+//! Mounts a [`Directory`] with FUSE, so that other processes can use it.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -14,13 +14,14 @@ use fuser::{
     ReplyCreate, ReplyData, ReplyEmpty, ReplyEntry, ReplyWrite, Request, TimeOrNow, WriteFlags,
 };
 
-use super::forgetful::Folder;
+use super::directory::Directory;
 
-/// The inode of the folder. Those of its files follow.
+/// The inode number of the directory. Files have higher numbers.
 const ROOT: u64 = 1;
 
-/// The system may remember attributes for so long. They change only through the system itself.
-const VALID: Duration = Duration::from_secs(1);
+/// The time for which the kernel may cache attributes. Caching is safe because all changes to a
+/// mounted directory go through the kernel.
+const ATTRIBUTE_TTL: Duration = Duration::from_secs(1);
 
 /// A mounted file system.
 pub(crate) struct Mounted {
@@ -30,7 +31,7 @@ pub(crate) struct Mounted {
 }
 
 impl Mounted {
-    /// Mount an empty file system at that path.
+    /// Mounts an empty file system at the path `at`.
     pub(crate) fn new(at: &Path) -> io::Result<Mounted> {
         fs::create_dir_all(at)?;
         let mut mounted = Mounted { at: at.to_owned(), shared: Shared::default(), session: None };
@@ -46,11 +47,11 @@ impl Mounted {
         Ok(())
     }
 
-    /// The power fails and returns. No file is open any more, and the system has forgotten
-    /// everything. Returns whether anything was lost.
+    /// Simulates a power cut, and remounts to clear the kernel's caches. No file may be open.
+    /// Returns whether anything was lost.
     pub(crate) fn cut_power(&mut self, rng: &mut Rng) -> io::Result<bool> {
         self.unmount()?;
-        let has_lost = self.shared.folder().cut_power(rng);
+        let has_lost = self.shared.directory().cut_power(rng);
         self.mount()?;
         Ok(has_lost)
     }
@@ -68,15 +69,14 @@ impl Drop for Mounted {
 }
 
 #[derive(Clone, Debug, Default)]
-struct Shared(Arc<Mutex<Folder>>);
+struct Shared(Arc<Mutex<Directory>>);
 
 impl Shared {
-    fn folder(&self) -> MutexGuard<'_, Folder> {
+    fn directory(&self) -> MutexGuard<'_, Directory> {
         self.0.lock().expect("no call panicked")
     }
 }
 
-/// The inode of a file.
 const fn inode(file: u64) -> INodeNo {
     INodeNo(file + ROOT)
 }
@@ -85,11 +85,11 @@ const fn number(inode: INodeNo) -> u64 {
     inode.0 - ROOT
 }
 
-fn attributes(folder: &mut Folder, inode: INodeNo) -> Result<FileAttr, Errno> {
+fn attributes(directory: &mut Directory, inode: INodeNo) -> Result<FileAttr, Errno> {
     let (kind, size) = match inode.0 {
         ROOT => (FileType::Directory, 0),
         _ => {
-            let file = folder.file(number(inode)).ok_or(Errno::ENOENT)?;
+            let file = directory.file(number(inode)).ok_or(Errno::ENOENT)?;
             (FileType::RegularFile, file.now().len() as u64)
         }
     };
@@ -112,20 +112,20 @@ fn attributes(folder: &mut Folder, inode: INodeNo) -> Result<FileAttr, Errno> {
     })
 }
 
-/// The system can do without the other calls.
+/// Only the operations that a durable host needs are implemented.
 impl Filesystem for Shared {
     fn lookup(&self, _: &Request, _: INodeNo, name: &OsStr, reply: ReplyEntry) {
-        let mut folder = self.folder();
-        let found = folder.find(name).ok_or(Errno::ENOENT);
-        match found.and_then(|file| attributes(&mut folder, inode(file))) {
-            Ok(attributes) => reply.entry(&VALID, &attributes, Generation(0)),
+        let mut directory = self.directory();
+        let found = directory.find(name).ok_or(Errno::ENOENT);
+        match found.and_then(|file| attributes(&mut directory, inode(file))) {
+            Ok(attributes) => reply.entry(&ATTRIBUTE_TTL, &attributes, Generation(0)),
             Err(error) => reply.error(error),
         }
     }
 
     fn getattr(&self, _: &Request, inode: INodeNo, _: Option<FileHandle>, reply: ReplyAttr) {
-        match attributes(&mut self.folder(), inode) {
-            Ok(attributes) => reply.attr(&VALID, &attributes),
+        match attributes(&mut self.directory(), inode) {
+            Ok(attributes) => reply.attr(&ATTRIBUTE_TTL, &attributes),
             Err(error) => reply.error(error),
         }
     }
@@ -148,14 +148,14 @@ impl Filesystem for Shared {
         _: Option<BsdFileFlags>,
         reply: ReplyAttr,
     ) {
-        let mut folder = self.folder();
-        match (size, folder.file(number(inode))) {
+        let mut directory = self.directory();
+        match (size, directory.file(number(inode))) {
             (Some(0), Some(file)) => file.empty(),
             (Some(_), _) => return reply.error(Errno::ENOTSUP),
             _ => {}
         }
-        match attributes(&mut folder, inode) {
-            Ok(attributes) => reply.attr(&VALID, &attributes),
+        match attributes(&mut directory, inode) {
+            Ok(attributes) => reply.attr(&ATTRIBUTE_TTL, &attributes),
             Err(error) => reply.error(error),
         }
     }
@@ -170,11 +170,11 @@ impl Filesystem for Shared {
         _: i32,
         reply: ReplyCreate,
     ) {
-        let mut folder = self.folder();
-        let file = folder.create(name);
-        match attributes(&mut folder, inode(file)) {
+        let mut directory = self.directory();
+        let file = directory.create(name);
+        match attributes(&mut directory, inode(file)) {
             Ok(attributes) => reply.created(
-                &VALID,
+                &ATTRIBUTE_TTL,
                 &attributes,
                 Generation(0),
                 FileHandle(0),
@@ -194,7 +194,7 @@ impl Filesystem for Shared {
         _: RenameFlags,
         reply: ReplyEmpty,
     ) {
-        match self.folder().rename(name, new_name) {
+        match self.directory().rename(name, new_name) {
             Some(()) => reply.ok(),
             None => reply.error(Errno::ENOENT),
         }
@@ -211,8 +211,8 @@ impl Filesystem for Shared {
         _: Option<LockOwner>,
         reply: ReplyData,
     ) {
-        let mut folder = self.folder();
-        let Some(file) = folder.file(number(inode)) else {
+        let mut directory = self.directory();
+        let Some(file) = directory.file(number(inode)) else {
             return reply.error(Errno::ENOENT);
         };
         let rest = file.now().get(offset as usize..).unwrap_or_default();
@@ -231,7 +231,7 @@ impl Filesystem for Shared {
         _: Option<LockOwner>,
         reply: ReplyWrite,
     ) {
-        match self.folder().file(number(inode)) {
+        match self.directory().file(number(inode)) {
             Some(file) => {
                 file.write(offset as usize, bytes);
                 reply.written(bytes.len() as u32);
@@ -241,7 +241,7 @@ impl Filesystem for Shared {
     }
 
     fn fsync(&self, _: &Request, inode: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        match self.folder().file(number(inode)) {
+        match self.directory().file(number(inode)) {
             Some(file) => {
                 file.sync();
                 reply.ok();
@@ -251,7 +251,7 @@ impl Filesystem for Shared {
     }
 
     fn fsyncdir(&self, _: &Request, _: INodeNo, _: FileHandle, _: bool, reply: ReplyEmpty) {
-        self.folder().sync();
+        self.directory().sync();
         reply.ok();
     }
 }

@@ -1,4 +1,4 @@
-//! The tests of power cuts need a file system of their own, and so the feature `fuse`.
+//! Reports the power cut test as skipped in builds without FUSE.
 
 use std::io::Write as _;
 

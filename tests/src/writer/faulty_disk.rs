@@ -1,4 +1,4 @@
-//! Disks that break their promises. They show that the tests would notice if a host did so.
+//! Disks with deliberate durability bugs, which prove that the crash tests can detect data loss.
 
 use std::io;
 
@@ -9,33 +9,33 @@ use plasmid::Disk;
 pub enum Fault {
     /// The disk has no defect.
     None,
-    /// The disk passes written bytes to the system only at every eighth sync.
+    /// Writes reach the operating system only at every eighth sync.
     Late,
     /// A sync does nothing.
     NoSync,
-    /// The disk does not sync the folder after it has replaced the file.
-    NoSyncOfPlace,
+    /// The directory is not synced after the file is replaced.
+    NoDirectorySync,
 }
 
 impl Fault {
-    /// All of them, in the order of their numbers.
-    pub const ALL: [Fault; 4] = [Fault::None, Fault::Late, Fault::NoSync, Fault::NoSyncOfPlace];
+    /// All variants, indexed by their discriminant.
+    pub const ALL: [Fault; 4] = [Fault::None, Fault::Late, Fault::NoSync, Fault::NoDirectorySync];
 }
 
 /// A disk with a defect.
 #[derive(Debug)]
-pub struct Careless<D> {
+pub struct FaultyDisk<D> {
     disk: D,
     fault: Fault,
-    /// Bytes that were written, but not passed to the system.
+    /// The offsets and bytes of the writes that [`Fault::Late`] is holding back.
     late: Vec<(u64, Vec<u8>)>,
     syncs: u64,
 }
 
-impl<D: Disk> Careless<D> {
-    /// That disk, with that defect.
+impl<D: Disk> FaultyDisk<D> {
+    /// Wraps `disk` and injects `fault`.
     pub const fn new(disk: D, fault: Fault) -> Self {
-        Careless { disk, fault, late: Vec::new(), syncs: 0 }
+        FaultyDisk { disk, fault, late: Vec::new(), syncs: 0 }
     }
 
     fn write_late(&mut self) -> io::Result<()> {
@@ -43,7 +43,7 @@ impl<D: Disk> Careless<D> {
     }
 }
 
-impl<D: Disk> Disk for Careless<D> {
+impl<D: Disk> Disk for FaultyDisk<D> {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         self.disk.read()
     }
@@ -81,7 +81,7 @@ impl<D: Disk> Disk for Careless<D> {
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        if matches!(self.fault, Fault::NoSync | Fault::NoSyncOfPlace) {
+        if matches!(self.fault, Fault::NoSync | Fault::NoDirectorySync) {
             return Ok(());
         }
         self.disk.sync_place()

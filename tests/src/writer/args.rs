@@ -1,26 +1,26 @@
-//! The arguments of the program.
+//! Formats and parses the command line of the writer process.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
 
-use super::careless::Fault;
+use super::faulty_disk::Fault;
 use super::writes::{Load, Writes};
 
-/// The arguments of the program.
+/// The arguments of the writer process.
 #[derive(Clone, Debug)]
-pub struct Orders {
+pub struct Args {
     /// The path of the file.
     pub path: PathBuf,
-    /// The number of this process among all that open the file. It decides the nonce and the
-    /// changes.
-    pub life: u64,
-    /// How many threads write.
+    /// The sequence number of this process among those that open the file. It serves as the nonce
+    /// and seeds the workload.
+    pub run: u64,
+    /// The number of writing threads.
     pub threads: u64,
     /// Whether the host is relaxed.
     pub is_relaxed: bool,
     /// Whether the host keeps replaced values.
     pub has_history: bool,
-    /// The sizes of the changes.
+    /// The parameters of the workload.
     pub load: Load,
     /// How long a thread waits after each change, in microseconds.
     pub pause_us: u64,
@@ -28,16 +28,16 @@ pub struct Orders {
     pub fault: Fault,
 }
 
-impl Orders {
-    /// The changes of that thread.
+impl Args {
+    /// Returns the sequence of writes that `thread` performs.
     pub fn writes(&self, thread: u64) -> Writes {
-        Writes::new(self.load, self.life, thread)
+        Writes::new(self.load, self.run, thread)
     }
 
-    /// The orders as arguments.
+    /// Formats the command-line arguments.
     pub fn arguments(&self) -> Vec<OsString> {
         let numbers = [
-            self.life,
+            self.run,
             self.threads,
             u64::from(self.is_relaxed),
             u64::from(self.has_history),
@@ -50,18 +50,18 @@ impl Orders {
         path.chain(numbers.iter().map(|number| number.to_string().into())).collect()
     }
 
-    /// The orders that these arguments contain.
+    /// Parses the output of [`Args::arguments`].
     pub fn parse(mut arguments: impl Iterator<Item = OsString>) -> Option<Self> {
         let path = PathBuf::from(arguments.next()?);
         let numbers = arguments.map(|argument| argument.to_str()?.parse().ok());
         let numbers: Option<Vec<u64>> = numbers.collect();
-        let [life, threads, is_relaxed, has_history, keys, value, pause_us, fault] = numbers?[..]
+        let [run, threads, is_relaxed, has_history, keys, value, pause_us, fault] = numbers?[..]
         else {
             return None;
         };
-        Some(Orders {
+        Some(Args {
             path,
-            life,
+            run,
             threads,
             is_relaxed: is_relaxed > 0,
             has_history: has_history > 0,

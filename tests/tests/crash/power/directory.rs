@@ -1,5 +1,4 @@
-//! A folder in memory. When the power fails, it loses what was not synced: bytes of files, and the
-//! names of files.
+//! An in-memory directory that loses unsynced file contents and directory entries at a power cut.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
@@ -7,29 +6,29 @@ use std::ffi::{OsStr, OsString};
 use fastrand::Rng;
 use plasmid_tests::contents::Contents;
 
-/// The folder.
+/// A flat directory. Files are identified by number.
 #[derive(Debug, Default)]
-pub(crate) struct Folder {
+pub(crate) struct Directory {
     files: BTreeMap<u64, Contents>,
     names: BTreeMap<OsString, u64>,
     /// The names that certainly survive a power cut.
     durable: BTreeMap<OsString, u64>,
-    /// The changes of names since the last sync.
-    unsynced: Vec<Naming>,
-    /// The number of the last file.
+    /// The changes of directory entries since the last sync.
+    unsynced: Vec<NameChange>,
+    /// The number of the most recently created file.
     last: u64,
 }
 
-/// A change of names that happens in one step.
+/// An atomic change of directory entries: a creation or a rename.
 #[derive(Clone, Debug)]
-struct Naming {
+struct NameChange {
     /// A name that is removed.
     old: Option<OsString>,
     /// A name that is added, and the number of its file.
     new: Option<(OsString, u64)>,
 }
 
-impl Naming {
+impl NameChange {
     fn apply(self, names: &mut BTreeMap<OsString, u64>) {
         if let Some(old) = self.old {
             names.remove(&old);
@@ -38,7 +37,7 @@ impl Naming {
     }
 }
 
-impl Folder {
+impl Directory {
     pub(crate) fn find(&self, name: &OsStr) -> Option<u64> {
         self.names.get(name).copied()
     }
@@ -47,40 +46,42 @@ impl Folder {
         self.files.get_mut(&number)
     }
 
-    /// Make a file. Returns its number.
+    /// Creates an empty file, and returns its number.
     pub(crate) fn create(&mut self, name: &OsStr) -> u64 {
         self.last += 1;
         self.files.insert(self.last, Contents::default());
-        self.name(Naming { old: None, new: Some((name.to_owned(), self.last)) });
+        self.change_name(NameChange { old: None, new: Some((name.to_owned(), self.last)) });
         self.last
     }
 
-    /// Rename a file. If another file has the new name, it is replaced. `None`: there is no such
-    /// file.
+    /// Renames a file, replacing any file called `new`. Returns `None` if `old` does not exist.
     pub(crate) fn rename(&mut self, old: &OsStr, new: &OsStr) -> Option<()> {
         let file = self.find(old)?;
-        self.name(Naming { old: Some(old.to_owned()), new: Some((new.to_owned(), file)) });
+        self.change_name(NameChange {
+            old: Some(old.to_owned()),
+            new: Some((new.to_owned(), file)),
+        });
         Some(())
     }
 
-    fn name(&mut self, naming: Naming) {
-        naming.clone().apply(&mut self.names);
-        self.unsynced.push(naming);
+    fn change_name(&mut self, change: NameChange) {
+        change.clone().apply(&mut self.names);
+        self.unsynced.push(change);
     }
 
-    /// Make all names durable.
+    /// Makes all directory entries durable, like an fsync of the directory.
     pub(crate) fn sync(&mut self) {
         self.durable.clone_from(&self.names);
         self.unsynced.clear();
     }
 
-    /// The power fails. Returns whether anything was lost.
+    /// Discards a random part of the unsynced changes. Returns whether anything was lost.
     pub(crate) fn cut_power(&mut self, rng: &mut Rng) -> bool {
-        let before = self.seen();
+        let before = self.contents();
         let survives = *rng.choice(&[0.0, 0.5, 1.0]).expect("a choice");
-        for naming in std::mem::take(&mut self.unsynced) {
+        for change in std::mem::take(&mut self.unsynced) {
             if rng.f64() < survives {
-                naming.apply(&mut self.durable);
+                change.apply(&mut self.durable);
             }
         }
         self.names.clone_from(&self.durable);
@@ -91,11 +92,11 @@ impl Folder {
             let stale = rng.choice(&all).map_or(&[][..], |stale| stale);
             file.lose(rng, stale);
         }
-        self.seen() != before
+        self.contents() != before
     }
 
-    /// The names and the contents of all files.
-    fn seen(&self) -> BTreeMap<OsString, Vec<u8>> {
+    /// Returns the names and contents of all files.
+    fn contents(&self) -> BTreeMap<OsString, Vec<u8>> {
         let held = |number: &u64| self.files.get(number).map_or(&[][..], Contents::now).to_vec();
         self.names.iter().map(|(name, number)| (name.clone(), held(number))).collect()
     }
