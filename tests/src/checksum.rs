@@ -1,8 +1,7 @@
-//! The checksum of a message. A test that damages a message corrects its checksum, so that the
-//! message reaches the decoder.
+//! Recomputes the checksum of a message, so that a deliberately damaged one reaches the decoder.
 
-/// Replace the last four bytes by the CRC-32C of all bytes before them. Fewer than four bytes stay
-/// as they are.
+/// Replaces the last four bytes with the CRC-32C of the bytes before them. Does nothing if there
+/// are fewer than four.
 pub fn mend(message: &mut [u8]) {
     if let Some((body, crc)) = message.split_last_chunk_mut::<4>() {
         *crc = crc32c::crc32c(body).to_le_bytes();

@@ -1,5 +1,5 @@
-//! Messages that are written by hand, from the description of the format alone: sound ones, and
-//! ones that break a rule.
+//! Builds valid and invalid messages by hand. This encoder follows `core/PROTOCOL.md`, and is
+//! independent of the library's.
 
 use plasmid_core::Config;
 use plasmid_core::wire::Cell;
@@ -12,21 +12,21 @@ pub mod tag {
     pub const PULL: u64 = 1;
     /// Updates.
     pub const DELTA: u64 = 3;
-    /// Something was left out.
+    /// The message is incomplete.
     pub const MORE: u64 = 4;
-    /// Participants of which the sender lacks updates.
+    /// A request for the updates of specific participants.
     pub const WANT: u64 = 5;
-    /// The sender's copies, as a list.
+    /// The versions of the sender's copies, as a list.
     pub const DIGEST: u64 = 7;
-    /// The sender's copies, as a few sums.
+    /// The versions of the sender's copies, as a sketch.
     pub const SKETCH: u64 = 9;
     /// Copies that are catching up.
     pub const CATCH_UP: u64 = 11;
     /// Updates that the sender holds in part.
     pub const FRAGMENTS: u64 = 13;
-    /// Participants that are alive.
+    /// The time since participants were last known to be alive.
     pub const HEARD: u64 = 16;
-    /// How far the sender's copy of the receiver is.
+    /// The version of the receiver's map that the sender holds.
     pub const ACKED: u64 = 18;
     /// A write of a shared key that the sender has refused.
     pub const REFUSED: u64 = 20;
@@ -38,7 +38,7 @@ pub const EVICTED: u64 = 1 << 60;
 /// Short ids are multiples of this.
 const STEP: u64 = 16;
 
-/// `value` as unsigned LEB128 in its shortest form.
+/// Encodes `value` as minimal unsigned LEB128.
 pub fn varint(mut value: u64) -> Vec<u8> {
     let mut out = Vec::new();
     while value >= 0x80 {
@@ -49,13 +49,13 @@ pub fn varint(mut value: u64) -> Vec<u8> {
     out
 }
 
-/// `bytes` with their length in front.
+/// Prefixes `bytes` with their length as a varint.
 pub fn prefixed(bytes: &[u8]) -> Vec<u8> {
     [&varint(bytes.len() as u64), bytes].concat()
 }
 
-/// The default options, except that short messages get long answers too. Messages that are written
-/// by hand are shorter than those of hosts, which pad them.
+/// Returns the default configuration with `pad_datagrams` off. Hand-written messages are not
+/// padded, so the amplification limit would otherwise shorten the answers to them.
 pub fn answering() -> Config {
     Config { pad_datagrams: false, ..Config::default() }
 }
@@ -65,35 +65,35 @@ pub fn answering() -> Config {
 pub struct Craft(Vec<u8>);
 
 impl Craft {
-    /// A message of that kind to the cluster with that hash. Its sender is x, in generation 1 and
-    /// with nonce 0.
+    /// Starts a message from the sender `x`, with generation 1 and nonce 0. `kind` is 1 for a Syn,
+    /// 2 for a SynAck and 3 for an Ack. `cluster` is the hash of the cluster's name.
     pub fn new(kind: u8, cluster: u64) -> Craft {
         Craft::from(kind, cluster, b"x", 1, 0)
     }
 
-    /// The same, with any sender.
+    /// Like [`Craft::new`], with the given sender.
     pub fn from(kind: u8, cluster: u64, id: &[u8], generation: u64, nonce: u64) -> Craft {
         let head = Craft::raw(&[1, kind]).then(&cluster.to_be_bytes()).then(&prefixed(id));
         head.then(&varint(generation)).then(&nonce.to_be_bytes())
     }
 
-    /// Only these bytes.
+    /// Starts a message with `bytes` instead of a header.
     pub fn raw(bytes: &[u8]) -> Craft {
         Craft(bytes.to_vec())
     }
 
-    /// Append bytes as they are.
+    /// Appends raw bytes.
     pub fn then(mut self, bytes: &[u8]) -> Craft {
         self.0.extend_from_slice(bytes);
         self
     }
 
-    /// Append a section.
+    /// Appends a section.
     pub fn section(self, tag: u64, body: &[u8]) -> Craft {
         self.then(&varint(tag)).then(&prefixed(body))
     }
 
-    /// Append the checksum. Returns the message.
+    /// Appends the checksum, and returns the message.
     pub fn finish(mut self) -> Vec<u8> {
         self.0.extend_from_slice(&[0; 4]);
         checksum::mend(&mut self.0);
@@ -101,18 +101,18 @@ impl Craft {
     }
 }
 
-/// A complete digest. A line is a short id, a generation and a version.
+/// Encodes a complete digest. Each line is a short id, a generation and a version.
 pub fn digest(lines: &[(u64, u64, u64)]) -> Vec<u8> {
     [vec![0], digest_lines(0, lines)].concat()
 }
 
-/// A digest that covers the short ids from `first` to `last`, both included.
+/// Encodes a partial digest of the short ids from `first` to `last`, inclusive.
 pub fn digest_of_range(first: u64, last: u64, lines: &[(u64, u64, u64)]) -> Vec<u8> {
     let range = [first.to_be_bytes(), last.to_be_bytes()].concat();
     [vec![1], range, digest_lines(first, lines)].concat()
 }
 
-/// Each line says what is different from the line before it.
+/// Encodes digest lines, each relative to the previous one.
 fn digest_lines(first: u64, lines: &[(u64, u64, u64)]) -> Vec<u8> {
     let mut before = (first, 0);
     let lines = lines.iter().flat_map(|(short, generation, max_version)| {
@@ -122,14 +122,13 @@ fn digest_lines(first: u64, lines: &[(u64, u64, u64)]) -> Vec<u8> {
     lines.collect()
 }
 
-/// One line of a digest: the steps from the line before, the bits of the generation that changed,
-/// and the version.
+/// Encodes a digest line. `gap` is the distance from the previous short id divided by 16, and
+/// `generation` is XORed with the previous generation.
 pub fn digest_line(gap: u64, generation: u64, max_version: u64) -> Vec<u8> {
     [varint(gap), varint(generation), varint(max_version)].concat()
 }
 
-/// The participants of which the sender lacks updates. A line is a short id and the version that
-/// the sender has.
+/// Encodes a want. Each line is a short id and the version that the sender holds.
 pub fn want(lines: &[(u64, u64)]) -> Vec<u8> {
     let mut before = 0;
     let lines = lines.iter().flat_map(|(short, from)| {
@@ -139,32 +138,33 @@ pub fn want(lines: &[(u64, u64)]) -> Vec<u8> {
     lines.collect()
 }
 
-/// Something was left out: about so many numbers, and on a stream everything from that short id on.
+/// Encodes a [`tag::MORE`] section. `left` estimates the number of remaining differences. On a
+/// stream, `from` is the short id at which the message was truncated.
 pub fn more(left: u64, from: Option<u64>) -> Vec<u8> {
     [varint(left), from.map_or(Vec::new(), |from| from.to_be_bytes().to_vec())].concat()
 }
 
-/// How far the sender's copy of the receiver is.
+/// Encodes a [`tag::ACKED`] section, which describes the sender's copy of the receiver's map.
 pub fn acked(generation: u64, version: u64, checksum: u32) -> Vec<u8> {
     [varint(generation), varint(version), checksum.to_be_bytes().to_vec()].concat()
 }
 
-/// A sketch.
+/// Encodes a sketch.
 pub fn sketch(cells: &[Cell]) -> Vec<u8> {
     cells.iter().flat_map(cell).collect()
 }
 
-/// A cell of a sketch.
+/// Encodes a cell of a sketch.
 pub fn cell(Cell { sum, places, checks }: &Cell) -> Vec<u8> {
     [&sum.to_be_bytes()[..], &places.to_be_bytes(), &checks.to_be_bytes()].concat()
 }
 
-/// The updates of one participant with versions in (from, to], without optional parts.
+/// Encodes one participant's updates with versions in (`from`, `to`], without optional parts.
 pub fn updates(id: &[u8], generation: u64, from: u64, to: u64, entries: &[u8]) -> Vec<u8> {
     ParticipantDelta::new(id, generation, from, to).entries(entries).finish()
 }
 
-/// The updates of one participant, part by part.
+/// A builder for one participant's part of a delta. Optional parts are encoded in call order.
 #[derive(Clone, Default)]
 pub struct ParticipantDelta {
     start: Vec<u8>,
@@ -175,111 +175,111 @@ pub struct ParticipantDelta {
 }
 
 impl ParticipantDelta {
-    /// No updates: only the participant, its generation and the two versions.
+    /// Starts a delta for the versions in (`from`, `to`], with no entries.
     pub fn new(id: &[u8], generation: u64, from: u64, to: u64) -> ParticipantDelta {
         let start = [prefixed(id), varint(generation), varint(from)].concat();
         ParticipantDelta { start, to, ..ParticipantDelta::default() }
     }
 
-    /// Set the entries.
+    /// Sets the encoded entries.
     pub fn entries(self, entries: &[u8]) -> ParticipantDelta {
         ParticipantDelta { entries: entries.to_vec(), ..self }
     }
 
-    /// Add the sender's gc_version. Optional parts are appended in the order of these calls.
+    /// Adds the sender's `gc_version`.
     pub fn gc_version(self, version: u64) -> ParticipantDelta {
         self.option(1, &varint(version))
     }
 
-    /// Add the sender's horizon.
+    /// Adds the sender's horizon.
     pub fn horizon(self, version: u64) -> ParticipantDelta {
         self.option(2, &varint(version))
     }
 
-    /// Add a keep list.
+    /// Adds a keep list.
     pub fn keep(self, list: &[u8]) -> ParticipantDelta {
         self.option(4, &prefixed(list))
     }
 
-    /// Add a piece of the entry with that version.
+    /// Adds a fragment of the entry `version`, whose full size is `total` bytes.
     pub fn piece(self, version: u64, total: u64, offset: u64, bytes: &[u8]) -> ParticipantDelta {
         let piece = [varint(version), varint(total), varint(offset), prefixed(bytes)].concat();
         self.option(8, &piece)
     }
 
-    /// Say that the id is a shared key.
+    /// Marks the id as a shared key.
     pub fn shared(self) -> ParticipantDelta {
-        self.option(16, b"")
+        self.option(SHARED_PART, b"")
     }
 
-    /// Say that an optional part is there, and append these bytes to the optional parts.
+    /// Adds an optional part with the flag bit `part` and the content `bytes`.
     pub fn option(mut self, part: u8, bytes: &[u8]) -> ParticipantDelta {
         self.parts |= part;
         self.options.extend_from_slice(bytes);
         self
     }
 
-    /// The participant delta as bytes.
+    /// Returns the encoded bytes.
     pub fn finish(self) -> Vec<u8> {
         let (entries, to) = (prefixed(&self.entries), varint(self.to));
         [self.start, entries, to, vec![self.parts], self.options].concat()
     }
 }
 
-/// The progress of a copy that is catching up: compacted_to, checked_to and check_until.
+/// Encodes the progress of a catch-up.
 pub fn catch_up(compacted_to: u64, checked_to: u64, check_until: u64) -> Vec<u8> {
     [varint(compacted_to), varint(checked_to), varint(check_until)].concat()
 }
 
-/// A keep list: the catch-up that it continues, where the list ends, and the gaps between its
-/// versions.
+/// Encodes a keep list. `progress` holds the arguments of [`catch_up`], `end` is the last version
+/// covered, and `gaps` are the distances between the listed versions.
 pub fn keep_list(progress: (u64, u64, u64), end: u64, gaps: &[u64]) -> Vec<u8> {
     let gaps = gaps.iter().flat_map(|gap| varint(*gap)).collect();
     [catch_up(progress.0, progress.1, progress.2), varint(end), gaps].concat()
 }
 
-/// The line of a copy that is catching up.
+/// Encodes a line of a [`tag::CATCH_UP`] section.
 pub fn catch_up_line(short: u64, progress: (u64, u64, u64)) -> Vec<u8> {
     [&short.to_be_bytes()[..], &catch_up(progress.0, progress.1, progress.2)].concat()
 }
 
-/// The line of an update that the sender holds in part.
+/// Encodes a line of a [`tag::FRAGMENTS`] section: the sender holds `len` bytes of an update.
 pub fn fragment_line(short: u64, version: u64, len: u64) -> Vec<u8> {
     [&short.to_be_bytes()[..], &varint(version), &varint(len)].concat()
 }
 
-/// The line of a participant that was alive some time ago.
+/// Encodes a line of a [`tag::HEARD`] section: the participant was alive `age_ms` ago.
 pub fn heard_line(short: u64, generation: u16, age_ms: u64, version: u64) -> Vec<u8> {
     let generation = generation.to_be_bytes();
     [&short.to_be_bytes()[..], &generation, &varint(age_ms), &varint(version)].concat()
 }
 
-/// A write of a shared key that the sender has refused.
+/// Encodes a [`tag::REFUSED`] section: the clock of `writer` is `ahead_ms` ahead.
 pub fn refused(writer: &[u8], ahead_ms: u64) -> Vec<u8> {
     [prefixed(writer), varint(ahead_ms)].concat()
 }
 
-/// The value in the entry of a shared key. `has_value` is 0 or 1.
+/// Encodes the value in the entry of a shared key. `has_value` is 1 for a set and 0 for a delete.
 pub fn shared_value(has_value: u8, end_ms: u64, writer: &[u8], value: &[u8]) -> Vec<u8> {
     [&[has_value][..], &varint(end_ms), &prefixed(writer), value].concat()
 }
 
-/// An entry of any kind.
+/// Encodes an entry of any kind.
 pub fn entry(version: u64, kind: u8, body: &[u8]) -> Vec<u8> {
     [&varint(version)[..], &[kind], &prefixed(body)].concat()
 }
 
-/// A `Set`.
+/// Encodes a `Set` entry.
 pub fn set(version: u64, key: &[u8], value: &[u8]) -> Vec<u8> {
     entry(version, 1, &[&prefixed(key), value].concat())
 }
 
-/// A `Delete`.
+/// Encodes a `Delete` entry.
 pub fn delete(version: u64, key: &[u8]) -> Vec<u8> {
     entry(version, 2, key)
 }
 
-/// A `Batch`: each key with its value, or without one if it is deleted.
+/// Encodes a `Batch` entry. A value of `None` deletes its key.
 pub fn batch(version: u64, ops: &[(&[u8], Option<&[u8]>)]) -> Vec<u8> {
     let ops = ops.iter().flat_map(|(key, value)| match value {
         Some(value) => [&[1][..], &prefixed(key), &prefixed(value)].concat(),
@@ -288,36 +288,36 @@ pub fn batch(version: u64, ops: &[(&[u8], Option<&[u8]>)]) -> Vec<u8> {
     entry(version, 3, &ops.collect::<Vec<u8>>())
 }
 
-/// A `Compact`.
+/// Encodes a `Compact` entry.
 pub fn compact(version: u64, up_to: u64) -> Vec<u8> {
     entry(version, 4, &varint(up_to))
 }
 
-/// A `Leave`.
+/// Encodes a `Leave` entry.
 pub fn leave(version: u64) -> Vec<u8> {
     entry(version, 5, b"")
 }
 
-/// An `Evict`.
+/// Encodes an `Evict` entry.
 pub fn evict(version: u64, participant: &[u8], generation: u64) -> Vec<u8> {
     entry(version, 6, &[prefixed(participant), varint(generation)].concat())
 }
 
-/// A `Card`.
+/// Encodes a `Card` entry.
 pub fn card(version: u64, text: &[u8]) -> Vec<u8> {
     entry(version, 7, text)
 }
 
-/// The part of a participant delta which says that it is a shared key.
+/// The flag bit that marks the id of a participant delta as a shared key.
 pub const SHARED_PART: u8 = 16;
 
-/// The entry of a shared key.
+/// Encodes the entry of a shared key. `end_ms` is its expiry time, or 0 for none.
 pub fn shared(version: u64, writer: &[u8], end_ms: u64, value: Option<&[u8]>) -> Vec<u8> {
-    let head = [vec![u8::from(value.is_some())], varint(end_ms), prefixed(writer)].concat();
-    set(version, b"=", &[&head, value.unwrap_or_default()].concat())
+    let stored = shared_value(value.is_some().into(), end_ms, writer, value.unwrap_or_default());
+    set(version, b"=", &stored)
 }
 
-/// The frames in the bytes of a stream.
+/// Splits the bytes of a stream into frames.
 pub fn frames(mut bytes: &[u8]) -> Vec<&[u8]> {
     let mut frames = Vec::new();
     while !bytes.is_empty() {
@@ -329,7 +329,7 @@ pub fn frames(mut bytes: &[u8]) -> Vec<&[u8]> {
     frames
 }
 
-/// The number at the start of some bytes, and the bytes after it.
+/// Decodes a leading varint, and returns it with the remaining bytes.
 pub fn number(bytes: &[u8]) -> (usize, &[u8]) {
     let last = bytes.iter().take_while(|byte| **byte >= 0x80).count();
     let (number, rest) = bytes.split_at(last + 1);

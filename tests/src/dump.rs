@@ -1,4 +1,4 @@
-//! Everything that a host shows of its state, as a value that tests can compare.
+//! Captures the observable state of a host as a value that tests can compare.
 
 use std::collections::BTreeMap;
 use std::hash::{Hash as _, Hasher as _};
@@ -6,7 +6,7 @@ use std::hash::{Hash as _, Hasher as _};
 use plasmid_core::{Host, Participant, Status};
 use siphasher::sip::SipHasher;
 
-/// One participant, as a host holds it.
+/// A host's copy of one participant's map.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Copy {
     /// Whether the participant is present, has left, or was evicted.
@@ -17,15 +17,14 @@ pub struct Copy {
     pub max_version: u64,
     /// The version up to which the copy is compacted.
     pub gc_version: u64,
-    /// All updates that are kept as (version, key, value), in the order of their versions. A
-    /// tombstone has no value.
+    /// The stored updates as (version, key, value), in version order. A tombstone has no value.
     pub updates: Vec<(u64, Vec<u8>, Option<Vec<u8>>)>,
     /// The newest card of the participant, if it has ever written one.
     pub card: Option<Vec<u8>>,
 }
 
 impl Copy {
-    /// Read everything about a participant.
+    /// Captures the state of a participant.
     pub fn of(participant: Participant<'_>) -> Copy {
         let value = |value: Option<&[u8]>| value.map(<[u8]>::to_vec);
         let updates = participant.updates().map(|u| (u.version, u.key.to_vec(), value(u.value)));
@@ -39,8 +38,8 @@ impl Copy {
         }
     }
 
-    /// A number that differs if the copies differ. It leaves out what a compaction may remove,
-    /// because a host that hears of the compaction later may remove more.
+    /// Returns a hash for comparing copies. It ignores entries that a compaction may remove,
+    /// because a host that applies the compaction later may remove more of them.
     pub fn fingerprint(&self) -> u64 {
         let Copy { status, generation, max_version, gc_version, updates, card } = self;
         let newest: BTreeMap<_, _> =
@@ -56,7 +55,7 @@ impl Copy {
     }
 }
 
-/// Everything that a host holds.
+/// The observable state of a host.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Dump {
     /// The generation of the host itself.
@@ -65,13 +64,12 @@ pub struct Dump {
     pub copies: BTreeMap<Vec<u8>, Copy>,
     /// The version and the value of each key of the shared map.
     pub shared: BTreeMap<Vec<u8>, (u64, Vec<u8>)>,
-    /// What the host has counted: conflicts, skipped updates, forgotten participants, and refused
-    /// writes of shared keys.
+    /// The numbers of conflicts, skipped updates, forgotten participants and refused shared writes.
     pub counts: [u64; 4],
 }
 
 impl Dump {
-    /// Read every participant and every update of `host`.
+    /// Captures the state of `host`.
     pub fn of(host: &Host) -> Dump {
         let participants = host.view().participants().into_iter();
         let copies =

@@ -8,38 +8,38 @@ thread_local! {
     static PEAK: Cell<isize> = const { Cell::new(0) };
 }
 
-/// The allocator of the system, with counters.
+/// A wrapper around the system allocator that counts the allocated bytes.
 pub struct Counted;
 
 fn count(bytes: isize) {
-    // A thread that ends frees memory after its counters are gone.
+    // An exiting thread may free memory after its thread-locals have been destroyed.
     let _ = LIVE.try_with(|live| {
         live.set(live.get() + bytes);
         PEAK.try_with(|peak| peak.set(peak.get().max(live.get())))
     });
 }
 
-// SAFETY: every call is passed on to the system's allocator.
+// SAFETY: every call is forwarded to the system allocator.
 unsafe impl GlobalAlloc for Counted {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         count(layout.size() as isize);
-        // SAFETY: the caller keeps to the contract of `alloc`.
+        // SAFETY: the caller upholds the contract of `alloc`.
         unsafe { System.alloc(layout) }
     }
 
     unsafe fn dealloc(&self, data: *mut u8, layout: Layout) {
         count(-(layout.size() as isize));
-        // SAFETY: the caller keeps to the contract of `dealloc`.
+        // SAFETY: the caller upholds the contract of `dealloc`.
         unsafe { System.dealloc(data, layout) }
     }
 }
 
-/// The bytes that this thread has allocated and not freed.
+/// Returns the number of bytes that this thread has allocated and not freed.
 pub fn live() -> isize {
     LIVE.get()
 }
 
-/// Returns the result of `call`, and the most bytes that it had allocated at any time.
+/// Returns the result of `call`, and its peak heap usage in bytes.
 pub fn measure<R>(call: impl FnOnce() -> R) -> (R, usize) {
     let before = live();
     PEAK.set(before);

@@ -1,5 +1,5 @@
-//! Makes calls on hosts and streams, and writes each one down with its result. This is a recording,
-//! which every language can replay: `transcripts/RECORDINGS.md` describes the format.
+//! Executes calls on hosts and streams, and records each with its result, for other languages to
+//! replay. `transcripts/RECORDINGS.md` describes the format.
 
 mod ends;
 mod hosts;
@@ -14,18 +14,18 @@ use crate::disk::SimDisk;
 use ends::End;
 pub use value::Value;
 
-/// The object that makes hosts: the library.
+/// The object number of the library itself, whose calls create hosts.
 pub const PLASMID: usize = 0;
 
 /// An option of a call: its name and its value.
 pub type Setting<'a> = (&'a str, Value);
 
-/// Why a call has no result.
+/// The error of a call.
 #[derive(Debug)]
 pub enum Failure {
     /// The library has refused the call. The recording contains the reason.
     Refused(String),
-    /// There is no such call, or no such object.
+    /// The test itself is broken: the call or object does not exist, or the error is unexpected.
     Fault(String),
 }
 
@@ -38,12 +38,12 @@ impl From<String> for Failure {
 /// The result of a call.
 pub type Outcome = Result<Value, Failure>;
 
-/// The objects that the calls have made, and the recording.
+/// A recording in progress, with the hosts and streams that it has created.
 #[derive(Default)]
 pub struct Recorder {
-    /// The hosts and streams, by their numbers. A closed host is not among them.
+    /// The open hosts and stream ends, by object number.
     objects: BTreeMap<usize, Object>,
-    /// The number of the last object.
+    /// The number of the most recently created object.
     last: usize,
     /// The files of the hosts, by their paths.
     disks: BTreeMap<String, SimDisk>,
@@ -57,7 +57,7 @@ enum Object {
 }
 
 impl Recorder {
-    /// Call the function `verb` of the object `on`, and record that.
+    /// Calls the method `verb` of the object `on`, and records the call.
     pub fn call(
         &mut self,
         on: usize,
@@ -65,7 +65,7 @@ impl Recorder {
         arguments: &[Value],
         options: &[Setting<'_>],
     ) -> Outcome {
-        let outcome = self.make(on, verb, arguments, options);
+        let outcome = self.execute(on, verb, arguments, options);
         let result = match &outcome {
             Ok(value) => value.to_string(),
             Err(Failure::Refused(reason)) => format!("! {reason}"),
@@ -78,7 +78,7 @@ impl Recorder {
         outcome
     }
 
-    /// A call that returns bytes.
+    /// Like [`Recorder::call`], for a method that returns bytes.
     pub fn bytes(
         &mut self,
         on: usize,
@@ -91,7 +91,7 @@ impl Recorder {
         }
     }
 
-    /// A call that makes a host or a stream. Returns its number.
+    /// Like [`Recorder::call`], for a method that creates a host or a stream. Returns its number.
     pub fn object(
         &mut self,
         on: usize,
@@ -105,24 +105,24 @@ impl Recorder {
         }
     }
 
-    /// Everything that was recorded.
+    /// Returns the text of the recording.
     pub fn recording(self) -> String {
         self.recording
     }
 
-    /// Store everything that the hosts have changed by themselves since the last call. A host with
-    /// a file does this at its next write, so this writes an empty batch.
+    /// Makes each durable host store its automatic changes, such as a new generation. A host stores
+    /// them with its next write, so this writes an empty batch.
     pub fn store(&mut self) {
         let has_file = |object: &Object| matches!(object, Object::Host(_, Some(_)));
         let hosts = self.objects.iter().filter(|(_, object)| has_file(object));
         for host in hosts.map(|(on, _)| *on).collect::<Vec<_>>() {
-            // A host that has left refuses this, but stores all the same.
+            // A host that has left refuses the batch, but still stores its changes.
             let _ = self.call(host, "batch", &[], &[]);
         }
     }
 
-    /// Make a call, without recording it.
-    fn make(
+    /// Executes a call without recording it.
+    fn execute(
         &mut self,
         on: usize,
         verb: &str,
@@ -153,7 +153,7 @@ impl Recorder {
     }
 }
 
-/// There is no such call.
+/// Returns the error for an unknown call.
 fn unknown(verb: &str, arguments: &[Value]) -> Failure {
     let arguments: Vec<String> = arguments.iter().map(Value::to_string).collect();
     Failure::Fault(format!("not understood: {verb} {}", arguments.join(" ")))

@@ -8,24 +8,24 @@ use std::{fs, io};
 
 use crate::transcript::{self, Storage};
 
-/// Write all recordings into a folder, and remove what was there. With [`Storage::File`], the hosts
-/// of the transcripts have files.
-pub fn write(folder: &Path, storage: Storage) -> io::Result<()> {
-    if folder.exists() {
-        fs::remove_dir_all(folder)?;
+/// Replaces the contents of `directory` with all recordings. With [`Storage::File`], the hosts of
+/// the transcripts have files.
+pub fn write(directory: &Path, storage: Storage) -> io::Result<()> {
+    if directory.exists() {
+        fs::remove_dir_all(directory)?;
     }
-    fs::create_dir_all(folder)?;
+    fs::create_dir_all(directory)?;
     let tests = Path::new(env!("CARGO_MANIFEST_DIR"));
     for file in fs::read_dir(tests.join("transcripts"))? {
         let path = file?.path();
         if path.extension().is_some_and(|extension| extension == "txt") {
             let run = transcript::run(&fs::read_to_string(&path)?, storage)
                 .map_err(|fault| io::Error::other(format!("{}: {fault}", path.display())))?;
-            fs::write(folder.join(path.file_name().unwrap_or_default()), run.recording)?;
+            fs::write(directory.join(path.file_name().unwrap_or_default()), run.recording)?;
         }
     }
     for (name, recording) in vectors::recordings(&tests.join("vectors"))? {
-        fs::write(folder.join(name), recording)?;
+        fs::write(directory.join(name), recording)?;
     }
     Ok(())
 }

@@ -1,21 +1,21 @@
-//! Sealed messages, made and opened from the description of the format alone.
+//! Seals and opens messages as `core/PROTOCOL.md` specifies, independently of the library.
 
 use aes_gcm_siv::aead::AeadInOut as _;
 use aes_gcm_siv::{Aes256GcmSiv, KeyInit as _, Nonce, Tag};
 
-/// The first byte and the id of the secret.
+/// The length of the header: the marker byte and the id of the secret.
 const HEAD_LEN: usize = 5;
 const NONCE_LEN: usize = 12;
 const TAG_LEN: usize = 16;
 
-/// Encrypt `message` in place. Returns the tag.
+/// Encrypts `message` in place, and returns the authentication tag.
 fn encrypt(secret: &[u8; 32], nonce: [u8; NONCE_LEN], head: &[u8], message: &mut [u8]) -> Tag {
     let cipher = Aes256GcmSiv::new(secret.into());
     let tag = cipher.encrypt_inout_detached(&Nonce::from(nonce), head, message.into());
     tag.expect("a short message")
 }
 
-/// Seal a message with this secret.
+/// Seals a message with `secret`.
 pub fn seal(secret: &[u8; 32], nonce: [u8; NONCE_LEN], message: &[u8]) -> Vec<u8> {
     let id = encrypt(secret, [0; NONCE_LEN], b"", &mut []);
     let head = [&[2], &id[..4]].concat();
@@ -24,7 +24,7 @@ pub fn seal(secret: &[u8; 32], nonce: [u8; NONCE_LEN], message: &[u8]) -> Vec<u8
     [&head[..], &nonce, &message, &tag].concat()
 }
 
-/// The message in a sealed one. `None`: it was sealed with another secret, or damaged.
+/// Decrypts a sealed message. Returns `None` if it is damaged or uses a different secret.
 pub fn open(secret: &[u8; 32], sealed: &[u8]) -> Option<Vec<u8>> {
     let (head, rest) = sealed.split_at_checked(HEAD_LEN)?;
     let (nonce, rest) = rest.split_first_chunk::<NONCE_LEN>()?;

@@ -1,6 +1,6 @@
-//! A second implementation of sketches, from the description of the format alone and as plain as
-//! possible: each cell is computed with the remainder of wide numbers, and a difference is taken
-//! apart cell by cell.
+//! A naive implementation of sketches, used as an oracle. It follows `core/PROTOCOL.md`, which
+//! defines the terms *place* and *check*. It uses plain 128-bit modular arithmetic, and decodes a
+//! difference one cell at a time.
 
 use std::collections::BTreeMap;
 use std::hash::Hasher as _;
@@ -8,23 +8,22 @@ use std::hash::Hasher as _;
 use plasmid_core::wire::Cell;
 use siphasher::sip::SipHasher24;
 
-/// The modulus of places.
+/// The modulus of [`Cell::places`].
 const P: i128 = (1 << 61) - 1;
 
-/// The modulus of checks.
+/// The modulus of [`Cell::checks`].
 const P_CHECK: i128 = (1 << 32) - 5;
 
-/// The cells of the largest sketch.
+/// The number of cells in the largest sketch.
 pub const MAX_CELLS: usize = 3072;
 
 /// A host's copy of one participant: its short id, generation and version.
 pub type Copy = (u64, u64, u64);
 
-/// By how much one host is ahead of another with one participant: the short id, and the differences
-/// of generation and version.
+/// The difference between two copies: the short id, the generation delta and the version delta.
 pub type Ahead = (u64, i64, i64);
 
-/// How a cluster places its numbers in the cells of a sketch.
+/// The per-cluster hash parameters that map generations and versions to cells.
 pub struct Salt {
     factor: i128,
     offset: i128,
@@ -32,7 +31,7 @@ pub struct Salt {
 }
 
 impl Salt {
-    /// The salt of the cluster with that hash.
+    /// Derives the salt from the hash of a cluster's name.
     pub fn new(cluster: u64) -> Salt {
         let derive = |name: &[u8]| {
             let mut hasher = SipHasher24::new_with_keys(cluster, 1);
@@ -48,8 +47,9 @@ impl Salt {
         (self.factor * element + self.offset) % P
     }
 
-    /// The check of the number at that place, and its cells in a sketch with `size` cells.
-    fn spot(&self, place: i128, size: usize) -> (i128, Vec<usize>) {
+    /// Returns the check value of `place`, and the indexes of its cells in a sketch of `size`
+    /// cells.
+    fn check_and_cells(&self, place: i128, size: usize) -> (i128, Vec<usize>) {
         let hash = mixed(place as u64 ^ self.mix);
         let check = i128::from(mixed(hash ^ self.mix)) % (P_CHECK - 1) + 1;
         let row = size / 4;
@@ -58,13 +58,13 @@ impl Salt {
         (check, if size == 1 { vec![0] } else { cells.collect() })
     }
 
-    /// The cells to which the version of a participant is added, or its generation.
+    /// Returns the indexes of the cells that contain a participant's generation or version.
     pub fn cells_of(&self, short: u64, is_generation: bool, size: usize) -> Vec<usize> {
-        self.spot(self.place(short, is_generation), size).1
+        self.check_and_cells(self.place(short, is_generation), size).1
     }
 
     fn add(&self, cells: &mut [Cell], place: i128, value: i128) {
-        let (check, own) = self.spot(place, cells.len());
+        let (check, own) = self.check_and_cells(place, cells.len());
         for at in own {
             let Cell { sum, places, checks } = &mut cells[at];
             *sum = sum.wrapping_add(value as u64);
@@ -73,8 +73,7 @@ impl Salt {
         }
     }
 
-    /// The sketch with `size` cells of a host that holds these copies. A copy at version 0 adds
-    /// nothing.
+    /// Builds a sketch of `copies` with `size` cells. A copy at version 0 adds nothing.
     pub fn cells(&self, size: usize, copies: &[Copy]) -> Vec<Cell> {
         let mut cells = vec![Cell::default(); size];
         for (short, generation, version) in copies.iter().filter(|copy| copy.2 > 0) {
@@ -84,13 +83,13 @@ impl Salt {
         cells
     }
 
-    /// By how much the host with the sketch `theirs` is ahead of the host with the sketch `mine`,
-    /// and whether these are all differences.
+    /// Decodes `theirs` minus `mine`. Returns the differences found, and whether they are complete.
     pub fn differences(&self, mine: &[Cell], theirs: &[Cell]) -> (Vec<Ahead>, bool) {
         let mut cells: Vec<Cell> = theirs.iter().zip(mine).map(|(a, b)| minus(a, b)).collect();
         let mut ahead: BTreeMap<u64, (i64, i64)> = BTreeMap::new();
         for _ in 0..cells.len() {
-            let Some((place, value)) = (0..cells.len()).find_map(|at| self.alone(&cells, at))
+            let Some((place, value)) =
+                (0..cells.len()).find_map(|at| self.single_number(&cells, at))
             else {
                 break;
             };
@@ -103,12 +102,12 @@ impl Salt {
         (ahead.into_iter().map(|(short, by)| (short, by.0, by.1)).collect(), is_complete)
     }
 
-    /// The place and the value of a number that is alone in that cell.
-    fn alone(&self, cells: &[Cell], at: usize) -> Option<(i128, i64)> {
+    /// Returns the place and value of the number in the cell `at`, if it contains exactly one.
+    fn single_number(&self, cells: &[Cell], at: usize) -> Option<(i128, i64)> {
         let value = cells[at].sum as i64;
         let inverse = inverse(i128::from(value).rem_euclid(P));
         let place = i128::from(cells[at].places) * inverse % P;
-        let (check, own) = self.spot(place, cells.len());
+        let (check, own) = self.check_and_cells(place, cells.len());
         let fits = (i128::from(value) * check).rem_euclid(P_CHECK) == i128::from(cells[at].checks);
         (inverse > 0 && fits && own.contains(&at)).then_some((place, value))
     }
@@ -121,7 +120,7 @@ fn mixed(mut value: u64) -> u64 {
     value ^ value >> 31
 }
 
-/// The inverse modulo [`P`], by Fermat's little theorem. The result for 0 is 0.
+/// Returns the inverse modulo [`P`], by Fermat's little theorem. Returns 0 for 0.
 fn inverse(value: i128) -> i128 {
     let (mut power, mut product, mut left) = (value, 1, P - 2);
     while left > 0 {
@@ -144,7 +143,7 @@ fn minus(a: &Cell, b: &Cell) -> Cell {
     }
 }
 
-/// The same sketch with fewer cells.
+/// Shrinks a sketch to `size` cells by adding cells together.
 pub fn fold(cells: &[Cell], size: usize) -> Vec<Cell> {
     let (long, row) = (cells.len() / 4, size / 4);
     let mut folded = vec![Cell::default(); size];

@@ -4,19 +4,19 @@
 //! The interpreter resolves names, buffers and loops. A [`Recorder`] makes the calls.
 
 mod edit;
+mod gossip;
 mod hosts;
 mod show;
-mod talk;
 
 use std::collections::BTreeMap;
 
 use crate::recorder::{Failure, PLASMID, Recorder, Setting, Value};
 use crate::words;
 
-/// The budget of a message, and the largest piece of a stream, if the script does not say.
+/// The default budget of a message, and the default chunk size of a stream.
 const DEFAULT_BYTES: u64 = 65_536;
 
-/// Where hosts have their state.
+/// The default storage of the hosts in a transcript.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Storage {
     /// In memory, unless the script names a file.
@@ -26,7 +26,7 @@ pub enum Storage {
     File,
 }
 
-/// A script that was run.
+/// The result of running a script.
 pub struct Run {
     /// The script, with the actual output under each command.
     pub printed: String,
@@ -34,10 +34,9 @@ pub struct Run {
     pub recording: String,
 }
 
-/// Run `script`. `Err`: a line is not part of the language, or it names something that does not
-/// exist.
+/// Runs `script`. Fails if a line is not a valid command or uses an undefined name.
 pub fn run(script: &str, storage: Storage) -> Result<Run, String> {
-    let mut stage = Stage { storage, ..Stage::default() };
+    let mut interpreter = Interpreter { storage, ..Interpreter::default() };
     let mut printed = String::new();
     for (number, line) in script.lines().enumerate() {
         if line.starts_with("> ") {
@@ -48,13 +47,14 @@ pub fn run(script: &str, storage: Storage) -> Result<Run, String> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let output = stage.line(line).map_err(|fault| format!("line {}: {fault}", number + 1))?;
-        stage.recorder.store();
+        let output =
+            interpreter.line(line).map_err(|fault| format!("line {}: {fault}", number + 1))?;
+        interpreter.recorder.store();
         for line in output {
             printed.push_str(&format!("> {line}\n"));
         }
     }
-    Ok(Run { printed, recording: stage.recorder.recording() })
+    Ok(Run { printed, recording: interpreter.recorder.recording() })
 }
 
 /// The result of a command.
@@ -62,30 +62,30 @@ enum Output {
     Lines(Vec<String>),
     /// Bytes. Their size is printed.
     Bytes(Vec<u8>),
-    /// Bytes, and other lines to print.
-    Beside(Vec<u8>, Vec<String>),
+    /// Bytes, and the lines to print instead of their size.
+    BytesWithLines(Vec<u8>, Vec<String>),
     /// A new host or stream.
     Object(usize),
 }
 
 type Outcome = Result<Output, Failure>;
 
-/// Everything that a script has named so far.
+/// The state of a running script: its named hosts, streams and buffers.
 #[derive(Default)]
-struct Stage {
+struct Interpreter {
     storage: Storage,
     recorder: Recorder,
-    /// The numbers of the hosts.
+    /// The recorder's object number for each host name.
     hosts: BTreeMap<String, usize>,
-    /// The numbers of the ends of streams.
+    /// The recorder's object number for each named end of a stream.
     ends: BTreeMap<String, usize>,
     buffers: BTreeMap<String, Vec<u8>>,
     /// The number of `host` commands so far, which is the nonce of the last one.
     nonce: u64,
 }
 
-impl Stage {
-    /// Run one command line. Returns the lines that it prints.
+impl Interpreter {
+    /// Runs one command line, and returns its output.
     fn line(&mut self, line: &str) -> Result<Vec<String>, String> {
         let words: Vec<&str> = line.split(' ').collect();
         if let ["for", from, to, ..] = words[..] {
@@ -106,7 +106,7 @@ impl Stage {
         }
     }
 
-    /// Store the bytes or the object of the output under that name. Returns the lines to print.
+    /// Assigns the bytes or the stream in `output` to `name`. Returns the lines to print.
     fn finish(&mut self, name: Option<&str>, output: Output) -> Result<Vec<String>, String> {
         let (bytes, lines) = match output {
             Output::Lines(lines) => return Ok(lines),
@@ -114,7 +114,7 @@ impl Stage {
                 self.ends.insert(name.ok_or("a stream needs a name")?.to_owned(), object);
                 return Ok(Vec::new());
             }
-            Output::Beside(bytes, lines) => (bytes, lines),
+            Output::BytesWithLines(bytes, lines) => (bytes, lines),
             Output::Bytes(bytes) => {
                 let size = show::size(&bytes);
                 (bytes, vec![size])
@@ -133,7 +133,7 @@ impl Stage {
                 let same = self.contents(a)? == self.contents(b)?;
                 Ok(line(if same { "yes" } else { "no" }))
             }
-            ["exchange", a, b, ref budget @ ..] => self.exchange(a, b, default(budget)?),
+            ["exchange", a, b, ref budget @ ..] => self.exchange(a, b, size_or_default(budget)?),
             ["pull", a, b] => self.pull(a, b),
             ["pump", s, x, ref options @ ..] => self.pump_named(s, x, options),
             ["hex" | "join" | "cut" | "flip" | "mend", ..] => self.edit(words),
@@ -143,7 +143,7 @@ impl Stage {
         }
     }
 
-    /// Make a call, and print its result.
+    /// Executes a call, and converts its result to the output of a transcript.
     fn call(
         &mut self,
         on: usize,
@@ -155,7 +155,10 @@ impl Stage {
             (_, Value::Object(object)) => Output::Object(object),
             (_, Value::Answer(bytes, again)) => {
                 let size = show::size(&bytes);
-                Output::Beside(bytes, vec![if again { format!("{size} again") } else { size }])
+                Output::BytesWithLines(
+                    bytes,
+                    vec![if again { format!("{size} again") } else { size }],
+                )
             }
             ("initiate" | "transmit" | "snapshot", Value::Bytes(bytes)) => Output::Bytes(bytes),
             ("tick" | "close" | "gossip" | "receive", Value::None) => Output::Lines(Vec::new()),
@@ -168,8 +171,8 @@ impl Stage {
     }
 }
 
-/// The number of the object with that name.
-fn named(objects: &BTreeMap<String, usize>, name: &str) -> Result<usize, String> {
+/// Looks up the object number of `name`.
+fn lookup(objects: &BTreeMap<String, usize>, name: &str) -> Result<usize, String> {
     objects.get(name).copied().ok_or_else(|| unknown(name))
 }
 
@@ -177,7 +180,7 @@ fn number(word: &str) -> Result<u64, String> {
     word.parse().map_err(|_| format!("not a number: {word}"))
 }
 
-fn default(words: &[&str]) -> Result<u64, String> {
+fn size_or_default(words: &[&str]) -> Result<u64, String> {
     match words {
         [] => Ok(DEFAULT_BYTES),
         [word] => number(word),
@@ -185,7 +188,7 @@ fn default(words: &[&str]) -> Result<u64, String> {
     }
 }
 
-/// An option `name=value`.
+/// Parses `name=value`.
 fn option(word: &str) -> Result<Setting<'_>, String> {
     let (name, value) = word.split_once('=').ok_or_else(|| format!("not an option: {word}"))?;
     let value = match (name, value) {
@@ -198,7 +201,7 @@ fn option(word: &str) -> Result<Setting<'_>, String> {
 }
 
 fn unknown(name: &str) -> String {
-    format!("nothing is called {name}")
+    format!("undefined name: {name}")
 }
 
 fn not_understood(words: &[&str]) -> Failure {

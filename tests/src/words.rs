@@ -1,9 +1,9 @@
-//! How transcripts write bytes as one readable word.
+//! The escaping with which transcripts write arbitrary bytes as one printable word.
 
-/// A longer string of equal bytes is written as one byte and a count.
+/// A string of more than this many equal bytes is printed as one byte and a count.
 const LONGEST_PLAIN: usize = 32;
 
-/// The bytes that a word of a transcript stands for.
+/// Decodes a word of a transcript.
 pub fn parse(word: &str) -> Result<Vec<u8>, String> {
     if word == "\"\"" {
         return Ok(Vec::new());
@@ -31,7 +31,7 @@ pub fn parse(word: &str) -> Result<Vec<u8>, String> {
     Ok(bytes.repeat(times))
 }
 
-/// The word that stands for `bytes`.
+/// Encodes `bytes` as a word of a transcript.
 pub fn print(bytes: &[u8]) -> String {
     match bytes {
         [] => "\"\"".to_owned(),
@@ -42,7 +42,7 @@ pub fn print(bytes: &[u8]) -> String {
     }
 }
 
-/// The bytes written as pairs of hex digits.
+/// Decodes pairs of hex digits.
 pub fn hex(digits: &str) -> Result<Vec<u8>, String> {
     let fault = || format!("not hex: {digits}");
     if !digits.len().is_multiple_of(2) || !digits.bytes().all(|b| b.is_ascii_hexdigit()) {

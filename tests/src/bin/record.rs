@@ -1,5 +1,5 @@
-//! `record FOLDER` writes the recordings into that folder, and removes what was there. With `record
-//! FOLDER durable`, every host has a file.
+//! `record DIR` replaces the contents of a directory with the recordings. With
+//! `record DIR durable`, every host of a transcript has a file.
 
 use std::path::Path;
 use std::{env, io};
@@ -10,8 +10,8 @@ use plasmid_tests::transcript::Storage;
 fn main() -> io::Result<()> {
     let words: Vec<String> = env::args().skip(1).collect();
     match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
-        [folder] => recordings::write(Path::new(folder), Storage::Memory),
-        [folder, "durable"] => recordings::write(Path::new(folder), Storage::File),
-        _ => Err(io::Error::other("usage: record FOLDER [durable]")),
+        [directory] => recordings::write(Path::new(directory), Storage::Memory),
+        [directory, "durable"] => recordings::write(Path::new(directory), Storage::File),
+        _ => Err(io::Error::other("usage: record DIR [durable]")),
     }
 }

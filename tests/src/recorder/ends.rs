@@ -1,4 +1,4 @@
-//! The calls of the ends of streams.
+//! Executes calls on the ends of streams.
 
 use plasmid::{Exchange, Host, Mode, Rounds, Stream};
 
@@ -11,7 +11,7 @@ pub(super) enum End {
 }
 
 impl End {
-    /// `create_stream` and `exchange`.
+    /// Executes `create_stream` or `exchange`.
     pub(super) fn new(host: &Host, verb: &str, options: &[Setting<'_>]) -> Result<End, Failure> {
         let (mut rounds, mut mode) = (Rounds::One, Mode::Pull);
         for (name, value) in options {

@@ -1,4 +1,4 @@
-//! The calls of hosts, and those that make them.
+//! Executes the calls that create and use hosts.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use super::value::Value::{Bytes, Flag, List, None as Nothing, Number, Word};
 use super::{Failure, Object, Outcome, Recorder, Setting, Value, unknown};
 
 impl Recorder {
-    /// `host` and `restore`.
+    /// Executes `host` or `restore`.
     pub(super) fn new_host(
         &mut self,
         verb: &str,
@@ -49,7 +49,7 @@ impl Recorder {
         Ok(self.add(Object::Host(host, path)))
     }
 
-    /// Whether an open host has the file at that path.
+    /// Returns whether an open host uses the file at `path`.
     fn is_in_use(&self, path: &str) -> bool {
         let has_it =
             |object: &Object| matches!(object, Object::Host(_, Some(used)) if used == path);
@@ -57,7 +57,7 @@ impl Recorder {
     }
 }
 
-/// The number that stands for the value of an option.
+/// Converts the value of an option to the number that `Options::set` expects.
 fn number(name: &str, value: &Value) -> Result<u64, String> {
     let words = Options::words(name).unwrap_or_default();
     let found = match value {
@@ -69,7 +69,7 @@ fn number(name: &str, value: &Value) -> Result<u64, String> {
     found.ok_or_else(|| format!("unknown option {name}={value}"))
 }
 
-/// The calls of an open host.
+/// Executes a call on an open host.
 pub(super) fn call(
     host: &Host,
     verb: &str,
@@ -108,7 +108,7 @@ pub(super) fn call(
     })
 }
 
-/// The writes of `batch set KEY VALUE delete KEY ...`.
+/// Parses the arguments of `batch set KEY VALUE delete KEY ...`.
 fn batch(mut words: &[Value]) -> Result<Batch, Failure> {
     let mut batch = Batch::new();
     while let [Word(verb), Bytes(key), rest @ ..] = words {
@@ -127,7 +127,7 @@ fn batch(mut words: &[Value]) -> Result<Batch, Failure> {
     if words.is_empty() { Ok(batch) } else { Err(unknown("batch", words)) }
 }
 
-/// The changes, and the cursor after them.
+/// Executes `changes`, and returns `[CHANGES,CURSOR]`.
 fn changes(host: &Host, options: &[Setting<'_>]) -> Outcome {
     let (mut cursor, mut limit, mut filter) = (None, 1024, Filter::default());
     for (name, value) in options {
@@ -155,7 +155,7 @@ fn changes(host: &Host, options: &[Setting<'_>]) -> Outcome {
     Ok(List(vec![rows.collect(), changes.cursor.clone().into()]))
 }
 
-/// The calls that only read.
+/// Executes a read-only call.
 fn read(host: &Core, verb: &str, arguments: &[Value], options: &[Setting<'_>]) -> Outcome {
     let find = |id: &[u8]| host.participant(id);
     let with_status = |status: &str| {
@@ -206,7 +206,7 @@ fn read(host: &Core, verb: &str, arguments: &[Value], options: &[Setting<'_>]) -
     })
 }
 
-/// `[VERSION,KEY,VALUE]` for each update.
+/// Returns a list with `[VERSION,KEY,VALUE]` for each update.
 fn rows<'a>(updates: impl IntoIterator<Item = Update<'a>>) -> Value {
     let row = |u: Update<'_>| Value::from_iter([u.version.into(), u.key.into(), u.value.into()]);
     updates.into_iter().map(row).collect()

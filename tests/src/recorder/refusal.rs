@@ -1,4 +1,4 @@
-//! The reasons why a call was refused, as recordings and transcripts write them.
+//! Converts the library's errors to their names in recordings and transcripts.
 
 use plasmid::core::Error as Refusal;
 use plasmid::{Error, FileError};

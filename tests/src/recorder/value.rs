@@ -1,4 +1,4 @@
-//! The arguments and results of calls, and how a recording writes them.
+//! The arguments and results of calls, and their text format in recordings.
 
 use std::fmt;
 
@@ -7,15 +7,15 @@ use std::fmt;
 pub enum Value {
     /// There is no result.
     None,
-    /// A truth value.
+    /// A boolean.
     Flag(bool),
     /// A number.
     Number(u64),
-    /// A word of the library, such as `present`. A result can be a whole sentence.
+    /// A keyword, such as `present`. In a result, it can also be a whole sentence.
     Word(String),
     /// A key, a value, an id, a message, a cursor, or a snapshot.
     Bytes(Vec<u8>),
-    /// The answer to a message, and whether it is worth starting another round at once.
+    /// The answer to a message, and its flag `again`.
     Answer(Vec<u8>, bool),
     /// Several values, such as the fields of an update.
     List(Vec<Value>),
@@ -24,7 +24,7 @@ pub enum Value {
 }
 
 impl Value {
-    /// The values of a list. Anything else has none.
+    /// Returns the elements of a list, or an empty slice for any other value.
     pub fn list(&self) -> &[Value] {
         match self {
             Value::List(values) => values,
@@ -55,7 +55,7 @@ impl fmt::Display for Value {
     }
 }
 
-/// `x`, and the bytes in hex.
+/// Formats bytes as `x` followed by hex digits.
 fn hex(bytes: &[u8]) -> String {
     let digit = |half: u8| char::from(b"0123456789abcdef"[usize::from(half)]);
     let mut text = String::with_capacity(1 + 2 * bytes.len());

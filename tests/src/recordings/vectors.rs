@@ -1,4 +1,4 @@
-//! The golden vectors as recordings: hosts receive these very bytes, and make them.
+//! Turns the golden vectors into recordings, in which hosts receive and produce their exact bytes.
 
 mod streams;
 
@@ -10,13 +10,13 @@ use serde_json::Value as Vector;
 use crate::recorder::{Failure, PLASMID, Recorder, Setting, Value};
 use crate::words::hex;
 
-/// A budget in which everything has room.
+/// A budget that is large enough for every vector.
 const BUDGET: Value = Value::Number(8192);
 
-/// Write the recording of one file of vectors.
+/// A function that records one file of vectors.
 type Record = fn(&mut Recorder, &[Vector]) -> Result<(), Failure>;
 
-/// A file of vectors, and the function that records it.
+/// The files of vectors, each with the function that records it.
 const FILES: [(&str, Record); 5] = [
     ("messages", messages),
     ("refused", refused),
@@ -25,11 +25,11 @@ const FILES: [(&str, Record); 5] = [
     ("streams", streams::all),
 ];
 
-/// The names of the recordings, and their texts.
-pub(super) fn recordings(folder: &Path) -> io::Result<Vec<(String, String)>> {
+/// Returns the file name and the text of each recording.
+pub(super) fn recordings(directory: &Path) -> io::Result<Vec<(String, String)>> {
     let record = |(name, record): (&str, Record)| {
         let vectors: Vec<Vector> =
-            serde_json::from_str(&fs::read_to_string(folder.join(format!("{name}.json")))?)?;
+            serde_json::from_str(&fs::read_to_string(directory.join(format!("{name}.json")))?)?;
         let mut recorder = Recorder::default();
         record(&mut recorder, &vectors)
             .map_err(|failure| io::Error::other(format!("{name}.json: {failure:?}")))?;
@@ -42,20 +42,20 @@ fn text<'a>(vector: &'a Vector, field: &str) -> Result<&'a str, String> {
     vector[field].as_str().ok_or_else(|| format!("{field} is missing: {vector}"))
 }
 
-/// The bytes in a field.
+/// Decodes a hex field of a vector.
 fn bytes(vector: &Vector, field: &str) -> Result<Value, String> {
     Ok(hex(text(vector, field)?)?.into())
 }
 
-/// Fail if a host has not made the bytes of the vector.
-fn check(made: &Value, vector: &Vector) -> Result<(), String> {
-    match *made == bytes(vector, "hex")? {
+/// Checks that `actual` equals the bytes of the vector.
+fn check(actual: &Value, vector: &Vector) -> Result<(), String> {
+    match *actual == bytes(vector, "hex")? {
         true => Ok(()),
-        false => Err(format!("a host makes {made} instead of {vector}")),
+        false => Err(format!("a host produced {actual} instead of {vector}")),
     }
 }
 
-/// A host in generation 1, whose messages are not padded.
+/// Creates a host in generation 1 that does not pad its messages.
 fn host(
     recorder: &mut Recorder,
     id: &Value,
@@ -76,7 +76,7 @@ fn set(recorder: &mut Recorder, host: usize, key: &str, value: &str) -> Result<(
     recorder.call(host, "set", &[word(key), word(value)], &[]).map(drop)
 }
 
-/// Read everything that a host holds.
+/// Records calls that read the whole state of a host.
 fn read_all(recorder: &mut Recorder, host: usize) -> Result<(), Failure> {
     let ids = recorder.call(host, "participants", &[], &[("status", "all".into())])?;
     for id in ids.list() {
@@ -90,7 +90,7 @@ fn read_all(recorder: &mut Recorder, host: usize) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The call must be refused for the reason of the vector.
+/// Checks that a call was refused with the error that the vector specifies.
 fn must_refuse(outcome: Result<Value, Failure>, vector: &Vector) -> Result<(), Failure> {
     match outcome {
         Err(Failure::Refused(reason)) if reason == text(vector, "error")? => Ok(()),
@@ -98,7 +98,7 @@ fn must_refuse(outcome: Result<Value, Failure>, vector: &Vector) -> Result<(), F
     }
 }
 
-/// A host that knows nobody receives each message. Then two hosts make four of them.
+/// Feeds each message to a new host. Then checks that two hosts reproduce four of the messages.
 fn messages(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     for vector in vectors {
         let cluster = word(text(vector, "cluster_name")?);
@@ -126,7 +126,7 @@ fn messages(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> 
     Ok(())
 }
 
-/// A host that holds something of another participant refuses each message, and stays as it is.
+/// Checks that a host refuses each message, and records its unchanged state after each.
 fn refused(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     let [reader, peer] = streams::hosts(recorder, ["smallest"; 2])?;
     let syn = recorder.bytes(reader, "initiate", &[BUDGET])?;
@@ -144,7 +144,8 @@ fn refused(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// A host with the secret opens or refuses each message. Then two hosts make two of them.
+/// Checks that a host with the secret opens or refuses each message as specified. Then checks that
+/// two hosts reproduce the first two messages.
 fn sealed(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     let nothing = Value::Number(0);
     for vector in vectors {
@@ -171,7 +172,7 @@ fn sealed(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The first message of a host contains the hash of its cluster, and its short id.
+/// Records the first Syn of a host for each vector. It contains the cluster hash and the short id.
 fn hashes(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
     for vector in vectors {
         let options = [("cluster", bytes(vector, "cluster_name")?), ("digests", "plain".into())];

@@ -1,10 +1,10 @@
-//! The commands of a transcript that make bytes from words and from other buffers.
+//! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and `mend`.
 
-use super::{Outcome, Output, Stage, not_understood, number};
+use super::{Interpreter, Outcome, Output, not_understood, number};
 use crate::checksum;
 use crate::words::hex;
 
-impl Stage {
+impl Interpreter {
     pub(super) fn edit(&self, words: &[&str]) -> Outcome {
         let mut bytes = match *words {
             ["hex", ref digits @ ..] => return Ok(Output::Bytes(hex(&digits.concat())?)),
@@ -14,7 +14,7 @@ impl Stage {
             [_, b, ..] => self.buffer(b)?.to_vec(),
             _ => return Err(not_understood(words)),
         };
-        let is_short = || format!("{} is shorter", words[1]);
+        let is_short = || format!("{} is too short", words[1]);
         match *words {
             ["cut", _, len] => {
                 let len = number(len)? as usize;
@@ -28,6 +28,6 @@ impl Stage {
             ["mend", _] => checksum::mend(&mut bytes),
             _ => return Err(not_understood(words)),
         }
-        Ok(Output::Beside(bytes, Vec::new()))
+        Ok(Output::BytesWithLines(bytes, Vec::new()))
     }
 }

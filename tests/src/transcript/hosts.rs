@@ -1,16 +1,16 @@
-//! Hosts in a transcript: the command `host`, and the commands of a host.
+//! The transcript commands that create and use hosts.
 
 use std::collections::BTreeMap;
 
 use super::{
-    Failure, Outcome, Output, PLASMID, Stage, Storage, default, named, not_understood, number,
-    option, show,
+    Failure, Interpreter, Outcome, Output, PLASMID, Storage, lookup, not_understood, number,
+    option, show, size_or_default,
 };
 use crate::recorder::{Setting, Value};
 use crate::words;
 
-impl Stage {
-    /// `host NAME [option ...]`.
+impl Interpreter {
+    /// Runs `host NAME [option ...]`.
     pub(super) fn new_host(&mut self, name: &str, words: &[&str]) -> Outcome {
         self.nonce += 1;
         let mut given: BTreeMap<&str, Value> = [("id", name.as_bytes().into())].into();
@@ -24,22 +24,22 @@ impl Stage {
         let mut from = given.remove("id").unwrap_or(Value::None);
         if let Some(Value::Word(snapshot)) = given.remove("restore") {
             let snapshot = Value::from(self.buffer(&snapshot)?);
-            let restored = self.make("restore", snapshot.clone(), &given)?;
+            let restored = self.create_host("restore", snapshot.clone(), &given)?;
             if file[0].is_none() {
                 return self.replace(name, restored);
             }
-            // The file contains the snapshot, and the id comes from there.
+            // Use the snapshot as the content of the file. The restored host only provides the id.
             from = self.recorder.call(restored, "id", &[], &[])?;
             self.recorder.call(restored, "close", &[], &[])?;
             given.insert("content", snapshot);
         }
         given.extend(file.into_iter().flatten());
-        let host = self.make("host", from, &given)?;
+        let host = self.create_host("host", from, &given)?;
         self.replace(name, host)
     }
 
-    /// Make a host with these options.
-    fn make(
+    /// Creates a host. `from` is the id for the verb `host`, and the snapshot for `restore`.
+    fn create_host(
         &mut self,
         verb: &str,
         from: Value,
@@ -50,7 +50,7 @@ impl Stage {
         self.recorder.object(PLASMID, verb, &[from], &options)
     }
 
-    /// Give the name to a new host. If another host had it, that one is closed.
+    /// Binds `name` to a new host, and closes the previous host of that name.
     fn replace(&mut self, name: &str, host: usize) -> Outcome {
         if let Some(old) = self.hosts.insert(name.to_owned(), host) {
             self.recorder.call(old, "close", &[], &[])?;
@@ -58,9 +58,9 @@ impl Stage {
         Ok(Output::Lines(Vec::new()))
     }
 
-    /// The commands of hosts. Most of them are calls of the same name.
+    /// Runs a command on the host `name`. Most commands map to a call of the same name.
     pub(super) fn host_command(&mut self, name: &str, words: &[&str]) -> Outcome {
-        let host = named(&self.hosts, name)?;
+        let host = lookup(&self.hosts, name)?;
         let bytes = |word: &str| words::parse(word).map(Value::from);
         let options = words.iter().position(|word| word.contains('=')).unwrap_or(words.len());
         let (words, options) = words.split_at(options);
@@ -71,10 +71,10 @@ impl Stage {
                 self.call(host, "close", &[], &[])
             }
             ["initiate", ref budget @ ..] => {
-                self.call(host, "initiate", &[default(budget)?.into()], &options)
+                self.call(host, "initiate", &[size_or_default(budget)?.into()], &options)
             }
             ["receive", message, ref budget @ ..] => {
-                let arguments = [self.buffer(message)?.into(), default(budget)?.into()];
+                let arguments = [self.buffer(message)?.into(), size_or_default(budget)?.into()];
                 self.call(host, "receive", &arguments, &options)
             }
             ["tick" | "compact" | "acked_by", n] => {
@@ -97,7 +97,7 @@ impl Stage {
         }
     }
 
-    /// `NAME history P KEY`.
+    /// Runs `NAME history P KEY`.
     fn history(&mut self, host: usize, participant: Value, key: Value) -> Outcome {
         let of = [("participant", participant)];
         let found = self.recorder.call(host, "history", std::slice::from_ref(&key), &of)?;
@@ -108,7 +108,7 @@ impl Stage {
         Ok(Output::Lines(show::lines(&found.list().iter().map(with_key).collect())))
     }
 
-    /// `NAME participants [status=S]`.
+    /// Runs `NAME participants [status=S]`.
     fn participants(&mut self, host: usize, status: &[Setting<'_>]) -> Outcome {
         let ids = self.recorder.call(host, "participants", &[], status)?;
         let rows = ids.list().iter().map(|id| {
@@ -118,7 +118,7 @@ impl Stage {
         Ok(Output::Lines(show::lines(&rows.collect::<Result<Value, Failure>>()?)))
     }
 
-    /// `NAME changes [C] [limit=N] [prefix=B] [participant=B]`.
+    /// Runs `NAME changes [C] [limit=N] [prefix=B] [participant=B]`.
     fn changes(&mut self, host: usize, cursor: &[&str], mut options: Vec<Setting<'_>>) -> Outcome {
         match *cursor {
             [] => {}
@@ -129,16 +129,16 @@ impl Stage {
         match page.list() {
             [changes, Value::Bytes(cursor)] => {
                 let lines = changes.list().iter().map(show::change).collect();
-                Ok(Output::Beside(cursor.clone(), show::lines(&lines)))
+                Ok(Output::BytesWithLines(cursor.clone(), show::lines(&lines)))
             }
-            _ => Err(Failure::Fault(format!("{page} is no page of changes"))),
+            _ => Err(Failure::Fault(format!("{page} is not a page of changes"))),
         }
     }
 
-    /// The shared map, and everything that a host holds of the participants that are present and
-    /// have written something.
+    /// Returns the state that `same` compares: the shared map, and the id, version and entries of
+    /// each present participant that has written something.
     pub(super) fn contents(&mut self, name: &str) -> Result<Vec<Value>, Failure> {
-        let host = named(&self.hosts, name)?;
+        let host = lookup(&self.hosts, name)?;
         let mut contents = vec![self.recorder.call(host, "shared_entries", &[], &[])?];
         for id in self.recorder.call(host, "participants", &[], &[])?.list() {
             let of = std::slice::from_ref(id);
@@ -152,7 +152,7 @@ impl Stage {
     }
 }
 
-/// The arguments of `batch (set KEY VALUE | delete KEY)+`.
+/// Parses the arguments of `batch (set KEY VALUE | delete KEY)+`.
 fn batch(mut words: &[&str]) -> Result<Vec<Value>, String> {
     let mut writes = Vec::new();
     while let [verb, rest @ ..] = words {
@@ -161,7 +161,7 @@ fn batch(mut words: &[&str]) -> Result<Vec<Value>, String> {
             "delete" => 1,
             _ => return Err(format!("not a write: {verb}")),
         };
-        let (data, others) = rest.split_at_checked(len).ok_or("half a write")?;
+        let (data, others) = rest.split_at_checked(len).ok_or("incomplete write in batch")?;
         writes.push((*verb).into());
         for word in data {
             writes.push(words::parse(word)?.into());

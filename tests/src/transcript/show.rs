@@ -1,4 +1,4 @@
-//! The output of the commands in a transcript.
+//! Formats the output of transcript commands.
 
 use crate::recorder::Value;
 use crate::words;
@@ -7,7 +7,7 @@ pub(super) fn size(bytes: &[u8]) -> String {
     if bytes.is_empty() { "nothing".to_owned() } else { format!("{} bytes", bytes.len()) }
 }
 
-/// The line for a value, or one line for each value of a list. If there is nothing, it is `none`.
+/// Formats a value as one line, or a list as one line per element. An empty list is `none`.
 pub(super) fn lines(value: &Value) -> Vec<String> {
     match value {
         Value::List(values) if !values.is_empty() => values.iter().map(words_of).collect(),
@@ -17,7 +17,7 @@ pub(super) fn lines(value: &Value) -> Vec<String> {
     }
 }
 
-/// The words for a value, or for all fields of a row. What is missing is left out.
+/// Formats a value, or the fields of a row separated by spaces. Fields that are `None` are omitted.
 fn words_of(value: &Value) -> String {
     match value {
         Value::Bytes(bytes) => words::print(bytes),
@@ -29,7 +29,7 @@ fn words_of(value: &Value) -> String {
     }
 }
 
-/// The words for a change, in the order of the transcripts.
+/// Reorders the fields of a change from the recording format to the transcript format.
 pub(super) fn change(change: &Value) -> Value {
     let [kind, participant, key, value, version, generation, is_shared] = change.list() else {
         return change.clone();

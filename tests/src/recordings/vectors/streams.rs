@@ -1,4 +1,4 @@
-//! The golden conversations on streams, and bytes that an end of a stream must refuse.
+//! Records the stream vectors: valid conversations, and bytes that a stream must refuse.
 
 use serde_json::Value as Vector;
 
@@ -6,22 +6,22 @@ use super::{BUDGET, check, host, must_refuse, read_all, set, text, word};
 use crate::recorder::{Failure, Recorder, Value};
 use crate::words::hex;
 
-/// How many bytes an end transmits and receives at a time.
-const PIECES: [usize; 3] = [1, 3, 4096];
+/// The chunk sizes in which the bytes of each vector are transferred.
+const CHUNK_SIZES: [usize; 3] = [1, 3, 4096];
 
 pub(super) fn all(recorder: &mut Recorder, vectors: &[Vector]) -> Result<(), Failure> {
-    for piece in PIECES {
+    for chunk in CHUNK_SIZES {
         for vector in vectors {
             match vector["turns"].as_array() {
-                Some(turns) => conversation(recorder, vector, turns, piece)?,
-                None => out_of_turn(recorder, vector, piece)?,
+                Some(turns) => conversation(recorder, vector, turns, chunk)?,
+                None => out_of_turn(recorder, vector, chunk)?,
             }
         }
     }
     Ok(())
 }
 
-/// The two hosts of every vector, and how they describe what they hold. Each has one update.
+/// Creates two hosts with one update each. `kinds` are their values for the option `digests`.
 pub(super) fn hosts(recorder: &mut Recorder, kinds: [&str; 2]) -> Result<[usize; 2], Failure> {
     let [kind_a, kind_b] = kinds.map(|kind| [("digests", kind.into())]);
     let a = host(recorder, &word("a"), 1, &kind_a)?;
@@ -31,7 +31,7 @@ pub(super) fn hosts(recorder: &mut Recorder, kinds: [&str; 2]) -> Result<[usize;
     Ok([a, b])
 }
 
-/// The initiator's end and the responder's end of a stream with any number of rounds.
+/// Creates the initiator's and the responder's end of a stream with any number of rounds.
 fn ends(recorder: &mut Recorder, [a, b]: [usize; 2], mode: &str) -> Result<[usize; 2], Failure> {
     let many = ("one_round", Value::Flag(false));
     let stream =
@@ -39,16 +39,16 @@ fn ends(recorder: &mut Recorder, [a, b]: [usize; 2], mode: &str) -> Result<[usiz
     Ok([stream, recorder.object(b, "exchange", &[], &[many])?])
 }
 
-/// Move everything that an end transmits to the other end. Returns these bytes.
+/// Moves all pending bytes from one end to the other, and returns them.
 fn carry(
     recorder: &mut Recorder,
     from: usize,
     to: usize,
-    piece: usize,
+    chunk: usize,
 ) -> Result<Vec<u8>, Failure> {
     let mut all = Vec::new();
     loop {
-        let bytes = recorder.bytes(from, "transmit", &[piece.into()])?;
+        let bytes = recorder.bytes(from, "transmit", &[chunk.into()])?;
         if bytes.is_empty() {
             return Ok(all);
         }
@@ -57,26 +57,26 @@ fn carry(
     }
 }
 
-/// Two hosts write the same as in the vector, turn by turn.
+/// Checks that two hosts transmit the bytes of the vector, turn by turn.
 fn conversation(
     recorder: &mut Recorder,
     vector: &Vector,
     turns: &[Vector],
-    piece: usize,
+    chunk: usize,
 ) -> Result<(), Failure> {
     let hosts = hosts(recorder, [text(vector, "initiator")?, text(vector, "responder")?])?;
     let [stream, exchange] = ends(recorder, hosts, text(vector, "mode")?)?;
     for turn in turns {
         let is_initiator = text(turn, "from")? == "initiator";
         let [from, to] = if is_initiator { [stream, exchange] } else { [exchange, stream] };
-        let mut written = carry(recorder, from, to, piece)?;
+        let mut written = carry(recorder, from, to, chunk)?;
         if written.is_empty() && is_initiator {
-            // The next round begins. Before the third one, the initiator writes a new value.
+            // Start the next round. Before the third one, the initiator writes a new value.
             if recorder.call(stream, "rounds", &[], &[])? == Value::Number(2) {
                 set(recorder, hosts[0], "color", "blue")?;
             }
             recorder.call(stream, "gossip", &[], &[])?;
-            written = carry(recorder, from, to, piece)?;
+            written = carry(recorder, from, to, chunk)?;
         }
         check(&written.into(), turn)?;
     }
@@ -87,8 +87,8 @@ fn conversation(
     hosts.into_iter().try_for_each(|host| read_all(recorder, host))
 }
 
-/// An end in its first round refuses the bytes of the vector. After that, the end is over.
-fn out_of_turn(recorder: &mut Recorder, vector: &Vector, piece: usize) -> Result<(), Failure> {
+/// Checks that a stream refuses the vector's bytes in its first round, and then fails permanently.
+fn out_of_turn(recorder: &mut Recorder, vector: &Vector, chunk: usize) -> Result<(), Failure> {
     let hosts = hosts(recorder, ["smallest"; 2])?;
     let [stream, exchange] = ends(recorder, hosts, "push-pull")?;
     let (end, host) = match text(vector, "to")? {
@@ -100,7 +100,7 @@ fn out_of_turn(recorder: &mut Recorder, vector: &Vector, piece: usize) -> Result
         _ => (exchange, hosts[1]),
     };
     let mut received = Ok(Value::None);
-    for bytes in hex(text(vector, "hex")?)?.chunks(piece) {
+    for bytes in hex(text(vector, "hex")?)?.chunks(chunk) {
         received = recorder.call(end, "receive", &[bytes.into()], &[]);
         if received.is_err() {
             break;

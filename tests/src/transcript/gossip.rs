@@ -1,15 +1,18 @@
-//! Messages and streams between the hosts of a transcript.
+//! The transcript commands that run rounds and streams.
 
-use super::{DEFAULT_BYTES, Failure, Outcome, Stage, default, line, named, not_understood, number};
+use super::{
+    DEFAULT_BYTES, Failure, Interpreter, Outcome, line, lookup, not_understood, number,
+    size_or_default,
+};
 use crate::recorder::Value;
 
-impl Stage {
-    /// A whole round between two hosts.
+impl Interpreter {
+    /// Runs `exchange A B [BUDGET]`: a whole round between two hosts.
     pub(super) fn exchange(&mut self, a: &str, b: &str, budget: u64) -> Outcome {
-        let (a, b) = (named(&self.hosts, a)?, named(&self.hosts, b)?);
+        let (a, b) = (lookup(&self.hosts, a)?, lookup(&self.hosts, b)?);
         let mut message = self.recorder.bytes(a, "initiate", &[budget.into()])?;
         let mut sizes = vec![message.len()];
-        let mut is_worth_it = false;
+        let mut any_again = false;
         for host in [b, a, b, a] {
             let received = [message.into(), budget.into()];
             let Value::Answer(answer, again) =
@@ -17,11 +20,11 @@ impl Stage {
             else {
                 break;
             };
-            is_worth_it |= again;
+            any_again |= again;
             if answer.is_empty() {
                 sizes.resize(sizes.len().max(3), 0);
                 let mut words: Vec<String> = sizes.iter().map(usize::to_string).collect();
-                words.extend(is_worth_it.then(|| "again".to_owned()));
+                words.extend(any_again.then(|| "again".to_owned()));
                 return Ok(line(words.join(" ")));
             }
             sizes.push(answer.len());
@@ -30,40 +33,42 @@ impl Stage {
         Err(Failure::Fault("a fifth message in a round".to_owned()))
     }
 
-    /// The commands of the ends of streams.
+    /// Runs a command on the stream end `name`.
     pub(super) fn end_command(&mut self, name: &str, words: &[&str]) -> Outcome {
-        let end = named(&self.ends, name)?;
+        let end = lookup(&self.ends, name)?;
         match *words {
             ["receive", bytes] => {
                 let bytes = self.buffer(bytes)?.into();
                 self.call(end, "receive", &[bytes], &[])
             }
-            ["transmit", ref max @ ..] => self.call(end, "transmit", &[default(max)?.into()], &[]),
+            ["transmit", ref max @ ..] => {
+                self.call(end, "transmit", &[size_or_default(max)?.into()], &[])
+            }
             [verb] => self.call(end, verb, &[], &[]),
             _ => Err(not_understood(words)),
         }
     }
 
-    /// `pull A B`.
+    /// Runs `pull A B`.
     pub(super) fn pull(&mut self, a: &str, b: &str) -> Outcome {
-        let (a, b) = (named(&self.hosts, a)?, named(&self.hosts, b)?);
+        let (a, b) = (lookup(&self.hosts, a)?, lookup(&self.hosts, b)?);
         let stream = self.recorder.object(a, "create_stream", &[], &[])?;
         let exchange = self.recorder.object(b, "exchange", &[], &[])?;
         self.pump(stream, exchange, DEFAULT_BYTES)
     }
 
-    /// `pump S X [chunk=N]`.
+    /// Runs `pump S X [chunk=N]`.
     pub(super) fn pump_named(&mut self, s: &str, x: &str, options: &[&str]) -> Outcome {
         let chunk = match *options {
             [] => DEFAULT_BYTES,
             [chunk] => number(chunk.strip_prefix("chunk=").ok_or("chunk=N?".to_owned())?)?,
             _ => return Err(Failure::Fault("pump S X [chunk=N]".to_owned())),
         };
-        let (stream, exchange) = (named(&self.ends, s)?, named(&self.ends, x)?);
+        let (stream, exchange) = (lookup(&self.ends, s)?, lookup(&self.ends, x)?);
         self.pump(stream, exchange, chunk)
     }
 
-    /// Move bytes, at most `chunk` at a time, until neither end transmits anything.
+    /// Moves bytes, at most `chunk` at a time, until neither end transmits anything.
     fn pump(&mut self, stream: usize, exchange: usize, chunk: u64) -> Outcome {
         let (mut out, mut back) = (0, 0);
         loop {
@@ -77,7 +82,7 @@ impl Stage {
         }
     }
 
-    /// Move at most `chunk` bytes from one end to the other. Returns their number.
+    /// Moves at most `chunk` bytes from one end to the other, and returns their number.
     fn carry(&mut self, from: usize, to: usize, chunk: u64) -> Result<usize, Failure> {
         let bytes = self.recorder.bytes(from, "transmit", &[chunk.into()])?;
         let len = bytes.len();
