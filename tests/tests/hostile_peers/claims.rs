@@ -1,4 +1,5 @@
-//! Peers that claim something about the receiver itself. A sketch has the same effect as a digest.
+//! False claims about the receiver's own generation and version. A claim in a sketch must have the
+//! same effect as one in a digest.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use plasmid_tests::sketches::Salt;
 
 use crate::pair::{cluster, from, host, short};
 
-/// A host that has written three updates.
+/// Creates a host that has written three updates.
 fn victim() -> Host {
     let mut victim = host(b"me", 1);
     for number in 0..3u8 {
@@ -18,14 +19,14 @@ fn victim() -> Host {
     victim
 }
 
-/// The sketch of a peer that holds only a copy of the victim, at that generation and version.
+/// Builds a sketch that contains only the victim, with the given generation and version.
 fn cells(generation: u64, version: u64) -> Vec<Cell> {
     Salt::new(cluster()).cells(32, &[(short(b"me"), generation, version)])
 }
 
 fn receive(victim: &mut Host, tag: u64, body: &[u8]) {
     let message = from(b"x", 1).section(tag, body).finish();
-    victim.receive(&message, 4096).expect("a sound message");
+    victim.receive(&message, 4096).expect("a valid message");
 }
 
 #[test]
@@ -42,7 +43,7 @@ fn a_sketch_claims_no_more_than_a_digest() {
         for host in [&by_sketch, &by_digest] {
             assert!((0..3u8).all(|key| host.get(&[key]) == Some(b"v")), "the own map is damaged");
         }
-        // A host with a clock does not believe in a generation that is far ahead of it.
+        // A host with a clock ignores a generation that is far in the future.
         if generation == last {
             let mut with_clock = victim();
             with_clock.tick(Duration::from_secs(1_000));

@@ -1,6 +1,5 @@
-//! Members who choose ids whose numbers fall into the same cells of a sketch as others, so that
-//! nobody can read them. This costs larger answers, and hides an honest update no longer than until
-//! the next digest.
+//! Attackers choose ids that collide in the cells of a sketch, so that it cannot be decoded. This
+//! makes answers larger, but hides an honest update only until a digest covers it.
 
 use std::collections::HashMap;
 
@@ -11,16 +10,16 @@ use crate::pair::{BUDGET, bytes, cluster, host, id, ids, meet, short, sketch_in,
 
 const UPDATES: usize = 25;
 
-/// One in so many rounds of a host begins with a digest, of at most so many bytes.
+/// One in `DIGEST_EVERY` rounds starts with a digest of at most `DIGEST_LEN` bytes.
 const DIGEST_EVERY: usize = 67;
 const DIGEST_LEN: usize = 2048;
 
-/// The most bytes of a digest line here.
+/// The maximum size of a digest line in these tests.
 const LINE_LEN: usize = 11;
 
-/// Pairs of ids whose versions fall into the same cells of a sketch with `size` cells, and so of
-/// every smaller one. They are found among `tries` ids.
-fn twins(size: usize, tries: u64) -> Vec<[u8; 8]> {
+/// Searches `tries` ids for pairs whose versions share all cells in a sketch of `size` cells, and
+/// therefore in smaller ones. Returns the pairs, flattened.
+fn colliding_pairs(size: usize, tries: u64) -> Vec<[u8; 8]> {
     let salt = Salt::new(cluster());
     let (mut seen, mut found) = (HashMap::new(), Vec::new());
     for id in (0..tries).map(u64::to_be_bytes) {
@@ -32,19 +31,19 @@ fn twins(size: usize, tries: u64) -> Vec<[u8; 8]> {
     found
 }
 
-/// The four cells into which the version of a participant falls, as one number.
+/// Packs the indexes of the four cells of a participant's version into one number.
 fn cells(salt: &Salt, id: &[u8], size: usize) -> u64 {
     let cells = salt.cells_of(short(id), false, size);
     cells.into_iter().fold(0, |all, cell| all * size as u64 + cell as u64)
 }
 
-/// Hosts that know the same participants, and meet at random.
+/// Hosts that hold the same participants and gossip with random peers.
 struct Fleet {
     rng: fastrand::Rng,
     hosts: Vec<Host>,
     rounds: usize,
     bytes: usize,
-    /// How many sketches were sent because another one could not be read.
+    /// The number of sketches sent in reply to an undecodable sketch.
     retries: usize,
     /// The version of the attackers' participants.
     attacks: u64,
@@ -53,11 +52,11 @@ struct Fleet {
 /// The cost of honest updates.
 #[derive(Debug)]
 struct Cost {
-    /// The mean time until an update is everywhere, in rounds of each host.
+    /// The mean number of rounds per host until an update has reached all hosts.
     time: f64,
-    /// The mean bytes of a round.
+    /// The mean number of bytes per round.
     bytes: f64,
-    /// The mean number of further sketches in a round.
+    /// The mean number of additional sketches per round.
     retries: f64,
 }
 
@@ -72,12 +71,12 @@ impl Fleet {
         fleet
     }
 
-    /// Each host begins a round with a random other one.
+    /// Lets each host start a round with a random peer.
     fn meet_all(&mut self) {
         let hosts = self.hosts.len();
-        for caller in 0..hosts {
-            let called = (caller + self.rng.usize(1..hosts)) % hosts;
-            let [a, b] = self.hosts.get_disjoint_mut([caller, called]).expect("two hosts");
+        for initiator in 0..hosts {
+            let responder = (initiator + self.rng.usize(1..hosts)) % hosts;
+            let [a, b] = self.hosts.get_disjoint_mut([initiator, responder]).expect("two hosts");
             let messages = meet(a, b, BUDGET);
             let sketches = messages.iter().filter(|message| sketch_in(message).is_some()).count();
             self.retries += sketches.saturating_sub(1);
@@ -86,8 +85,8 @@ impl Fleet {
         }
     }
 
-    /// The cost of some honest updates. Before each of them, every second host hears of a change of
-    /// all `attackers`. So these differ between the hosts until somebody can read the difference.
+    /// Measures the cost of spreading honest updates. Before each one, every second host receives a
+    /// new update of all `attackers`, so the hosts differ in the colliding ids.
     fn cost(&mut self, attackers: &[[u8; 8]]) -> Cost {
         (self.rounds, self.bytes, self.retries) = (0, 0, 0);
         let mut time = 0;
@@ -115,50 +114,47 @@ impl Fleet {
 }
 
 #[test]
-fn ids_that_fall_together_hardly_delay_honest_updates() {
-    // They fall together in sketches with up to 384 cells, so one further sketch does not help.
-    let all = twins(384, 400_000);
+fn colliding_ids_hardly_delay_honest_updates() {
+    // These ids collide in sketches of up to 384 cells, so one larger sketch does not help.
+    let all = colliding_pairs(384, 400_000);
     for (participants, pairs) in [(300, 1), (300, 8), (300, 50), (3_000, 16), (3_000, 50)] {
         let mut fleet = Fleet::new(8, participants);
-        let calm = fleet.cost(&[]);
+        let baseline = fleet.cost(&[]);
         fleet.cost(&all[..2 * pairs]);
         let attacked = fleet.cost(&all[..2 * pairs]);
-        println!("{participants} participants, {pairs} pairs: {calm:?}, attacked {attacked:?}");
-        check(participants, pairs, &calm, &attacked);
+        println!("{participants} participants, {pairs} pairs: {baseline:?}, attacked {attacked:?}");
+        check(participants, pairs, &baseline, &attacked);
     }
 }
 
-/// The attackers can find ids that fall together even in the largest sketch.
+/// Brute force can find ids that collide even in the largest sketch.
 #[test]
-fn ids_that_fall_together_in_every_sketch_do_no_more() {
-    // Two ids are such a pair with a probability of 1 in 768⁴.
-    let all = twins(MAX_CELLS, 2_000_000);
+fn ids_that_collide_in_every_sketch_are_no_worse() {
+    // Two ids collide with a probability of 1 in 768⁴.
+    let all = colliding_pairs(MAX_CELLS, 2_000_000);
     assert!(all.len() >= 6, "{} ids", all.len());
     let mut fleet = Fleet::new(8, 3_000);
-    let calm = fleet.cost(&[]);
+    let baseline = fleet.cost(&[]);
     fleet.cost(&all);
     let attacked = fleet.cost(&all);
-    println!("{} ids: {calm:?}, attacked {attacked:?}", all.len());
-    check(3_000, all.len() / 2, &calm, &attacked);
+    println!("{} ids: {baseline:?}, attacked {attacked:?}", all.len());
+    check(3_000, all.len() / 2, &baseline, &attacked);
 }
 
-fn check(participants: usize, pairs: usize, calm: &Cost, attacked: &Cost) {
-    assert!(attacked.time <= calm.time * 1.5, "{attacked:?}, {calm:?}");
+fn check(participants: usize, pairs: usize, baseline: &Cost, attacked: &Cost) {
+    assert!(attacked.time <= baseline.time * 1.5, "{attacked:?}, {baseline:?}");
     assert!(attacked.retries <= 1.0, "{attacked:?}");
-    // A round costs at most one further sketch, of four times the size, or a digest. The attackers'
-    // updates take some bytes too.
+    // The attack adds at most one sketch of four times the size, or a digest, to each round, plus
+    // the attackers' own updates.
     let sketch = 4 * 20 * (4 * pairs + 32);
     let digest = LINE_LEN * (participants + 2 * pairs);
-    let most = calm.bytes + (sketch.min(digest) + 2 * 44 * pairs + 200) as f64;
-    assert!(attacked.bytes <= most, "{attacked:?}, {calm:?}");
+    let max = baseline.bytes + (sketch.min(digest) + 2 * 44 * pairs + 200) as f64;
+    assert!(attacked.bytes <= max, "{attacked:?}, {baseline:?}");
 }
 
-/// Updates of one honest participant arrive although the attackers' participants change all the
-/// time, differently at each host. So all of these differ in every round. Returns the mean bytes of
-/// a round.
-///
-/// `most` is the number of rounds of each host after which an update must be everywhere.
-fn hide(fleet: &mut Fleet, honest: [u8; 4], attackers: &[[u8; 8]], most: usize) -> usize {
+/// Asserts that each update of `honest` reaches all hosts within `max` rounds per host, while all
+/// `attackers` differ between the hosts in every round. Returns the mean number of bytes per round.
+fn hide(fleet: &mut Fleet, honest: [u8; 4], attackers: &[[u8; 8]], max: usize) -> usize {
     (fleet.rounds, fleet.bytes) = (0, 0);
     let (mut slowest, mut news) = (0, 1);
     for update in 2..2 + UPDATES as u64 {
@@ -171,19 +167,19 @@ fn hide(fleet: &mut Fleet, honest: [u8; 4], attackers: &[[u8; 8]], most: usize) 
             }
             fleet.meet_all();
             rounds += 1;
-            assert!(rounds <= most, "the update is still hidden after {most} rounds");
+            assert!(rounds <= max, "the update is still hidden after {max} rounds");
         }
         slowest = slowest.max(rounds);
     }
-    println!("the slowest update took {slowest} rounds, at most {most} are allowed");
+    println!("the slowest update took {slowest} rounds, at most {max} are allowed");
     fleet.bytes / fleet.rounds
 }
 
-/// One id falls into the same cells as an honest one, and changes all the time. So no sketch ever
-/// shows the honest one.
+/// An attacker's id collides with an honest id and changes constantly, so no sketch ever reveals
+/// the honest update.
 #[test]
 fn one_id_hides_an_honest_one_until_the_next_digest() {
-    // A further sketch has four times the size of the first one, which is smaller than this here.
+    // Larger than any sketch in this test, including a retry of four times the initial size.
     const SIZE: usize = 192;
     let salt = Salt::new(cluster());
     let honest = id(7);
@@ -195,8 +191,8 @@ fn one_id_hides_an_honest_one_until_the_next_digest() {
     assert!(bytes <= 20 * (32 + 4 * 32) + 500, "{bytes} bytes");
 }
 
-/// Many ids crowd into every eighth cell of each row, and so does an honest one. So it is alone in
-/// none of its cells, even in the largest sketch. Such ids are easy to find.
+/// Many ids map to the same eighth of each row as an honest id. So the honest id is never alone in
+/// a cell, even in the largest sketch. Such ids are easy to find.
 #[test]
 fn a_crowd_hides_an_honest_id_until_the_next_digest() {
     const EVERY: usize = 8;
@@ -210,17 +206,17 @@ fn a_crowd_hides_an_honest_id_until_the_next_digest() {
         let target = place(&honest);
         let crowd = (0..u64::MAX).map(u64::to_be_bytes).filter(|id| place(id) == target);
         let crowd: Vec<_> = crowd.take(count).collect();
-        // Each digest covers a part of the fleet, from a random participant on.
+        // Each digest covers only a range of participants, with a random start.
         let all = LINE_LEN * (participants + count);
-        let most = 12 * (all / DIGEST_LEN + 1) * DIGEST_EVERY;
-        let bytes = hide(&mut Fleet::new(2, participants), honest, &crowd, most);
-        // A sketch, another one or a complete digest, and the updates of the crowd.
+        let max = 12 * (all / DIGEST_LEN + 1) * DIGEST_EVERY;
+        let bytes = hide(&mut Fleet::new(2, participants), honest, &crowd, max);
+        // A sketch, a second sketch or a complete digest, and the attackers' updates.
         assert!(bytes <= 2 * all + 2 * 44 * count, "{bytes} bytes");
     }
 }
 
-/// Each cell of an honest id contains some others, even in the largest sketch. But these can be
-/// read from their other cells, and then so can the honest one.
+/// Attackers occupy each cell of an honest id, even in the largest sketch. But they can be decoded
+/// from their other cells, which then uncovers the honest id.
 #[test]
 fn covering_the_cells_of_an_honest_id_does_not_hide_it() {
     const EACH: usize = 40;
@@ -233,6 +229,6 @@ fn covering_the_cells_of_an_honest_id_does_not_hide_it() {
         cover.extend(such.take(EACH));
     }
     let bytes = hide(&mut Fleet::new(2, 1_500), honest, &cover, 12);
-    // A sketch with two or three cells for each of them, and the updates both ways.
+    // A sketch with two or three cells per attacker, and their updates in both directions.
     assert!(bytes <= (20 * 3 + 2 * 44) * cover.len(), "{bytes} bytes");
 }

@@ -1,4 +1,4 @@
-//! Compressed messages of a peer that lies about them.
+//! Compressed messages that are corrupt, declare a false length, or were not negotiated.
 
 use plasmid::ZSTD;
 use plasmid_core::{Config, Error, Host, Mode, Rounds, Stream};
@@ -7,14 +7,15 @@ use plasmid_tests::dump::Dump;
 
 use crate::pair::with;
 
-/// The most bytes of a message on a stream.
+/// The maximum size of a message on a stream.
 const MAX_MESSAGE: u64 = 256 << 10;
 
 fn host(id: &[u8], number: u64, compresses: bool) -> Host {
     with(id, number, Config { compression: compresses.then_some(ZSTD), ..Config::default() })
 }
 
-/// A host that begins a pull, and the hello and the answer of a peer whose updates compress well.
+/// Starts a pull from a peer with compressible updates. Returns the initiator, its stream, and the
+/// peer's undelivered hello and answer.
 fn pull(compresses: bool) -> (Host, Stream, [Vec<u8>; 2]) {
     let mut sender = host(b"sender", 1, true);
     for number in 0..100 {
@@ -32,7 +33,7 @@ fn pull(compresses: bool) -> (Host, Stream, [Vec<u8>; 2]) {
     (receiver, stream, [hello.to_vec(), answer.to_vec()])
 }
 
-/// The result of receiving `frame` in place of the answer. A refused frame changes nothing.
+/// Delivers `frame` instead of the real answer. Asserts that a refused frame changes nothing.
 fn receive(frame: &[u8], compresses: bool) -> Result<(), Error> {
     let (mut receiver, mut stream, [hello, _]) = pull(compresses);
     let before = Dump::of(&receiver);
@@ -45,7 +46,7 @@ fn receive(frame: &[u8], compresses: bool) -> Result<(), Error> {
     result
 }
 
-/// The frame of a compressed message.
+/// Returns the frame of a valid compressed message.
 fn compressed() -> Vec<u8> {
     let (_, _, [_, frame]) = pull(true);
     assert_eq!(frame[0], 0, "the answer is compressed");
@@ -61,10 +62,10 @@ fn a_damaged_compressed_message_is_refused() {
         for bit in 0..8 {
             let mut damaged = frame.clone();
             damaged[at] ^= 1 << bit;
-            // The decompression ignores some bits, so not every damage is found.
+            // The decompressor ignores some bits, so not every flip causes an error.
             let _ = receive(&damaged, true);
         }
-        assert!(receive(&frame[..at], true).is_err(), "cut at {at}");
+        assert!(receive(&frame[..at], true).is_err(), "truncated at {at}");
     }
     assert!(receive(&[&frame[..], b"\0"].concat(), true).is_err(), "something follows it");
     assert!(receive(&[&frame[..], &frame[3..]].concat(), true).is_err(), "another one follows it");

@@ -1,20 +1,20 @@
-//! Forged updates in the copies of a map. The owner hears of them, and replaces the copies.
+//! Forged updates in the copies of a map. The owner must detect them and replace the copies.
 
 use plasmid_core::Host;
 use plasmid_tests::craft::{ParticipantDelta, keep_list, leave, set, updates};
 
 use crate::fleet::Fleet;
 
-/// The greatest version.
+/// The maximum version.
 const LAST: u64 = (1 << 60) - 1;
 
-/// The generation and version of the victim.
+/// Returns the generation and version of the victim.
 fn reached(fleet: &Fleet) -> (u64, u64) {
     let own = fleet.hosts[0].participant(b"a").expect("a host knows itself");
     (own.generation(), own.max_version())
 }
 
-/// The others take the forged updates for newer ones.
+/// The forged update is ahead of the owner, so other hosts accept it at first.
 #[test]
 fn a_forged_update_is_replaced() {
     let forge = |fleet: &mut Fleet, generation: u64, version: u64| {
@@ -30,12 +30,12 @@ fn a_forged_update_is_replaced() {
         forge(&mut fleet, generation + ahead, 1);
         fleet.pass(10);
         assert_eq!(fleet.readers(), 7, "{ahead} generations ahead");
-        fleet.hosts[0].set(b"new", b"v").expect("the victim goes on writing");
+        fleet.hosts[0].set(b"new", b"v").expect("the victim can still write");
     }
 }
 
 /// All hosts receive a forged value with the version of the owner's next write. So every copy has
-/// the right version, but not what the owner wrote.
+/// the correct version but the wrong content.
 #[test]
 fn a_forged_next_update_is_replaced() {
     for keeps_writing in [false, true] {
@@ -47,7 +47,7 @@ fn a_forged_next_update_is_replaced() {
         fleet.hosts[0].set(b"honest", b"v").expect("the victim writes");
         for round in 0..40u8 {
             if keeps_writing {
-                fleet.hosts[0].set(b"round", &[round]).expect("the victim goes on writing");
+                fleet.hosts[0].set(b"round", &[round]).expect("the victim can still write");
             }
             fleet.pass(1);
         }
@@ -57,9 +57,9 @@ fn a_forged_next_update_is_replaced() {
     }
 }
 
-/// The victim has just taken a new generation, so the copies of the others are still empty.
+/// The forgery arrives before any update of the victim's new generation.
 #[test]
-fn a_false_compaction_stops_no_empty_copy() {
+fn a_false_compaction_does_not_block_empty_copies() {
     let mut fleet = Fleet::new(8);
     let generation = fleet.hosts[0].renew().expect("a greater generation");
     let list = keep_list((100, 0, 0), 0, &[]);
@@ -70,10 +70,10 @@ fn a_false_compaction_stops_no_empty_copy() {
     assert_eq!(fleet.readers(), 7);
 }
 
-/// A copy that has missed a compaction accepts updates only from hosts that have not. Here, there
-/// was no compaction.
+/// A copy that has missed a compaction accepts updates only from hosts that have applied it. A
+/// forged compaction, which no host has applied, must not block the copy forever.
 #[test]
-fn a_false_compaction_stops_no_copy() {
+fn a_false_compaction_does_not_block_copies() {
     for ahead in [1, 2, 100, LAST] {
         let mut fleet = Fleet::new(8);
         let (generation, version) = reached(&fleet);
@@ -85,7 +85,7 @@ fn a_false_compaction_stops_no_copy() {
             fleet.attack(at, &forged);
         }
         for round in 0..3u8 {
-            fleet.hosts[0].set(b"new", &[round]).expect("the victim goes on writing");
+            fleet.hosts[0].set(b"new", &[round]).expect("the victim can still write");
             fleet.pass(40);
             assert_eq!(fleet.readers(), 7, "{compacted_to}");
         }
@@ -93,8 +93,8 @@ fn a_false_compaction_stops_no_copy() {
     }
 }
 
-/// After a participant has left, its copy accepts nothing more in that generation. This one is
-/// still there.
+/// A copy accepts no more updates in a generation that has left. So the live owner must replace a
+/// copy that contains a forged departure.
 #[test]
 fn a_false_departure_is_undone() {
     let mut fleet = Fleet::new(8);
@@ -107,7 +107,7 @@ fn a_false_departure_is_undone() {
     assert_eq!(fleet.hosts[0].conflicts(), 0);
 }
 
-/// A copy drops nothing as long as later updates are missing. Here, there are none.
+/// A copy keeps deleted keys until it reaches its horizon. The forged horizon is unreachable.
 #[test]
 fn a_false_horizon_brings_no_deleted_key_back() {
     let mut fleet = Fleet::new(8);
@@ -117,13 +117,13 @@ fn a_false_horizon_brings_no_deleted_key_back() {
     let forged = forged.horizon(LAST).piece(version + 1, 100, 0, b"x").finish();
     fleet.attack(1, &forged);
     for key in 0..10u8 {
-        fleet.hosts[0].delete(&[key]).expect("the victim goes on writing");
+        fleet.hosts[0].delete(&[key]).expect("the victim can still write");
     }
-    fleet.hosts[0].compact(None).expect("the victim goes on writing");
+    fleet.hosts[0].compact(None).expect("the victim can still write");
     fleet.pass(20);
     fleet.hosts.push(away);
     for round in 0..3u8 {
-        fleet.hosts[0].set(b"new", &[round]).expect("the victim goes on writing");
+        fleet.hosts[0].set(b"new", &[round]).expect("the victim can still write");
         fleet.pass(40);
     }
     assert_eq!(fleet.readers(), 7);

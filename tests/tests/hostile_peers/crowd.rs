@@ -1,14 +1,14 @@
-//! Participants that an attacker invents, until hosts know as many as they may.
+//! An attacker invents participants until hosts reach their limit `participants`.
 
 use plasmid_core::{Config, Limits};
 use plasmid_tests::craft::{EVICTED, answering, set, updates};
 
 use crate::fleet::Fleet;
 
-/// The attacker evicts the honest hosts, and gives their places to others. Each host gets a
-/// different crowd.
+/// The attacker evicts the honest hosts, and fills their slots with invented participants, which
+/// differ from host to host.
 #[test]
-fn a_crowd_of_invented_participants_takes_no_place_for_good() {
+fn invented_participants_do_not_displace_honest_ones() {
     let limits = Limits { participants: 200, ..Limits::default() };
     let mut fleet = Fleet::with(8, &Config { limits, ..answering() });
     for at in 0..8 {
@@ -27,7 +27,7 @@ fn a_crowd_of_invented_participants_takes_no_place_for_good() {
     }
     fleet.pass(100);
     for at in 0..8 {
-        fleet.hosts[at].set(b"new", b"v").expect("the host goes on writing");
+        fleet.hosts[at].set(b"new", b"v").expect("the host can still write");
     }
     fleet.pass(50);
     let readers: Vec<usize> = (0..8).map(|at| fleet.readers_of(at)).collect();

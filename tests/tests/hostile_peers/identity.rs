@@ -1,5 +1,5 @@
-//! Forged messages that look like another process with the victim's id, or that evict the victim.
-//! While the attack goes on, the damage is limited. When it stops, the damage ends by itself.
+//! Forged messages that impersonate or evict the victim. The damage must be limited during the
+//! attack, and be repaired automatically afterwards.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use plasmid_tests::craft::{Craft, EVICTED, acked, digest, set, tag, updates};
 use crate::fleet::Fleet;
 use crate::pair::{cluster, host, meet, short};
 
-/// A message of a process with the victim's id, in that generation.
+/// Starts a message from another process with the victim's id.
 fn twin(generation: u64) -> Craft {
     Craft::from(3, cluster(), b"a", generation, 666)
 }
@@ -22,8 +22,8 @@ fn forged_messages_of_a_twin_do_not_stop_a_host() {
             victim.tick(Duration::from_secs(1));
         }
         for number in 1..=count {
-            victim.receive(&twin(number << 20).finish(), 0).expect("a sound message");
-            victim.set(b"k", b"v").expect("one moment does not prove that there is a twin");
+            victim.receive(&twin(number << 20).finish(), 0).expect("a valid message");
+            victim.set(b"k", b"v").expect("a burst of messages does not prove a live twin");
         }
         assert_eq!(victim.conflicts(), count);
         victim.tick(Duration::from_secs(1));
@@ -32,20 +32,20 @@ fn forged_messages_of_a_twin_do_not_stop_a_host() {
     }
 }
 
-/// In a message of the host itself, the section `acked` is about another host.
+/// The section `acked` of a reflected message describes a peer's map, so the host must ignore it.
 #[test]
-fn a_message_that_comes_back_says_nothing_about_copies() {
+fn a_reflected_acknowledgement_is_ignored() {
     let mut victim = host(b"a", 1);
     let version = victim.set(b"k", b"v").expect("a small value");
     for (sender, expected) in [(b"a", 1), (b"b", 2)] {
         let message = Craft::from(3, cluster(), sender, 1, 2);
         let message = message.section(tag::ACKED, &acked(1, version, 7)).finish();
-        victim.receive(&message, 0).expect("a sound message");
+        victim.receive(&message, 0).expect("a valid message");
         assert_eq!(victim.generation().min(2), expected);
     }
 }
 
-/// Hardly any generation would be left to replace these.
+/// These generations are so close to the maximum that the owner could hardly overtake them.
 #[test]
 fn the_greatest_generations_are_refused_without_a_clock() {
     let mut victim = host(b"a", 1);
@@ -60,22 +60,23 @@ fn the_greatest_generations_are_refused_without_a_clock() {
             Craft::new(1, cluster()).section(tag::DIGEST, &line),
         ];
         for message in messages {
-            victim.receive(&message.finish(), 0).expect("a sound message");
-            victim.set(b"k", b"v").expect("the victim goes on writing");
+            victim.receive(&message.finish(), 0).expect("a valid message");
+            victim.set(b"k", b"v").expect("the victim can still write");
         }
     }
     assert_eq!((victim.generation(), victim.conflicts()), (1, 0));
     assert!(victim.renew().is_ok());
 }
 
-/// Without a clock, the hosts believe in this generation. But then they also accept greater ones.
+/// Hosts without a clock accept this forged generation. They must then also accept the higher one
+/// with which the owner replaces it.
 #[test]
 fn the_greatest_accepted_generation_can_be_replaced() {
     let (mut victim, mut peer) = (host(b"a", 1), host(b"b", 2));
     victim.set(b"k", b"v").expect("a small value");
     let forged = updates(b"a", 1 << 62, 0, 9, &set(9, b"k", b"forged"));
     let forged = Craft::new(3, cluster()).section(tag::DELTA, &forged).finish();
-    peer.receive(&forged, 0).expect("a sound message");
+    peer.receive(&forged, 0).expect("a valid message");
     for _ in 0..3 {
         meet(&mut victim, &mut peer, 1400);
         meet(&mut peer, &mut victim, 1400);
@@ -83,7 +84,7 @@ fn the_greatest_accepted_generation_can_be_replaced() {
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
 }
 
-/// A host that was just started has no clock yet.
+/// The forgery arrives just after the peer has started, before its first tick.
 #[test]
 fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
     let now = Duration::from_secs(1_766_000_000);
@@ -92,7 +93,7 @@ fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
     victim.tick(now);
     let forged = updates(b"a", 1 << 60, 0, 1, &set(1, b"k", b"forged"));
     let forged = Craft::new(3, cluster()).section(tag::DELTA, &forged).finish();
-    peer.receive(&forged, 0).expect("a sound message");
+    peer.receive(&forged, 0).expect("a valid message");
     peer.tick(now);
     meet(&mut victim, &mut peer, 1400);
     assert_eq!(peer.participant(b"a").and_then(|copy| copy.get(b"k")), Some(&b"v"[..]));
@@ -101,24 +102,25 @@ fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
 #[test]
 fn a_forged_map_disappears_when_the_attack_stops() {
     let mut fleet = Fleet::new(8);
-    // The attacker sends two forged maps. Each is newer than all that the others know.
+    // The attacker sends two forged maps, each with a generation above the victim's.
     for _ in 0..2 {
         let generation = fleet.hosts[0].generation() + 1000;
         fleet.attack(1, &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
         fleet.pass(5);
-        fleet.hosts[0].set(b"new", b"v").expect("the victim goes on writing");
+        fleet.hosts[0].set(b"new", b"v").expect("the victim can still write");
     }
     fleet.pass(10);
     assert_eq!(fleet.readers(), 7);
 
-    // Then it sends one every second, and takes the id over. The victim gives way.
+    // With one forged map per second, the attacker takes over the id, and the victim yields.
     for _ in 0..30 {
-        let generation = fleet.hosts[2].participant(b"a").expect("it is known").generation();
+        let generation =
+            fleet.hosts[2].participant(b"a").expect("a known participant").generation();
         fleet.attack(2, &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
         fleet.pass(1);
     }
     assert_eq!(fleet.hosts[0].set(b"new", b"w"), Err(Error::Conflict));
-    // A minute after the attack, nothing is left of it. No program has to do anything.
+    // The victim recovers automatically about a minute after the attack.
     fleet.pass(75);
     fleet.hosts[0].set(b"new", b"w").expect("the attack is over");
     fleet.pass(10);
@@ -134,7 +136,7 @@ fn endless_forged_evictions_hide_no_map() {
     for host in &mut fleet.hosts {
         cursors.push(host.changes(None, 1000, Filter::default()).cursor);
     }
-    let (mut sent, mut seen, mut told) = (0, 0, 0);
+    let (mut sent, mut seen, mut reported) = (0, 0, 0);
     for second in 0..SECONDS as usize {
         let at = 1 + second % 7;
         let generation = fleet.hosts[0].generation();
@@ -143,18 +145,18 @@ fn endless_forged_evictions_hide_no_map() {
         seen += fleet.readers();
         for (host, cursor) in fleet.hosts.iter_mut().zip(&mut cursors) {
             let changes = host.changes(Some(cursor), 1000, Filter::default());
-            told += changes.list.len();
+            reported += changes.list.len();
             *cursor = changes.cursor;
         }
     }
-    println!("{seen} of {}, {told} changes, {sent} bytes, idle {idle}", 7 * SECONDS);
+    println!("{seen} of {}, {reported} changes, {sent} bytes, idle {idle}", 7 * SECONDS);
     assert_eq!(seen, 7 * SECONDS as usize, "a map was hidden from its readers");
-    assert_eq!(told, 0, "readers of changes were told about nothing");
+    assert_eq!(reported, 0, "the change feed reported a forged eviction");
     assert!(sent < 2 * idle, "{sent} bytes, {idle} without the attack");
 
     // A participant that is really dead disappears.
     let dead = fleet.hosts.remove(0);
-    fleet.hosts[0].evict(dead.id()).expect("it is known");
+    fleet.hosts[0].evict(dead.id()).expect("a known participant");
     fleet.pass(80);
     let status = |host: &Host| host.participant(b"a").map(|copy| copy.status());
     assert!(fleet.hosts.iter().all(|host| status(host) == Some(Status::Evicted)));

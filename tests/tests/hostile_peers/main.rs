@@ -1,8 +1,7 @@
-//! Attacks by members of the cluster: peers that do not follow the protocol, and know everything
-//! that a member knows. Each attack has a bound: in messages, in bytes, or in rounds until honest
-//! updates have arrived.
+//! Insider attacks: peers that know everything a member knows, but violate the protocol. Each test
+//! bounds the damage of an attack, in messages, in bytes, or in rounds until honest updates arrive.
 //!
-//! The damage of forged messages ends soon after the attack. These tests show it:
+//! These tests show that hosts recover from forged messages soon after an attack ends:
 //!
 //! | forged message | test |
 //! |---|---|
@@ -10,18 +9,18 @@
 //! | a forged map | `a_forged_map_disappears_when_the_attack_stops` |
 //! | a forged update | `a_forged_update_is_replaced` |
 //! | a forged update with the next version | `a_forged_next_update_is_replaced` |
-//! | a false compaction | `a_false_compaction_stops_no_copy` |
-//! | the same, before the first update | `a_false_compaction_stops_no_empty_copy` |
+//! | a false compaction | `a_false_compaction_does_not_block_copies` |
+//! | the same, before the first update | `a_false_compaction_does_not_block_empty_copies` |
 //! | a false horizon | `a_false_horizon_brings_no_deleted_key_back` |
 //! | a false departure | `a_false_departure_is_undone` |
-//! | invented participants | `a_crowd_of_invented_participants_takes_no_place_for_good` |
-//! | evictions, again and again | `endless_forged_evictions_hide_no_map` |
+//! | invented participants | `invented_participants_do_not_displace_honest_ones` |
+//! | repeated evictions | `endless_forged_evictions_hide_no_map` |
 //! | the greatest generations | `the_greatest_generations_are_refused_without_a_clock` |
 //! | the greatest accepted generation | `the_greatest_accepted_generation_can_be_replaced` |
-//! | a forged acknowledgement | `a_forged_acknowledgement_is_true_after_the_next_round` |
+//! | a forged acknowledgement | `a_forged_acknowledgement_does_not_prevent_convergence` |
 //! | forged signs of life | `forged_signs_of_life_delay_an_eviction_only_while_they_come` |
-//! | shared keys from the future | `a_write_from_the_future_spoils_no_key_without_a_clock` |
-//! | parts of many shared keys | `unfinished_shared_keys_hold_up_no_others` |
+//! | shared keys from the future | `a_future_write_does_not_block_a_key_without_a_clock` |
+//! | fragments of many shared keys | `unfinished_shared_keys_hold_up_no_others` |
 
 mod claims;
 mod collisions;

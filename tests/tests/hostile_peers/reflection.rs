@@ -1,5 +1,5 @@
-//! A datagram that claims to come from somebody else. The answer goes to the victim. It must not be
-//! much larger than the datagram, or the attacker could flood the victim.
+//! Amplification attacks. The answer to a datagram with a spoofed source address goes to the
+//! victim, so it must not be much larger than the datagram.
 
 use plasmid_core::{Config, Host, Secret};
 use plasmid_tests::craft::{digest, tag};
@@ -15,13 +15,13 @@ fn host(id: &[u8], number: u64, pad_datagrams: bool, secrets: &[Secret]) -> Host
     host
 }
 
-/// Do one round, which `a` begins. Returns the lengths of its messages.
+/// Runs one round with `a` as the initiator, and returns the sizes of its messages.
 fn lens(a: &mut Host, b: &mut Host, budget: usize) -> Vec<usize> {
-    let mut message = Some(a.initiate(budget).expect("a good budget"));
+    let mut message = Some(a.initiate(budget).expect("a valid budget"));
     let (mut lens, mut hosts) = (Vec::new(), [b, a]);
     while let Some(bytes) = message {
         lens.push(bytes.len());
-        message = hosts[0].receive(&bytes, budget).expect("hosts send sound messages").message;
+        message = hosts[0].receive(&bytes, budget).expect("hosts send valid messages").message;
         hosts.swap(0, 1);
     }
     lens
@@ -30,8 +30,8 @@ fn lens(a: &mut Host, b: &mut Host, budget: usize) -> Vec<usize> {
 #[test]
 fn an_answer_is_at_most_three_times_as_long_as_the_message() {
     let secrets = [Secret::new([7; 32]).expect("32 bytes")];
-    for (secrets, least) in [(&secrets[..0], 512), (&secrets[..], 545)] {
-        for budget in [least, 600, 1_200, 20_000] {
+    for (secrets, min) in [(&secrets[..0], 512), (&secrets[..], 545)] {
+        for budget in [min, 600, 1_200, 20_000] {
             let [mut a, mut b] =
                 [(b"a", 1), (b"b", 2)].map(|(id, number)| host(id, number, true, secrets));
             let mut rounds = 0;
@@ -40,14 +40,14 @@ fn an_answer_is_at_most_three_times_as_long_as_the_message() {
                 assert!(lens.iter().all(|len| *len <= budget), "{lens:?}");
                 assert!(lens.windows(2).all(|pair| pair[1] <= 3 * pair[0]), "{lens:?}");
                 rounds += 1;
-                assert!(rounds < 200, "the hosts bring each other up to date");
+                assert!(rounds < 200, "the hosts do not get in sync");
             }
         }
     }
 }
 
-/// Hosts pad little if they expect hardly any difference. A change still arrives in one round, if
-/// the host that begins has made it, or if it is small.
+/// Hosts that expect few differences add little padding. An update still arrives in one round if it
+/// is small or comes from the initiator.
 #[test]
 fn hosts_in_sync_pad_little() {
     for budget in [512, 1_200, 65_507, 1 << 24] {
@@ -66,7 +66,7 @@ fn hosts_in_sync_pad_little() {
     }
 }
 
-/// A message with a large budget is no datagram. So its answer is not limited.
+/// The limit applies only with `pad_datagrams`, and only to budgets that a datagram can have.
 #[test]
 fn a_short_datagram_gets_no_large_answer() {
     let syn = from(b"x", 1).section(tag::DIGEST, &digest(&[])).finish();
@@ -75,7 +75,7 @@ fn a_short_datagram_gets_no_large_answer() {
         [(false, 1_200, true), (true, 1_200, false), (true, 65_507, false), (true, 1 << 17, true)]
     {
         let mut host = host(b"a", 1, pad_datagrams, &[]);
-        let answer = host.receive(&syn, budget).expect("a sound message").message;
+        let answer = host.receive(&syn, budget).expect("a valid message").message;
         assert_eq!(answer.is_some_and(|answer| answer.len() > 1_000), expected, "{budget} bytes");
     }
 }

@@ -9,7 +9,7 @@ use crate::pair::{cluster, meet, with};
 
 const NOW: u64 = 1_766_000_000_000;
 
-/// 300 days, in milliseconds. Hosts accept writes that are so far ahead.
+/// 300 days in milliseconds, which is within the clock skew that hosts accept.
 const AHEAD: u64 = 300 * 24 * 3600 * 1000;
 
 fn ticked(id: &[u8], number: u64, config: Config) -> Host {
@@ -21,15 +21,15 @@ fn ticked(id: &[u8], number: u64, config: Config) -> Host {
 fn send(host: &mut Host, deltas: impl Iterator<Item = ParticipantDelta>) {
     let delta: Vec<u8> = deltas.flat_map(ParticipantDelta::finish).collect();
     let message = Craft::new(3, cluster()).section(tag::DELTA, &delta);
-    host.receive(&message.finish(), 0).expect("a sound message");
+    host.receive(&message.finish(), 0).expect("a valid message");
 }
 
-/// A peer sends as many deletes as hosts remember. All of them are newer than the clocks.
+/// A peer fills the lists of remembered deletes with deletes that have future timestamps.
 #[test]
 fn deletes_from_the_future_do_not_undo_writes() {
     let config = Config { remembered: 8, ..answering() };
     let (mut a, mut b) = (ticked(b"a", 1, config.clone()), ticked(b"b", 2, config));
-    a.set_shared(b"flag", b"on", None).expect("there is room");
+    a.set_shared(b"flag", b"on", None).expect("within the limits");
     meet(&mut a, &mut b, 1400);
     for end in [0, 1] {
         let stored = shared_value(0, end, b"w", b"");
@@ -41,8 +41,8 @@ fn deletes_from_the_future_do_not_undo_writes() {
         send(&mut a, deletes.clone());
         send(&mut b, deletes);
     }
-    a.set_shared(b"lease", b"mine", Some(Duration::from_secs(30))).expect("there is room");
-    a.delete_shared(b"flag").expect("a delete needs no room");
+    a.set_shared(b"lease", b"mine", Some(Duration::from_secs(30))).expect("within the limits");
+    a.delete_shared(b"flag").expect("a delete needs no space");
     for _ in 0..5 {
         meet(&mut a, &mut b, 1400);
     }
@@ -52,14 +52,14 @@ fn deletes_from_the_future_do_not_undo_writes() {
     }
 }
 
-/// Without a hash in the version, two writes in one millisecond have the same version. Only digests
-/// show the difference, and each of them brings one piece.
+/// With `hash_bits: 0`, two writes in the same millisecond have the same version. Only digests
+/// reveal the difference, and each round with a digest transfers one fragment.
 #[test]
 fn large_values_with_equal_versions_converge() {
     let config = Config { hash_bits: 0, ..answering() };
     let (mut a, mut b) = (ticked(b"a", 1, config.clone()), ticked(b"b", 2, config));
-    a.set_shared(b"large", &[1; 3000], None).expect("there is room");
-    b.set_shared(b"large", &[2; 3000], None).expect("there is room");
+    a.set_shared(b"large", &[1; 3000], None).expect("within the limits");
+    b.set_shared(b"large", &[2; 3000], None).expect("within the limits");
     for _ in 0..1000 {
         meet(&mut a, &mut b, 512);
         meet(&mut b, &mut a, 512);
@@ -67,31 +67,31 @@ fn large_values_with_equal_versions_converge() {
     assert!(a.view().get_shared(b"large") == b.view().get_shared(b"large"));
 }
 
-/// A peer begins to send very many shared keys, and sends one byte of each.
+/// A peer sends the first byte of 100,000 shared keys.
 #[test]
-fn unfinished_shared_keys_are_few() {
+fn the_number_of_unfinished_shared_keys_is_bounded() {
     let mut host = ticked(b"a", 1, answering());
     for first in (0..100_000_u32).step_by(1000) {
-        let pieces = (first..first + 1000).map(|key| {
+        let fragments = (first..first + 1000).map(|key| {
             let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
             delta.piece(1, 400, 0, &[1]).shared()
         });
-        send(&mut host, pieces);
+        send(&mut host, fragments);
     }
     assert!(host.view().total() <= 1025);
 }
 
-/// Then an honest peer writes a large value. This takes some rounds, because each digest covers
-/// only a part of the keys.
+/// After a flood of unfinished shared keys, an honest peer's large value still arrives. This takes
+/// many rounds, because each digest covers only some of the keys.
 #[test]
 fn unfinished_shared_keys_hold_up_no_others() {
     let (mut a, mut b) = (ticked(b"a", 1, answering()), ticked(b"b", 2, answering()));
-    let pieces = (0..2000_u32).map(|key| {
+    let fragments = (0..2000_u32).map(|key| {
         let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
         delta.piece(1, 4000, 0, &[1; 400]).shared()
     });
-    send(&mut a, pieces);
-    b.set_shared(b"large", &[2; 3000], None).expect("there is room");
+    send(&mut a, fragments);
+    b.set_shared(b"large", &[2; 3000], None).expect("within the limits");
     let mut rounds = 0;
     while a.view().get_shared(b"large").is_none() {
         meet(&mut a, &mut b, 1400);
@@ -100,15 +100,15 @@ fn unfinished_shared_keys_hold_up_no_others() {
     }
 }
 
-/// A peer writes a shared key at a time far ahead. Hosts without a clock cannot know that. But they
-/// accept no time that would leave no room for later ones.
+/// Hosts without a clock cannot detect a timestamp far in the future. But they refuse timestamps so
+/// close to the maximum that later writes could not exceed them.
 #[test]
-fn a_write_from_the_future_spoils_no_key_without_a_clock() {
+fn a_future_write_does_not_block_a_key_without_a_clock() {
     let end = (1 << 42) - 1;
     let year = 365 * 24 * 3600 * 1000;
     for time in [NOW + 3 * year, end - year - 1, end - year, end - AHEAD, end] {
         let (mut a, mut b) = (with(b"a", 1, answering()), with(b"b", 2, answering()));
-        a.set_shared(b"flag", b"on", None).expect("there is room");
+        a.set_shared(b"flag", b"on", None).expect("within the limits");
         let version = time << 18;
         let stored = shared_value(1, 0, b"w", b"forged");
         let forged = ParticipantDelta::new(b"flag", 0, 0, version);
@@ -116,7 +116,7 @@ fn a_write_from_the_future_spoils_no_key_without_a_clock() {
         for round in 0..10u8 {
             for key in [&b"flag"[..], b"other"] {
                 let writer = if round % 2 == 0 { &mut a } else { &mut b };
-                writer.set_shared(key, &[round], None).expect("there is room");
+                writer.set_shared(key, &[round], None).expect("within the limits");
                 meet(&mut a, &mut b, 1400);
                 meet(&mut b, &mut a, 1400);
                 for host in [&a, &b] {

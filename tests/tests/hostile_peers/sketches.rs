@@ -1,4 +1,5 @@
-//! Peers that send cells that are no sketch, or claim that much differs. The cost is bounded.
+//! Peers that send random cells as a sketch, or exaggerate the number of differences. The extra
+//! traffic must be bounded.
 
 use plasmid_core::Host;
 use plasmid_core::wire::{Cell, Message};
@@ -8,10 +9,10 @@ use crate::pair::{BUDGET, from, host, id, ids, meet, sketch_in, sketching, teach
 
 const SIZES: [usize; 8] = [1, 4, 8, 32, 96, 384, 1536, 3072];
 
-/// The number of cells in the host's next sketch.
+/// Returns the number of cells in the host's next sketch.
 fn next(host: &mut Host) -> usize {
-    // One of two Syns in a row can have a digest.
-    let syns = [0; 2].map(|_| host.initiate(BUDGET).expect("a good budget"));
+    // At most one of two consecutive Syns has a digest instead of a sketch.
+    let syns = [0; 2].map(|_| host.initiate(BUDGET).expect("a valid budget"));
     syns.iter().find_map(|syn| sketch_in(syn)).expect("the host sends sketches")
 }
 
@@ -21,7 +22,7 @@ fn any_cell(rng: &mut fastrand::Rng) -> Cell {
     Cell { sum, places: rng.u64(..(1 << 61) - 1), checks: rng.u32(..u32::MAX - 4) }
 }
 
-/// A message of that kind with random cells.
+/// Builds a message whose sketch consists of random cells.
 fn noise(rng: &mut fastrand::Rng, kind: u8, size: usize) -> Vec<u8> {
     let cells: Vec<Cell> = (0..size).map(|_| any_cell(rng)).collect();
     from(b"x", kind).section(tag::SKETCH, &sketch(&cells)).finish()
@@ -35,17 +36,17 @@ fn one_message_at_most_doubles_the_next_sketch() {
     let mut before = next(&mut victim);
     for _ in 0..600 {
         let (kind, size) = (rng.u8(1..3), SIZES[rng.usize(..SIZES.len())]);
-        let answer = victim.receive(&noise(&mut rng, kind, size), BUDGET).expect("a sound message");
+        let answer = victim.receive(&noise(&mut rng, kind, size), BUDGET).expect("a valid message");
         assert!(answer.message.is_none_or(|answer| Message::decode(&answer).is_ok()));
         let now = next(&mut victim);
-        // The size is rounded up to the next possible one, which adds at most a half.
+        // The doubled size is rounded up to a valid one, which adds at most 50%.
         assert!(now <= 3 * before.max(32), "{before} cells, then {now}");
         before = now;
     }
     assert_eq!(victim.view().participants().len(), 2_001, "no participant was invented");
 }
 
-/// The claim of a peer that as much differs as a message can say.
+/// Builds a message that claims the maximum number of remaining differences.
 fn claim() -> Vec<u8> {
     from(b"x", 2).section(tag::MORE, &more((1 << 63) - 1, None)).finish()
 }
@@ -57,7 +58,7 @@ fn claims_that_much_differs_are_soon_forgotten() {
         teach(host, &ids(2_000), 1);
     }
     for _ in 0..200 {
-        a.receive(&claim(), 0).expect("a sound message");
+        a.receive(&claim(), 0).expect("a valid message");
     }
     assert_eq!(next(&mut a), 3072, "the largest sketch");
     let rounds = (1..=64).find(|_| {
@@ -67,8 +68,7 @@ fn claims_that_much_differs_are_soon_forgotten() {
     assert!(rounds.is_some(), "the sketches stay large");
 }
 
-/// This is no attack, but what a partition leaves behind: more differences than the largest sketch
-/// can show.
+/// Not an attack: a partition can leave more differences than the largest sketch can decode.
 #[test]
 fn more_differences_than_a_sketch_shows_are_found_with_digests() {
     let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
@@ -87,12 +87,12 @@ fn more_differences_than_a_sketch_shows_are_found_with_digests() {
     assert!(rounds.is_some());
 }
 
-/// A host that knows so many participants, and expects as many differences as possible.
+/// Creates a host with `participants` copies that expects the maximum number of differences.
 fn misled(participants: usize) -> Host {
     let mut host = host(b"a", 1);
     teach(&mut host, &ids(participants), 1);
     for _ in 0..200 {
-        host.receive(&claim(), 0).expect("a sound message");
+        host.receive(&claim(), 0).expect("a valid message");
     }
     host
 }
@@ -102,17 +102,18 @@ fn an_unreadable_sketch_is_answered_with_one_of_four_times_the_size() {
     let mut rng = fastrand::Rng::with_seed(2);
     let mut naive = host(b"b", 2);
     teach(&mut naive, &ids(20_000), 1);
-    // What the host expects does not matter.
+    // The size of the answer does not depend on the host's estimate of the differences.
     for mut host in [misled(20_000), naive] {
         for (size, again) in [(1, 32), (4, 32), (8, 32), (32, 128), (96, 384), (384, 1536)] {
-            let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a sound message");
+            let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a valid message");
             let answer = answer.message.expect("every Syn is answered");
             assert_eq!(sketch_in(&answer), Some(again), "{size} cells");
         }
     }
 }
 
-/// If a sketch is full, nobody knows how much differs. A digest can then take four times the bytes.
+/// If every cell differs, the number of differences is unknown. The host then prefers a digest,
+/// unless that is over four times as large as the next sketch.
 #[test]
 fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
     let mut rng = fastrand::Rng::with_seed(3);
@@ -121,19 +122,19 @@ fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
     for (participants, size, has_digest) in cases {
         let mut host = host(b"b", 2);
         teach(&mut host, &ids(participants), 1);
-        let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a sound message");
+        let answer = host.receive(&noise(&mut rng, 1, size), BUDGET).expect("a valid message");
         let answer = answer.message.expect("every Syn is answered");
         assert_eq!(sketch_in(&answer).is_none(), has_digest, "{participants}, {size} cells");
     }
 }
 
-/// A digest of all participants would take 160 KB here. A host sends one as the answer to a sketch
-/// that it could not read, but no claim of a peer makes it begin its rounds with one.
+/// A complete digest would use 160 KB here. A host may answer an undecodable sketch with one, but a
+/// peer's claims never make it send one in a Syn.
 #[test]
 fn no_claim_makes_a_syn_larger_than_the_largest_sketch() {
     let mut host = misled(20_000);
     for _ in 0..200 {
-        let syn = host.initiate(1 << 20).expect("a good budget");
+        let syn = host.initiate(1 << 20).expect("a valid budget");
         assert!(syn.len() < 20 * 3072 + 200, "{} bytes", syn.len());
     }
 }

@@ -1,5 +1,5 @@
-//! Forged reports about hosts: which of them are alive, and how much each has received. Receivers
-//! cannot check them. So the tests show how far the damage goes.
+//! Forged acknowledgements and signs of life. A receiver cannot verify them, so these tests bound
+//! the damage.
 
 use std::time::Duration;
 
@@ -9,10 +9,9 @@ use plasmid_tests::craft::{Craft, acked, answering, heard_line, tag};
 use crate::fleet::Fleet;
 use crate::pair::{cluster, from, host, meet, short};
 
-/// A host believes that a peer has received its map. But it never believes that a peer has more
-/// than the host has written.
+/// A host accepts a forged acknowledgement, but never one above its own version.
 #[test]
-fn a_forged_acknowledgement_is_true_after_the_next_round() {
+fn a_forged_acknowledgement_does_not_prevent_convergence() {
     let (mut victim, mut peer) = (host(b"a", 1), host(b"b", 2));
     peer.set(b"k", b"v").expect("a small value");
     for key in 0..100u8 {
@@ -20,12 +19,12 @@ fn a_forged_acknowledgement_is_true_after_the_next_round() {
     }
     for version in [100, 101, 1 << 59] {
         let forged = from(b"b", 3).section(tag::ACKED, &acked(1, version, 0)).finish();
-        victim.receive(&forged, 0).expect("a sound message");
+        victim.receive(&forged, 0).expect("a valid message");
         assert!(victim.acked_version(b"b") <= Some(100));
     }
-    // So the host removes tombstones that the peer needs. The peer catches up all the same.
-    victim.delete(&[7]).expect("the victim goes on writing");
-    victim.compact(None).expect("the victim goes on writing");
+    // The host may then remove tombstones that the peer has not received. A catch-up repairs that.
+    victim.delete(&[7]).expect("the victim can still write");
+    victim.compact(None).expect("the victim can still write");
     for _ in 0..3 {
         meet(&mut victim, &mut peer, 1 << 16);
         meet(&mut peer, &mut victim, 1 << 16);
@@ -34,7 +33,6 @@ fn a_forged_acknowledgement_is_true_after_the_next_round() {
     assert_eq!(copy.entries(), victim.participant(b"a").expect("its own map").entries());
 }
 
-/// An attacker can say that a dead host is alive, but only as long as the attack goes on.
 #[test]
 fn forged_signs_of_life_delay_an_eviction_only_while_they_come() {
     let evict_after = Some(Duration::from_secs(20));
@@ -46,7 +44,7 @@ fn forged_signs_of_life_delay_an_eviction_only_while_they_come() {
     let is_evicted =
         |host: &Host| host.participant(b"a").is_some_and(|copy| copy.status() == Status::Evicted);
     for _ in 0..200 {
-        fleet.hosts[0].receive(&forged, 0).expect("a sound message");
+        fleet.hosts[0].receive(&forged, 0).expect("a valid message");
         fleet.pass(1);
     }
     assert!(!fleet.hosts.iter().any(is_evicted));

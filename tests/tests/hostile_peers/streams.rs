@@ -1,6 +1,6 @@
-//! Peers that break the rules of a stream, or follow them without end. A host makes at most one
-//! message for each that it receives, keeps at most one message that the peer has not read, and
-//! never goes back.
+//! Peers that violate the stream protocol or try to prolong a round forever. A host sends at most
+//! one message for each that it receives, buffers at most one unread message, and only moves
+//! forward on the ring of short ids.
 
 use std::time::{Duration, Instant};
 
@@ -11,12 +11,12 @@ use plasmid_tests::dump::Dump;
 
 use crate::pair::{from, host, ids, short, teach, version};
 
-/// The most bytes of a message on a stream.
+/// The maximum size of a message on a stream.
 const MAX_MESSAGE: usize = 256 << 10;
 
 const HELLO: [u8; 2] = [1, 0];
 
-/// The last possible short id.
+/// The highest short id.
 const LAST: u64 = !15;
 
 fn syn() -> Vec<u8> {
@@ -28,7 +28,7 @@ fn ack(sections: &[(u64, &[u8])]) -> Vec<u8> {
     prefixed(&ack.finish())
 }
 
-/// A host that knows some participants, and the responder's end of a connection to it.
+/// Creates a host with 100 copies, and its responder's end of a stream.
 fn victim(rounds: Rounds) -> (Host, Exchange) {
     let mut victim = host(b"me", 1);
     victim.set(b"k", b"v").expect("a small value");
@@ -37,10 +37,10 @@ fn victim(rounds: Rounds) -> (Host, Exchange) {
     (victim, exchange)
 }
 
-/// What a peer does, and the result of its last message.
+/// A sequence of frames from a peer, and the expected result of the last one.
 struct Case {
     name: &'static str,
-    /// What it sends first. It reads each answer.
+    /// The valid frames before `last`. The peer reads the answer to each.
     before: Vec<Vec<u8>>,
     last: Vec<u8>,
     expected: Result<(), Error>,
@@ -88,7 +88,7 @@ fn a_message_out_of_turn_ends_the_stream() {
     }
 }
 
-/// The initiator receives nothing before it has sent its Syn.
+/// The initiator accepts no message before it has sent its Syn.
 #[test]
 fn an_answer_before_the_syn_ends_the_stream() {
     let mut victim = host(b"me", 1);
@@ -100,8 +100,7 @@ fn an_answer_before_the_syn_ends_the_stream() {
     }
 }
 
-/// A host refuses a Syn with its own id, also if it has sent that Syn itself. Only a Syn of another
-/// process is a conflict.
+/// A host refuses any Syn with its own id, but counts a conflict only if another process sent it.
 #[test]
 fn a_syn_with_the_id_of_the_host_ends_the_stream() {
     let (mut victim, _) = victim(Rounds::One);
@@ -121,8 +120,7 @@ fn a_syn_with_the_id_of_the_host_ends_the_stream() {
     assert!(victim.generation() > before.generation, "its peers replace their copies");
 }
 
-/// A peer that sends requests and never reads. The host keeps one answer, and refuses the next
-/// request.
+/// The host buffers one answer, and refuses the next request until that answer has been read.
 #[test]
 fn a_peer_that_never_reads_gets_one_answer() {
     let (mut victim, mut exchange) = victim(Rounds::Many);
@@ -131,18 +129,18 @@ fn a_peer_that_never_reads_gets_one_answer() {
     assert_eq!(result, Err(Error::Malformed("a message arrived out of turn")));
     assert_eq!(exchange.transmit(usize::MAX), b"");
 
-    // The same if it reads only a part of the answer.
+    // Reading only a part of the answer is not enough.
     let mut exchange = victim.exchange(Rounds::Many);
     exchange.receive(&mut victim, &[HELLO.to_vec(), syn()].concat()).expect("a Syn");
     assert_eq!(exchange.transmit(10).len(), 10);
     assert!(exchange.receive(&mut victim, &syn()).is_err());
 }
 
-/// A host that has begun a round, and its peer, which is an attacker.
+/// A host that has started a round with an attacker.
 struct Attacked {
     victim: Host,
     stream: Stream,
-    /// The range of the last request.
+    /// The range of short ids in the victim's last request.
     asked: Option<(u64, u64)>,
 }
 
@@ -156,7 +154,7 @@ impl Attacked {
         Attacked { victim, stream, asked: None }
     }
 
-    /// Send one message. Returns whether the host asks for more.
+    /// Delivers a message to the victim. Returns whether the victim requests more.
     fn send(&mut self, message: &[u8]) -> bool {
         self.stream.receive(&mut self.victim, message).expect("a message in turn");
         let bytes = self.stream.transmit(&mut self.victim, usize::MAX);
@@ -164,65 +162,65 @@ impl Attacked {
             panic!("{} answers to one message", frames(&bytes).len());
         };
         assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
-        let digest = Message::decode(answer).expect("a sound message").digest;
+        let digest = Message::decode(answer).expect("a valid message").digest;
         self.asked = digest.map(|digest| digest.range().unwrap_or((0, u64::MAX)));
         assert_eq!(self.stream.is_finished(), digest.is_none(), "a host asks, or the round ends");
         digest.is_some()
     }
 }
 
-/// The first answer of the attacker, which says that it was cut at that short id.
-fn cut(kind: u8, at: u64, delta: &[u8]) -> Vec<u8> {
+/// Builds a framed message that claims to be truncated at the short id `at`.
+fn truncated(kind: u8, at: u64, delta: &[u8]) -> Vec<u8> {
     let message = from(b"x", kind);
     let message = if delta.is_empty() { message } else { message.section(tag::DELTA, delta) };
     prefixed(&message.section(tag::MORE, &more(1, Some(at))).finish())
 }
 
-/// An attacker that always has more, and brings nothing. The host goes on to the next participant
-/// each time, never back, and stops at the end of the circle.
+/// The attacker always announces more updates but sends none. The host advances with each message,
+/// and ends the round after one pass over the ring of short ids.
 #[test]
-fn more_without_updates_never_leads_back() {
+fn a_round_advances_even_if_announced_updates_never_arrive() {
     for mode in [Mode::Pull, Mode::PushPull] {
-        // The attacker names the start again and again, the same place, or a place that is close.
+        // The claimed truncation point is 0, the start of the request, or just after that start.
         for step in [0, 1, 16, 160] {
             let mut attacked = Attacked::new(mode);
-            assert!(attacked.send(&cut(2, 0, b"")));
-            let begun = Instant::now();
+            assert!(attacked.send(&truncated(2, 0, b"")));
+            let started = Instant::now();
             for _ in 0..50 {
                 let (before, _) = attacked.asked.expect("the host has asked");
                 let from = if step == 0 { 0 } else { before + (step - 1) };
-                assert!(attacked.send(&cut(3, from, b"")));
+                assert!(attacked.send(&truncated(3, from, b"")));
                 let (after, _) = attacked.asked.expect("the host has asked");
                 assert!(after > before, "asked from {before}, then from {after}");
             }
-            assert!(begun.elapsed() < Duration::from_secs(3), "{:?}", begun.elapsed());
-            assert!(attacked.send(&cut(3, LAST, b"")), "the host asks for the last one");
-            assert!(!attacked.send(&cut(3, 0, b"")), "the round is over");
+            assert!(started.elapsed() < Duration::from_secs(3), "{:?}", started.elapsed());
+            assert!(attacked.send(&truncated(3, LAST, b"")), "the host asks for the last one");
+            assert!(!attacked.send(&truncated(3, 0, b"")), "the round is over");
         }
     }
 }
 
-/// An attacker that brings one update in each message, and always says that there is more of the
-/// same participant. The host goes on when it has what the attacker first said that there is.
+/// The attacker sends one update per message, and always announces more for the same participant.
+/// The host moves on when it reaches the horizon of the first message.
 #[test]
-fn a_participant_without_end_is_left_after_what_it_had_at_first() {
+fn an_endless_participant_is_read_only_to_its_first_horizon() {
     let mut attacked = Attacked::new(Mode::Pull);
     let endless = short(b"endless");
     let update = |version: u64| {
         let delta = ParticipantDelta::new(b"endless", 1, version - 1, version);
         delta.horizon(version + 20).entries(&set(version, b"k", b"v")).finish()
     };
-    assert!(attacked.send(&cut(2, endless, &update(1))));
+    assert!(attacked.send(&truncated(2, endless, &update(1))));
     let messages = (2..100).find(|version| {
-        assert!(attacked.send(&cut(3, endless, &update(*version))));
+        assert!(attacked.send(&truncated(3, endless, &update(*version))));
         attacked.asked.is_some_and(|(first, _)| first > endless)
     });
     assert_eq!(messages, Some(21));
     assert_eq!(version(&attacked.victim, b"endless"), Some(21));
 }
 
-/// An attacker that asks for everything again and again. It gets one answer for each request, and
-/// must read it. The host's state does not change.
+/// The attacker repeatedly requests all updates. It gets one answer per request, and must read it
+/// before the next. The host's state does not change.
 #[test]
 fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
     let mut victim = host(b"me", 1);
@@ -231,8 +229,8 @@ fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
     exchange.receive(&mut victim, &[HELLO.to_vec(), syn()].concat()).expect("a Syn");
     exchange.transmit(usize::MAX);
     let dump = Dump::of(&victim);
-    let begun = Instant::now();
-    // It says that it holds nothing, or that it has more to send.
+    let started = Instant::now();
+    // The attacker alternates between an empty digest and announcing more updates.
     let requests = [(tag::DIGEST, digest(&[])), (tag::MORE, more(1, Some(0)))];
     for (tag, body) in requests.iter().cycle().take(60) {
         exchange.receive(&mut victim, &ack(&[(*tag, body)])).expect("a message in turn");
@@ -242,11 +240,11 @@ fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
         };
         assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
     }
-    assert!(begun.elapsed() < Duration::from_secs(5), "{:?}", begun.elapsed());
+    assert!(started.elapsed() < Duration::from_secs(5), "{:?}", started.elapsed());
     assert_eq!(Dump::of(&victim), dump);
 }
 
-/// The attacker claims to hold everything, and then sends nothing that the host asks for.
+/// The attacker's digest lists 1,000 participants, but it sends none of the requested updates.
 #[test]
 fn a_host_does_not_ask_twice_for_what_it_does_not_get() {
     let mut victim = host(b"me", 1);
@@ -256,13 +254,13 @@ fn a_host_does_not_ask_twice_for_what_it_does_not_get() {
     let syn = from(b"x", 1).section(tag::DIGEST, &digest(&lines)).finish();
     exchange.receive(&mut victim, &[HELLO.to_vec(), prefixed(&syn)].concat()).expect("a Syn");
     let answer = exchange.transmit(usize::MAX);
-    let answer = Message::decode(frames(&answer)[1]).expect("a sound message");
+    let answer = Message::decode(frames(&answer)[1]).expect("a valid message");
     assert_eq!(answer.want.map(|want| want.lines().count()), Some(1_000));
     exchange.receive(&mut victim, &ack(&[])).expect("an empty Ack");
     assert_eq!(exchange.transmit(usize::MAX), b"");
     assert!(exchange.is_finished());
 
-    // An update that nobody asked for is applied, and ends the round too.
+    // An unrequested update is applied, and also ends the round.
     let mut exchange = victim.exchange(Rounds::One);
     exchange.receive(&mut victim, &[HELLO.to_vec(), prefixed(&syn)].concat()).expect("a Syn");
     exchange.transmit(usize::MAX);

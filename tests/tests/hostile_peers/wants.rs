@@ -1,5 +1,5 @@
-//! Peers that ask for anything. A host answers each message with one message within its budget, and
-//! a want gets no more than an empty digest gets.
+//! Peers that send arbitrary wants. Each gets at most one answer within the budget, with less
+//! amplification than an empty digest.
 
 use plasmid_core::Host;
 use plasmid_tests::craft::{Craft, digest, set, tag, updates, want};
@@ -8,7 +8,7 @@ use crate::pair::{BUDGET, cluster, from, host, id, short};
 
 const PARTICIPANTS: usize = 1_000;
 
-/// A host that knows so many participants, with 64 bytes each.
+/// Creates a host with `PARTICIPANTS` copies, each with one 64-byte value.
 fn victim() -> Host {
     let mut victim = host(b"me", 1);
     victim.set(b"k", b"v").expect("a small value");
@@ -16,12 +16,12 @@ fn victim() -> Host {
     let delta: Vec<u8> =
         (0..PARTICIPANTS).flat_map(|number| updates(&id(number), 1, 0, 1, &update)).collect();
     let message = Craft::new(3, cluster()).section(tag::DELTA, &delta);
-    victim.receive(&message.finish(), 0).expect("a sound message");
+    victim.receive(&message.finish(), 0).expect("a valid message");
     victim
 }
 
-/// The short ids of all participants, the victim included.
-fn everybody() -> Vec<u64> {
+/// Returns the sorted short ids of all participants, including the victim.
+fn all_short_ids() -> Vec<u64> {
     let mut shorts: Vec<_> = (0..PARTICIPANTS).map(|number| short(&id(number))).collect();
     shorts.push(short(b"me"));
     shorts.sort_unstable();
@@ -33,13 +33,13 @@ fn wants(lines: &[(u64, u64)]) -> Vec<u8> {
 }
 
 #[test]
-fn a_want_gets_fewer_bytes_for_its_own_than_an_empty_digest() {
-    let all: Vec<_> = everybody().into_iter().map(|short| (short, 0)).collect();
+fn a_want_amplifies_less_than_an_empty_digest() {
+    let all: Vec<_> = all_short_ids().into_iter().map(|short| (short, 0)).collect();
     let empty = from(b"x", 1).section(tag::DIGEST, &digest(&[])).finish();
     let mut victim = victim();
     for budget in [1_200, BUDGET, 1 << 24] {
         let mut factor = |request: &[u8]| {
-            let answer = victim.receive(request, budget).expect("a sound message");
+            let answer = victim.receive(request, budget).expect("a valid message");
             let len = answer.message.expect("there are updates to send").len();
             assert!(len <= budget);
             len as f64 / request.len() as f64
@@ -53,13 +53,13 @@ fn a_want_gets_fewer_bytes_for_its_own_than_an_empty_digest() {
 #[test]
 fn a_flood_of_wants_changes_nothing() {
     let mut victim = victim();
-    let everybody = everybody();
+    let all_short_ids = all_short_ids();
     let mut rng = fastrand::Rng::with_seed(1);
     let edges = [0, 1, 2, 7, (1 << 60) - 1];
     for _ in 0..300 {
         let mut shorts: Vec<u64> = (0..rng.usize(1..50))
             .map(|_| {
-                let known = everybody[rng.usize(..everybody.len())];
+                let known = all_short_ids[rng.usize(..all_short_ids.len())];
                 [known, short(b"me"), rng.u64(..) & !15][rng.usize(..3)]
             })
             .collect();
@@ -67,7 +67,7 @@ fn a_flood_of_wants_changes_nothing() {
         shorts.dedup();
         let lines: Vec<_> =
             shorts.into_iter().map(|short| (short, edges[rng.usize(..edges.len())])).collect();
-        let answer = victim.receive(&wants(&lines), BUDGET).expect("a sound message");
+        let answer = victim.receive(&wants(&lines), BUDGET).expect("a valid message");
         assert!(answer.message.is_none_or(|answer| answer.len() <= BUDGET));
     }
     assert_eq!((victim.conflicts(), victim.generation()), (0, 1));
@@ -75,11 +75,11 @@ fn a_flood_of_wants_changes_nothing() {
 }
 
 #[test]
-fn a_want_for_later_updates_than_there_are_gets_no_answer() {
+fn a_want_for_nonexistent_updates_gets_no_answer() {
     let mut victim = victim();
     for from in [1, 2, (1 << 60) - 1] {
-        let all: Vec<_> = everybody().into_iter().map(|short| (short, from)).collect();
-        let answer = victim.receive(&wants(&all), BUDGET).expect("a sound message");
+        let all: Vec<_> = all_short_ids().into_iter().map(|short| (short, from)).collect();
+        let answer = victim.receive(&wants(&all), BUDGET).expect("a valid message");
         assert_eq!(answer.message, None);
     }
 }
