@@ -1,6 +1,5 @@
-//! How much a round brings. A round on a stream is complete: the initiator then has everything that
-//! the responder held when the round began. A round of datagrams says whether another one is worth
-//! it.
+//! Tests how much one round transfers. On a stream, the initiator must receive all updates that the
+//! responder held at the start. With datagrams, `again` must indicate whether another round helps.
 
 use std::collections::BTreeMap;
 
@@ -14,14 +13,14 @@ const MAX_UPDATES: usize = 4096;
 
 fn host_with(id: &[u8], config: Config) -> Host {
     let nonce = craft::prefixed(id).into_iter().fold(1, |nonce, byte| nonce * 31 + u64::from(byte));
-    Host::new(id, Process { generation: 1, nonce, seed: nonce }, config).expect("a good id")
+    Host::new(id, Process { generation: 1, nonce, seed: nonce }, config).expect("a valid id")
 }
 
 fn host(id: &[u8]) -> Host {
     host_with(id, Config::default())
 }
 
-/// Two hosts that are connected by a stream.
+/// The two ends of a stream.
 struct Connection {
     stream: plasmid_core::Stream,
     exchange: plasmid_core::Exchange,
@@ -37,11 +36,11 @@ impl Connection {
         }
     }
 
-    /// Check the messages in the bytes that one end has transmitted.
+    /// Counts the messages in `bytes` and checks their limits. `is_first` skips the hello.
     fn check(&mut self, bytes: &[u8], is_first: bool) {
         for frame in craft::frames(bytes).into_iter().skip(usize::from(is_first)) {
             assert!(frame.len() <= MAX_BYTES, "{} bytes", frame.len());
-            let message = Message::decode(frame).expect("hosts send sound messages");
+            let message = Message::decode(frame).expect("hosts send valid messages");
             let sections = message.delta.into_iter().flat_map(|delta| delta.participants());
             let updates: usize = sections.map(|section| section.entries.count()).sum();
             assert!(updates <= MAX_UPDATES, "{updates} updates");
@@ -50,20 +49,20 @@ impl Connection {
         }
     }
 
-    /// Each end transmits once. Returns whether there was something to transmit.
+    /// Lets each end transmit once. Returns whether any bytes were sent.
     fn turn(&mut self, a: &mut Host, b: &mut Host) -> bool {
         let is_first = self.messages == 0;
         let out = self.stream.transmit(a, usize::MAX);
         self.check(&out, is_first);
-        self.exchange.receive(b, &out).expect("hosts send sound messages");
+        self.exchange.receive(b, &out).expect("hosts send valid messages");
         let back = self.exchange.transmit(usize::MAX);
         self.check(&back, is_first);
-        self.stream.receive(a, &back).expect("hosts send sound messages");
+        self.stream.receive(a, &back).expect("hosts send valid messages");
         !out.is_empty() || !back.is_empty()
     }
 }
 
-/// One round on a new stream, begun by `a`. Returns the number of messages.
+/// Runs one round on a new stream with `a` as the initiator. Returns the number of messages.
 fn round(a: &mut Host, b: &mut Host, mode: Mode) -> usize {
     let mut connection = Connection::new(a, b, Rounds::One, mode);
     while connection.turn(a, b) {}
@@ -81,13 +80,13 @@ fn newcomer(number: u32) -> Host {
     newcomer
 }
 
-/// Send a host one update of each of so many participants whose ids begin with `prefix`.
-fn teach(host: &mut Host, prefix: u8, count: u32) {
+/// Sends `host` one update for each of `count` participants whose ids start with `prefix`.
+fn add_participants(host: &mut Host, prefix: u8, count: u32) {
     let update = craft::set(1, b"k", b"v");
     let ids = (0..count).map(|number| [&[prefix][..], &number.to_be_bytes()].concat());
     let delta: Vec<u8> = ids.flat_map(|id| craft::updates(&id, 1, 0, 1, &update)).collect();
     let message = Craft::new(3, cluster_hash(b"")).section(tag::DELTA, &delta).finish();
-    host.receive(&message, 0).expect("a sound message");
+    host.receive(&message, 0).expect("a valid message");
 }
 
 /// A hub that knows few participants, and one that knows 10,000, pull one newcomer after the other.
@@ -95,7 +94,7 @@ fn teach(host: &mut Host, prefix: u8, count: u32) {
 fn every_newcomer_is_pulled_in_one_round() {
     for (known, newcomers) in [(1, 2_000), (10_000, 200)] {
         let mut hub = host(b"hub");
-        teach(&mut hub, b'p', known);
+        add_participants(&mut hub, b'p', known);
         for number in 0..newcomers {
             let mut newcomer = newcomer(number);
             let messages = round(&mut hub, &mut newcomer, Mode::Pull);
@@ -128,7 +127,7 @@ fn fill(host: &mut Host, keys: u32, len: usize) {
 }
 
 #[test]
-fn a_round_brings_more_than_one_message_holds() {
+fn a_round_transfers_more_than_one_message_holds() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     fill(&mut b, 20_000, 1_000);
     let messages = round(&mut a, &mut b, Mode::Pull);
@@ -144,9 +143,9 @@ fn a_round_brings_more_than_one_message_holds() {
     assert!(messages >= 50_000 / MAX_UPDATES, "{messages} messages");
 }
 
-/// If more differs than the hosts expect, their sketches show only a part of it.
+/// If there are more differences than expected, a sketch can be decoded only in part.
 #[test]
-fn a_round_brings_everything_if_a_sketch_shows_only_a_part() {
+fn a_round_transfers_everything_if_a_sketch_shows_only_a_part() {
     for mode in [Mode::Pull, Mode::PushPull] {
         for missing in 1..100 {
             let config = Config { digests: Digests::Sketch, ..Config::default() };
@@ -154,7 +153,7 @@ fn a_round_brings_everything_if_a_sketch_shows_only_a_part() {
             for _ in 0..20 {
                 round(&mut a, &mut b, mode);
             }
-            teach(&mut b, b'p', missing);
+            add_participants(&mut b, b'p', missing);
             let messages = round(&mut a, &mut b, mode);
             let known = a.view().participants().len();
             assert_eq!(known, missing as usize + 1, "{mode:?}, after {messages} messages");
@@ -162,9 +161,9 @@ fn a_round_brings_everything_if_a_sketch_shows_only_a_part() {
     }
 }
 
-/// Two hosts that were apart: each has written much, and each has met other participants.
+/// As after a partition, each host has many updates and participants that the other lacks.
 #[test]
-fn a_round_brings_everything_both_ways() {
+fn a_round_transfers_everything_both_ways() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     fill(&mut a, 2_000, 1_000);
     fill(&mut b, 3_000, 1_000);
@@ -180,27 +179,24 @@ fn a_round_brings_everything_both_ways() {
     }
 }
 
-/// Neither host can describe its copies in one message, and neither knows a participant of the
-/// other.
+/// Each host holds 30,000 participants that the other lacks.
 #[test]
-fn a_round_brings_everything_even_if_no_digest_fits_into_a_message() {
+fn a_round_transfers_everything_even_if_no_digest_fits_into_a_message() {
     for mode in [Mode::Pull, Mode::PushPull] {
         let (mut a, mut b) = (host(b"a"), host(b"b"));
-        teach(&mut a, b'p', 30_000);
-        teach(&mut b, b'q', 30_000);
+        add_participants(&mut a, b'p', 30_000);
+        add_participants(&mut b, b'q', 30_000);
         let messages = round(&mut a, &mut b, mode);
         let count = |host: &Host| host.view().participants().len();
-        // Each host knows itself. The other one does not hear of it, because it has written
-        // nothing.
+        // Each host counts itself but not its peer, which has written nothing.
         let expected = if mode == Mode::Pull { 30_001 } else { 60_001 };
         assert_eq!((count(&a), count(&b)), (60_001, expected), "after {messages} messages");
     }
 }
 
-/// A copy that has missed a compaction catches up in one round. The keep list alone takes more than
-/// half of a message.
+/// The catch-up takes one round, although the keep list alone fills more than half a message.
 #[test]
-fn a_round_brings_the_deletions_of_a_compaction_that_was_missed() {
+fn a_round_transfers_the_deletions_of_a_compaction_that_was_missed() {
     const KEYS: u32 = 131_000;
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     fill(&mut b, KEYS, 1);
@@ -209,17 +205,16 @@ fn a_round_brings_the_deletions_of_a_compaction_that_was_missed() {
         b.delete(&key.to_be_bytes()).expect("the key exists");
     }
     b.compact(None).expect("there is something to remove");
-    b.set(b"large", &[1; 200_000]).expect("it is within the limit");
+    b.set(b"large", &[1; 200_000]).expect("a value within the limit");
     round(&mut a, &mut b, Mode::Pull);
     assert_eq!(len(&a, b"b"), len(&b, b"b"));
 }
 
-/// A value that is larger than a message arrives in the same round.
 #[test]
-fn a_round_brings_a_value_that_is_larger_than_a_message() {
+fn a_round_transfers_a_value_that_is_larger_than_a_message() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     let value: Vec<u8> = (0..1_000_000u32).map(|at| (at % 251) as u8).collect();
-    b.set(b"large", &value).expect("it is within the limit");
+    b.set(b"large", &value).expect("a value within the limit");
     b.set(b"small", b"v").expect("a small value");
     round(&mut a, &mut b, Mode::Pull);
     let held = a.participant(b"b").expect("a has pulled it");
@@ -252,8 +247,8 @@ fn a_refused_participant_does_not_hold_up_the_others() {
     }
 }
 
-/// The responder keeps writing while the round runs, faster than the stream transmits. The round
-/// still ends, and brings at least what the responder held when the round began.
+/// The responder writes faster than the stream transmits. The round still ends, and transfers at
+/// least the updates that existed at its start.
 #[test]
 fn a_round_ends_while_the_responder_writes() {
     for writes in [1, 1_000, 10_000] {
@@ -276,9 +271,9 @@ fn a_round_ends_while_the_responder_writes() {
     }
 }
 
-/// On a lasting stream, each call of `gossip` begins one round, and each round is complete.
+/// On a persistent stream, each call of `gossip` starts one complete round.
 #[test]
-fn every_round_of_a_lasting_stream_is_complete() {
+fn every_round_of_a_persistent_stream_is_complete() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     let mut connection = Connection::new(&a, &b, Rounds::Many, Mode::PushPull);
     for round in 1..=200u32 {
@@ -297,8 +292,8 @@ fn every_round_of_a_lasting_stream_is_complete() {
     }
 }
 
-/// Once the responder has said what it holds, the first message of a round brings the changes of
-/// the initiator. Large ones can have come from others, so the responder must ask for them.
+/// Once the responder has acknowledged a version, a Syn includes the initiator's newer updates.
+/// Large updates are left out, because the responder may have received them from another peer.
 #[test]
 fn a_small_change_needs_only_one_message() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
@@ -313,13 +308,13 @@ fn a_small_change_needs_only_one_message() {
         assert_eq!(held(&b), is_fast, "{len} bytes");
         while connection.turn(&mut a, &mut b) {}
         assert!(held(&b));
-        // In the next round, the responder says that it holds the value.
+        // The responder acknowledges the value in the next round.
         connection.stream.gossip();
         while connection.turn(&mut a, &mut b) {}
     }
 }
 
-/// What a host holds of each participant: the generation, whether it was evicted, and the version.
+/// Returns the generation, eviction flag and version of each copy at `host`.
 fn reached(host: &Host) -> BTreeMap<Vec<u8>, (u64, bool, u64)> {
     let reached = host.view().participants().into_iter().map(|participant| {
         let is_evicted = participant.status() == Status::Evicted;
@@ -329,7 +324,7 @@ fn reached(host: &Host) -> BTreeMap<Vec<u8>, (u64, bool, u64)> {
     reached.collect()
 }
 
-/// `to` has received everything that `from` held before the round.
+/// Asserts that `to` has reached `held`, the state of `from` before the round.
 fn check_complete(to: &Host, from: &Host, held: &BTreeMap<Vec<u8>, (u64, bool, u64)>) {
     let received = reached(to);
     for (id, held) in held.iter().filter(|(id, held)| (held.1 || held.2 > 0) && **id != to.id()) {
@@ -380,9 +375,9 @@ fn every_round_of_a_random_fleet_is_complete() {
     assert!(long > 100, "only {long} rounds had more than four messages");
 }
 
-/// One round of datagrams, begun by `a`. Returns whether one of the hosts says `again`.
+/// Runs one datagram round with `a` as the initiator. Returns whether either host reports `again`.
 fn exchange_datagrams(a: &mut Host, b: &mut Host, budget: usize) -> bool {
-    let mut message = Some(a.initiate(budget).expect("a good budget"));
+    let mut message = Some(a.initiate(budget).expect("a valid budget"));
     let mut again = false;
     for turn in 0.. {
         let Some(bytes) = message else {
@@ -390,26 +385,25 @@ fn exchange_datagrams(a: &mut Host, b: &mut Host, budget: usize) -> bool {
         };
         assert!(bytes.len() <= budget && turn < 4);
         let to = if turn % 2 == 0 { &mut *b } else { &mut *a };
-        let answer = to.receive(&bytes, budget).expect("hosts send sound messages");
+        let answer = to.receive(&bytes, budget).expect("hosts send valid messages");
         again |= answer.again;
         message = answer.message;
     }
     again
 }
 
-/// A program that begins the next round at once while `again` is set receives everything, and
-/// stops.
+/// A loop that starts rounds while `again` is set transfers the whole value and then terminates.
 #[test]
-fn again_leads_to_a_value_that_needs_many_datagrams() {
+fn again_is_set_until_a_large_value_has_arrived() {
     for sends in [true, false] {
         let (mut a, mut b) = (host(b"a"), host(b"b"));
         let value: Vec<u8> = (0..50_000u32).map(|at| (at % 251) as u8).collect();
         let (from, id) = if sends { (&mut a, b"a") } else { (&mut b, b"b") };
-        from.set(b"large", &value).expect("it is within the limit");
+        from.set(b"large", &value).expect("a value within the limit");
         let mut rounds = 1;
         while exchange_datagrams(&mut a, &mut b, 1_200) {
             rounds += 1;
-            assert!(rounds <= 100, "it must end");
+            assert!(rounds <= 100, "the transfer does not finish");
         }
         let to = if sends { &b } else { &a };
         let held = to.participant(id).and_then(|held| held.get(b"large"));
@@ -418,7 +412,7 @@ fn again_leads_to_a_value_that_needs_many_datagrams() {
     }
 }
 
-/// The receiver refuses what the peer has. The peer always has more, but nothing new arrives.
+/// The peer always has more updates, but the receiver refuses them, so another round is pointless.
 #[test]
 fn again_is_false_if_nothing_new_came() {
     let limits = Limits { value_bytes: 100, ..Limits::default() };
@@ -431,13 +425,13 @@ fn again_is_false_if_nothing_new_came() {
     assert!(strict.skipped() >= 10);
 }
 
-/// A message that was cut is worth another round once. The same message again brings nothing new.
+/// An incomplete answer sets `again` only the first time, because a duplicate contains nothing new.
 #[test]
 fn a_repeated_message_does_not_ask_for_another_round() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     fill(&mut b, 100, 100);
-    let syn = a.initiate(1_200).expect("a good budget");
-    let answer = b.receive(&syn, 1_200).expect("a sound message").message.expect("an answer");
-    assert!(a.receive(&answer, 1_200).expect("a sound message").again);
-    assert!(!a.receive(&answer, 1_200).expect("a sound message").again);
+    let syn = a.initiate(1_200).expect("a valid budget");
+    let answer = b.receive(&syn, 1_200).expect("a valid message").message.expect("an answer");
+    assert!(a.receive(&answer, 1_200).expect("a valid message").again);
+    assert!(!a.receive(&answer, 1_200).expect("a valid message").again);
 }

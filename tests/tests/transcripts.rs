@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use plasmid_tests::transcript::{self, Storage};
 
 fn scripts() -> Vec<PathBuf> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("transcripts");
-    let mut files: Vec<PathBuf> = fs::read_dir(folder)
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("transcripts");
+    let mut files: Vec<PathBuf> = fs::read_dir(directory)
         .expect("the transcripts")
         .map(|file| file.expect("a file").path())
         .filter(|path| path.extension().is_some_and(|extension| extension == "txt"))
@@ -49,7 +49,7 @@ fn compare(storage: Storage, update: bool) {
     assert!(different.is_empty(), "{}", different.join("\n"));
 }
 
-/// The first line where the two differ, and the three lines before it.
+/// Formats the first line that differs, with three lines of context before it.
 fn first_difference(expected: &str, printed: &str) -> String {
     let expected: Vec<&str> = expected.lines().collect();
     let printed: Vec<&str> = printed.lines().collect();

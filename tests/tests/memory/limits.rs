@@ -1,4 +1,4 @@
-//! The memory that a limit counts is within a quarter of the memory that the host really takes.
+//! Checks that a host that has reached a memory limit uses that much heap, within 25%.
 
 use std::time::Duration;
 
@@ -6,24 +6,24 @@ use plasmid_core::{Config, Error, Host, Limits};
 use plasmid_tests::memory::live;
 
 use crate::host;
-use crate::kinds::{self, Messages};
+use crate::messages::{self, Messages};
 
-/// The index of a log doubles from time to time. With these two limits, a host is full once soon
-/// after that, and once shortly before.
+/// A log's index grows by doubling. One of these limits is reached just after a doubling, and the
+/// other just before.
 const BYTES: [u64; 2] = [2 << 20, 3 << 20];
 
 fn unlimited() -> Limits {
-    let most = u64::from(u32::MAX >> 1);
-    Limits { participants: most, keys_per_participant: most, ..Limits::default() }
+    let max = u64::from(u32::MAX >> 1);
+    Limits { participants: max, keys_per_participant: max, ..Limits::default() }
 }
 
-/// Receive messages until the host refuses something. Returns the memory that it takes then.
+/// Feeds a new host messages until it skips an update. Returns its heap usage at that point.
 fn fill(limits: Limits, messages: &Messages) -> isize {
     let before = live();
     let mut host = host(b"me", Config { limits, ..Config::default() });
     host.tick(Duration::from_secs(1_000));
     for step in 0.. {
-        host.receive(&messages(step), 0).expect("a sound message");
+        host.receive(&messages(step), 0).expect("a valid message");
         if host.skipped() > 0 {
             break;
         }
@@ -39,7 +39,7 @@ fn check(name: &str, memory: isize, counted: u64) {
 
 #[test]
 fn participant_bytes_counts_the_memory_of_every_kind_of_entry() {
-    for (name, messages) in kinds::entries() {
+    for (name, messages) in messages::entries() {
         for participant_bytes in BYTES {
             let limits = Limits { participant_bytes, ..unlimited() };
             check(name, fill(limits, &messages), participant_bytes);
@@ -49,7 +49,7 @@ fn participant_bytes_counts_the_memory_of_every_kind_of_entry() {
 
 #[test]
 fn state_bytes_counts_the_memory_of_every_kind_of_copy() {
-    for (name, messages) in kinds::copies() {
+    for (name, messages) in messages::copies() {
         for state_bytes in BYTES {
             let limits = Limits { state_bytes, ..unlimited() };
             check(name, fill(limits, &messages), state_bytes);
@@ -57,32 +57,32 @@ fn state_bytes_counts_the_memory_of_every_kind_of_copy() {
     }
 }
 
-/// Each unfinished update belongs to a copy, which counts towards `state_bytes`.
+/// Each unfinished update also creates a copy. Its 231 bytes count towards `state_bytes` instead.
 #[test]
 fn fragment_bytes_counts_the_memory_of_unfinished_updates() {
     for len in [1, 1_000, 10_000] {
-        let messages = kinds::pieces(len);
+        let messages = messages::fragments(len);
         let fragment_bytes = 3 << 20;
         let memory = fill(Limits { fragment_bytes, ..unlimited() }, &messages);
         let count = fragment_bytes / (200 + len as u64);
-        check(&format!("pieces of {len} bytes"), memory, fragment_bytes + count * 231);
+        check(&format!("fragments of {len} bytes"), memory, fragment_bytes + count * 231);
     }
 }
 
-/// The limits do not count deleted shared keys, because hosts must remember them. But there are
-/// never more than 65,536 of each kind.
+/// Deleted shared keys do not count towards the limits, because hosts must remember them. Their
+/// number is bounded instead: 65,536 without a TTL, and as many with one.
 #[test]
-fn a_deleted_shared_key_takes_250_bytes() {
+fn a_deleted_shared_key_uses_250_bytes() {
     let before = live();
     let mut host = host(b"me", Config::default());
-    let messages = kinds::deleted();
+    let messages = messages::deleted();
     for step in 0..700 {
-        host.receive(&messages(step), 0).expect("a sound message");
+        host.receive(&messages(step), 0).expect("a valid message");
     }
     check("deleted keys", live() - before, 65_536 * 250);
 }
 
-/// The memory of a host that writes until its map is full.
+/// Calls `set` until the host's own map is full, and checks the heap usage against the limit.
 fn write(history: bool, mut set: impl FnMut(&mut Host, u64) -> Result<u64, Error>) {
     for participant_bytes in BYTES {
         let limits = Limits { participant_bytes, ..unlimited() };

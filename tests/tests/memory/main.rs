@@ -1,7 +1,7 @@
-//! The memory of a host: its limits count what it really takes, and peers cannot make it take more.
+//! Checks that the limits of a host match its real heap usage, and that peers cannot inflate it.
 
-mod kinds;
 mod limits;
+mod messages;
 mod peers;
 
 use plasmid_core::{Config, Host, Process};
@@ -12,5 +12,5 @@ static MEMORY: Counted = Counted;
 
 fn host(id: &[u8], config: Config) -> Host {
     let process = Process { generation: 1, nonce: 1, seed: 1 };
-    Host::new(id, process, config).expect("a good id")
+    Host::new(id, process, config).expect("a valid id")
 }

@@ -1,4 +1,4 @@
-//! Peers that try to make a host take much memory with few bytes.
+//! Checks that a peer cannot make a host allocate much memory by sending few bytes.
 
 use plasmid_core::wire::cluster_hash;
 use plasmid_core::{Config, Exchange, Host, Rounds};
@@ -9,30 +9,30 @@ use crate::host;
 
 const CONNECTIONS: isize = 60;
 
-/// The most bytes of a message on a stream.
+/// The maximum size of a message on a stream.
 const MAX_MESSAGE: usize = 256 << 10;
 
 /// The hello of a peer that does not accept compressed messages.
 const HELLO: [u8; 2] = [1, 0];
 
-/// A Syn that describes a host without copies.
+/// Returns a framed Syn with an empty digest.
 fn syn() -> Vec<u8> {
     prefixed(&Craft::new(1, cluster_hash(b"")).section(tag::DIGEST, &digest(&[])).finish())
 }
 
-/// The memory that a host keeps for each of many connections after it has received these bytes.
-fn kept(host: &mut Host, bytes: &[u8]) -> isize {
+/// Sends `bytes` on many connections, and returns the memory retained per connection.
+fn retained(host: &mut Host, bytes: &[u8]) -> isize {
     let before = live();
     let mut connections: Vec<Exchange> = Vec::new();
     for _ in 0..CONNECTIONS {
         let mut exchange = host.exchange(Rounds::Many);
-        exchange.receive(host, bytes).expect("sound bytes");
+        exchange.receive(host, bytes).expect("valid bytes");
         connections.push(exchange);
     }
-    let kept = live() - before;
+    let retained = live() - before;
     drop(connections);
-    assert!(live() - before < 10_000, "nothing stays when the connections end");
-    kept / CONNECTIONS
+    assert!(live() - before < 10_000, "closed connections must free their memory");
+    retained / CONNECTIONS
 }
 
 #[test]
@@ -41,21 +41,21 @@ fn a_host_keeps_one_message_for_a_peer_that_does_not_read() {
     for number in 0..100u8 {
         host.set(&[number], &[number; 50_000]).expect("a small value");
     }
-    let kept = kept(&mut host, &[&HELLO[..], &syn()].concat());
-    assert!(kept <= MAX_MESSAGE as isize + 2_000, "{kept} bytes");
+    let retained = retained(&mut host, &[&HELLO[..], &syn()].concat());
+    assert!(retained <= MAX_MESSAGE as isize + 2_000, "{retained} bytes");
 }
 
 #[test]
 fn a_host_keeps_only_what_a_peer_has_sent_of_a_message() {
     let mut host = host(b"me", Config::default());
     let start = [&HELLO[..], &varint(MAX_MESSAGE as u64), &[7; 1_000]].concat();
-    let kept = kept(&mut host, &start);
-    assert!(kept <= 3_000, "{kept} bytes");
+    let retained = retained(&mut host, &start);
+    assert!(retained <= 3_000, "{retained} bytes");
 }
 
-/// A message on a stream cannot list more than these. The memory is free again after the answer.
+/// The digest fills a message of the maximum size. The memory is only needed during the answer.
 #[test]
-fn a_digest_of_unknown_participants_takes_little_memory() {
+fn a_digest_of_unknown_participants_uses_little_memory() {
     let mut host = host(b"me", Config::default());
     let lines: Vec<(u64, u64, u64)> = (1..87_000).map(|at| (at * 16, 1, 5)).collect();
     let message = Craft::new(1, cluster_hash(b"")).section(tag::DIGEST, &digest(&lines)).finish();

@@ -1,36 +1,31 @@
-//! A program marks the participants that have failed, and the readers of its host are told.
+//! Tests `Host::mark`, which sets a participant's member state and reports it in the change feed.
 
 use std::time::Duration;
 
 use plasmid::Host as SharedHost;
 use plasmid_core::{Change, Config, Filter, Host, MemberState, Process, Status};
 
+use crate::gossip;
+
+const BUDGET: usize = 1400;
+
 const STATES: [MemberState; 4] =
     [MemberState::Suspect, MemberState::Failed, MemberState::Stopped, MemberState::Alive];
 
 fn host(id: &[u8], nonce: u64) -> Host {
-    Host::new(id, process(nonce, 1), Config::default()).expect("a good id")
+    Host::new(id, process(nonce, 1), Config::default()).expect("a valid id")
 }
 
 fn process(nonce: u64, generation: u64) -> Process {
     Process { generation, nonce, seed: nonce }
 }
 
-fn meet(a: &mut Host, b: &mut Host) {
-    let mut message = Some(a.initiate(1400).expect("a good budget"));
-    let (mut to, mut from) = (b, a);
-    while let Some(bytes) = message {
-        message = to.receive(&bytes, 1400).expect("a sound message").message;
-        (to, from) = (from, to);
-    }
-}
-
-/// Two hosts that know each other. Each has one key.
+/// Returns two hosts in sync, with one key each.
 fn two() -> (Host, Host) {
     let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
     a.set(b"k", b"v").expect("a short value");
     b.set(b"k", b"v").expect("a short value");
-    meet(&mut a, &mut b);
+    gossip(&mut a, &mut b, BUDGET);
     (a, b)
 }
 
@@ -45,7 +40,7 @@ struct Reader {
 }
 
 impl Reader {
-    /// The next changes, about `limit` at most, each as `KIND ID`.
+    /// Returns the next page of about `limit` changes, each as `KIND ID`.
     fn page(&mut self, host: &mut Host, limit: usize) -> Vec<String> {
         let page = host.changes(self.cursor.as_deref(), limit, Filter::default());
         self.cursor = Some(page.cursor);
@@ -61,21 +56,21 @@ impl Reader {
 }
 
 #[test]
-fn readers_are_told_which_participants_are_alive() {
+fn the_change_feed_reports_marks() {
     let (mut a, _) = two();
     let mut reader = Reader::default();
     assert_eq!(reader.read(&mut a), ["join a", "set a", "join b", "set b"]);
-    for (mark, told) in STATES.into_iter().zip(["suspect b", "fail b", "stop b", "recover b"]) {
+    for (mark, expected) in STATES.into_iter().zip(["suspect b", "fail b", "stop b", "recover b"]) {
         a.mark(b"b", mark);
-        assert_eq!((state(&a, b"b"), reader.read(&mut a)), (Some(mark), vec![told.into()]));
+        assert_eq!((state(&a, b"b"), reader.read(&mut a)), (Some(mark), vec![expected.into()]));
         let count = a.change_count();
         a.mark(b"b", mark);
-        assert_eq!(a.change_count(), count, "the same mark again is no news");
+        assert_eq!(a.change_count(), count, "repeating a mark is not a change");
     }
 }
 
 #[test]
-fn a_slow_reader_is_told_the_present_state_only() {
+fn a_slow_reader_gets_only_the_current_mark() {
     let (mut a, _) = two();
     let mut reader = Reader::default();
     reader.read(&mut a);
@@ -86,7 +81,7 @@ fn a_slow_reader_is_told_the_present_state_only() {
     assert_eq!(Reader::default().read(&mut a), ["join a", "set a", "join b", "fail b", "set b"]);
 }
 
-/// The participant is alive when the pass begins, and when it ends, but not in between.
+/// The participant fails and recovers between the reader's first page and its last.
 #[test]
 fn a_reader_of_small_pages_is_told_that_a_participant_has_recovered() {
     let (mut a, _) = two();
@@ -99,31 +94,31 @@ fn a_reader_of_small_pages_is_told_that_a_participant_has_recovered() {
 }
 
 #[test]
-fn a_participant_that_starts_again_is_alive() {
+fn a_restart_clears_the_mark() {
     let (mut a, _) = two();
     let mut reader = Reader::default();
     a.mark(b"b", MemberState::Failed);
     reader.read(&mut a);
-    let mut b = Host::new(b"b", process(3, 2), Config::default()).expect("a good id");
+    let mut b = Host::new(b"b", process(3, 2), Config::default()).expect("a valid id");
     b.set(b"k", b"w").expect("a short value");
-    meet(&mut a, &mut b);
+    gossip(&mut a, &mut b, BUDGET);
     assert_eq!(state(&a, b"b"), Some(MemberState::Alive));
     assert_eq!(reader.read(&mut a), ["replace b", "set b"]);
 
     a.mark(b"b", MemberState::Stopped);
-    b.leave().expect("it is present");
-    meet(&mut a, &mut b);
+    b.leave().expect("the host has not left");
+    gossip(&mut a, &mut b, BUDGET);
     assert_eq!(reader.read(&mut a), ["leave b"]);
     a.mark(b"b", MemberState::Failed);
-    assert_eq!(reader.read(&mut a), [""; 0], "it is not present");
+    assert_eq!(reader.read(&mut a), [""; 0], "a departed participant cannot be marked");
     b.renew().expect("there are more generations");
     b.set(b"k", b"x").expect("a short value");
-    meet(&mut a, &mut b);
+    gossip(&mut a, &mut b, BUDGET);
     assert_eq!(reader.read(&mut a), ["join b", "set b"]);
 }
 
 #[test]
-fn a_mark_stays_at_its_host() {
+fn marks_are_neither_gossiped_nor_stored() {
     let (mut a, mut b) = two();
     let mut c = host(b"c", 3);
     let before = a.snapshot();
@@ -131,23 +126,23 @@ fn a_mark_stays_at_its_host() {
     a.mark(b"a", MemberState::Failed);
     a.mark(b"unknown", MemberState::Failed);
     assert_eq!(a.snapshot(), before);
-    meet(&mut a, &mut b);
-    meet(&mut a, &mut c);
+    gossip(&mut a, &mut b, BUDGET);
+    gossip(&mut a, &mut c, BUDGET);
     let alive = Some(MemberState::Alive);
     assert_eq!([state(&b, b"b"), state(&c, b"b"), state(&a, b"a")], [alive; 3]);
     assert_eq!(state(&a, b"unknown"), None);
 }
 
 #[test]
-fn a_page_that_a_program_keeps_has_the_same_changes() {
-    let (a, mut b) = (SharedHost::new("a", Config::default()).expect("a good id"), host(b"b", 2));
+fn the_thread_safe_host_reports_marks_too() {
+    let (a, mut b) = (SharedHost::new("a", Config::default()).expect("a valid id"), host(b"b", 2));
     b.set(b"k", b"v").expect("a short value");
-    a.change(|a| meet(a, &mut b)).expect("a host");
+    a.change(|a| gossip(a, &mut b, BUDGET)).expect("a host");
     let mut cursor = None;
-    for (mark, told) in STATES.into_iter().zip(["suspect", "fail", "stop", "recover"]) {
+    for (mark, expected) in STATES.into_iter().zip(["suspect", "fail", "stop", "recover"]) {
         a.change(|a| a.mark(b"b", mark)).expect("a host");
         let page = a.changes(cursor.as_deref(), 100, Filter::default()).expect("a host");
-        assert!(page.iter().any(|change| change.name() == told), "{page:?}");
+        assert!(page.iter().any(|change| change.name() == expected), "{page:?}");
         cursor = Some(page.cursor);
     }
 }
@@ -157,11 +152,11 @@ fn a_participant_that_was_stopped_on_purpose_is_evicted_later() {
     let hour = Duration::from_secs(3600);
     let evicted_after = |mark| {
         let config = Config { evict_after: Some(hour), ..Config::default() };
-        let mut a = Host::new(b"a", process(1, 1), config).expect("a good id");
+        let mut a = Host::new(b"a", process(1, 1), config).expect("a valid id");
         let mut b = host(b"b", 2);
         b.set(b"k", b"v").expect("a short value");
         a.tick(hour);
-        meet(&mut a, &mut b);
+        gossip(&mut a, &mut b, BUDGET);
         a.mark(b"b", mark);
         let is_present =
             |a: &Host| a.participant(b"b").is_some_and(|b| b.status() == Status::Present);

@@ -1,24 +1,24 @@
-//! Messages with updates of every kind.
+//! Generates messages with each kind of update, to fill a host's memory.
 
 use plasmid_core::wire::cluster_hash;
 use plasmid_tests::craft::{
     Craft, ParticipantDelta, batch, delete, set, shared_value, tag, updates,
 };
 
-/// A message with the delta `delta`.
+/// Wraps `delta` in an Ack.
 fn message(delta: &[u8]) -> Vec<u8> {
     Craft::new(3, cluster_hash(b"")).section(tag::DELTA, delta).finish()
 }
 
-/// A key of three bytes.
+/// Returns a three-byte key.
 fn key(number: u64) -> Vec<u8> {
     number.to_be_bytes()[5..].to_vec()
 }
 
-/// A series of messages. Each one brings new updates.
+/// Builds the n-th message of a series. Each message contains new updates.
 pub(crate) type Messages = Box<dyn Fn(u64) -> Vec<u8>>;
 
-/// Updates of one participant. Each message has `count` entries.
+/// Returns a series for one participant, with `count` entries per message.
 fn one(count: u64, entry: impl Fn(u64) -> Vec<u8> + 'static) -> Messages {
     Box::new(move |step| {
         let (from, to) = (step * count, (step + 1) * count);
@@ -27,7 +27,7 @@ fn one(count: u64, entry: impl Fn(u64) -> Vec<u8> + 'static) -> Messages {
     })
 }
 
-/// Updates of many participants or shared keys. Each message has a hundred new ones.
+/// Returns a series with 100 new participants or shared keys per message.
 fn many(delta: impl Fn(&[u8], u64) -> Vec<u8> + 'static) -> Messages {
     Box::new(move |step| {
         let numbers = step * 100 + 1..=step * 100 + 100;
@@ -36,13 +36,13 @@ fn many(delta: impl Fn(&[u8], u64) -> Vec<u8> + 'static) -> Messages {
     })
 }
 
-/// A batch of `count` changes.
+/// Encodes a batch of `count` changes.
 fn batch_of(count: u64, version: u64, value: Option<&[u8]>) -> Vec<u8> {
     let keys: Vec<Vec<u8>> = (0..count).map(|at| key(version * count + at)).collect();
     batch(version, &keys.iter().map(|key| (&key[..], value)).collect::<Vec<_>>())
 }
 
-/// One participant with entries of every kind.
+/// Returns a named series for each kind of entry. Each fills the map of one participant.
 pub(crate) fn entries() -> Vec<(&'static str, Messages)> {
     let value = |len| one(60, move |version| set(version, &key(version), &vec![7; len]));
     vec![
@@ -56,7 +56,7 @@ pub(crate) fn entries() -> Vec<(&'static str, Messages)> {
     ]
 }
 
-/// Many participants and shared keys of every kind.
+/// Returns a named series for each kind of participant and of shared key.
 pub(crate) fn copies() -> Vec<(&'static str, Messages)> {
     let keys = |count| {
         many(move |id, _| {
@@ -84,7 +84,7 @@ pub(crate) fn copies() -> Vec<(&'static str, Messages)> {
     ]
 }
 
-/// Deleted shared keys.
+/// Returns a series of deleted shared keys.
 pub(crate) fn deleted() -> Messages {
     many(move |key, number| {
         let version = number << 18;
@@ -93,8 +93,8 @@ pub(crate) fn deleted() -> Messages {
     })
 }
 
-/// The first piece of an update of many participants. It has `len` bytes.
-pub(crate) fn pieces(len: usize) -> Messages {
+/// Returns a series in which each new participant sends only a first fragment of `len` bytes.
+pub(crate) fn fragments(len: usize) -> Messages {
     many(move |id, _| {
         let delta = ParticipantDelta::new(id, 1, 0, 0).horizon(1);
         delta.piece(1, 100_000, 0, &vec![7; len]).finish()

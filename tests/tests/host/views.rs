@@ -1,4 +1,4 @@
-//! A view never changes, whatever its host does and whichever thread reads it.
+//! Tests that a view is an immutable snapshot, which any thread can read.
 
 use std::collections::BTreeMap;
 use std::thread;
@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use plasmid_core::{Batch, Config, Host, Limits, LocalState, Participant, Process, View};
 use plasmid_tests::dump::Copy;
+
+use crate::gossip;
 
 /// Larger than every message here.
 const BUDGET: usize = 1 << 20;
@@ -43,7 +45,7 @@ impl Contents {
 }
 
 impl Readings {
-    /// Read one participant. The ways to read it agree with each other.
+    /// Reads one participant, and asserts that its accessors agree with each other.
     fn of(participant: Participant<'_>) -> Readings {
         let keys: Vec<_> = participant.entries().iter().map(|entry| entry.key.to_vec()).collect();
         assert_eq!(keys.len(), participant.len());
@@ -69,7 +71,7 @@ fn host(number: u64, generation: u64) -> Host {
     Host::new(&[b'a' + number as u8], process, config).expect("the options are valid")
 }
 
-/// One of the hosts does something, or two of them gossip.
+/// Performs a random operation on one host, or a round between two.
 fn step(hosts: &mut [Host], step: u64, rng: &mut fastrand::Rng) {
     let at = rng.usize(..hosts.len());
     let key = [rng.u8(..40)];
@@ -97,20 +99,10 @@ fn step(hosts: &mut [Host], step: u64, rng: &mut fastrand::Rng) {
         _ => {
             let other = (at + rng.usize(1..hosts.len())) % hosts.len();
             let [a, b] = hosts.get_disjoint_mut([at, other]).expect("two hosts");
-            meet(a, b);
+            gossip(a, b, BUDGET);
             Ok(0)
         }
     };
-}
-
-/// One round, begun by `a`.
-fn meet(a: &mut Host, b: &mut Host) {
-    let mut message = Some(a.initiate(BUDGET).expect("a large budget"));
-    let (mut to, mut from) = (b, a);
-    while let Some(bytes) = message {
-        message = to.receive(&bytes, BUDGET).expect("hosts send sound messages").message;
-        (to, from) = (from, to);
-    }
 }
 
 #[test]
@@ -124,7 +116,7 @@ fn a_view_never_changes() {
             if number.is_multiple_of(100) {
                 let view = hosts[rng.usize(..hosts.len())].view();
                 views.push((view.clone(), Contents::of(view)));
-                // Some views end early.
+                // Drop some views early.
                 if rng.bool() {
                     views.swap_remove(rng.usize(..views.len()));
                 }
@@ -136,7 +128,7 @@ fn a_view_never_changes() {
     }
 }
 
-/// A clone of a view does not share later changes, and the host itself is not affected by clones.
+/// Live views force copy-on-write, which must not change the host's results.
 #[test]
 fn a_host_that_is_viewed_behaves_like_one_that_is_not() {
     let run = |keeps_views: bool| {
@@ -162,7 +154,7 @@ fn a_view_can_be_used_by_every_thread() {
 }
 
 #[test]
-fn threads_read_views_while_the_host_goes_on() {
+fn threads_read_views_while_the_host_writes() {
     let mut host = host(0, 1);
     thread::scope(|scope| {
         for round in 0..20_u64 {

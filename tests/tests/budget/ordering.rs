@@ -1,5 +1,5 @@
-//! What goes first if a message cannot hold everything, as far as chance decides: the chances are
-//! fair. The transcripts `depth.txt`, `breadth.txt` and `partial_digests.txt` show the rest.
+//! Tests that the random choices are fair when not everything fits into a message. The transcripts
+//! `depth.txt`, `breadth.txt` and `partial_digests.txt` cover the deterministic part.
 
 use std::collections::BTreeMap;
 
@@ -8,14 +8,14 @@ use plasmid_core::{Config, Digests, Host, Ordering, Process};
 
 const TRIES: u64 = 1_000;
 
-/// Participants with updates, and the number of bytes in the value of each update.
+/// For each participant, its id and the value size of each of its updates.
 type Updates<'a> = [(&'a [u8], &'a [usize])];
 
 fn host(id: &[u8], nonce: u64, seed: u64, config: Config) -> Host {
-    Host::new(id, Process { generation: 0, nonce, seed }, config).expect("a good id")
+    Host::new(id, Process { generation: 0, nonce, seed }, config).expect("a valid id")
 }
 
-/// A host that holds these updates.
+/// Creates a host that holds `updates`.
 fn hub(ordering: Ordering, seed: u64, updates: &Updates<'_>) -> Host {
     let config = Config { ordering, digests: Digests::Plain, ..Config::default() };
     let mut hub = host(b"hub", 0, seed, config);
@@ -24,24 +24,23 @@ fn hub(ordering: Ordering, seed: u64, updates: &Updates<'_>) -> Host {
         for (key, size) in sizes.iter().enumerate() {
             other.set(&[key as u8], &vec![0; *size]).expect("a small value");
         }
-        let syn = hub.initiate(1 << 16).expect("a good budget");
-        let answer = other.receive(&syn, 1 << 16).expect("a sound message").message;
-        hub.receive(&answer.expect("an answer"), 0).expect("a sound message");
+        let syn = hub.initiate(1 << 16).expect("a valid budget");
+        let answer = other.receive(&syn, 1 << 16).expect("a valid message").message;
+        hub.receive(&answer.expect("an answer"), 0).expect("a valid message");
     }
     hub
 }
 
-/// The participants in the answer that a newcomer gets from `hub`, sorted by id, and the number of
-/// their updates.
+/// Returns the number of updates per participant in the hub's answer to a new host, sorted by id.
 fn first_answer(hub: &mut Host, budget: usize) -> Vec<(Vec<u8>, usize)> {
-    let syn = host(b"new", 2, 0, Config::default()).initiate(budget).expect("a good budget");
-    let answer = hub.receive(&syn, budget).expect("a sound message").message.expect("an answer");
-    let delta = Message::decode(&answer).expect("a sound message").delta.expect("a delta");
+    let syn = host(b"new", 2, 0, Config::default()).initiate(budget).expect("a valid budget");
+    let answer = hub.receive(&syn, budget).expect("a valid message").message.expect("an answer");
+    let delta = Message::decode(&answer).expect("a valid message").delta.expect("a delta");
     let updates = delta.participants().map(|part| (part.id.to_vec(), part.entries.count()));
     updates.collect::<BTreeMap<_, _>>().into_iter().collect()
 }
 
-/// How often each answer comes if only the seed differs.
+/// Counts how often each distinct answer occurs over `TRIES` seeds.
 fn answers(
     ordering: Ordering,
     updates: &Updates<'_>,
@@ -64,7 +63,7 @@ fn assert_even(counts: impl IntoIterator<Item = u64>, expected: usize, slack: f6
 
 #[test]
 fn depth_sends_the_longest_list_first_and_breaks_ties_at_random() {
-    // There is room for four of the five updates: all of p, and that of q or of r.
+    // Four of the five updates fit: all three of p, and one of either q or r.
     let counts = answers(Ordering::Depth, &[(b"p", &[90; 3]), (b"q", &[90]), (b"r", &[90])], 512);
     for answer in counts.keys() {
         assert_eq!(answer[0], (b"p".to_vec(), 3));
@@ -75,8 +74,7 @@ fn depth_sends_the_longest_list_first_and_breaks_ties_at_random() {
 
 #[test]
 fn breadth_sends_one_update_of_each_first_and_the_rest_at_random() {
-    // There is room for four of the six updates: one of each participant, and the second one of one
-    // of them.
+    // Four of the six updates fit: the first of each participant, and one second update.
     let two = &[90; 2];
     let counts = answers(Ordering::Breadth, &[(b"p", two), (b"q", two), (b"r", two)], 512);
     for answer in counts.keys() {
@@ -88,9 +86,9 @@ fn breadth_sends_one_update_of_each_first_and_the_rest_at_random() {
 
 #[test]
 fn breadth_shuffles_the_participants_again_for_each_rank() {
-    // The second updates take 100, 200 and 400 bytes, and there is room for 550. After them, there
-    // is room for a third update of p or of q. If that of r was left out, q came before p in two of
-    // three orders. With the same order again, q would win twice as often as p.
+    // The second updates of p, q and r use 100, 200 and 400 of the remaining 550 bytes. If r's is
+    // left out, one third update fits, of either p or q. q precedes p in two of the three orders
+    // that leave out r. So without a new shuffle, q would win twice as often as p.
     let updates: &Updates<'_> = &[(b"p", &[9, 94, 144]), (b"q", &[9, 194, 144]), (b"r", &[9, 394])];
     let mut counts = answers(Ordering::Breadth, updates, 695);
     let answer = |p, q, r| vec![(b"p".to_vec(), p), (b"q".to_vec(), q), (b"r".to_vec(), r)];
@@ -100,8 +98,8 @@ fn breadth_shuffles_the_participants_again_for_each_rank() {
     assert_even(counts.into_values(), 2, 0.15);
 }
 
-/// Ids of which half are close together on the circle of short ids. An attacker would choose such
-/// ids to hide the participant behind them.
+/// Returns 80 ids, half of which are clustered on the ring of short ids. An attacker would choose
+/// such ids to hide the participant that follows them.
 fn crowded_ids() -> Vec<Vec<u8>> {
     let cluster = cluster_hash(b"");
     let mut ids: Vec<Vec<u8>> = (0..20_000).map(|n| format!("p{n}").into_bytes()).collect();
@@ -112,14 +110,14 @@ fn crowded_ids() -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn a_digest_that_is_not_complete_lists_each_participant_equally_often() {
+fn partial_digests_list_each_participant_equally_often() {
     let ids = crowded_ids();
     let updates: Vec<(&[u8], &[usize])> = ids.iter().map(|id| (&id[..], &[90][..])).collect();
     let mut hub = hub(Ordering::Depth, 1, &updates);
     let mut counts = BTreeMap::new();
     for _ in 0..TRIES {
-        let syn = hub.initiate(512).expect("a good budget");
-        let digest = Message::decode(&syn).expect("a sound message").digest.expect("a digest");
+        let syn = hub.initiate(512).expect("a valid budget");
+        let digest = Message::decode(&syn).expect("a valid message").digest.expect("a digest");
         assert!(digest.range().is_some());
         for line in digest.lines() {
             *counts.entry(line.short).or_insert(0) += 1;

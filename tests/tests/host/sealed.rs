@@ -1,5 +1,4 @@
-//! Hosts that share a secret seal their messages. Strangers learn nothing from them, and get no
-//! answer.
+//! Tests sealed messages. A sender without the secret cannot read them, and gets no answer.
 
 use plasmid::ZSTD;
 use plasmid_core::{
@@ -11,8 +10,8 @@ use plasmid_tests::dump::Dump;
 const SECRET: [u8; 32] = [7; 32];
 const OTHER: [u8; 32] = [8; 32];
 
-/// A sealed message is longer than the message in it by this number of bytes.
-const SEAL: usize = 33;
+/// The number of bytes that sealing adds to a message.
+const SEAL_OVERHEAD: usize = 33;
 
 fn secrets(all: &[[u8; 32]]) -> Vec<Secret> {
     all.iter().map(|bytes| Secret::new(bytes).expect("32 bytes")).collect()
@@ -21,7 +20,7 @@ fn secrets(all: &[[u8; 32]]) -> Vec<Secret> {
 fn empty(id: &str, config: Config) -> Host {
     let number = id.bytes().fold(0, |sum, byte| sum * 31 + u64::from(byte));
     let process = Process { generation: 1, nonce: number, seed: number };
-    Host::new(id.as_bytes(), process, config).expect("a good id")
+    Host::new(id.as_bytes(), process, config).expect("a valid id")
 }
 
 fn host_with(id: &str, config: Config) -> Host {
@@ -34,8 +33,8 @@ fn host(id: &str, all: &[[u8; 32]]) -> Host {
     host_with(id, Config { secrets: secrets(all), ..answering() })
 }
 
-/// One round, begun by `a`. Returns its messages, or the first error.
-fn meet(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec<u8>>, Error> {
+/// Runs one round with `a` as the initiator. Returns its messages, or the first error.
+fn try_gossip(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec<u8>>, Error> {
     let mut messages = vec![a.initiate(budget)?];
     loop {
         let to = if messages.len() % 2 == 1 { &mut *b } else { &mut *a };
@@ -45,7 +44,7 @@ fn meet(a: &mut Host, b: &mut Host, budget: usize) -> Result<Vec<Vec<u8>>, Error
     }
 }
 
-/// Set that number of keys.
+/// Sets `count` keys.
 fn fill(host: &mut Host, count: u32) {
     for key in 0..count {
         host.set(&key.to_be_bytes(), &[b'v'; 50]).expect("a small value");
@@ -56,7 +55,7 @@ fn knows(host: &Host, id: &str) -> bool {
     host.participant(id.as_bytes()).is_some_and(|copy| copy.get(b"name").is_some())
 }
 
-/// Whether the bytes contain a value or an id in plain text.
+/// Returns whether `bytes` contain a value or an id in plain text.
 fn reveals(bytes: &[u8]) -> bool {
     [&b"value"[..], b"alice", b"bob"]
         .iter()
@@ -66,15 +65,15 @@ fn reveals(bytes: &[u8]) -> bool {
 #[test]
 fn hosts_with_one_secret_gossip_and_reveal_nothing() {
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[SECRET]));
-    let messages = meet(&mut a, &mut b, 1200).expect("both have the secret");
+    let messages = try_gossip(&mut a, &mut b, 1200).expect("both have the secret");
     assert!(knows(&a, "bob") && knows(&b, "alice"));
     assert!(messages.iter().all(|message| message[0] == 2 && !reveals(message)));
 
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[]));
-    let plain = meet(&mut a, &mut b, 1200).expect("neither has a secret");
+    let plain = try_gossip(&mut a, &mut b, 1200).expect("neither has a secret");
     assert!(plain.iter().any(|message| reveals(message)));
     let lens = |messages: &[Vec<u8>]| messages.iter().map(Vec::len).collect::<Vec<_>>();
-    let longer: Vec<usize> = lens(&plain).iter().map(|len| len + SEAL).collect();
+    let longer: Vec<usize> = lens(&plain).iter().map(|len| len + SEAL_OVERHEAD).collect();
     assert_eq!(lens(&messages), longer);
 }
 
@@ -85,9 +84,9 @@ fn a_stranger_gets_no_answer() {
     let strangers =
         [(host("bob", &[]), Error::Unsealed), (host("eve", &[OTHER]), Error::UnknownSecret)];
     for (mut stranger, error) in strangers {
-        let syn = stranger.initiate(1200).expect("a good budget");
+        let syn = stranger.initiate(1200).expect("a valid budget");
         assert_eq!(member.receive(&syn, 1200).map(|answer| answer.message), Err(error));
-        let syn = member.initiate(1200).expect("a good budget");
+        let syn = member.initiate(1200).expect("a valid budget");
         let answer = stranger.receive(&syn, 1200).map(|answer| answer.message);
         assert_eq!(answer, Err(Error::UnknownSecret));
         assert!(!knows(&stranger, "alice"));
@@ -100,13 +99,13 @@ fn a_stranger_gets_no_answer() {
 #[test]
 fn a_sealed_message_cannot_be_changed() {
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[SECRET]));
-    let syn = a.initiate(1200).expect("a good budget");
+    let syn = a.initiate(1200).expect("a valid budget");
     let before = Dump::of(&b);
     for at in 0..syn.len() {
         let mut changed = syn.clone();
         changed[at] ^= 1 << (at % 8);
         assert!(b.receive(&changed, 1200).is_err(), "byte {at}");
-        assert!(b.receive(&syn[..at], 1200).is_err(), "cut at {at}");
+        assert!(b.receive(&syn[..at], 1200).is_err(), "truncated at {at}");
     }
     assert_eq!(Dump::of(&b), before);
     assert!(b.receive(&syn, 1200).is_ok());
@@ -115,7 +114,7 @@ fn a_sealed_message_cannot_be_changed() {
 #[test]
 fn equal_messages_look_different() {
     let mut a = host("alice", &[SECRET]);
-    let [first, second] = [0; 2].map(|_| a.initiate(1200).expect("a good budget"));
+    let [first, second] = [0; 2].map(|_| a.initiate(1200).expect("a valid budget"));
     assert_eq!(first.len(), second.len());
     assert_ne!(first[5..17], second[5..17], "the nonces differ");
 }
@@ -128,45 +127,45 @@ fn secrets_are_replaced_in_three_steps_without_a_refusal() {
     for step in steps {
         for changed in 0..hosts.len() {
             hosts[changed].set_secrets(secrets(step)).expect("large messages are allowed");
-            // Every host meets every other one, while some have taken the step and others have not.
+            // All pairs gossip while only some hosts have the new list of secrets.
             for a in 0..hosts.len() {
                 for b in (0..hosts.len()).filter(|b| *b != a) {
                     let [a, b] = hosts.get_disjoint_mut([a, b]).expect("two hosts");
-                    meet(a, b, 1200).expect("one secret is always in both keyrings");
+                    try_gossip(a, b, 1200).expect("one secret is always in both keyrings");
                 }
             }
         }
     }
     let mut late = host("late", &[SECRET]);
-    let syn = late.initiate(1200).expect("a good budget");
+    let syn = late.initiate(1200).expect("a valid budget");
     assert_eq!(hosts[0].receive(&syn, 1200).map(drop), Err(Error::UnknownSecret));
 }
 
 #[test]
-fn a_cluster_without_secrets_begins_to_use_them() {
+fn a_cluster_can_migrate_to_secrets() {
     let plain = |id| host(id, &[]);
     let [mut old, mut other] = ["alice", "bob"].map(plain);
     let secrets_of =
         || Config { secrets: secrets(&[SECRET]), accept_unsealed: true, ..answering() };
     let [mut new, mut newer] = ["carol", "dave"].map(|id| host_with(id, secrets_of()));
-    // An old host cannot read sealed messages. But it gets answers that it can read.
-    assert!(meet(&mut new, &mut old, 1200).is_err());
-    meet(&mut old, &mut new, 1200).expect("the answer is not sealed");
+    // A host without the secret cannot read a sealed Syn, but its own Syn gets an unsealed answer.
+    assert!(try_gossip(&mut new, &mut old, 1200).is_err());
+    try_gossip(&mut old, &mut new, 1200).expect("the answer is not sealed");
     assert!(knows(&old, "carol") && knows(&new, "alice"));
-    // Through the new hosts, old and new ones learn of each other.
-    meet(&mut new, &mut newer, 1200).expect("both have the secret");
-    meet(&mut other, &mut newer, 1200).expect("the answer is not sealed");
+    // Hosts with the secret relay updates between hosts without it.
+    try_gossip(&mut new, &mut newer, 1200).expect("both have the secret");
+    try_gossip(&mut other, &mut newer, 1200).expect("the answer is not sealed");
     assert!(knows(&other, "alice") && knows(&newer, "bob"));
-    // When all hosts have the secret, each is told to refuse the rest.
+    // `set_secrets` ends the migration: afterwards, the host refuses unsealed messages.
     assert_eq!(new.set_secrets(Vec::new()), Err(Error::NoSecret));
     new.set_secrets(secrets(&[SECRET])).expect("large messages are allowed");
-    assert_eq!(meet(&mut old, &mut new, 1200), Err(Error::Unsealed));
+    assert_eq!(try_gossip(&mut old, &mut new, 1200), Err(Error::Unsealed));
 }
 
 #[test]
 fn every_sealed_message_fits_into_its_budget() {
     let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, &[SECRET]));
-    let needed = MIN_BUDGET + SEAL;
+    let needed = MIN_BUDGET + SEAL_OVERHEAD;
     assert_eq!(a.initiate(needed - 1), Err(Error::BudgetTooSmall { needed }));
     let syn = a.initiate(needed).expect("the smallest budget");
     let error = b.receive(&syn, needed - 1).map(drop);
@@ -177,22 +176,22 @@ fn every_sealed_message_fits_into_its_budget() {
         let lens = |all, budget| {
             let [mut a, mut b] = ["alice", "bob"].map(|id| host(id, all));
             fill(&mut b, 200);
-            let messages = meet(&mut a, &mut b, budget).expect("both have the same secrets");
+            let messages = try_gossip(&mut a, &mut b, budget).expect("both have the same secrets");
             messages.iter().map(Vec::len).collect::<Vec<_>>()
         };
-        let (sealed, plain) = (lens(&[SECRET], budget), lens(&[], budget - SEAL));
+        let (sealed, plain) = (lens(&[SECRET], budget), lens(&[], budget - SEAL_OVERHEAD));
         assert!(sealed.iter().all(|len| *len <= budget));
-        assert_eq!(sealed, plain.iter().map(|len| len + SEAL).collect::<Vec<_>>());
+        assert_eq!(sealed, plain.iter().map(|len| len + SEAL_OVERHEAD).collect::<Vec<_>>());
     }
 }
 
 #[test]
-fn a_host_says_how_much_room_its_largest_update_needs() {
+fn room_needed_includes_the_seal() {
     let config = Config { secrets: secrets(&[SECRET]), ..answering() };
     let mut sender = empty("bob", config);
     sender.set(b"large", &[1; 3000]).expect("a small value");
     let mut send = |budget| {
-        let syn = host("alice", &[SECRET]).initiate(1200).expect("a good budget");
+        let syn = host("alice", &[SECRET]).initiate(1200).expect("a valid budget");
         sender.receive(&syn, budget).expect("both have the secret");
         sender.room_needed()
     };
@@ -202,7 +201,7 @@ fn a_host_says_how_much_room_its_largest_update_needs() {
 }
 
 #[test]
-fn the_smallest_datagrams_must_have_room_for_a_seal() {
+fn message_bytes_must_leave_space_for_the_seal() {
     let message_bytes = MIN_BUDGET as u64;
     let limits = Limits { message_bytes, ..Limits::default() };
     let mut host = host_with("alice", Config { limits, ..answering() });
@@ -259,7 +258,7 @@ fn a_secret_has_32_bytes_or_64_digits() {
     assert_eq!(format!("{:?}", same[0]), format!("{:?}", same[1]));
     let [mut a, mut b] = [("alice", 0), ("bob", 1)]
         .map(|(id, at)| host_with(id, Config { secrets: vec![same[at].clone()], ..answering() }));
-    meet(&mut a, &mut b, 1200).expect("the secrets are the same");
+    try_gossip(&mut a, &mut b, 1200).expect("the secrets are the same");
     let wrong = [
         "",
         "short",

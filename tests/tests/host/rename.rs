@@ -1,5 +1,5 @@
-//! A host takes another id because another process runs under its own. Nothing is lost, and the
-//! other process goes on as if it had always been alone.
+//! Tests `Host::rename`, which resolves a conflict between two processes with the same id. The
+//! renamed host keeps its state, and the other process continues undisturbed.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,23 +10,16 @@ use plasmid_core::{Config, Error, Host, Limit, MIN_BUDGET, Mode, Process, Rounds
 use plasmid_tests::disk::{Faults, SimDisk};
 use plasmid_tests::reader::Reader;
 
+use crate::gossip;
+
 const START: u64 = 1_766_000_000_000;
 
 fn host(id: &[u8], generation: u64, nonce: u64) -> Host {
     let process = Process { generation, nonce, seed: nonce };
-    Host::new(id, process, Config::default()).expect("a good id")
+    Host::new(id, process, Config::default()).expect("a valid id")
 }
 
-fn meet(a: &mut Host, b: &mut Host, budget: usize) {
-    let mut message = Some(a.initiate(budget).expect("a good budget"));
-    let (mut to, mut from) = (b, a);
-    while let Some(bytes) = message {
-        message = to.receive(&bytes, budget).expect("a sound message").message;
-        (to, from) = (from, to);
-    }
-}
-
-/// The map of a participant, as (version, key, value).
+/// Returns the version, key and value of each entry of a participant.
 fn map(host: &Host, id: &[u8]) -> Vec<(u64, Vec<u8>, Vec<u8>)> {
     let copy = host.participant(id);
     let entries = copy.into_iter().flat_map(|copy| copy.entries());
@@ -35,7 +28,7 @@ fn map(host: &Host, id: &[u8]) -> Vec<(u64, Vec<u8>, Vec<u8>)> {
 }
 
 #[test]
-fn a_renamed_host_keeps_what_it_holds() {
+fn a_renamed_host_keeps_its_state() {
     let (mut a, mut b) = (host(b"a", 1, 1), host(b"b", 1, 2));
     a.tick(Duration::from_secs(10));
     a.set(b"color", b"red").expect("a short value");
@@ -43,9 +36,9 @@ fn a_renamed_host_keeps_what_it_holds() {
     a.set_expiring(b"lease", b"mine", Duration::from_secs(5)).expect("a short value");
     a.set_card(b"one:1").expect("a short card");
     b.set(b"shape", b"round").expect("a short value");
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     let (before, others) = (map(&a, b"a"), map(&a, b"b"));
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     assert_eq!(a.acked_version(b"b"), Some(4));
 
     assert_eq!(a.rename(b"new"), Ok(a.generation()));
@@ -53,8 +46,8 @@ fn a_renamed_host_keeps_what_it_holds() {
     assert!(a.participant(b"a").is_none());
     assert_eq!(a.acked_version(b"b"), None, "b has not heard of the new id");
     assert_eq!(a.set(b"color", b"green"), Ok(5));
-    meet(&mut a, &mut b, 1400);
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     assert_eq!((map(&b, b"new"), a.acked_version(b"b")), (map(&a, b"new"), Some(5)));
     assert_eq!(b.participant(b"new").and_then(|copy| copy.card()), Some(&b"one:1"[..]));
     a.tick(Duration::from_secs(15));
@@ -65,21 +58,21 @@ fn a_renamed_host_keeps_what_it_holds() {
 fn the_id_of_another_host_is_refused() {
     let (mut a, mut b) = (host(b"a", 1, 1), host(b"b", 9, 2));
     b.set(b"shape", b"round").expect("a short value");
-    meet(&mut a, &mut b, 1400);
+    gossip(&mut a, &mut b, 1400);
     assert_eq!(a.rename(b"b"), Err(Error::Conflict));
     assert_eq!(a.rename(b"a"), Err(Error::Conflict));
     let refused = Error::Limit { limit: Limit::IdBytes, value: 129, max: 128 };
     assert_eq!(a.rename(&[0; 129]), Err(refused));
     assert_eq!((a.id(), a.generation()), (&b"a"[..], 1));
 
-    // The id of a host that is gone is free again.
-    b.leave().expect("it is present");
-    meet(&mut a, &mut b, 1400);
+    // The id of a participant that has left can be reused.
+    b.leave().expect("the host has not left");
+    gossip(&mut a, &mut b, 1400);
     a.set(b"color", b"red").expect("a short value");
     a.rename(b"b").expect("b has left");
     let mut c = host(b"c", 1, 3);
-    meet(&mut b, &mut c, 1400);
-    meet(&mut a, &mut c, 1400);
+    gossip(&mut b, &mut c, 1400);
+    gossip(&mut a, &mut c, 1400);
     assert_eq!(map(&c, b"b"), map(&a, b"b"));
 }
 
@@ -87,7 +80,7 @@ fn the_id_of_another_host_is_refused() {
 fn a_host_can_take_another_id_during_a_round() {
     for moment in 0..8 {
         let mut hosts = [host(b"a", 1, 1), host(b"b", 1, 2)];
-        // No message has room for so many updates.
+        // These updates need several messages.
         for key in 0..9_000u32 {
             for host in &mut hosts {
                 host.set(&key.to_be_bytes(), b"").expect("a short value");
@@ -97,14 +90,14 @@ fn a_host_can_take_another_id_during_a_round() {
         let mut exchange = hosts[1].exchange(Rounds::Many);
         for turn in 0..30 {
             if turn == moment / 2 {
-                hosts[moment % 2].rename(b"new").expect("nobody has this id");
+                hosts[moment % 2].rename(b"new").expect("an unused id");
             }
             if turn % 15 == 0 {
                 stream.gossip();
             }
             let [a, b] = &mut hosts;
-            exchange.receive(b, &stream.transmit(a, usize::MAX)).expect("sound messages");
-            stream.receive(a, &exchange.transmit(usize::MAX)).expect("sound messages");
+            exchange.receive(b, &stream.transmit(a, usize::MAX)).expect("valid messages");
+            stream.receive(a, &exchange.transmit(usize::MAX)).expect("valid messages");
         }
         assert_eq!((stream.rounds(), exchange.rounds()), (2, 2));
         let [a, b] = &hosts;
@@ -112,7 +105,7 @@ fn a_host_can_take_another_id_during_a_round() {
     }
 }
 
-/// A fleet in which two processes have the id `x`. They have clocks, or none.
+/// Five hosts, two of which have the id `x`. Either all have clocks or none does.
 struct Fleet {
     hosts: Vec<Host>,
     now_ms: Option<u64>,
@@ -120,7 +113,7 @@ struct Fleet {
     rng: Rng,
 }
 
-/// The process that keeps the id, and the one that takes another.
+/// The indexes of the host that keeps the id, and of the host that is renamed.
 const STAYS: usize = 0;
 const MOVES: usize = 1;
 
@@ -138,7 +131,7 @@ impl Fleet {
         Fleet { hosts, now_ms, budget, rng }
     }
 
-    /// Every host sets its clock, and meets another one.
+    /// Advances the clocks by a second, and lets each host gossip with a random peer.
     fn round(&mut self) {
         if let Some(now_ms) = &mut self.now_ms {
             *now_ms += 1_000;
@@ -148,11 +141,11 @@ impl Fleet {
         for at in 0..self.hosts.len() {
             let other = (at + self.rng.usize(1..self.hosts.len())) % self.hosts.len();
             let [a, b] = self.hosts.get_disjoint_mut([at, other]).expect("two hosts");
-            meet(a, b, self.budget);
+            gossip(a, b, self.budget);
         }
     }
 
-    /// The generation of the process that keeps the id, and the conflicts that it has seen.
+    /// Returns the generation and the conflict count of the host that keeps the id.
     fn stays(&self) -> (u64, u64) {
         (self.hosts[STAYS].generation(), self.hosts[STAYS].conflicts())
     }
@@ -168,10 +161,10 @@ fn the_process_that_keeps_the_id_is_left_alone() {
     for seed in 0..60 {
         let mut fleet = Fleet::new(seed);
         let mut readers = vec![Reader::default(); fleet.hosts.len()];
-        // They find out about each other sooner or later.
-        let patience = fleet.rng.u64(1..20);
+        // Gossip until the conflict has been detected one to three times.
+        let detections = fleet.rng.u64(1..20);
         let mut rounds = 0;
-        while fleet.hosts[MOVES].conflicts() < patience.min(3) && rounds < 100 {
+        while fleet.hosts[MOVES].conflicts() < detections.min(3) && rounds < 100 {
             (0..fleet.hosts.len()).for_each(|at| fleet.write(at, rounds));
             fleet.round();
             for (host, reader) in fleet.hosts.iter_mut().zip(&mut readers) {
@@ -179,8 +172,8 @@ fn the_process_that_keeps_the_id_is_left_alone() {
             }
             rounds += 1;
         }
-        fleet.hosts[MOVES].rename(b"y").expect("nobody has this id");
-        // If the other process had given way, it continues in a new generation after a minute.
+        fleet.hosts[MOVES].rename(b"y").expect("an unused id");
+        // If the other process has yielded, it resumes in a new generation after a minute.
         let mut generations = BTreeSet::from([fleet.stays().0]);
         for round in 0..200 {
             fleet.round();
@@ -208,8 +201,8 @@ fn the_process_that_keeps_the_id_is_left_alone() {
     }
 }
 
-/// Both processes have chosen the id by themselves. If both of them took another one, nobody would
-/// ever remove the map under the old id.
+/// `should_rename` must select exactly one process. If both were renamed, the map under the old id
+/// would be orphaned.
 #[test]
 fn one_of_two_processes_keeps_the_id() {
     for seed in 0..40 {
@@ -220,7 +213,7 @@ fn one_of_two_processes_keeps_the_id() {
             for at in [STAYS, MOVES] {
                 if fleet.hosts[at].should_rename() {
                     renamed.push(at);
-                    fleet.hosts[at].rename(&[b'y', at as u8]).expect("nobody has this id");
+                    fleet.hosts[at].rename(&[b'y', at as u8]).expect("an unused id");
                 }
             }
             fleet.round();
@@ -238,7 +231,7 @@ fn open(id: &str, disk: &SimDisk, nonce: u64) -> Result<SharedHost, plasmid::Err
 fn open_any(disk: &SimDisk, nonce: u64) -> SharedHost {
     let process = Process { generation: 1, nonce, seed: nonce };
     let state = DurableState::on(disk.clone()).with_process(process);
-    SharedHost::open_any("default", Config::default(), state).expect("a sound file")
+    SharedHost::open_any("default", Config::default(), state).expect("a valid file")
 }
 
 fn id(host: &SharedHost) -> Vec<u8> {
@@ -250,12 +243,12 @@ fn a_file_keeps_the_new_id() {
     let disk = SimDisk::default();
     let host = open_any(&disk, 1);
     assert_eq!(id(&host), b"default");
-    host.set("color", "red").expect("a sound disk");
+    host.set("color", "red").expect("a working disk");
     let clone = host.clone();
-    host.change(|host| host.rename(b"new")).expect("a sound disk").expect("nobody has this id");
+    host.change(|host| host.rename(b"new")).expect("a working disk").expect("an unused id");
     assert_eq!(id(&clone), b"new");
-    clone.set("shape", "round").expect("a sound disk");
-    // The process is killed once, and then closes its host.
+    clone.set("shape", "round").expect("a working disk");
+    // Reopen the file after a kill, and again after a clean shutdown.
     disk.kill();
     drop((host, clone));
     for nonce in 2..4 {
@@ -279,14 +272,15 @@ fn a_snapshot_in_place_of_a_file_keeps_its_id() {
     assert_eq!((id(&host), host.get("color")), (b"old".to_vec(), Ok(Some(b"red".to_vec()))));
 }
 
-/// The power fails at every step of the disk. Nobody has seen the new id before it was durable.
+/// Cuts the power at each disk operation of a rename. The new id is visible only once it is
+/// durable.
 #[test]
 fn the_old_id_counts_until_the_new_one_is_stored() {
     let mut ends = [0, 0];
     for stop in 0..6 {
         let disk = SimDisk::default();
         let host = open("old", &disk, 1).expect("an empty disk");
-        host.set("color", "red").expect("a sound disk");
+        host.set("color", "red").expect("a working disk");
         disk.set_faults(Faults { stop: Some(stop), ..Faults::default() });
         let renamed = host.change(|host| host.rename(b"new"));
         let seen = id(&host);

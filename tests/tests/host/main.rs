@@ -1,0 +1,19 @@
+//! Tests of the host features that the transcript language does not cover.
+
+mod cards;
+mod marks;
+mod rename;
+mod sealed;
+mod views;
+
+use plasmid_core::Host;
+
+/// Runs one round with `a` as the initiator.
+fn gossip(a: &mut Host, b: &mut Host, budget: usize) {
+    let mut message = Some(a.initiate(budget).expect("a valid budget"));
+    let (mut to, mut from) = (b, a);
+    while let Some(bytes) = message {
+        message = to.receive(&bytes, budget).expect("a valid message").message;
+        (to, from) = (from, to);
+    }
+}
