@@ -36,11 +36,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The minimum interval between two scans for timed-out connections.
 const TIMEOUT_CHECK_INTERVAL: Duration = Duration::from_millis(250);
 
-/// If the event loop wakes more than this much too late, the process is assumed to have been
-/// paused.
+/// The process is assumed to have been paused if the event loop oversleeps by more than this.
 const MAX_DELAY: Duration = Duration::from_millis(250);
 
-/// A larger gain of the system clock over the monotonic clock means that the system clock jumped.
+/// The system clock is assumed to have been set if it gains more than this on the monotonic clock.
 const MAX_CLOCK_JUMP: Duration = Duration::from_secs(1);
 
 const LISTENER: Token = Token(0);
