@@ -36,7 +36,7 @@ fn can_mount(what: &str) -> bool {
 /// Runs processes on one file until `cuts` power cuts have happened. Returns the statistics, and
 /// the number of cuts that lost data.
 ///
-/// A third of the processes end without a power cut. The next process then reads bytes that may not
+/// One in three processes ends without a power cut. The next process then reads bytes that may not
 /// be durable, and must sync them before it shows them to readers or peers.
 fn run_with_cuts(
     name: &str,

@@ -1,4 +1,4 @@
-//! Tests of the host features that the transcript language does not cover.
+//! Tests features that transcripts cannot express: cards, marks, renames, secrets, views.
 
 mod cards;
 mod marks;

@@ -112,7 +112,7 @@ fn an_unreadable_sketch_is_answered_with_one_of_four_times_the_size() {
     }
 }
 
-/// If every cell differs, the number of differences is unknown. The host then prefers a digest,
+/// If most cells differ, the number of differences is unknown. The host then prefers a digest,
 /// unless that is over four times as large as the next sketch.
 #[test]
 fn a_full_sketch_is_answered_with_a_digest_if_it_is_not_much_larger() {
