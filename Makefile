@@ -17,7 +17,7 @@ export VIRTUAL_ENV := $(VENV)
 all: library
 
 demo: examples extension
-	$(BIN)/python examples/demo.py
+	$(BIN)/python examples/demo/run.py
 
 test: test-rust test-python test-js test-demo lint
 	@echo "make test: everything passed"
@@ -47,7 +47,7 @@ test-python: extension $(VENV)/checked
 	$(BIN)/python -m pytest -q
 
 test-demo: examples extension
-	$(BIN)/python examples/demo.py --plain --pause 0
+	$(BIN)/python examples/demo/run.py --plain --pause 0
 
 include tests/deep.mk
 include fuzz/run.mk
@@ -56,7 +56,7 @@ extension: $(VENV)/installed
 	$(BIN)/maturin develop -q
 
 # The demo needs no linters, so they are installed later.
-$(VENV)/installed: examples/requirements.txt
+$(VENV)/installed: examples/demo/requirements.txt
 	$(PYTHON) -m venv $(VENV)
 	$(PIP) -r $<
 	touch $@
@@ -66,7 +66,7 @@ $(VENV)/checked: python/requirements-dev.txt $(VENV)/installed
 	touch $@
 
 include js/build.mk
-include examples/build.mk
+include examples/demo/build.mk
 include ffi/install.mk
 include benches/build.mk
 

@@ -3,8 +3,8 @@
 Install nats-py, start nats-server, and run `python examples/nats_member.py ID` for some ids. Each
 member publishes the load of its machine, and prints what changes.
 
-Members need not know each other. The broker brings each message for the subject MEMBERS to one of
-them at random, but not to its sender. The answer goes to the inbox of the sender.
+Members need not know each other. The broker delivers each message for the subject MEMBERS to one
+random member other than the sender. The answer goes to the inbox of the sender.
 """
 
 import asyncio
@@ -37,7 +37,7 @@ async def run(host: plasmid.Host) -> None:
         await spread()
 
     async def spread() -> None:
-        """Print what has changed, and begin three rounds at once, so that others know it soon."""
+        """Print the new changes. If there are any, start three rounds to spread them quickly."""
         nonlocal cursor
         changes, cursor = host.changes(cursor)
         for change in changes:
@@ -49,8 +49,8 @@ async def run(host: plasmid.Host) -> None:
     async with await nats.connect(BROKER, no_echo=True, max_reconnect_attempts=-1) as broker:
         inbox = broker.new_inbox()
         await broker.subscribe(inbox, cb=receive)
-        # One member of each queue gets the message, if possible a near one. So if the fleet has
-        # brokers in several regions, use a queue for each region.
+        # NATS delivers a message to one member of each queue group, and prefers a nearby one.
+        # With brokers in several regions, use one group per region, so that gossip crosses them.
         await broker.subscribe(MEMBERS, queue="members", cb=receive)
         try:
             while True:
@@ -58,7 +58,7 @@ async def run(host: plasmid.Host) -> None:
                 load = str(round(os.getloadavg()[0]))
                 if load != host.get("load"):
                     host["load"] = load
-                # If the broker is away, the client keeps messages, and fails when it has too many.
+                # A disconnected client buffers messages, and fails when its buffer is full.
                 if broker.is_connected:
                     await spread()
                     await begin(MEMBERS)
@@ -66,10 +66,10 @@ async def run(host: plasmid.Host) -> None:
         finally:
             host.leave()
             await spread()
-            await asyncio.sleep(1)  # Meanwhile, three members ask for this change.
+            await asyncio.sleep(1)  # Let the three rounds finish, so that peers see the departure.
 
 
 if __name__ == "__main__":
     with contextlib.suppress(KeyboardInterrupt):
-        # If a member crashes, the others forget it after an hour.
+        # If a member crashes, the others evict it after an hour.
         asyncio.run(run(plasmid.Host(sys.argv[1], evict_after_ms=3_600_000)))

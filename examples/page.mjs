@@ -16,7 +16,7 @@ const MAX_SHOWN = 1000 // characters of a value
 const [cluster = 'shop', port = 0] = process.argv.slice(2)
 const html = readFileSync(new URL('page.html', import.meta.url))
 const node = new Node(cluster)
-node.setMaxListeners(Infinity) // each open page listens
+node.setMaxListeners(Infinity) // each open page adds a listener
 
 const server = createServer(async (request, response) => {
   try {
@@ -28,23 +28,22 @@ const server = createServer(async (request, response) => {
 })
 server.listen(port, '127.0.0.1', () => {
   const address = `http://localhost:${server.address().port}`
-  node.set('page', address) // the other pages show it
+  node.set('page', address) // published, so that the pages of other members show it
   console.log(address)
 })
 // When the process exits, the node leaves the cluster.
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit())
 
 async function answer(request, response) {
-  // Only this page can write. Before another site sends PUT or DELETE, the browser asks this
-  // server, which does not agree. A site can also give its own name to this address, so check the
-  // name.
+  // Other sites must not write. CORS stops their PUT and DELETE requests, because this server
+  // answers no preflight. The check of the Host header stops DNS rebinding.
   if (!/^(localhost|127\.0\.0\.1)(:\d+)?$/.test(request.headers.host)) {
     return response.writeHead(403).end('Open this page as http://localhost')
   }
   const { pathname, searchParams } = new URL(request.url, 'http://localhost')
   switch (`${request.method} ${pathname}`) {
     case 'GET /':
-      // No site can show the page in a frame, and make people click there.
+      // Forbid frames, to prevent clickjacking.
       response.setHeader('content-security-policy', "frame-ancestors 'none'")
       return response.setHeader('content-type', 'text/html').end(html)
     case 'GET /changes':

@@ -6,13 +6,13 @@ int main(void) {
   char message[PLASMID_DATAGRAM_BYTES], text[64];
   size_t len = 0;
 
-  // If a host cannot be made, the next call on it returns the same error.
+  // If a host cannot be created, the next call on it returns the same error.
   plasmid_host_new(PLASMID_TEXT("a"), NULL, &a);
   plasmid_host_new(PLASMID_TEXT("b"), NULL, &b);
   plasmid_status status = plasmid_host_set(a, PLASMID_TEXT("color"), PLASMID_TEXT("red"), NULL);
   if (!status) status = plasmid_host_set(b, PLASMID_TEXT("shape"), PLASMID_TEXT("round"), NULL);
 
-  // One round: a begins, and the hosts answer each other until there is no answer. In a real
+  // One round: a starts, and the hosts answer each other until there is no answer. In a real
   // program, the messages cross a network.
   if (!status) status = plasmid_host_initiate(a, message, sizeof message, &len);
   for (plasmid_host *to = b; !status && len > 0; to = to == b ? a : b)

@@ -6,7 +6,7 @@ int main() {
   a.set("color", "red");
   b.set("shape", "round");
 
-  // One round: a begins, and the hosts answer each other until there is no answer. In a real
+  // One round: a starts, and the hosts answer each other until there is no answer. In a real
   // program, the messages cross a network.
   auto message = a.initiate();
   for (auto* to = &b; !message.empty(); to = to == &b ? &a : &b)

@@ -1,4 +1,4 @@
-// Two hosts do one round. Then each of them knows what the other one has set.
+// Two hosts run one round. Then each of them knows what the other one has set.
 
 import { Host } from 'plasmid'
 

@@ -8,8 +8,8 @@ fn main() -> Result<(), Error> {
     a.set("color", "red")?;
     b.set("shape", "round")?;
 
-    // One round: a begins, and the hosts answer each other until nothing is left to say.
-    // In a program, the messages cross a network.
+    // One round: a starts, and the hosts answer each other until there is no answer.
+    // In a real program, the messages cross a network.
     let budget = 1200; // bytes, for example one datagram
     let mut message = Some(a.initiate(budget)?);
     for receiver in [&b, &a].into_iter().cycle() {

@@ -30,7 +30,7 @@ def change(value: str) -> None:
 
 @app.get("/")
 def show() -> dict[str, Any]:
-    """Return the flag, and the processes of all workers."""
+    """Return the flag, and the process ids of all workers."""
     node = app.state.node
     pids = node.host.get_from_all("pid")
     return {"worker": node.id, "sale": node.shared.get("sale"), "pids": pids}

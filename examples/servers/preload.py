@@ -24,7 +24,7 @@ def post_fork(_server: object, _worker: object) -> None:
 
 
 def app(request: dict[str, Any], start: Callable[..., object]) -> list[bytes]:
-    """Set the flag for all workers, or return it with the processes of all workers."""
+    """Set the flag for all workers, or return it with the process ids of all workers."""
     if request["REQUEST_METHOD"] == "PUT":
         node.shared["sale"] = request["PATH_INFO"].strip("/")
     pids = node.host.get_from_all("pid")

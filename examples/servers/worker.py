@@ -1,4 +1,4 @@
-"""One of several equal processes under a supervisor: `python worker.py STATE_FILE`."""
+"""One of several identical processes under a supervisor: `python worker.py STATE_FILE`."""
 
 import os
 import signal
@@ -6,7 +6,7 @@ import sys
 
 import plasmid
 
-# Supervisors stop a process with this signal. Then the block below ends, and closes the node.
+# Supervisors stop a process with SIGTERM. Exiting ends the block below, which closes the node.
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 
 with plasmid.Node(os.environ.get("CLUSTER", "shop"), path=sys.argv[1]) as node:

@@ -1,4 +1,4 @@
-"""A process of the demo. gossip.rs describes what it does."""
+"""A process of the demo. process.rs describes what it does."""
 
 import os
 import sys
@@ -7,7 +7,7 @@ import plasmid
 
 
 def main(cluster: str) -> None:
-    """Join the cluster, and obey its shared keys until one of them says `stop`."""
+    """Join the cluster, and react to its shared keys until the key `stop` is set."""
     with plasmid.Node(cluster) as node:
         node["language"] = "Python"
         node["pid"] = os.getpid()
@@ -16,20 +16,20 @@ def main(cluster: str) -> None:
                 case plasmid.SetChange(shared=True, key="flag", value=value):
                     node["flag"] = value
                 case plasmid.SetChange(shared=True, key="check", value=value):
-                    node["digest"] = f"{value} {digest(node.host):016x}"
+                    node["checksum"] = f"{value} {checksum(node.host):016x}"
                 case plasmid.SetChange(shared=True, key="stop"):
                     return
 
 
-def digest(host: plasmid.Host) -> int:
-    """Return a digest of the keys and values of all processes."""
-    digest = 0xCBF29CE484222325
+def checksum(host: plasmid.Host) -> int:
+    """Return a checksum of the keys and values of all processes."""
+    checksum = 0xCBF29CE484222325
     for participant in host.participants():
         for key, value in host.items(participant):
-            if key != "digest":
+            if key != "checksum":
                 for byte in f"{participant}\0{key}\0{value}\0".encode():
-                    digest = (digest ^ byte) * 0x100000001B3 % 2**64
-    return digest
+                    checksum = (checksum ^ byte) * 0x100000001B3 % 2**64
+    return checksum
 
 
 if __name__ == "__main__":

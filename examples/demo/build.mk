@@ -4,7 +4,7 @@
 # Everything uses the dev profile, as the Python package and the tests do. So nothing is built twice.
 
 .PHONY: examples examples-js
-examples: target/examples/gossip_c target/examples/gossip_cpp target/examples/gossip_rs \
+examples: target/examples/process_c target/examples/process_cpp target/examples/process_rs \
 	$(if $(NODE),examples-js)
 
 # Cargo knows what it has to build again, so make always asks it.
@@ -13,21 +13,21 @@ examples-cargo:
 	@mkdir -p target/examples
 	$(CARGO) build -q -p plasmid-ffi -p plasmid-examples $(if $(NODE),-p plasmid-js)
 
-target/debug/libplasmid_ffi.a target/debug/gossip: examples-cargo ;
+target/debug/libplasmid_ffi.a target/debug/demo_process: examples-cargo ;
 
 examples-js: examples-cargo | examples/node_modules/plasmid
 	$(call install-binary,debug)
 
-target/examples/gossip_rs: target/debug/gossip
+target/examples/process_rs: target/debug/demo_process
 	cp $< $@
 
 # The programs are linked statically, so that they run from anywhere.
 examples_flags := -Wall -Wextra -Wpedantic -Werror -Iinclude
 examples_libs := target/debug/libplasmid_ffi.a -lpthread -ldl -lm
 
-target/examples/gossip_c: examples/gossip.c include/plasmid.h target/debug/libplasmid_ffi.a
+target/examples/process_c: examples/demo/process.c include/plasmid.h target/debug/libplasmid_ffi.a
 	$(CC) -std=c11 $(examples_flags) $(CFLAGS) -o $@ $< $(LDFLAGS) $(examples_libs)
 
-target/examples/gossip_cpp: examples/gossip.cpp include/plasmid.h include/plasmid.hpp \
+target/examples/process_cpp: examples/demo/process.cpp include/plasmid.h include/plasmid.hpp \
 		target/debug/libplasmid_ffi.a
 	$(CXX) -std=c++17 $(examples_flags) $(CXXFLAGS) -o $@ $< $(LDFLAGS) $(examples_libs)

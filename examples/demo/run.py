@@ -23,19 +23,19 @@ from rich.table import Table
 import plasmid
 
 HERE = Path(__file__).resolve().parent
-BUILT = HERE.parent / "target" / "examples"
+BUILT = HERE.parents[1] / "target" / "examples"
 PROGRAMS: dict[str, list[str | Path]] = {
-    "Rust": [BUILT / "gossip_rs"],
-    "C": [BUILT / "gossip_c"],
-    "C++": [BUILT / "gossip_cpp"],
-    "Python": [sys.executable, HERE / "gossip.py"],
+    "Rust": [BUILT / "process_rs"],
+    "C": [BUILT / "process_c"],
+    "C++": [BUILT / "process_cpp"],
+    "Python": [sys.executable, HERE / "process.py"],
 }
 if NODE := shutil.which("node"):
-    PROGRAMS["JavaScript"] = [NODE, HERE / "gossip.mjs"]
+    PROGRAMS["JavaScript"] = [NODE, HERE / "process.mjs"]
 LANGUAGES = 3 * list(PROGRAMS)
 COLORS = {"alive": "green", "suspect": "yellow", "failed": "bold red"}
 
-# Each step takes a second or two. This is for busy machines.
+# The timeout of a step. A step takes a second or two, but much longer on a busy machine.
 STEP_SECONDS = 60
 
 
@@ -44,7 +44,7 @@ class DemoError(Exception):
 
 
 class Process:
-    """A running process, and what the cluster says about it."""
+    """A running process, and its state and values as the cluster reports them."""
 
     def __init__(self, language: str, cluster: str) -> None:
         command = [*PROGRAMS[language], cluster]
@@ -54,7 +54,7 @@ class Process:
         self.id = ""
         self.state = "starting"
         self.values: dict[str, str] = {}
-        # How long after the beginning of the step each value has arrived.
+        # For each key, the milliseconds from the start of the step until its value arrived.
         self.ms: dict[str, int] = {}
 
     def __str__(self) -> str:
@@ -73,7 +73,7 @@ class Demo:
         self.step_began_at = time.monotonic()
 
     async def run(self, live: Live) -> None:
-        """Tell the whole story."""
+        """Run all steps of the demo."""
         self.following = [
             asyncio.create_task(self.follow_values()),
             asyncio.create_task(self.follow_states(live)),
@@ -96,32 +96,32 @@ class Demo:
         await self.until("repeated the flag", lambda process: "flag" in process.values)
         times = [process.ms["flag"] for process in self.processes]
         await self.finish(
-            f"A flag has reached all, and come back: {median(times):.0f} ms (median), "
+            f"All have received a flag and confirmed it: {median(times):.0f} ms (median), "
             f"{max(times)} ms (last)"
         )
 
         # At first, some processes may not have the flags of all others yet.
         for attempt in range(20):
-            if len(await self.digests(attempt)) == 1:
+            if len(await self.checksums(attempt)) == 1:
                 break
             await asyncio.sleep(attempt / 10)
         else:
-            raise DemoError("the processes do not hold the same: their digests differ")
-        await self.finish("All hold the same: their digests are equal")
+            raise DemoError("the processes are not in sync: their checksums differ")
+        await self.finish("All are in sync: their checksums are equal")
 
         self.node.shared["stop"] = "now"
         await self.until("left", lambda p: p.state == "left" and p.running.poll() == 0)
         self.console.print(f"All have left: {self.ms()} ms")
 
-    async def digests(self, attempt: int) -> set[str]:
-        """Let all processes compute a digest of what they hold, and return the digests."""
+    async def checksums(self, attempt: int) -> set[str]:
+        """Ask each process for a checksum of its state, and return the distinct answers."""
 
         def has_answered(process: Process) -> bool:
-            return process.values.get("digest", "").startswith(f"{attempt} ")
+            return process.values.get("checksum", "").startswith(f"{attempt} ")
 
         self.node.shared["check"] = attempt
-        await self.until("computed a digest", has_answered)
-        return {process.values["digest"] for process in self.processes}
+        await self.until("computed a checksum", has_answered)
+        return {process.values["checksum"] for process in self.processes}
 
     def ms(self) -> int:
         """Return the time since the beginning of the step, in milliseconds."""
@@ -133,8 +133,8 @@ class Demo:
         await asyncio.sleep(self.pause)
         self.step_began_at = time.monotonic()
 
-    async def until(self, aim: str, is_reached: Callable[[Process], bool]) -> None:
-        """Wait until all processes have reached an aim."""
+    async def until(self, goal: str, is_reached: Callable[[Process], bool]) -> None:
+        """Wait until `is_reached` is true for all processes. `goal` is for the error text."""
         while late := [process for process in self.processes if not is_reached(process)]:
             for process in self.processes:
                 status = process.running.poll()
@@ -143,11 +143,11 @@ class Demo:
                     raise DemoError(f"{process} has ended with status {status}: {errors}")
             if self.ms() > 1000 * STEP_SECONDS:
                 names = ", ".join(map(str, late))
-                raise DemoError(f"after {STEP_SECONDS} seconds, these have not {aim}: {names}")
+                raise DemoError(f"after {STEP_SECONDS} seconds, these have not {goal}: {names}")
             await asyncio.sleep(0.01)
 
     async def follow_values(self) -> None:
-        """Note the values of the processes when they arrive."""
+        """Record the values of the processes when they arrive."""
         async for change in self.node.changes():
             if change.kind != "set" or change.shared:
                 continue
@@ -171,19 +171,19 @@ class Demo:
     def table(self) -> Table:
         """Return a table of all processes, which fits into 80 columns."""
         table = Table(box=None, padding=(0, 1, 0, 0), pad_edge=False)
-        for name in ("member", "language", "pid", "state", "joined, ms", "flag, ms", "digest"):
+        for name in ("member", "language", "pid", "state", "joined, ms", "flag, ms", "checksum"):
             table.add_column(name, justify="right" if "ms" in name else "left", min_width=7)
         for process in self.processes:
             state = f"[{COLORS.get(process.state, 'dim')}]{process.state:8}"
             times = [str(process.ms.get(key, "")) for key in ("pid", "flag")]
-            digest = process.values.get("digest", "").partition(" ")[2]
+            checksum = process.values.get("checksum", "").partition(" ")[2]
             id = process.id[-17:]  # The end of a long id is the port.
-            table.add_row(id, process.language, process.pid, state, *times, digest)
+            table.add_row(id, process.language, process.pid, state, *times, checksum)
         return table
 
 
 async def run(console: Console, pause: float) -> None:
-    """Run the demo, and end all processes."""
+    """Run the demo, and then kill any remaining processes."""
     if not NODE:
         console.print("SKIPPED: the processes in JavaScript, because Node.js is not installed")
     cluster = f"demo-{secrets.token_hex(4)}"
@@ -205,7 +205,7 @@ def main() -> int:
     parser.add_argument("--pause", type=float, default=1.5, help="seconds between two steps")
     options = parser.parse_args()
     console = Console(force_terminal=False if options.plain else None, highlight=False)
-    # The processes must not stay if this one is stopped.
+    # Turn SIGTERM into an exception, so that `run` kills the child processes.
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         asyncio.run(run(console, options.pause))

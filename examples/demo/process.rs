@@ -1,11 +1,11 @@
-//! A process of the demo: it finds the others, and shares what it knows.
+//! One process of the demo. The other `process.*` files are the same program in other languages.
 //!
-//! gossip.c, gossip.cpp, gossip.py and gossip.mjs are the same program. It obeys three shared keys:
+//! The process joins the cluster, and reacts to three shared keys:
 //!
-//! * `flag`: the process repeats the value in its own key `flag`.
-//! * `check`: the process computes a digest of everything that it holds. It publishes the digest in
-//!   its own key `digest`, after the value of `check`.
-//! * `stop`: the process ends.
+//! * `flag`: it copies the value to its own key `flag`.
+//! * `check`: it sets its own key `checksum` to the value of `check`, followed by a checksum of all
+//!   maps.
+//! * `stop`: it exits.
 
 use plasmid::{Change, Error, Filter, Node, NodeOptions, View};
 
@@ -25,7 +25,7 @@ fn main() -> Result<(), Error> {
                     host.set("flag", value)?;
                 }
                 Change::Set { key: b"check", value, .. } => {
-                    host.set("digest", [value, b" ", &digest(&host.view()?)].concat())?;
+                    host.set("checksum", [value, b" ", &checksum(&host.view()?)].concat())?;
                 }
                 Change::Set { key: b"stop", .. } => return Ok(()),
                 _ => {}
@@ -36,19 +36,19 @@ fn main() -> Result<(), Error> {
     Ok(())
 }
 
-/// A digest of the keys and values of all processes: FNV-1a, because it is short in every language.
-fn digest(view: &View) -> Vec<u8> {
-    let mut digest = 0xcbf2_9ce4_8422_2325_u64;
+/// A checksum of all maps. It uses FNV-1a, which takes only a few lines in every language.
+fn checksum(view: &View) -> Vec<u8> {
+    let mut checksum = 0xcbf2_9ce4_8422_2325_u64;
     for participant in view.participants() {
-        // The digests themselves change meanwhile.
-        for entry in participant.entries().iter().filter(|entry| entry.key != b"digest") {
+        // Skip the published checksums, which change while the processes compute theirs.
+        for entry in participant.entries().iter().filter(|entry| entry.key != b"checksum") {
             for part in [participant.id(), entry.key, entry.value.unwrap_or_default()] {
                 // A zero byte ends each part. So "ab" and "c" differ from "a" and "bc".
                 for byte in part.iter().chain(&[0]) {
-                    digest = (digest ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
+                    checksum = (checksum ^ u64::from(*byte)).wrapping_mul(0x0100_0000_01b3);
                 }
             }
         }
     }
-    format!("{digest:016x}").into_bytes()
+    format!("{checksum:016x}").into_bytes()
 }

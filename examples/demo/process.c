@@ -1,4 +1,4 @@
-// A process of the demo. gossip.rs describes what it does.
+// A process of the demo. process.rs describes what it does.
 
 #include <inttypes.h>
 #include <plasmid.h>
@@ -9,7 +9,7 @@
 // The host of this process: its own map, and copies of the maps of all others.
 static plasmid_host *host;
 
-// If a call has failed, say why, and end the process.
+// If a call has failed, print the error and exit.
 static void check(plasmid_status status) {
   char text[512];
   size_t len = 0;
@@ -23,30 +23,30 @@ static int equals(plasmid_slice slice, const char *text) {
   return slice.len == strlen(text) && memcmp(slice.data, text, slice.len) == 0;
 }
 
-static uint64_t add(uint64_t digest, plasmid_slice part) {
+static uint64_t add(uint64_t checksum, plasmid_slice part) {
   for (size_t i = 0; i < part.len; i++)
-    digest = (digest ^ (unsigned char)part.data[i]) * 0x100000001b3;
-  return digest * 0x100000001b3;  // as if a zero byte ended each part
+    checksum = (checksum ^ (unsigned char)part.data[i]) * 0x100000001b3;
+  return checksum * 0x100000001b3;  // as if a zero byte ended each part
 }
 
-// A digest of the keys and values of all processes.
-static uint64_t digest_all(void) {
+// A checksum of the keys and values of all processes.
+static uint64_t checksum_all(void) {
   plasmid_participants *participants;
   plasmid_participant participant;
   plasmid_entries *entries;
   plasmid_entry entry;
-  uint64_t digest = 0xcbf29ce484222325;
+  uint64_t checksum = 0xcbf29ce484222325;
   check(plasmid_host_participants(host, PLASMID_PARTICIPANT_PRESENT, &participants));
   while (plasmid_participants_next(participants, &participant) == PLASMID_OK) {
     const plasmid_slice id = participant.id;
     check(plasmid_host_entries(host, id.data, id.len, PLASMID_BY_KEY, &entries));
     while (plasmid_entries_next(entries, &entry) == PLASMID_OK)
-      if (!equals(entry.key, "digest"))
-        digest = add(add(add(digest, id), entry.key), entry.value);
+      if (!equals(entry.key, "checksum"))
+        checksum = add(add(add(checksum, id), entry.key), entry.value);
     plasmid_entries_free(entries);
   }
   plasmid_participants_free(participants);
-  return digest;
+  return checksum;
 }
 
 int main(int argc, char **argv) {
@@ -76,8 +76,8 @@ int main(int argc, char **argv) {
       if (equals(change.key, "flag"))
         check(plasmid_host_set(host, PLASMID_TEXT("flag"), value.data, value.len, NULL));
       if (equals(change.key, "check")) {
-        snprintf(text, sizeof text, "%.*s %016" PRIx64, (int)value.len, value.data, digest_all());
-        check(plasmid_host_set(host, PLASMID_TEXT("digest"), PLASMID_TEXT(text), NULL));
+        snprintf(text, sizeof text, "%.*s %016" PRIx64, (int)value.len, value.data, checksum_all());
+        check(plasmid_host_set(host, PLASMID_TEXT("checksum"), PLASMID_TEXT(text), NULL));
       }
       if (equals(change.key, "stop")) is_running = 0;
     }
