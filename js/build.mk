@@ -1,18 +1,18 @@
-# The npm package. `make js` builds it: afterwards, `npm pack` in js/ makes the file that users install.
-# Without Node.js, its parts of `make test` and `make demo` are skipped.
+# The npm package. `make js` builds it, and `npm pack` in js/ creates the file that users install.
+# Without Node.js, `make test` and `make demo` skip the package.
 
-.PHONY: js test-js test-js-deep
+.PHONY: js recordings test-js test-js-deep
 
 NODE := $(shell command -v node)
 
 js: js/node_modules | examples/node_modules/plasmid
 	$(CARGO) build -q --release -p plasmid-js
-	$(call install-binary,release)
+	$(call install-addon,release)
 	cd js && npx tsc
 
-# The file that lib/native.js loads on this platform. `install` puts a new file in the place of the old
-# one, which running programs still use.
-install-binary = mkdir -p js/prebuilt && \
+# Copies the addon to the path from which lib/native.js loads it. `install` replaces the file instead
+# of overwriting it, because running programs may still have the old one mapped.
+install-addon = mkdir -p js/prebuilt && \
 	install target/$(1)/libplasmid_js.$(if $(filter Darwin,$(shell uname)),dylib,so) \
 		js/prebuilt/$$(node -p 'process.platform + "-" + process.arch').node
 
@@ -25,13 +25,17 @@ js/node_modules: js/package.json js/package-lock.json
 	cd js && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
 
-ifdef NODE
-test-js: js
+recordings:
 	$(CARGO) run -q -p plasmid-tests --bin record -- target/recordings
-	cd js && npm run -s lint && npm -s test
 
-test-js-deep: js
-	cd js && DEEP=1 node --test test/memory.test.js
+ifdef NODE
+# This uses the debug build of the demo, because a release build takes two minutes.
+test-js: examples-js js/node_modules recordings
+	cd js && npx tsc && npm run -s lint && $(if $(ONLY),node --test ../$(ONLY),npm -s test)
+
+# The same tests with the release build that users get, and a longer memory test.
+test-js-deep: js recordings
+	cd js && DEEP=1 node --test test/*.test.js
 else
 test-js test-js-deep:
 	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"

@@ -7,7 +7,7 @@
 examples: target/examples/process_c target/examples/process_cpp target/examples/process_rs \
 	$(if $(NODE),examples-js)
 
-# Cargo knows what it has to build again, so make always asks it.
+# This target always runs, because only Cargo can tell what is out of date.
 .PHONY: examples-cargo
 examples-cargo:
 	@mkdir -p target/examples
@@ -16,7 +16,7 @@ examples-cargo:
 target/debug/libplasmid_ffi.a target/debug/demo_process: examples-cargo ;
 
 examples-js: examples-cargo | examples/node_modules/plasmid
-	$(call install-binary,debug)
+	$(call install-addon,debug)
 
 target/examples/process_rs: target/debug/demo_process
 	cp $< $@
