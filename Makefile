@@ -1,7 +1,10 @@
-# `make` builds the library for C and C++ programs, and `make install` installs it: ffi/install.mk.
-# `make demo` shows what plasmid does. `make test` runs the tests. `make test-deep` and `make fuzz`
-# search longer.
-# `make quick` is for after each edit. Everything else that is installed goes into .venv and target.
+#   make demo        runs a cluster in five languages
+#   make quick       runs the fastest checks, for use after each edit
+#   make test        runs all tests and linters; `make test-deep` and `make fuzz` search longer
+#   make docs        builds the guide into a website
+#   make             builds the C library, which `make install` installs (ffi/install.mk)
+#
+# Tools and build outputs go into .venv, js/node_modules and target.
 
 CARGO  ?= cargo
 PYTHON ?= python3
@@ -12,17 +15,20 @@ PIP    := $(BIN)/python -m pip install -q --disable-pip-version-check
 export CARGO_TARGET_DIR := $(CURDIR)/target
 export VIRTUAL_ENV := $(VENV)
 
-.PHONY: all demo test quick lint test-rust test-python test-demo extension clean
+.PHONY: all demo docs test quick lint test-rust test-python test-demo extension clean
 
 all: library
 
 demo: examples extension
 	$(BIN)/python examples/demo/run.py
 
-test: test-rust test-python test-js test-demo lint
+docs: $(VENV)/site
+	$(BIN)/python docs/site/build.py
+	@echo "make docs: serve the site with: python3 -m http.server -d target/docs/site"
+
+test: test-rust test-python test-js test-demo docs lint
 	@echo "make test: everything passed"
 
-# Seconds, if little has changed: the format, the lints and unit tests of the core, the transcripts.
 quick:
 	$(CARGO) fmt --check
 	$(CARGO) clippy -q -p plasmid-core -- -D warnings
@@ -44,7 +50,7 @@ test-rust:
 test-python: extension $(VENV)/checked
 	$(BIN)/python -m mypy && $(BIN)/python -m mypy.stubtest plasmid \
 		--allowlist python/tests/stubtest.txt
-	$(BIN)/python -m pytest -q
+	$(BIN)/python -m pytest -q $(ONLY)
 
 test-demo: examples extension
 	$(BIN)/python examples/demo/run.py --plain --pause 0
@@ -62,6 +68,10 @@ $(VENV)/installed: examples/demo/requirements.txt
 	touch $@
 
 $(VENV)/checked: python/requirements-dev.txt $(VENV)/installed
+	$(PIP) -r $<
+	touch $@
+
+$(VENV)/site: docs/site/requirements.txt $(VENV)/installed
 	$(PIP) -r $<
 	touch $@
 

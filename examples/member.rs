@@ -1,5 +1,5 @@
-//! A member of a cluster. It publishes its load, and prints everything that the members write.
-//! Start this program several times: processes that use the same cluster name find each other.
+//! Publishes its load, and prints everything that the members of its cluster write.
+//! Usage: `member [CLUSTER [VALUE]]`. With a value, it also sets the shared flag "sale".
 
 use plasmid::{Change, Error, Filter, Node, NodeOptions};
 
@@ -7,7 +7,10 @@ fn main() -> Result<(), Error> {
     let cluster = std::env::args().nth(1).unwrap_or_else(|| "shop".into());
     let node = Node::start(cluster, NodeOptions::default())?;
     let host = node.host();
-    host.set("load", "17")?; // only this node writes this key, and it disappears with the node
+    host.set("load", "17")?; // only this node writes this key
+    if let Some(value) = std::env::args().nth(2) {
+        host.shared().set("sale", value)?; // every node may write this key
+    }
 
     let (news, mut cursor) = (host.news()?, None);
     while news.wait(None)? {

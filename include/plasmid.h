@@ -3,8 +3,8 @@
  * header is for C99 and later, and for C++. `plasmid.hpp` is a wrapper for C++17. This is a
  * complete program:
  *
- *   // A member of a cluster. It publishes its load, and prints everything that the members write.
- *   // Start this program several times: processes that use the same cluster name find each other.
+ *   // Publishes its load, and prints everything that the members of its cluster write.
+ *   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
  *
  *   #include <plasmid.h>
  *   #include <stdio.h>
@@ -23,10 +23,11 @@
  *     plasmid_news_new(host, &news);
  *     plasmid_host_changes(host, NULL, &changes);
  *
- *     // Only this node writes this key. The key disappears with the node. If one of the calls
- *     // above has failed, this one returns the same error.
+ *     // If one of the calls above has failed, this call returns the same error.
  *     plasmid_status status =
  *         plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
+ *     if (!status && argc > 2)
+ *       status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
  *     for (; !status; status = plasmid_news_wait(news, UINT64_MAX))
  *       while (plasmid_changes_next(changes, &change) == PLASMID_OK)
  *         if (change.kind == PLASMID_CHANGE_SET)

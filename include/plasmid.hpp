@@ -1,16 +1,15 @@
 // plasmid for C++17: header-only RAII wrappers around plasmid.h. This is a complete program:
 //
-//   // A member of a cluster. It publishes its load, and prints everything that the members write.
-//   // Start this program several times: processes that use the same cluster name find each other.
+//   // Publishes its load, and prints everything that the members of its cluster write.
+//   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
 //
 //   #include <iostream>
 //   #include <plasmid.hpp>
 //
 //   int main(int argc, char** argv) {
 //     plasmid::Node node(argc > 1 ? argv[1] : "shop");
-//
-//     // Only this node writes this key. The key disappears with the node.
-//     node.host().set("load", "17");
+//     node.host().set("load", "17");                            // only this node writes this key
+//     if (argc > 2) node.host().shared().set("sale", argv[2]);  // every node may write this key
 //
 //     auto news = node.host().news();
 //     auto changes = node.host().changes();

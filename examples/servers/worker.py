@@ -1,4 +1,4 @@
-"""One of several identical processes under a supervisor: `python worker.py STATE_FILE`."""
+"""One of several identical processes under a supervisor: `python worker.py ID`."""
 
 import os
 import signal
@@ -9,8 +9,9 @@ import plasmid
 # Supervisors stop a process with SIGTERM. Exiting ends the block below, which closes the node.
 signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 
-with plasmid.Node(os.environ.get("CLUSTER", "shop"), path=sys.argv[1]) as node:
+name = sys.argv[1]
+with plasmid.Node(os.environ.get("CLUSTER", "shop"), name, path=f"{name}.state") as node:
     node["pid"] = os.getpid()
-    for change in node.changes(prefix="sale"):
-        if change.kind == "set":
+    for change in node.changes():
+        if change.shared and change.key == "sale":
             print("The sale is", change.value, flush=True)

@@ -112,32 +112,6 @@ def test_the_readme_follows_changes(cluster: str, tmp_path: Path) -> None:
     assert following.result() == {("a", "shard 1"): "v", ("a", "shard 2"): "v"}
 
 
-def test_the_python_examples_of_the_front_page_run(
-    cluster: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("SECRET", plasmid.new_secret())
-    page = (ROOT / "README.md").read_text()
-    member, *programs = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
-    assert "plasmid.Node" in member, "the next test runs it"
-    for program in programs:
-        program = program.replace("shop", cluster).replace("10.0.0.7", "127.0.0.1")
-        exec(compile(program, "README.md", "exec"), {})
-
-
-def test_members_learn_from_each_other(cluster: str) -> None:
-    command = [sys.executable, "-u", str(ROOT / "examples" / "member.py"), cluster]
-    members = [subprocess.Popen(command, stdout=subprocess.PIPE, text=True) for _ in range(2)]
-    try:
-        lines = [{next(member.stdout or iter(())) for _ in range(2)} for member in members]
-    finally:
-        for member in members:
-            member.kill()
-            member.communicate()
-    assert lines[0] == lines[1]
-    assert len(lines[0]) == 2
-    assert all(line.endswith(": load is 17\n") for line in lines[0])
-
-
 def test_the_first_docstring_runs(cluster: str) -> None:
     assert plasmid.__doc__ is not None
     lines = plasmid.__doc__.replace("shop", cluster).splitlines()

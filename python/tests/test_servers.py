@@ -1,4 +1,4 @@
-"""The programs of docs/servers.md under real servers, which start killed processes again."""
+"""The programs of examples/servers under real servers, which start killed processes again."""
 
 import json
 import os

@@ -1,59 +1,21 @@
-//! The rules for all source files: what they may use, how long they are, and what they import.
+//! Checks the rules for source files: banned constructs, lengths and imports.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
-use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
-/// The most columns of a line.
-const MOST_COLUMNS: usize = 100;
-/// The most lines of a source file. Tests can be longer.
-const MOST_LINES: usize = 450;
+use crate::files::{File, root, sources};
 
-const SOURCES: [&str; 12] =
-    ["rs", "py", "pyi", "js", "mjs", "html", "c", "h", "cpp", "hpp", "sh", "txt"];
-
-struct File {
-    /// The path from the root of the repository, with slashes.
-    name: String,
-    text: String,
-}
-
-fn root() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
-
-/// All source files of the repository, without those that tools have made.
-fn sources() -> Vec<File> {
-    let mut files = Vec::new();
-    collect(&root(), "", &mut files);
-    assert!(files.len() > 40, "only {} files found", files.len());
-    files
-}
-
-fn collect(folder: &Path, prefix: &str, files: &mut Vec<File>) {
-    for entry in fs::read_dir(folder).expect("a readable folder") {
-        let path = entry.expect("a file").path();
-        let name = path.file_name().expect("a name").to_string_lossy().into_owned();
-        let is_built = ["target", "build", "dist", "__pycache__", "node_modules"].contains(&&*name);
-        if name.starts_with('.') || is_built {
-            continue;
-        }
-        if path.is_dir() {
-            collect(&path, &format!("{prefix}{name}/"), files);
-        } else if path.extension().is_some_and(|e| SOURCES.iter().any(|source| e == *source)) {
-            let text = fs::read_to_string(&path).expect("text in UTF-8");
-            files.push(File { name: format!("{prefix}{name}"), text });
-        }
-    }
-}
+const MAX_COLUMNS: usize = 100;
+/// The maximum length of a source file. Tests can be longer.
+const MAX_LINES: usize = 450;
 
 fn core_sources() -> Vec<File> {
     sources().into_iter().filter(|file| file.name.starts_with("core/src/")).collect()
 }
 
-/// Fail with every line for which `is_wrong` is true.
+/// Fails with a list of the lines for which `is_wrong` is true.
 fn check(files: &[File], rule: &str, is_wrong: impl Fn(&File, &str) -> bool) {
     let mut wrong = Vec::new();
     for file in files {
@@ -91,22 +53,20 @@ fn the_core_does_no_io_and_has_no_unsafe() {
 }
 
 #[test]
-fn only_few_files_are_unsafe() {
+fn only_the_listed_files_contain_unsafe_code() {
     let word = concat!("un", "safe");
     let marks = [format!("{word} {{"), format!("{word} fn"), format!("{word} impl")];
     check(&sources(), "this code must be safe", |file, line| {
-        // The C layer and its test, a counter of memory, one call of the Python interpreter, and
-        // the values that go to JavaScript and back.
+        // These files cross a foreign function interface, or implement an allocator.
         let allowed = [
             "ffi/",
             "tests/tests/fuzz/",
             "tests/src/memory.rs",
-            "python/src/text.rs",
             "js/src/handle.rs",
             "js/src/hot.rs",
             "js/src/value.rs",
         ];
-        let is_allowed = allowed.iter().any(|folder| file.name.starts_with(folder));
+        let is_allowed = allowed.iter().any(|directory| file.name.starts_with(directory));
         file.name.ends_with(".rs") && !is_allowed && marks.iter().any(|mark| line.contains(mark))
     });
 }
@@ -181,13 +141,13 @@ fn crate_paths(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn lines_have_a_hundred_columns() {
+fn lines_have_at_most_a_hundred_columns() {
     // A transcript contains the texts of errors, which can be longer.
     let is_output = |file: &File, line: &str| {
         file.name.starts_with("tests/transcripts/") && line.starts_with("> ")
     };
     check(&sources(), "too long", |file, line| {
-        line.chars().count() > MOST_COLUMNS && !is_output(file, line)
+        line.chars().count() > MAX_COLUMNS && !is_output(file, line)
     });
 }
 
@@ -199,7 +159,7 @@ fn no_file_is_too_long() {
         // documentation.
         let is_header = name.starts_with("include/") || name.ends_with(".pyi");
         let lines = text.lines().count();
-        assert!(is_test || is_header || lines <= MOST_LINES, "{name} has {lines} lines");
+        assert!(is_test || is_header || lines <= MAX_LINES, "{name} has {lines} lines");
     }
 }
 
@@ -212,7 +172,7 @@ fn every_rust_file_begins_with_its_documentation() {
 }
 
 #[test]
-fn nothing_is_left_for_later() {
+fn no_file_marks_unfinished_work() {
     let words = [
         concat!("TO", "DO"),
         concat!("FIX", "ME"),
@@ -229,17 +189,18 @@ fn nothing_is_left_for_later() {
 #[test]
 fn every_crate_contains_the_licence() {
     let licence = fs::read(root().join("LICENSE")).expect("the licence");
-    let folders =
-        fs::read_dir(root()).expect("a folder").map(|entry| entry.expect("a file").path());
-    let crates: Vec<_> = folders.filter(|folder| folder.join("Cargo.toml").exists()).collect();
+    let directories =
+        fs::read_dir(root()).expect("a directory").map(|entry| entry.expect("a file").path());
+    let crates: Vec<_> =
+        directories.filter(|directory| directory.join("Cargo.toml").exists()).collect();
     assert!(crates.len() >= 7, "only {} crates were found", crates.len());
-    for folder in crates {
-        let name = folder.display();
-        assert!(fs::read(folder.join("LICENSE")).is_ok_and(|text| text == licence), "{name}");
+    for directory in crates {
+        let name = directory.display();
+        assert!(fs::read(directory.join("LICENSE")).is_ok_and(|text| text == licence), "{name}");
         let cargo = env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
         let output = Command::new(cargo)
             .args(["package", "--list", "--allow-dirty", "--offline"])
-            .current_dir(&folder)
+            .current_dir(&directory)
             .output()
             .expect("cargo");
         let packaged = String::from_utf8_lossy(&output.stdout);
@@ -247,39 +208,7 @@ fn every_crate_contains_the_licence() {
     }
 }
 
-/// A path in backquotes must exist.
-#[test]
-fn documents_name_files_that_exist() {
-    for document in ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"] {
-        let text = fs::read_to_string(root().join(document)).expect("a document");
-        let quoted = text.split('`').skip(1).step_by(2);
-        let folders =
-            ["core/", "plasmid/", "ffi/", "include/", "python/", "tests/", "examples/", "benches/"];
-        let paths: Vec<&str> =
-            quoted.filter(|path| folders.iter().any(|folder| path.starts_with(folder))).collect();
-        for path in paths {
-            assert!(root().join(path).exists(), "{document} names {path}, which does not exist");
-        }
-    }
-}
-
-/// A name in backquotes with at least three underscores must be the name of a function or test.
-#[test]
-fn the_architecture_names_functions_that_exist() {
-    let files = sources();
-    let text = fs::read_to_string(root().join("ARCHITECTURE.md")).expect("a document");
-    let quoted = text.split('`').skip(1).step_by(2);
-    let words = quoted.flat_map(|quoted| quoted.split(|c: char| !c.is_alphanumeric() && c != '_'));
-    let names: Vec<&str> = words.filter(|word| word.matches('_').count() >= 3).collect();
-    assert!(names.len() >= 5, "the invariants name their tests: {names:?}");
-    for name in names {
-        let forms = [format!("fn {name}("), format!("def {name}(")];
-        let is_there = |file: &File| forms.iter().any(|form| file.text.contains(form));
-        assert!(files.iter().any(is_there), "ARCHITECTURE.md names {name}, which does not exist");
-    }
-}
-
-/// The target has no operating system, and `CC` is not a compiler.
+/// Builds the core for a bare-metal target. `CC=false` makes any use of a C compiler fail.
 #[test]
 fn the_core_builds_without_std_and_without_a_c_compiler() {
     const TARGET: &str = "thumbv7m-none-eabi";

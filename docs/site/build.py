@@ -1,0 +1,71 @@
+"""Builds the website in target/docs/site, and fails on a dead link.
+
+The documents are plain Markdown, so that they also read well in the repository. The site consists
+of README.md and every file that links lead to from there. This script adapts them in two ways:
+
+* A linked source file becomes a page.
+* Adjacent examples become tabs, one for each language.
+"""
+
+import re
+import shutil
+import subprocess
+import sys
+import textwrap
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+ROOT = HERE.parents[1]
+OUT = ROOT / "target" / "docs"
+
+# The path in a relative link, without its anchor. The extension tells it from code like `f[i](x)`.
+LINK = re.compile(r"(?<=\]\()[\w./-]+\.\w+(?=[#) ])")
+EXAMPLE = re.compile(r"<!-- \S+ -->\n(```(\w+)\n(?:(?!```).*\n)*```\n)\n?")
+ADJACENT_EXAMPLES = re.compile(f"(?:{EXAMPLE.pattern}){{2,}}")
+
+TAB_NAMES = {"python": "Python", "js": "JavaScript", "rust": "Rust", "c": "C", "cpp": "C++"}
+LANGUAGES = {".py": "python", ".mjs": "js", ".rs": "rust", ".h": "c", ".cpp": "cpp", ".hpp": "cpp"}
+
+
+def page_path(path: str) -> str:
+    """Return the path that a file has among the pages."""
+    return path if path.endswith((".md", ".svg")) else f"{path}.md"
+
+
+def tab(example: re.Match[str]) -> str:
+    """Return an example as a tab."""
+    return (
+        f'=== "{TAB_NAMES.get(example[2], example[2])}"\n\n{textwrap.indent(example[1], "    ")}\n'
+    )
+
+
+def add(file: Path) -> None:
+    """Add a file to the pages, and then the files to which it links."""
+    name = str(file.relative_to(ROOT))
+    page = OUT / "pages" / page_path(name)
+    if page.exists():
+        return
+    text = file.read_text()
+    links = []
+    if file.suffix == ".md":
+        links = LINK.findall(text)
+        text = LINK.sub(lambda link: page_path(link[0]), text)
+        text = ADJACENT_EXAMPLES.sub(lambda examples: EXAMPLE.sub(tab, examples[0]), text)
+    elif file.suffix != ".svg":
+        text = f"# {name}\n\n````{LANGUAGES.get(file.suffix, 'text')}\n{text}````\n"
+    page.parent.mkdir(parents=True, exist_ok=True)
+    page.write_text(text)
+    for link in links:
+        target = (file.parent / link).resolve()
+        if not target.is_file():
+            sys.exit(f"{name} links to {link}, which is not a file")
+        add(target)
+
+
+if __name__ == "__main__":
+    shutil.rmtree(OUT, ignore_errors=True)
+    add(ROOT / "README.md")
+    shutil.copy(HERE / "mkdocs.yml", OUT)
+    shutil.copy(HERE / "style.css", OUT / "pages")
+    # The strict mode also finds links to headings that do not exist.
+    sys.exit(subprocess.call([sys.executable, "-m", "zensical", "build", "--strict"], cwd=OUT))

@@ -1,0 +1,13 @@
+import plasmid
+
+with plasmid.Node("guide", "web-1") as node:
+    node["load"] = 17
+    assert node["load"] == "17"
+    assert node.host.get_from_all("load") == {"web-1": "17"}  # this key of every member
+    del node["load"]
+
+    node.host.set("ready", True, ttl_ms=10_000)  # the node deletes this key after 10 seconds
+
+    with node.host.batch() as batch:  # every reader sees both writes, or neither
+        batch.set("shard/1", "primary")
+        batch.set("shard/2", "replica")

@@ -1,0 +1,97 @@
+"""Runs the Python programs that the README and the guide show."""
+
+import re
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from subprocess import PIPE, Popen
+
+import pytest
+from common import ROOT, wait_until
+
+import plasmid
+
+EXAMPLES = ROOT / "examples"
+NEED_A_SEED = {"machines.py", "pod.py"}
+STANDALONE = sorted({file.name for file in EXAMPLES.glob("guide/*.py")} - NEED_A_SEED)
+
+Start = Callable[..., Popen[str]]
+
+
+@pytest.fixture
+def start(cluster: str, tmp_path: Path) -> Iterator[Start]:
+    """Return a function that starts an example in the test's own cluster."""
+    processes = []
+
+    def start(name: str, *arguments: str) -> Popen[str]:
+        code = re.sub('"shop"|"guide"', repr(cluster), (EXAMPLES / name).read_text())
+        assert cluster in code or "Node(" not in code, "the example has another cluster name"
+        command = [sys.executable, "-u", "-c", code, *arguments]
+        processes.append(Popen(command, cwd=tmp_path, stdout=PIPE, text=True))
+        return processes[-1]
+
+    yield start
+    for process in processes:
+        with process:
+            process.kill()
+
+
+@pytest.fixture
+def seed(cluster: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[plasmid.Node]:
+    """Return a node on a random port, and put its name and secret into the environment."""
+    secret = plasmid.new_secret()
+    with plasmid.Node(cluster, "seed", listen="127.0.0.1:0", secrets=[secret]) as node:
+        assert node.address
+        monkeypatch.setenv("SEEDS", node.address.replace("127.0.0.1", "localhost"))
+        monkeypatch.setenv("SECRET", secret)
+        yield node
+
+
+def read_lines(process: Popen[str], count: int) -> set[str]:
+    """Wait for the next `count` lines of a process."""
+    assert process.stdout
+    return {process.stdout.readline().strip() for _ in range(count)}
+
+
+@pytest.mark.parametrize("name", STANDALONE)
+def test_the_assertions_of_an_example_hold(start: Start, name: str) -> None:
+    process = start(f"guide/{name}")
+    process.communicate()
+    assert process.returncode == 0
+
+
+def test_the_shortest_program_publishes_both_keys(start: Start, cluster: str) -> None:
+    with plasmid.Node(cluster) as node:
+        process = start("shortest.py")
+        wait_until(lambda: node.shared.get("sale") == "on")
+        wait_until(lambda: list(node.host.get_from_all("load").values()) == ["17"])
+        assert "Change(" in read_lines(process, 1).pop()
+
+
+def test_three_members_share_a_flag(start: Start, cluster: str) -> None:
+    members = [start("member.py"), start("member.py"), start("member.py", cluster, "on")]
+    for member in members:
+        writes = sorted(line.partition(": ")[2] for line in read_lines(member, 4))
+        assert writes == ["load is 17", "load is 17", "load is 17", "sale is on"]
+
+
+def test_a_node_joins_its_seed(start: Start, seed: plasmid.Node) -> None:
+    process = start("guide/machines.py")
+    assert seed.id in process.communicate()[0].split()
+    assert process.returncode == 0
+
+
+def test_a_pod_receives_the_flag_and_leaves_on_sigterm(start: Start, seed: plasmid.Node) -> None:
+    seed.shared["sale"] = "on"
+    pod = start("guide/pod.py")
+    assert read_lines(pod, 1) == {"The sale is on"}
+    pod.terminate()
+    assert pod.wait() == 0
+    wait_until(lambda: len(seed.host.participants(status="left")) == 1)
+
+
+def test_the_manifest_gives_a_pod_its_variables() -> None:
+    service, deployment = (EXAMPLES / "guide/kubernetes.yaml").read_text().split("---")
+    variables = re.findall(r'environ\["(\w+)"\]', (EXAMPLES / "guide/pod.py").read_text())
+    assert re.findall(r"- name: ([A-Z]+)", deployment) == variables
+    assert re.findall(r"SEEDS\s+value: (\S+)", deployment) == re.findall(r"name: (\S+)", service)

@@ -1,0 +1,106 @@
+//! Checks that the documents match the code. `make docs` checks their links.
+//!
+//! A code block after a marker such as `<!-- examples/member.py -->` is a copy of that file.
+//! `UPDATE=1` refreshes these copies.
+
+use std::{env, fs};
+
+use plasmid_core::Limits;
+
+use crate::files::{File, documents, root, sources};
+
+const MARKER: &str = "\n<!-- ";
+
+/// The text of one document.
+fn document(name: &str) -> String {
+    fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// The parts of a document that are in backquotes, outside of code blocks.
+fn quoted(text: &str) -> impl Iterator<Item = &str> {
+    text.split("```").step_by(2).flat_map(|prose| prose.split('`').skip(1).step_by(2))
+}
+
+#[test]
+fn the_readme_is_short() {
+    let lines = document("README.md").lines().count();
+    assert!(lines <= 150, "README.md has {lines} lines: move details to docs/");
+}
+
+#[test]
+fn marked_code_blocks_equal_their_files() {
+    for File { name, text } in documents() {
+        let mut parts = text.split(MARKER);
+        let mut expected = parts.next().unwrap_or_default().to_owned();
+        for part in parts {
+            let (path, rest) = part.split_once(" -->\n").expect("a marker names one file");
+            let (fence, rest) = rest.split_once('\n').expect("a code block follows the marker");
+            let (_, after) = rest.split_once("```\n").expect("the code block ends");
+            expected += &format!("{MARKER}{path} -->\n{fence}\n{}```\n{after}", document(path));
+        }
+        if text != expected {
+            assert!(env::var_os("UPDATE").is_some(), "{name} has old code: run with UPDATE=1");
+            fs::write(root().join(name), expected).expect("a writable document");
+        }
+    }
+}
+
+#[test]
+fn all_code_in_the_guide_comes_from_a_file() {
+    let is_guide = |file: &File| file.name == "README.md" || file.name.starts_with("docs/");
+    for File { name, text } in documents().into_iter().filter(is_guide) {
+        let blocks = text.matches("```").count() / 2;
+        let commands = text.matches("```sh\n").count();
+        assert_eq!(text.matches(MARKER).count(), blocks - commands, "{name} has untested code");
+    }
+}
+
+#[test]
+fn the_guide_lists_every_limit_with_its_default() {
+    let page = document("docs/limits.md").replace(',', "");
+    let limits = format!("{:#?}", Limits::default());
+    let fields: Vec<_> = limits.lines().filter_map(|line| line.trim().split_once(": ")).collect();
+    assert!(fields.len() > 10, "{limits}");
+    for (name, default) in fields {
+        let default = match default.trim_end_matches(',').parse::<u64>().expect("a number") {
+            bytes if bytes.is_multiple_of(1 << 30) => format!("{} GiB", bytes >> 30),
+            bytes if bytes.is_multiple_of(1 << 20) => format!("{} MiB", bytes >> 20),
+            number => number.to_string(),
+        };
+        let row = format!("| `{name}` | {default} |");
+        assert!(page.contains(&row), "docs/limits.md lacks the row {row}");
+    }
+}
+
+/// A path is relative to the root of the repository, or to the document.
+#[test]
+fn documents_name_files_that_exist() {
+    let directories = "benches core docs examples ffi fuzz include js plasmid python tests";
+    let is_path = |text: &&str| {
+        let (first, _) = text.split_once('/').unwrap_or_default();
+        directories.split(' ').any(|directory| directory == first) && !text.contains([' ', '*'])
+    };
+    for File { name, text } in documents() {
+        for path in quoted(&text).filter(is_path) {
+            let exists =
+                root().join(path).exists() || root().join(&name).with_file_name(path).exists();
+            assert!(exists, "{name} names {path}, which does not exist");
+        }
+    }
+}
+
+/// A name in backquotes with at least three underscores must be a function or a test.
+#[test]
+fn the_architecture_names_functions_that_exist() {
+    let files = sources();
+    let text = document("ARCHITECTURE.md");
+    let words =
+        quoted(&text).flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '_'));
+    let names: Vec<&str> = words.filter(|word| word.matches('_').count() >= 3).collect();
+    assert!(names.len() >= 5, "the invariants must name their tests: {names:?}");
+    for name in names {
+        let forms = [format!("fn {name}("), format!("def {name}(")];
+        let defines = |file: &File| forms.iter().any(|form| file.text.contains(form));
+        assert!(files.iter().any(defines), "ARCHITECTURE.md names {name}, which does not exist");
+    }
+}

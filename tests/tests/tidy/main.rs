@@ -1,0 +1,5 @@
+//! Checks the files of the repository: the source code and the documents.
+
+mod code;
+mod docs;
+mod files;
