@@ -10,10 +10,11 @@ test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python
 tests := $(CARGO) test -q -p plasmid-tests
 
 test-random:
-	PROPTEST_CASES=6000 $(tests) --test protocol
-	SCHEDULES=10000 ROUNDS=700 $(tests) --test honest --test complete
-	SHARED=5000 $(tests) --test shared newest
-	ATTACKS=2000 $(tests) --test search
+	RUNS=6000 $(tests) --test convergence copies::
+	RUNS=10000 $(tests) --test convergence long_schedules::
+	RUNS=700 $(tests) --test complete
+	RUNS=5000 $(tests) --test shared newest
+	RUNS=2000 $(tests) --test search
 	DEEP=1 $(tests) --test model_check
 	FUZZ=6 $(tests) --test fuzz
 	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel

@@ -42,6 +42,7 @@ impl Reader {
                 Change::Reset => {
                     self.followed.clear();
                     self.shared.clear();
+                    self.conflicts = 0;
                 }
                 Change::Set { key, value, .. } if origin.is_shared => {
                     self.shared.insert(key.to_vec(), value.to_vec());

@@ -1,42 +1,73 @@
 //! Runs a random test with many seeds, on all processors.
+//!
+//! The environment variable `RUNS` overrides the number of seeds, and `SEED` sets the first one.
 
-use std::io::Write as _;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::panic::{self, AssertUnwindSafe};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::{env, iter, panic, thread};
+use std::sync::{Mutex, Once};
+use std::{env, iter, thread};
 
-/// A number from the environment.
-///
-/// # Panics
-///
-/// If the variable is set, but is not a number.
+/// Counts how often each rare situation has occurred, to detect a test that exercises too little.
+pub type Coverage = BTreeMap<&'static str, u64>;
+
+/// Reads a number from an environment variable. Panics if the variable is set to something else.
 pub fn number(name: &str, default: u64) -> u64 {
-    env::var(name).map_or(default, |text| text.parse().expect("a number"))
+    env::var(name).map_or(default, |text| text.parse().expect("the variable is a number"))
 }
 
-/// Call `run` with many seeds. The environment variable `count` names how many there are, and
-/// `SEED` the first one.
+/// Calls `run` with many seeds.
 ///
 /// # Panics
 ///
-/// If a run panics. The message names its seed.
-pub fn run_all(count: &str, default: u64, run: impl Fn(u64) + Sync + panic::RefUnwindSafe) {
-    let (first, runs) = (number("SEED", 1), number(count, default));
-    // The test runner would hide what `eprintln!` prints.
-    let _ = writeln!(std::io::stderr(), "{count}={runs} SEED={first}");
+/// If a run panics. The message explains how to repeat that run. Also if a situation in `minimums`
+/// occurs less often than required, on average per run. That check needs at least `default_runs`.
+pub fn run_all(default_runs: u64, minimums: &[(&str, f64)], run: impl Fn(u64) -> Coverage + Sync) {
+    let (first, runs) = (number("SEED", 1), number("RUNS", default_runs));
     let (next, end) = (AtomicU64::new(first), first + runs);
-    let is_broken = |seed: &u64| panic::catch_unwind(|| run(*seed)).is_err();
-    let look = || {
+    let counts = Mutex::new(Coverage::new());
+    let run = |seed| {
+        for (situation, count) in run(seed) {
+            *counts.lock().expect("not poisoned").entry(situation).or_default() += count;
+        }
+    };
+    let fails = |seed: &u64| panic::catch_unwind(AssertUnwindSafe(|| run(*seed))).is_err();
+    let search = || {
         let take = || Some(next.fetch_add(1, Ordering::Relaxed)).filter(|seed| *seed < end);
-        let broken = iter::from_fn(take).find(is_broken);
-        // One failure is enough, so the other threads stop too.
-        broken.inspect(|_| next.store(end, Ordering::Relaxed))
+        // The first failure also stops the other threads.
+        iter::from_fn(take).find(fails).inspect(|_| next.store(end, Ordering::Relaxed))
     };
     let threads = thread::available_parallelism().map_or(1, usize::from);
-    let broken: Vec<u64> = thread::scope(|scope| {
-        let all: Vec<_> = (0..threads).map(|_| scope.spawn(look)).collect();
-        all.into_iter().filter_map(|one| one.join().expect("it catches panics")).collect()
+    let failed = thread::scope(|scope| {
+        let threads: Vec<_> = (0..threads).map(|_| scope.spawn(search)).collect();
+        threads.into_iter().filter_map(|thread| thread.join().expect("panics are caught")).min()
     });
-    if let Some(seed) = broken.first() {
-        panic!("{count}=1 SEED={seed} repeats it, number {} of {runs}", seed - first + 1);
+    if let Some(seed) = failed {
+        panic!("to repeat the failure, run this test with RUNS=1 SEED={seed}");
     }
+    let counts = counts.into_inner().expect("not poisoned");
+    println!("RUNS={runs} SEED={first}: {counts:?}");
+    for (situation, minimum) in minimums.iter().filter(|_| runs >= default_runs) {
+        let count = counts.get(situation).copied().unwrap_or(0);
+        assert!(count as f64 >= minimum * runs as f64, "only {count} {situation} in {runs} runs");
+    }
+}
+
+/// Calls `run`. If it panics, returns the panic message instead of printing it.
+pub fn catch<R>(run: impl FnOnce() -> R) -> Result<R, String> {
+    // `Some` while this thread is inside `catch`.
+    thread_local!(static MESSAGE: RefCell<Option<String>> = const { RefCell::new(None) });
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        let print = panic::take_hook();
+        panic::set_hook(Box::new(move |info| match MESSAGE.take() {
+            Some(_) => MESSAGE.set(Some(info.to_string())),
+            None => print(info),
+        }));
+    });
+    MESSAGE.set(Some(String::new()));
+    let result = panic::catch_unwind(AssertUnwindSafe(run));
+    let message = MESSAGE.take().unwrap_or_default();
+    result.map_err(|_| message)
 }

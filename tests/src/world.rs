@@ -1,212 +1,214 @@
-//! A few hosts, and the network between them. The network loses, repeats, reorders, misdelivers and
-//! damages messages. After every step, the host that was touched is checked against the naive
-//! model.
+//! A deterministic simulation of hosts with their disks, their clocks and a faulty network.
+//!
+//! A test does three things:
+//!
+//! 1. It creates a [`World`], chooses [`checkers`], and adds hosts.
+//! 2. It runs a random [`Schedule`] of [`steps`], or calls the methods of the world as a script.
+//!    The world reports each [`Event`] to the checkers, which panic if a rule is broken.
+//! 3. It calls [`World::finish`], which stops the faults and runs the final checks.
+//!
+//! Hosts are identified by their index, which is usually named `at`.
 
-mod converge;
+mod call;
+pub mod checkers;
+mod host;
+mod interleave;
+mod machine;
 mod network;
-mod node;
-mod own;
+mod oracle;
+mod schedule;
+pub mod steps;
 mod streams;
+mod workload;
 
-use std::hash::{DefaultHasher, Hasher};
+use std::mem;
+use std::ops::{Index, IndexMut, Range};
 use std::time::Duration;
 
-use plasmid_core::{Config, Host, LocalState, MIN_BUDGET, Process, Status};
+use fastrand::Rng;
+use plasmid_core::{Answer, Error, Host, View};
 
-use crate::dump::Dump;
-use crate::model::{self, Model};
-use crate::plan::{Plan, Step};
-use network::Letter;
-use node::Node;
-use streams::Connection;
+pub use call::{Call, Map, map_of};
+pub use host::AnyHost;
+pub use machine::{Machine, Source, Spec, Storage};
+pub use network::Packet;
+pub use schedule::{Schedule, Step};
+pub use workload::{Workload, pick, pick_weighted, random_config};
 
-/// The hosts, the network, and the model against which the hosts are checked.
+use crate::seeds::Coverage;
+
+/// Checks one property of a world, and panics if it does not hold.
+pub trait Checker {
+    /// Checks an event at the host `at`. Events that this method causes are not reported.
+    fn observe(&mut self, _world: &mut World, _at: usize, _event: Event<'_>) {}
+
+    /// Checks the end of a run. The other checkers observe the events that this method causes.
+    fn finish(&mut self, _world: &mut World) {}
+}
+
+/// An event at one host.
+#[derive(Clone, Copy, Debug)]
+pub enum Event<'a> {
+    /// A process has started. After a restart, the second field is the host that it replaces.
+    Started(Source, Option<&'a AnyHost>),
+    /// A snapshot of the host was taken, for a later restart from [`Source::Snapshot`].
+    SnapshotTaken,
+    /// A corrupted copy of the host's file was opened without an error, with this result.
+    OpenedCorrupted(&'a AnyHost),
+    /// The program is about to call the host.
+    Calling(&'a Call),
+    /// A call has returned.
+    Called(&'a Call, &'a Result<u64, plasmid::Error>),
+    /// The program has read a page of the change feed.
+    PageRead,
+    /// The host has created a datagram with this budget.
+    Sent(&'a Packet, usize),
+    /// The host is about to receive a datagram, with this budget for the answer.
+    Receiving(&'a Packet, usize),
+    /// The host has handled a datagram, with this budget for the answer.
+    Received(&'a Packet, usize, &'a Result<Answer, Error>),
+    /// The host has had a round with a twin: another process with the same id.
+    MetTwin,
+    /// A stream was opened on which the host receives updates: (stream number, peer).
+    Connected(u64, usize),
+    /// The host has read from a stream, and has written these bytes with this size limit.
+    Streamed(&'a [u8], usize),
+    /// The host has received the last updates of a round on a stream: (stream number, peer).
+    RoundCompleted(u64, usize),
+}
+
+impl Event<'_> {
+    /// Whether the state of the host may have changed since its previous event.
+    pub fn may_change_state(self) -> bool {
+        use Event::{Called, MetTwin, Received, Started, Streamed};
+        matches!(self, Started(..) | Called(..) | Received(.., Ok(_)) | MetTwin | Streamed(..))
+    }
+}
+
+/// Hosts and their environment. The same seed and the same calls give the same run.
+///
+/// `world[at]` gives a script direct access to a host in memory, unobserved by the checkers.
+#[derive(Default)]
 pub struct World {
-    plan: Plan,
-    nodes: Vec<Node>,
-    model: Model,
-    letters: Vec<Letter>,
-    connections: Vec<Connection>,
-    /// How many hosts were made. Each gets another nonce.
-    made: u64,
-    /// How many values were written. Each is different.
-    written: u64,
-    /// A hash of everything that the hosts sent.
-    trace: DefaultHasher,
-    /// Whether calls that must fail are made between the steps.
-    noise: bool,
+    /// One machine for each host.
+    pub machines: Vec<Machine>,
+    /// The datagrams in flight, in no particular order.
+    pub packets: Vec<Packet>,
+    /// The source of all random choices.
+    pub rng: Rng,
+    /// The true time, in milliseconds since 1970. A host sees it only when it ticks.
+    pub now_ms: u64,
+    /// The distributions of keys, values and budgets.
+    pub workload: Workload,
+    /// The counts of rare situations in this run.
+    pub coverage: Coverage,
+    connections: Vec<streams::Connection>,
+    checkers: Vec<Box<dyn Checker>>,
+    seed: u64,
+    /// The last number that was assigned to a process or a stream.
+    serial: u64,
+    prints_events: bool,
 }
 
 impl World {
-    /// Hosts that have not met. The first one may know participants that are gone.
-    pub fn new(plan: &Plan, noise: bool) -> World {
-        let mut world = World {
-            plan: plan.clone(),
-            nodes: Vec::new(),
-            model: Model::new(plan),
-            letters: Vec::new(),
-            connections: Vec::new(),
-            made: 0,
-            written: 0,
-            trace: DefaultHasher::new(),
-            noise,
-        };
-        for at in 0..plan.nodes.len() {
-            let node = world.make(at, plan.nodes[at].generation);
-            world.nodes.push(node);
-        }
-        for number in 0..plan.ghosts {
-            world.learn_ghost(number);
-        }
-        for at in 0..world.nodes.len() {
-            world.check(at);
-        }
+    /// Creates a world without hosts, with [`checkers::Budgets`] and [`checkers::Refusals`].
+    pub fn new(seed: u64) -> World {
+        let mut world = World { rng: Rng::with_seed(seed), seed, ..World::default() };
+        world.check(checkers::Budgets).check(checkers::Refusals::default());
         world
     }
 
-    /// Make a host without state.
-    fn make(&mut self, at: usize, generation: u64) -> Node {
-        let process = self.process(at, generation);
-        let id = self.plan.id(at);
-        self.model.start(&id, generation);
-        let host = Host::new(&id, process, self.config(at)).expect("the plan is within the limits");
-        Node::new(host, self.in_steps(at))
+    /// Adds a checker. Call this before adding hosts, so that the checker observes their start.
+    pub fn check(&mut self, checker: impl Checker + 'static) -> &mut World {
+        self.checkers.push(Box::new(checker));
+        self
     }
 
-    /// Half of the hosts handle messages in four steps. In the run with noise, it is the other
-    /// half.
-    fn in_steps(&self, at: usize) -> bool {
-        self.noise == (self.plan.seed + at as u64).is_multiple_of(2)
+    /// Ends all isolation, and runs the final checks in the order in which they were added.
+    pub fn finish(mut self) -> Coverage {
+        self.isolate(None);
+        for index in 0..self.checkers.len() {
+            let mut checker = self.checkers.remove(index);
+            checker.finish(&mut self);
+            self.checkers.insert(index, checker);
+        }
+        self.coverage
     }
 
-    fn process(&mut self, at: usize, generation: u64) -> Process {
-        self.made += 1;
-        Process { generation, nonce: self.made, seed: self.plan.seed + at as u64 }
+    fn report(&mut self, at: usize, event: Event<'_>) {
+        match event {
+            _ if !self.prints_events => {}
+            Event::Calling(_) | Event::Received(..) => {}
+            Event::Called(call, result) => {
+                println!("{at}: {:.80} -> {result:?}", format!("{call:?}"))
+            }
+            _ => println!("{at}: {:.100}", format!("{event:?}")),
+        }
+        let mut checkers = mem::take(&mut self.checkers);
+        checkers.iter_mut().for_each(|checker| checker.observe(self, at, event));
+        self.checkers = checkers;
     }
 
-    fn config(&self, at: usize) -> Config {
-        let node = &self.plan.nodes[at];
-        Config {
-            ordering: node.ordering,
-            digests: node.digests,
-            state: LocalState { history: node.history },
-            cluster: if node.outsider { b"elsewhere".to_vec() } else { Vec::new() },
-            auto_compact: node.auto_compact,
-            tombstone_age: Some(Duration::from_secs(2)),
-            limits: node.limits,
-            ..Config::default()
+    /// Increments the coverage counter of a situation.
+    pub fn count(&mut self, situation: &'static str) {
+        *self.coverage.entry(situation).or_default() += 1;
+    }
+
+    /// The indices of all hosts.
+    pub fn all(&self) -> Range<usize> {
+        0..self.machines.len()
+    }
+
+    /// All hosts. They must be in memory.
+    pub fn hosts(&self) -> impl Iterator<Item = &Host> {
+        self.all().map(|at| &self[at])
+    }
+
+    /// The current state of a host.
+    pub fn view(&self, at: usize) -> View {
+        self.machines[at].host.view()
+    }
+
+    /// Calls a host, and leaves the result to the checkers.
+    pub fn call(&mut self, at: usize, call: Call) {
+        let _ = self.try_call(at, call);
+    }
+
+    /// Calls a host, and returns the result.
+    pub fn try_call(&mut self, at: usize, call: Call) -> Result<u64, plasmid::Error> {
+        self.report(at, Event::Calling(&call));
+        let result = self.machines[at].host.call(&call);
+        self.report(at, Event::Called(&call, &result));
+        result
+    }
+
+    /// Passes the time of its machine's clock to a host. Does nothing if there is no clock.
+    pub fn tick(&mut self, at: usize) {
+        if let Some(skew_ms) = self.machines[at].spec.clock_skew_ms {
+            let now_ms = self.now_ms.saturating_add_signed(skew_ms);
+            self.call(at, Call::Tick(Duration::from_millis(now_ms)));
         }
     }
 
-    /// The first host learns of a participant that wrote once and is gone.
-    fn learn_ghost(&mut self, number: u8) {
-        let id = [b'~', number];
-        let process = Process { generation: 0, nonce: u64::MAX, seed: 0 };
-        let mut ghost = Host::new(&id, process, Config::default()).expect("the id is short");
-        ghost.set(b"k", &[number]).expect("the value is small");
-        let ops = [(b"k".to_vec(), Some(vec![number]))].into();
-        self.model.act(&id, 0, model::Act::Change(ops));
-        network::round(&mut ghost, &mut self.nodes[0].host, 1 << 20);
+    /// Advances the time, and ticks all hosts.
+    pub fn advance(&mut self, ms: u64) {
+        self.now_ms += ms;
+        self.all().for_each(|at| self.tick(at));
     }
+}
 
-    /// Do one step, and check the host that it touched.
-    pub fn step(&mut self, step: &Step) {
-        if self.noise {
-            self.make_noise();
-        }
-        let nodes = self.nodes.len();
-        let node = |host: u8| host as usize % nodes;
-        match *step {
-            Step::Set { host, key, size } => self.set(node(host), key, size),
-            Step::SetMany { host, key, count } => {
-                (key..key + count).for_each(|key| self.set(node(host), key, 3));
-            }
-            Step::Delete { host, key } => self.delete(node(host), key),
-            Step::Batch { host, ref keys } => self.batch(node(host), keys),
-            Step::SetExpiring { host, key, ttl_ms } => {
-                self.set_expiring(node(host), key, u64::from(ttl_ms));
-            }
-            Step::Tick { host, ms } => self.tick(node(host), u64::from(ms)),
-            Step::Compact { host, up_to } => self.compact(node(host), up_to),
-            Step::Leave { host } => self.leave(node(host)),
-            Step::Evict { host, whom } => self.evict(node(host), whom),
-            Step::Renew { host } => self.renew(node(host)),
-            Step::Snapshot { host } => self.snapshot(node(host)),
-            Step::Restore { host } => self.restore(node(host)),
-            Step::Follow { host, limit } => {
-                let node = &mut self.nodes[node(host)];
-                node.reader.page(&mut node.host, limit as usize);
-            }
-            Step::Restart { host } => self.restart(node(host)),
-            Step::Twin { host, writes } => self.meet_twin(node(host), writes),
-            Step::Initiate { from, to, budget } => self.initiate(node(from), node(to), budget),
-            Step::Round { from, to, budget } => self.whole_round(node(from), node(to), budget),
-            Step::Connect { from, to, rounds, mode } => {
-                self.connect(node(from), node(to), rounds, mode);
-            }
-            Step::Gossip { connection } if !self.connections.is_empty() => {
-                let at = connection as usize % self.connections.len();
-                self.connections[at].stream.gossip();
-            }
-            Step::Move { connection, bytes, flip } if !self.connections.is_empty() => {
-                let at = connection as usize % self.connections.len();
-                self.shift(at, bytes as usize, flip);
-            }
-            Step::Gossip { .. } | Step::Move { .. } => {}
-            _ => self.step_of_letter(step),
-        }
+impl Index<usize> for World {
+    type Output = Host;
+
+    fn index(&self, at: usize) -> &Host {
+        let AnyHost::Memory(host) = &self.machines[at].host else { panic!("{at} has a file") };
+        host
     }
+}
 
-    /// A hash of everything that the hosts have sent so far.
-    pub fn trace(&self) -> u64 {
-        self.trace.finish()
-    }
-
-    /// Calls that fail. They must change nothing, not even the next random numbers of a host.
-    fn make_noise(&mut self) {
-        for node in &mut self.nodes {
-            let host = &mut node.host;
-            let before = Dump::of(host);
-            host.initiate(MIN_BUDGET - 1).expect_err("the budget is too small");
-            host.receive(b"", 4096).expect_err("the message is empty");
-            host.receive(b"noise", 4096).expect_err("this is no message");
-            host.set(b"", b"").expect_err("the key is empty");
-            host.evict(b"nobody of that name").expect_err("the participant is unknown");
-            host.compact(Some(u64::MAX)).expect_err("there is no such version");
-            if let Some(letter) = self.letters.last() {
-                host.receive(&letter.sound, 1).expect_err("the budget is too small");
-                let short = &letter.sound[..letter.sound.len() - 1];
-                host.receive(short, 4096).expect_err("the message is cut");
-            }
-            assert_eq!(Dump::of(host), before, "an error changed the host");
-        }
-    }
-
-    /// Check what that host holds.
-    fn check(&mut self, at: usize) {
-        self.follow_generation(at);
-        let node = &mut self.nodes[at];
-        node.held = self.model.check(&node.host, &node.held);
-        assert!(node.host.conflicts() == 0 || node.twins > 0, "a conflict without a twin");
-        let limits = &self.plan.nodes[at].limits;
-        let all = node.host.view().participants();
-        let present = all.iter().filter(|copy| copy.status() == Status::Present).count() as u64;
-        // With a clock, readers still see participants that were evicted a short time ago.
-        assert!(present <= limits.participants.max(1) || node.now_ms.is_some());
-        for copy in all.iter().filter(|_| self.plan.is_tight()) {
-            let is_other = copy.id() != node.host.id();
-            assert!(copy.len() as u64 <= limits.keys_per_participant);
-            let mut total = 0;
-            for update in copy.updates() {
-                let value = update.value.unwrap_or_default();
-                assert!(value.len() as u64 <= limits.value_bytes);
-                assert!(update.key.len() as u64 <= limits.key_bytes);
-                // Tombstones are always accepted, but there are no more of them than keys.
-                let counts = update.value.is_some();
-                total += if counts { (update.key.len() + value.len()) as u64 } else { 0 };
-            }
-            assert!(total <= limits.participant_bytes);
-            assert!(!is_other || total <= limits.state_bytes);
-        }
+impl IndexMut<usize> for World {
+    fn index_mut(&mut self, at: usize) -> &mut Host {
+        let AnyHost::Memory(host) = &mut self.machines[at].host else { panic!("{at} has a file") };
+        host
     }
 }

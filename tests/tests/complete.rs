@@ -188,5 +188,8 @@ impl Fleet {
 
 #[test]
 fn a_round_brings_everything_in_as_many_messages_as_it_needs() {
-    seeds::run_all("ROUNDS", ROUNDS, |seed| Fleet::new(seed).go());
+    seeds::run_all(ROUNDS, &[], |seed| {
+        Fleet::new(seed).go();
+        seeds::Coverage::new()
+    });
 }

@@ -1,175 +1,149 @@
-//! Messages in datagrams, and what the network does to them.
+//! Datagrams, and rounds that consist of datagrams.
 
-use std::hash::Hasher;
+use std::fmt;
 
-use plasmid_core::wire::{Kind, Message};
-use plasmid_core::{Answer, Error, Host, MIN_BUDGET};
+use plasmid_core::wire::Message;
+use plasmid_core::{Error, MIN_BUDGET};
 
-use super::World;
-use crate::dump::Dump;
-use crate::model::{self, Held};
-use crate::plan::{Damage, Step};
+use super::{Event, Machine, World};
 
-/// A message on its way.
+/// A datagram in flight.
 #[derive(Clone)]
-pub(super) struct Letter {
-    pub(super) from: usize,
-    pub(super) to: usize,
-    pub(super) bytes: Vec<u8>,
-    /// The message before it was damaged.
-    pub(super) sound: Vec<u8>,
+pub struct Packet {
+    /// The sender.
+    pub from: usize,
+    /// The receiver.
+    pub to: usize,
+    /// The message as it was sent.
+    pub bytes: Vec<u8>,
+    /// The bytes that arrive instead, if the network has corrupted the message.
+    pub(super) corrupted: Option<Vec<u8>>,
+}
+
+impl Packet {
+    /// Decodes the message as it was sent.
+    pub fn message(&self) -> Message<'_> {
+        Message::decode(&self.bytes).expect("a host sends valid messages")
+    }
+}
+
+impl fmt::Debug for Packet {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let prefix = if self.corrupted.is_some() { "corrupted " } else { "" };
+        let (kind, len) = (self.message().kind, self.bytes.len());
+        write!(f, "{prefix}{kind:?} of {len} bytes from {} to {}", self.from, self.to)
+    }
 }
 
 impl World {
-    /// Do a step that concerns a message on its way, if there is one.
-    pub(super) fn step_of_letter(&mut self, step: &Step) {
-        let count = self.letters.len();
-        if count == 0 {
-            return;
-        }
-        match *step {
-            Step::Deliver { letter, budget } => {
-                let letter = self.letters.swap_remove(letter as usize % count);
-                self.deliver(letter, budget);
-            }
-            Step::Repeat { letter } => {
-                self.letters.push(self.letters[letter as usize % count].clone());
-            }
-            Step::Lose { letter } => drop(self.letters.swap_remove(letter as usize % count)),
-            Step::Misdeliver { letter, to } => {
-                self.letters[letter as usize % count].to = to as usize % self.nodes.len();
-            }
-            Step::Spoil { letter, damage } => {
-                damage.apply(&mut self.letters[letter as usize % count].bytes);
-            }
-            _ => unreachable!("all other steps are done elsewhere"),
-        }
+    /// Returns a Syn, or `None` if the budget is too small.
+    pub(super) fn initiate(&mut self, from: usize, to: usize, budget: usize) -> Option<Packet> {
+        let Machine { host, spec, .. } = &mut self.machines[from];
+        let syn = host.initiate(budget, spec.is_staged);
+        let error = (budget < MIN_BUDGET).then_some(Error::BudgetTooSmall { needed: MIN_BUDGET });
+        assert_eq!(syn.as_ref().err(), error.as_ref());
+        Some(self.packet(from, to, syn.ok()?, budget))
     }
 
-    pub(super) fn initiate(&mut self, from: usize, to: usize, budget: usize) {
-        let limits = self.plan.nodes[from].limits;
-        match self.nodes[from].initiate(budget) {
-            Ok(bytes) => {
-                assert!(budget >= MIN_BUDGET);
-                self.send(from, to, bytes, budget.min(limits.message_bytes as usize));
-            }
-            Err(error) => {
-                assert_eq!(error, Error::BudgetTooSmall { needed: MIN_BUDGET });
-                assert!(budget < MIN_BUDGET);
-            }
-        }
+    /// Passes a datagram to its receiver, and returns the answer.
+    pub(super) fn deliver(&mut self, packet: &Packet, budget: usize) -> Option<Packet> {
+        self.report(packet.to, Event::Receiving(packet, budget));
+        let Machine { host, spec, .. } = &mut self.machines[packet.to];
+        let bytes = packet.corrupted.as_ref().unwrap_or(&packet.bytes);
+        let result = host.receive(bytes, budget, spec.is_staged);
+        self.report(packet.to, Event::Received(packet, budget, &result));
+        Some(self.packet(packet.to, packet.from, result.ok()?.message?, budget))
     }
 
-    /// Check a message that the host at `from` has just made, and put it on the network.
-    fn send(&mut self, from: usize, to: usize, bytes: Vec<u8>, most: usize) {
-        assert!(bytes.len() <= most, "{} bytes with a budget of {most}", bytes.len());
-        model::check_message(&self.nodes[from].host, &bytes);
-        self.trace.write(&bytes);
-        self.letters.push(Letter { from, to, sound: bytes.clone(), bytes });
-    }
-
-    pub(super) fn deliver(&mut self, letter: Letter, budget: usize) {
-        let Letter { from, to, ref bytes, ref sound } = letter;
-        let limits = self.plan.nodes[to].limits;
-        let foreign = self.plan.nodes[from].outsider != self.plan.nodes[to].outsider;
-        let too_long = bytes.len() as u64 > limits.message_bytes;
-        let too_small = (1..MIN_BUDGET).contains(&budget);
-        let node = &mut self.nodes[to];
-        if too_small || bytes != sound || foreign || too_long {
-            let before = Dump::of(&node.host);
-            node.receive(bytes, budget).expect_err("the message must be refused");
-            assert_eq!(Dump::of(&node.host), before, "an error changed the host");
-            return;
-        }
-        let before = node.held.clone();
-        let answer = node.receive(bytes, budget).expect("the message is sound");
-        let most = budget.min(limits.message_bytes as usize);
-        self.check(to);
-        let message = Message::decode(bytes).expect("the message is sound");
-        self.check_answer(to, &message, &answer, most, &before);
-        if let Some(bytes) = answer.message {
-            self.send(to, from, bytes, most);
-        }
-    }
-
-    /// Check when a host answers, and when it says that another round is worth it.
-    fn check_answer(
-        &self,
+    /// Wraps a message that a host has just created, and reports it to the checkers.
+    pub(super) fn packet(
+        &mut self,
+        from: usize,
         to: usize,
-        message: &Message<'_>,
-        answer: &Answer,
-        most: usize,
-        before: &Held,
-    ) {
-        let node = &self.nodes[to];
-        let is_own = message.sender.id == node.host.id();
-        let room = node.host.room_needed();
-        assert!(is_own || room == 0 || room > most, "room_needed is {room} with {most}");
-        if is_own || most == 0 {
-            assert!(answer.message.is_none(), "an answer to the host itself, or without a budget");
-        } else if message.kind == Kind::Syn {
-            assert!(answer.message.is_some(), "every Syn is answered");
+        bytes: Vec<u8>,
+        budget: usize,
+    ) -> Packet {
+        let packet = Packet { from, to, bytes, corrupted: None };
+        self.report(from, Event::Sent(&packet, budget));
+        packet
+    }
+
+    /// Puts a datagram in flight. It is validated here, because it may never reach a host.
+    pub(super) fn post(&mut self, packet: Packet) {
+        packet.message();
+        self.packets.push(packet);
+    }
+
+    /// Runs a round that `a` initiates. `arrives` sees each datagram before its delivery, and can
+    /// drop it by returning `false`. Returns the delivered datagrams.
+    pub fn round_with(
+        &mut self,
+        a: usize,
+        b: usize,
+        budget: usize,
+        mut arrives: impl FnMut(&mut World, &Packet) -> bool,
+    ) -> Vec<Packet> {
+        let (mut next, mut delivered) = (self.initiate(a, b, budget), Vec::new());
+        while let Some(packet) = next.filter(|packet| arrives(self, packet)) {
+            next = self.deliver(&packet, budget);
+            delivered.push(packet);
+            assert!(delivered.len() <= 4, "a round has more than four messages");
         }
-        let sent = message.delta.iter().flat_map(|delta| delta.participants());
-        let mut others = sent.filter(|section| section.id != node.host.id());
-        let is_news = others.any(|section| {
-            let reached = |held: &Held| held.copies.get(section.id).map(|copy| copy.reached);
-            reached(before) != reached(&node.held)
-        });
-        // If the answer leaves updates out too, the peer begins the next round.
-        let answered = answer.message.as_deref().map(Message::decode);
-        let answered = answered.map(|message| message.expect("a host makes sound messages"));
-        let is_cut = |message: &Message<'_>| message.delta.is_some() && message.more.is_some();
-        let is_left = is_cut(message) && !answered.as_ref().is_some_and(is_cut);
-        assert!(!answer.again || is_left, "another round without a reason");
-        let is_needed = is_left && is_news && !is_own;
-        assert!(answer.again || !is_needed, "there is more, but no other round");
+        delivered
     }
 
-    /// A whole round without faults.
-    pub(super) fn whole_round(&mut self, from: usize, to: usize, budget: usize) {
-        let rest = std::mem::take(&mut self.letters);
-        self.initiate(from, to, budget);
-        for _ in 0..4 {
-            if let Some(letter) = self.letters.pop() {
-                self.deliver(letter, budget);
-            }
-        }
-        assert!(self.letters.is_empty(), "a round has four messages at most");
-        self.letters = rest;
+    /// Runs a fault-free round, after which both hosts store their changes. Returns its datagrams.
+    pub fn round(&mut self, a: usize, b: usize, budget: usize) -> Vec<Packet> {
+        let packets = self.round_with(a, b, budget, |_, _| true);
+        self.flush(a);
+        self.flush(b);
+        packets
     }
-}
 
-/// One round between hosts that are not in the world.
-pub(super) fn round(a: &mut Host, b: &mut Host, budget: usize) {
-    let mut message = Some(a.initiate(budget).expect("the budget is large enough"));
-    let (mut from, mut to) = (a, b);
-    while let Some(bytes) = message {
-        message = to.receive(&bytes, budget).expect("the message is sound").message;
-        std::mem::swap(&mut from, &mut to);
+    /// Runs a round from each host to a random peer. Returns all datagrams.
+    pub fn gossip(&mut self, budget: usize) -> Vec<Packet> {
+        let all = self.all();
+        let round = |at| {
+            let peer = self.random_peer(at);
+            if self.can_reach(at, peer) { self.round(at, peer, budget) } else { Vec::new() }
+        };
+        all.flat_map(round).collect()
     }
-}
 
-/// Flip a bit of one byte. Returns whether there was a byte.
-pub(super) fn flip_bit(bytes: &mut [u8], flip: u8) -> bool {
-    let len = bytes.len();
-    if len > 0 {
-        bytes[flip as usize % len] ^= 1 << (flip % 8);
+    /// Advances the time and gossips once per second. Returns the number of bytes sent.
+    pub fn gossip_for(&mut self, seconds: u64, budget: usize) -> usize {
+        let second = |_| {
+            self.advance(1000);
+            self.gossip(budget)
+        };
+        (0..seconds).flat_map(second).map(|packet| packet.bytes.len()).sum()
     }
-    len > 0
-}
 
-impl Damage {
-    /// Damage a message.
-    fn apply(self, bytes: &mut Vec<u8>) {
-        let len = bytes.len().max(1);
-        match self {
-            Damage::Flip(at) => drop(flip_bit(bytes, at)),
-            Damage::Cut(at) => bytes.truncate(at as usize % len),
-            Damage::Insert(at, byte) => bytes.insert(at as usize % len, byte),
-            Damage::Remove(at) => {
-                bytes.drain(at as usize % len..(at as usize % len + 1).min(bytes.len()));
-            }
-        }
+    /// Runs a round from each host to every other host. Returns all datagrams.
+    pub fn all_rounds(&mut self, budget: usize) -> Vec<Packet> {
+        let all = self.all();
+        let pairs = self.all().flat_map(|a| all.clone().map(move |b| (a, b)));
+        pairs.filter(|(a, b)| a != b).flat_map(|(a, b)| self.round(a, b, budget)).collect()
+    }
+
+    /// Isolates one host or none, and reconnects all others. An isolated host is left out of
+    /// [`gossip`](World::gossip), and its datagrams in flight are lost. Explicit rounds still work.
+    pub fn isolate(&mut self, host: Option<usize>) {
+        self.all().for_each(|at| self.machines[at].is_isolated = host == Some(at));
+    }
+
+    pub(super) fn can_reach(&self, a: usize, b: usize) -> bool {
+        !self.machines[a].is_isolated && !self.machines[b].is_isolated
+    }
+
+    pub(super) fn is_same_cluster(&self, a: usize, b: usize) -> bool {
+        self.machines[a].spec.config.cluster == self.machines[b].spec.config.cluster
+    }
+
+    /// Returns the hosts that are in the cluster of the first host and are not isolated.
+    pub fn members(&self) -> Vec<usize> {
+        let is_member =
+            |at: &usize| self.is_same_cluster(0, *at) && !self.machines[*at].is_isolated;
+        self.all().filter(is_member).collect()
     }
 }

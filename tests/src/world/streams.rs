@@ -1,144 +1,118 @@
-//! Rounds over byte streams. They are complete: when a round ends, its receiver has everything that
-//! the other host held when the round began.
+//! Byte streams between hosts.
 
-use std::collections::BTreeMap;
-use std::hash::Hasher;
+use plasmid_core::{Error, Exchange, Mode, Rounds, Stream};
 
-use plasmid_core::{Exchange, Mode, Rounds, Stream};
+use super::host::{staged_answer, staged_syn};
+use super::workload::flip_bit;
+use super::{Event, Machine, World};
 
-use super::World;
-use super::network::flip_bit;
-use crate::model::EVICTED;
-
-/// A byte stream between two hosts. `a` is the initiator.
+/// Both ends of a byte stream.
 pub(super) struct Connection {
-    pub(super) a: usize,
-    pub(super) b: usize,
+    number: u64,
+    /// The initiator and the responder.
+    pub(super) hosts: [usize; 2],
     pub(super) stream: Stream,
-    pub(super) exchange: Exchange,
+    exchange: Exchange,
     mode: Mode,
-    /// What `a` and `b` held before the present round.
-    before: [Promise; 2],
 }
 
-/// The copies of one host that a complete round brings to the other, and how far they are.
-type Promise = BTreeMap<Vec<u8>, (u64, u64)>;
-
 impl World {
-    pub(super) fn connect(&mut self, a: usize, b: usize, rounds: Rounds, mode: Mode) {
-        self.connections.push(Connection {
-            a,
-            b,
-            stream: self.nodes[a].host.create_stream(rounds, mode),
-            exchange: self.nodes[b].host.exchange(rounds),
-            mode,
-            before: [self.promise(a), self.promise(b)],
-        });
-    }
-
-    /// What that host sends to a host that lacks everything. A copy that may have missed a
-    /// compaction is not sent, so it is not promised.
-    fn promise(&self, at: usize) -> Promise {
-        let copies = self.nodes[at].host.view().participants();
-        let is_compact = |id: &[u8], generation: u64, gc_version: u64| {
-            self.model.owner(id, generation).is_some_and(|owner| owner.gc_version() == gc_version)
-        };
-        let copies = copies
-            .iter()
-            .filter(|copy| is_compact(copy.id(), copy.generation(), copy.gc_version()))
-            .map(|copy| (copy.id().to_vec(), crate::model::reached(copy)));
-        copies.collect()
-    }
-
-    /// The host at `to` has completed a round with the host at `from`, which held `before` when the
-    /// round began.
-    fn check_complete(&self, from: usize, to: usize, before: &Promise) {
-        // What a limit refuses does not arrive.
-        if self.plan.is_tight() {
-            return;
+    pub(super) fn connect(&mut self, a: usize, b: usize, rounds: Rounds, mode: Mode) -> Connection {
+        self.serial += 1;
+        let stream = self.machines[a].host.change(|host| host.create_stream(rounds, mode));
+        let exchange = self.machines[b].host.change(|host| host.exchange(rounds));
+        self.report(a, Event::Connected(self.serial, b));
+        if mode == Mode::PushPull {
+            self.report(b, Event::Connected(self.serial, a));
         }
-        let now = self.promise(from);
-        let node = &self.nodes[to];
-        for (id, reached) in before.iter().filter(|(id, _)| **id != node.host.id()) {
-            // The owner may have compacted its map, or started again, in the middle of the round.
-            let is_promised = now.get(id).is_some_and(|now| now.0 == reached.0);
-            // A generation without updates may be unknown, because there is nothing to send.
-            let copy = node.held.copies.get(id);
-            let arrived = reached.1 == 0 || copy.is_some_and(|copy| copy.reached >= *reached);
-            // A host with a clock may show an eviction to its readers only after a minute.
-            let arrived = arrived || (reached.1 == EVICTED && node.now_ms.is_some());
-            assert!(
-                arrived || !is_promised,
-                "a complete round did not bring {id:?} at {reached:?}"
-            );
-        }
+        Connection { number: self.serial, hosts: [a, b], stream, exchange, mode }
     }
 
-    /// Move up to `bytes` in each direction. If there is a `flip`, one bit is damaged.
-    pub(super) fn shift(&mut self, at: usize, bytes: usize, flip: Option<u8>) {
-        let mut connection = self.connections.swap_remove(at);
-        let Connection { a, b, ref mut stream, ref mut exchange, .. } = connection;
+    /// Moves up to `max` bytes in each direction. If `corrupts` is set, one bit from the initiator
+    /// is flipped. Returns whether the connection is still usable.
+    pub(super) fn transfer(
+        &mut self,
+        connection: &mut Connection,
+        max: usize,
+        corrupts: bool,
+    ) -> bool {
+        let Connection { number, hosts: [a, b], ref mut stream, ref mut exchange, mode } =
+            *connection;
         let rounds = [stream.rounds(), exchange.rounds()];
-        let mut out = self.nodes[a].transmit(stream, bytes);
-        assert!(out.len() <= bytes);
-        self.trace.write(&out);
-        let damaged = flip.is_some_and(|flip| flip_bit(&mut out, flip));
-        let received = self.nodes[b].responder(exchange, &out);
-        if let Err(error) = received {
-            let again = self.nodes[b].responder(exchange, b"");
-            assert_eq!(again, Err(error), "the first error of a stream is final");
-            assert!(exchange.transmit(usize::MAX).is_empty());
+        let mut request = self.machines[a].transmit(stream, max);
+        let is_corrupted = corrupts && !request.is_empty();
+        if is_corrupted {
+            flip_bit(&mut self.rng, &mut request);
         }
-        let back = exchange.transmit(bytes);
-        assert!(back.len() <= bytes);
-        self.trace.write(&back);
-        let answered = self.nodes[a].initiator(stream, &back);
-        let sound = received.is_ok() && answered.is_ok();
-        let nodes = &self.plan.nodes;
-        let may_fail = damaged || a == b || nodes[a].outsider != nodes[b].outsider;
-        assert!(sound || may_fail, "{received:?} {answered:?}");
-        let is_complete = [stream.rounds() > rounds[0], exchange.rounds() > rounds[1]];
-        self.check(a);
-        self.check(b);
-        // After an error, a program closes the connection.
-        if !sound || damaged {
-            return;
+        let at_responder = self.machines[b].receive_request(exchange, &request);
+        let response = exchange.transmit(max);
+        if at_responder.is_err() {
+            let again = self.machines[b].receive_request(exchange, b"");
+            assert!(again == at_responder && response.is_empty(), "a stream survives an error");
         }
-        if is_complete[0] {
-            self.check_complete(b, a, &connection.before[1]);
-            connection.before[1] = self.promise(b);
+        let result = at_responder.and(self.machines[a].receive_response(stream, &response));
+        self.report(a, Event::Streamed(&request, max));
+        self.report(b, Event::Streamed(&response, max));
+        if result.is_err() || is_corrupted {
+            assert!(is_corrupted || a == b || !self.is_same_cluster(a, b), "{result:?}");
+            return false;
         }
-        if is_complete[1] && connection.mode == Mode::PushPull {
-            self.check_complete(a, b, &connection.before[0]);
-            connection.before[0] = self.promise(a);
+        if stream.rounds() > rounds[0] {
+            self.report(a, Event::RoundCompleted(number, b));
         }
-        self.connections.push(connection);
+        if exchange.rounds() > rounds[1] && mode == Mode::PushPull {
+            self.report(b, Event::RoundCompleted(number, a));
+        }
+        true
     }
 
-    /// All neighbours meet over streams. Their rounds must end, even if limits refuse the updates.
-    pub fn finish_rounds(&mut self) {
-        self.connections.clear();
-        let ring: Vec<usize> =
-            (0..self.nodes.len()).filter(|at| !self.plan.nodes[*at].outsider).collect();
-        for pair in ring.windows(2) {
-            self.round_on_stream(pair[0], pair[1], Mode::PushPull, 1 << 16);
+    /// Runs one round on a new stream, in transfers of at most `chunk` bytes in each direction.
+    /// Calls `between` after each transfer.
+    pub fn stream_round(
+        &mut self,
+        [a, b]: [usize; 2],
+        mode: Mode,
+        chunk: usize,
+        mut between: impl FnMut(&mut World),
+    ) {
+        let mut connection = self.connect(a, b, Rounds::One, mode);
+        for _ in 0..150 + 1_000_000 / chunk {
+            assert!(self.transfer(&mut connection, chunk, false), "the stream has failed");
+            between(self);
+            let Connection { stream, exchange, .. } = &connection;
+            if stream.is_finished() && exchange.is_finished() {
+                return assert_eq!((stream.rounds(), exchange.rounds()), (1, 1));
+            }
         }
+        panic!("a round on a stream does not end");
+    }
+}
+
+impl Machine {
+    fn transmit(&mut self, stream: &mut Stream, max: usize) -> Vec<u8> {
+        self.host.change(|host| match self.spec.is_staged {
+            false => stream.transmit(host, max),
+            true => stream
+                .transmit_with(max, |terms| staged_syn(host.view().stream_terms(terms), host))
+                .expect("creating a Syn cannot fail"),
+        })
     }
 
-    /// One round over a stream, which moves in pieces of that size.
-    pub(super) fn round_on_stream(&mut self, a: usize, b: usize, mode: Mode, piece: usize) {
-        let at = self.connections.len();
-        self.connect(a, b, Rounds::One, mode);
-        let (mut moves, most) = (0, 1_000_000 / piece + 1000);
-        while !self.connections[at].stream.is_finished()
-            || !self.connections[at].exchange.is_finished()
-        {
-            self.shift(at, piece, None);
-            moves += 1;
-            assert!(moves < most, "a round does not end");
-        }
-        assert_eq!(self.connections[at].stream.rounds(), 1);
-        assert_eq!(self.connections[at].exchange.rounds(), 1);
-        self.connections.pop();
+    fn receive_request(&mut self, exchange: &mut Exchange, bytes: &[u8]) -> Result<(), Error> {
+        self.host.change(|host| match self.spec.is_staged {
+            false => exchange.receive(host, bytes),
+            true => exchange.receive_with(bytes, |message, terms| {
+                staged_answer(host.view().stream_terms(terms), host, message)
+            }),
+        })
+    }
+
+    fn receive_response(&mut self, stream: &mut Stream, bytes: &[u8]) -> Result<(), Error> {
+        self.host.change(|host| match self.spec.is_staged {
+            false => stream.receive(host, bytes),
+            true => stream.receive_with(bytes, |message, terms| {
+                staged_answer(host.view().stream_terms(terms), host, message)
+            }),
+        })
     }
 }

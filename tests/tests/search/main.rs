@@ -4,7 +4,7 @@
 //! the next write of a shared key must win.
 //!
 //! A failure names the seed and the hostile messages, without the parts that are not needed. To try
-//! others: `ATTACKS=1000000 SEED=50000 cargo test -p plasmid-tests --test search`.
+//! others: `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests --test search`.
 
 mod fleet;
 mod hostile;
@@ -123,7 +123,10 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
 
 #[test]
 fn no_hostile_message_does_lasting_harm() {
-    seeds::run_all("ATTACKS", ATTACKS, run);
+    seeds::run_all(ATTACKS, &[], |seed| {
+        run(seed);
+        seeds::Coverage::new()
+    });
 }
 
 #[test]

@@ -27,11 +27,12 @@ const SCHEDULES: u64 = 1_000;
 #[test]
 fn the_newest_write_wins_at_every_host() {
     let sum = Mutex::new(Counts::default());
-    seeds::run_all("SHARED", SCHEDULES, |seed| {
+    seeds::run_all(SCHEDULES, &[], |seed| {
         let counts = World::new(seed).run();
         let mut sum = sum.lock().expect("no run panics here");
         sum.ties += counts.ties;
         sum.forgotten += counts.forgotten;
+        seeds::Coverage::new()
     });
     let Counts { ties, forgotten } = *sum.lock().expect("no run panics here");
     // The test runner would hide what `eprintln!` prints.
@@ -39,7 +40,7 @@ fn the_newest_write_wins_at_every_host() {
         std::io::stderr(),
         "equal versions: {ties}, older writes that came back: {forgotten}"
     );
-    let is_long = seeds::number("SHARED", SCHEDULES) >= SCHEDULES;
+    let is_long = seeds::number("RUNS", SCHEDULES) >= SCHEDULES;
     assert!(!is_long || (ties > 0 && forgotten > 0), "the schedules are too harmless");
 }
 

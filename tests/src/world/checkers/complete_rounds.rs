@@ -1,0 +1,84 @@
+//! The completeness of rounds on streams.
+
+use std::collections::BTreeMap;
+
+use plasmid_core::{Participant, Status};
+
+use crate::craft::EVICTED;
+use crate::world::host::{own, position};
+use crate::world::{Checker, Event, World};
+
+/// The (generation, version) of copies, by participant id.
+type Positions = BTreeMap<Vec<u8>, (u64, u64)>;
+
+/// Checks that a round on a stream delivers everything that the peer had when the round started.
+/// This holds only if no limit refuses updates.
+#[derive(Default)]
+pub struct CompleteRounds {
+    /// The highest `gc_version` of each owner, by id and generation.
+    compactions: BTreeMap<(Vec<u8>, u64), u64>,
+    /// The copies that the current round must deliver, by stream number and receiver.
+    expected: BTreeMap<(u64, usize), Positions>,
+    /// The newest stream, unless a call, a datagram or a restart has occurred since it was opened.
+    undisturbed: Option<u64>,
+}
+
+impl Checker for CompleteRounds {
+    fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
+        if event.may_change_state() {
+            let view = world.view(at);
+            let highest =
+                self.compactions.entry((view.id().into(), view.generation())).or_default();
+            *highest = own(&view).gc_version().max(*highest);
+        }
+        match event {
+            Event::Connected(stream, peer) => {
+                self.expected.insert((stream, at), self.sendable(world, peer));
+                self.undisturbed = Some(stream);
+            }
+            Event::RoundCompleted(stream, peer) => {
+                let sendable = self.sendable(world, peer);
+                for (id, expected) in &self.expected[&(stream, at)] {
+                    // The owner may have compacted its map or restarted during the round.
+                    if sendable.get(id).is_some_and(|now| now.0 == expected.0) {
+                        check_copy(world, at, id, *expected, self.undisturbed == Some(stream));
+                    }
+                }
+                self.expected.insert((stream, at), sendable);
+            }
+            Event::Streamed(..) => {}
+            _ => self.undisturbed = None,
+        }
+    }
+}
+
+impl CompleteRounds {
+    /// Returns the copies that a host sends to a peer without state. These exclude copies without
+    /// updates, and copies that may have missed a compaction.
+    fn sendable(&self, world: &World, at: usize) -> Positions {
+        let is_sendable = |copy: &Participant<'_>| {
+            let compacted = self.compactions.get(&(copy.id().to_vec(), copy.generation()));
+            position(*copy).1 > 0 && compacted == Some(&copy.gc_version())
+        };
+        let view = world.view(at);
+        let copies = view.participants().into_iter().filter(is_sendable);
+        copies.map(|copy| (copy.id().to_vec(), position(copy))).collect()
+    }
+}
+
+fn check_copy(world: &World, at: usize, id: &[u8], expected: (u64, u64), is_undisturbed: bool) {
+    let view = world.view(at);
+    // With a clock, readers may see an eviction only after a minute.
+    if id == view.id() || (expected.1 == EVICTED && view.now().is_some()) {
+        return;
+    }
+    let copy = view.participant(id).filter(|copy| position(*copy) >= expected);
+    let copy = copy.unwrap_or_else(|| panic!("a round has not delivered {id:?} at {expected:?}"));
+    let Some(owner) = world.machines.iter().find(|machine| machine.spec.id == id) else { return };
+    let owner = owner.host.view();
+    // A copy that is behind its owner can still contain deleted values.
+    if is_undisturbed && position(own(&owner)) == expected && copy.status() == Status::Present {
+        assert!(copy.gc_version() >= own(&owner).gc_version(), "{copy:?} has not caught up");
+        assert!(copy.entries() == own(&owner).entries(), "{copy:?} differs from its owner");
+    }
+}

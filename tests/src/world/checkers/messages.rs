@@ -1,0 +1,92 @@
+//! The contents of datagrams.
+
+use plasmid_core::wire::{Kind, Message};
+use plasmid_core::{Answer, Host, Status, View};
+
+use crate::craft::EVICTED;
+use crate::world::host::position;
+use crate::world::{Checker, Event, Packet, World};
+
+/// Checks that each datagram matches the state of its sender, that a host answers when it must,
+/// and that it asks for another round only when updates remain.
+#[derive(Default)]
+pub struct Messages {
+    /// The result of [`positions`] before the current datagram was received.
+    before: Vec<Option<(u64, u64)>>,
+}
+
+impl Checker for Messages {
+    fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
+        world.machines[at].host.read(|host| match event {
+            Event::Sent(packet, _) => check_contents(host.view(), packet),
+            Event::Receiving(packet, _) => self.before = positions(host, &packet.message()),
+            Event::Received(packet, budget, Ok(answer)) => {
+                let message = packet.message();
+                let has_news = positions(host, &message) != self.before;
+                check_answer(host, &message, budget, answer, has_news);
+            }
+            _ => {}
+        });
+    }
+}
+
+/// Returns the positions of the host's copies for which the message has updates.
+fn positions(host: &Host, message: &Message<'_>) -> Vec<Option<(u64, u64)>> {
+    let others = message.updates().filter(|delta| delta.id != host.id());
+    others.map(|delta| host.participant(delta.id).map(position)).collect()
+}
+
+/// Checks that each delta contains all updates that the sender holds in the delta's version range.
+fn check_contents(sender: &View, packet: &Packet) {
+    let message = packet.message();
+    assert_eq!(message.encode(), packet.bytes, "decoding and encoding changes a message");
+    assert!(message.sender.id == sender.id() && message.sender.generation <= sender.generation());
+    // A message can make its receiver take a new generation, after the answer was created.
+    let is_renewed = message.sender.generation < sender.generation();
+    let deltas = message.delta.iter().flat_map(|delta| delta.participants());
+    for delta in deltas.filter(|delta| !is_renewed || delta.id != sender.id()) {
+        let copy = sender.participant(delta.id).expect("a host sends only copies that it has");
+        if delta.to == EVICTED || delta.generation != copy.generation() {
+            // With a clock, readers still see the former copy for a while.
+            assert!(copy.status() == Status::Evicted || sender.now().is_some());
+            continue;
+        }
+        assert!(delta.to <= delta.from.max(copy.max_version()));
+        assert!(delta.to == 0 || delta.horizon >= copy.max_version());
+        let held = copy.updates().filter(|op| (delta.from + 1..=delta.to).contains(&op.version));
+        let held: Vec<_> = held.map(|op| (op.version, op.key, op.value)).collect();
+        let mut sent = delta
+            .entries
+            .flat_map(|entry| entry.ops().map(move |op| (entry.version, op.key, op.value)));
+        if copy.gc_version() == 0 {
+            assert!(sent.eq(held), "the delta of {copy:?} has a gap");
+        } else {
+            // After a missed compaction, a host withholds entries that may have been deleted.
+            assert!(sent.all(|update| held.contains(&update)));
+        }
+    }
+}
+
+fn check_answer(
+    host: &Host,
+    message: &Message<'_>,
+    budget: usize,
+    answer: &Answer,
+    has_news: bool,
+) {
+    let budget = budget.min(host.config().limits.message_bytes as usize);
+    let (is_own, needed) = (message.sender.id == host.id(), host.room_needed());
+    assert!(is_own || needed == 0 || needed > budget, "room_needed is {needed} with {budget}");
+    if is_own || budget == 0 {
+        assert!(answer.message.is_none(), "an answer to the host itself, or without a budget");
+    } else if message.kind == Kind::Syn {
+        assert!(answer.message.is_some(), "a Syn is not answered");
+    }
+    // If the answer is truncated too, the peer starts the next round.
+    let reply = answer.message.as_deref().and_then(|bytes| Message::decode(bytes).ok());
+    let is_truncated = |message: &Message<'_>| message.delta.is_some() && message.more.is_some();
+    let may_repeat = is_truncated(message) && !reply.as_ref().is_some_and(is_truncated);
+    let must_repeat = may_repeat && has_news && !is_own;
+    assert!(may_repeat || !answer.again, "`again` is set without a reason");
+    assert!(answer.again || !must_repeat, "updates remain, but `again` is not set");
+}
