@@ -3,4 +3,5 @@
 //! To try other schedules: `RUNS=100000 SEED=50000 cargo test -p plasmid-tests --test convergence`.
 
 mod copies;
+mod large_rounds;
 mod long_schedules;
