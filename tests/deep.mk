@@ -13,7 +13,7 @@ test-random:
 	RUNS=6000 $(tests) --test convergence copies::
 	RUNS=10000 $(tests) --test convergence long_schedules::
 	RUNS=700 $(tests) --test convergence large_rounds::
-	RUNS=5000 $(tests) --test shared newest
+	RUNS=5000 $(tests) --test convergence the_newest_write
 	RUNS=2000 $(tests) --test search
 	DEEP=1 $(tests) --test model_check
 	FUZZ=6 $(tests) --test fuzz

@@ -3,7 +3,6 @@
 //!
 //! The tests themselves are in `tests/`. All of them use public interfaces only.
 
-pub mod any_host;
 pub mod checksum;
 pub mod contents;
 pub mod craft;

@@ -5,3 +5,4 @@
 mod copies;
 mod large_rounds;
 mod long_schedules;
+mod shared_map;

@@ -1,0 +1,154 @@
+//! The comparison of the shared map with a naive list of all writes.
+
+use std::collections::BTreeMap;
+
+use plasmid_core::{Update, View};
+
+use crate::world::{Call, Checker, Event, Source, World};
+
+/// Hosts refuse writes that are further ahead of their clock than this.
+const YEAR_MS: u64 = 365 * 24 * 3_600_000;
+
+/// Checks that a write of a shared key is visible at once and survives in its writer's file, and
+/// that every host ends up with the newest write. An older write may win only if the hosts may
+/// have forgotten a newer one.
+#[derive(Default)]
+pub struct NewestWins {
+    writes: BTreeMap<Vec<u8>, Vec<Write>>,
+    /// The versions of the values without a TTL that each host has written to its file, by key.
+    stored: BTreeMap<usize, BTreeMap<Vec<u8>, u64>>,
+    /// The version of the value that the current call deletes.
+    deleted: Option<u64>,
+}
+
+#[derive(Debug)]
+struct Write {
+    version: u64,
+    /// `None` for a delete.
+    value: Option<Vec<u8>>,
+    /// Whether the write has a TTL. A delete inherits the expiry of the value that it deletes.
+    expires: bool,
+}
+
+impl Write {
+    /// Whether hosts eventually forget this write.
+    fn is_temporary(&self) -> bool {
+        self.value.is_none() || self.expires
+    }
+}
+
+impl Checker for NewestWins {
+    fn observe(&mut self, world: &mut World, at: usize, event: Event<'_>) {
+        match event {
+            Event::Calling(Call::DeleteShared(key)) => self.deleted = version(&world.view(at), key),
+            Event::Called(Call::DeleteShared(key), &Ok(version)) => {
+                assert_eq!(world.view(at).get_shared(key), None, "a delete has no effect");
+                if version > 0 {
+                    let mut writes = self.writes[key].iter();
+                    let expires =
+                        writes.any(|old| Some(old.version) == self.deleted && old.expires);
+                    self.record(at, key, Write { version, value: None, expires });
+                }
+            }
+            Event::Called(Call::SetShared(key, value, ttl), &Ok(version)) => {
+                let (is_visible, expires) =
+                    (world.view(at).get_shared(key) == Some(value), ttl.is_some());
+                assert!(is_visible || expires, "a write has no effect");
+                self.record(at, key, Write { version, value: Some(value.clone()), expires });
+            }
+            Event::Started(Source::File, Some(previous)) => {
+                for (key, stored) in &self.stored[&at] {
+                    // A write that was replaced need not be in the file.
+                    if version(&previous.view(), key) == Some(*stored)
+                        && !self.is_too_new(world, key)
+                    {
+                        assert!(world.view(at).get_shared(key).is_some(), "{key:?} is lost");
+                    }
+                }
+            }
+            Event::Started(..) => drop(self.stored.insert(at, BTreeMap::new())),
+            _ => {}
+        }
+    }
+
+    fn finish(&mut self, world: &mut World) {
+        settle(world);
+        let views: Vec<View> = world.all().map(|at| world.view(at)).collect();
+        let maps: Vec<_> = views.iter().map(View::shared_entries).collect();
+        // Hosts with and without a clock disagree about the values that have expired.
+        if views.iter().all(|view| view.now().is_some() == views[0].now().is_some()) {
+            assert!(maps.iter().all(|map| *map == maps[0]), "the shared maps differ: {maps:?}");
+        }
+        for key in self.writes.keys() {
+            if !self.is_too_new(world, key) {
+                self.check_key(world, key, &maps);
+            }
+        }
+    }
+}
+
+impl NewestWins {
+    fn record(&mut self, at: usize, key: &[u8], write: Write) {
+        if !write.is_temporary() {
+            self.stored.entry(at).or_default().insert(key.to_vec(), write.version);
+        }
+        self.writes.entry(key.to_vec()).or_default().push(write);
+    }
+
+    /// Whether a write of the key is so far in the future that hosts may have refused it. Its
+    /// writer drops it when its clock is corrected, and may then lack the value that it replaced.
+    fn is_too_new(&self, world: &World, key: &[u8]) -> bool {
+        self.writes[key].iter().any(|write| write.version >> 18 >= world.now_ms + YEAR_MS)
+    }
+
+    fn check_key(&self, world: &mut World, key: &[u8], maps: &[Vec<Update<'_>>]) {
+        let max = self.writes[key].iter().map(|write| write.version).max();
+        let newest: Vec<_> =
+            self.writes[key].iter().filter(|write| Some(write.version) == max).collect();
+        if newest.len() > 1 {
+            world.count("ties between versions");
+        }
+        for entry in maps.iter().map(|map| map.iter().find(|entry| entry.key == key)) {
+            let matches = |write: &&Write| {
+                entry.map_or(write.is_temporary(), |entry| entry.value == write.value.as_deref())
+            };
+            if !newest.iter().any(matches) {
+                let version = entry.map_or(0, |entry| entry.version);
+                let mut newer = self.writes[key].iter().filter(|write| write.version > version);
+                let is_excused = newer.any(|write| self.may_be_forgotten(world, key, write));
+                assert!(is_excused, "{key:?} is {entry:?}, but its newest write is {newest:?}");
+                world.count("forgotten writes");
+            }
+        }
+    }
+
+    /// Whether enough other keys have newer writes of the same kind to displace a temporary write.
+    fn may_be_forgotten(&self, world: &World, key: &[u8], write: &Write) -> bool {
+        let displaces = |other: &Write| {
+            other.is_temporary() && other.expires == write.expires && other.version >= write.version
+        };
+        let others = self.writes.iter().filter(|(other, _)| *other != key);
+        let count = others.filter(|(_, writes)| writes.iter().any(displaces)).count();
+        write.is_temporary() && count >= world.machines[0].spec.config.remembered
+    }
+}
+
+/// Corrects all clocks, lets all TTLs expire, and runs rounds until no shared key is sent.
+fn settle(world: &mut World) {
+    for machine in &mut world.machines {
+        machine.spec.clock_skew_ms = machine.spec.clock_skew_ms.and(Some(0));
+    }
+    world.advance(100_000_000);
+    let is_quiet = |world: &mut World| {
+        let packets = world.all_rounds(4096);
+        !packets.iter().any(|packet| packet.message().updates().any(|delta| delta.is_shared))
+    };
+    assert!((0..200).any(|_| is_quiet(world)), "the hosts never stop sending shared keys");
+    // Only digests reveal different writes with equal versions, and one round in 67 has a digest.
+    (0..70).for_each(|_| drop(world.all_rounds(4096)));
+    assert!(is_quiet(world), "the hosts send shared keys again");
+}
+
+fn version(view: &View, key: &[u8]) -> Option<u64> {
+    view.shared_entries().iter().find(|entry| entry.key == key).map(|entry| entry.version)
+}

@@ -1,0 +1,139 @@
+//! The shared map, with concurrent writers, a faulty network, restarts, and clocks that are wrong,
+//! jump, or are never set.
+
+use std::time::Duration;
+
+use plasmid_core::persist::{self, Durability, Recovery};
+use plasmid_core::{Config, Host, Process};
+use plasmid_tests::seeds::run_all;
+use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
+use plasmid_tests::world::{
+    AnyHost, Schedule, Spec, Step, Storage, World, pick, random_config, steps,
+};
+
+const START_MS: u64 = 1_766_000_000_000;
+const HOUR_MS: i64 = 3_600_000;
+
+const STEPS: &[(u32, Step)] = &[
+    (6, steps::set_shared),
+    (6, steps::delete_shared),
+    (2, steps::set),
+    (4, steps::tick),
+    (1, steps::read_page),
+    (8, steps::send),
+    (12, steps::deliver),
+    (3, steps::duplicate),
+    (3, steps::lose),
+    (1, steps::stream_round),
+    // An isolated host can miss deletes that the others forget.
+    (1, steps::isolate),
+    (1, restart),
+    (1, jump_clock),
+];
+
+#[test]
+fn the_newest_write_wins_at_every_host() {
+    run_all(1_000, &[("ties between versions", 0.001), ("forgotten writes", 0.001)], |seed| {
+        Schedule::random(seed, 20..425, STEPS).test(|schedule| {
+            let mut world = random_world(seed);
+            schedule.run_with(&mut world, |world| world.now_ms += world.rng.u64(..2000));
+            world.finish()
+        })
+    });
+}
+
+fn random_world(seed: u64) -> World {
+    let mut world = World::new(seed);
+    world.check(NewestWins::default()).check(ChangeFeed);
+    world.now_ms = START_MS;
+    world.workload.keys = 20;
+    world.workload.value_lens = vec![(19, 0..=19), (1, 1500..=1500)];
+    world.workload.max_ttl_ms = 60_000;
+    let rng = &mut world.rng.fork();
+    let storage = pick(rng, &[Storage::Memory, Storage::Memory, Storage::Durable]);
+    for n in 0..rng.u8(2..5) {
+        // With the defaults, these runs would never forget a delete or produce equal versions.
+        let mut config = Config { remembered: 8, hash_bits: 3, ..random_config(rng) };
+        config.limits.change_records = 8;
+        let skew = rng.i64(-6 * HOUR_MS..6 * HOUR_MS);
+        let clock_skew_ms = pick(rng, &[None, Some(skew), Some(0), Some(0), Some(0)]);
+        let spec = Spec::new([b'a' + n], config);
+        world.add(Spec { storage, clock_skew_ms, generation_step: Some(1), ..spec });
+    }
+    world
+}
+
+/// Restarts a host with or without its file. It first meets all peers, because writes that only
+/// this host has would be lost.
+fn restart(world: &mut World, at: usize) {
+    for peer in world.all().filter(|peer| *peer != at) {
+        (0..9).for_each(|_| drop(world.round(at, peer, 4096)));
+    }
+    let keeps_file = world.machines[at].spec.storage == Storage::Durable && world.rng.u8(..4) > 0;
+    if keeps_file { steps::cut_power(world, at) } else { steps::wipe(world, at) }
+}
+
+/// Sets a clock to the true time, an hour off, or three years ahead. Does nothing if any host lacks
+/// a clock, because that host would accept writes that the others refuse.
+fn jump_clock(world: &mut World, at: usize) {
+    if world.machines.iter().all(|machine| machine.spec.clock_skew_ms.is_some()) {
+        let hours = pick(&mut world.rng, &[0, 1, -1, 3 * 365 * 24]);
+        world.machines[at].spec.clock_skew_ms = Some(hours * HOUR_MS);
+        world.tick(at);
+    }
+}
+
+#[test]
+fn a_value_outlives_its_writer() {
+    let mut world = World::new(1);
+    let [a, b] = ["a", "b"].map(|id| world.add(Spec::new(id, Config::default())));
+    world[a].set(b"load", b"17").expect("the value is small");
+    world[a].set_shared(b"flag", b"on", None).expect("the value is small");
+    world.round(b, a, 1200);
+    world[b].evict(b"a").expect("b knows a");
+    assert_eq!(world.view(b).get_shared(b"flag"), Some(&b"on"[..]));
+}
+
+#[test]
+fn the_map_survives_a_power_cut_at_all_hosts() {
+    let mut world = World::new(1);
+    let spec = |id| Spec { storage: Storage::Durable, ..Spec::new(id, Config::default()) };
+    let [a, b] = ["a", "b"].map(|id| world.add(spec(id)));
+    world.now_ms = START_MS;
+    world.tick(a);
+    let host = |world: &World, at: usize| match &world.machines[at].host {
+        AnyHost::Stored(host) => host.clone(),
+        AnyHost::Memory(_) => unreachable!("both hosts have a file"),
+    };
+    host(&world, a).shared().set("flag", "on").expect("the disk works");
+    host(&world, b).shared().set("mode", "new").expect("the disk works");
+    world.all().for_each(|at| steps::cut_power(&mut world, at));
+    world.round(a, b, 1200);
+    for at in [a, b] {
+        let entries = host(&world, at).shared().entries().expect("the host is usable");
+        let expected = [("flag", "on"), ("mode", "new")];
+        assert!(entries.into_iter().eq(expected.map(|(key, value)| (key.into(), value.into()))));
+    }
+}
+
+/// A write waits for the disk while a newer one arrives from a host whose clock is ahead.
+#[test]
+fn a_write_replaces_both_the_pending_and_the_visible_value() {
+    let process = |nonce| Process { generation: 1, nonce, seed: 1 };
+    let recovery = Recovery::new(b"a", process(1), Config::default(), Durability::Full);
+    let mut a = recovery.and_then(Recovery::finish).expect("the id is valid");
+    let mut b = Host::new(b"b", process(2), Config::default()).expect("the id is valid");
+    a.tick(Duration::from_secs(1_766_000_000));
+    b.tick(Duration::from_secs(1_766_000_060));
+    a.set_shared(b"flag", b"first", None).expect("a small value");
+    b.set_shared(b"flag", b"second", None).expect("a small value");
+    let syn = a.initiate(1200).expect("the budget is large enough");
+    let answer = b.receive(&syn, 1200).expect("the message is valid").message.expect("an answer");
+    a.receive(&answer, 1200).expect("the message is valid");
+    assert_eq!(a.view().get_shared(b"flag"), Some(&b"second"[..]));
+    a.set_shared(b"flag", b"third", None).expect("a small value");
+    while let Some(unsaved) = persist::unsaved(&mut a) {
+        persist::saved(&mut a, unsaved);
+    }
+    assert_eq!(a.view().get_shared(b"flag"), Some(&b"third"[..]));
+}
