@@ -20,7 +20,8 @@ test-random:
 	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel
 
 test-power:
-	CUTS=20000 $(tests) --test durable nothing_
+	RUNS=1000 $(tests) --test durable nothing_acknowledged
+	RUNS=250 $(tests) --test durable nothing_lost
 	KILLS=1000 CUTS=300 $(tests) --features fuse --test crash
 
 test-fleets:

@@ -1,36 +1,32 @@
-//! These tests show that the others can fail: they plant a defect, and the world must find it.
+//! Planted defects, which show that the checkers can fail.
 
 use std::io;
 
 use plasmid::{Disk, DurableState};
 use plasmid_tests::disk::SimDisk;
+use plasmid_tests::seeds::catch;
+use plasmid_tests::world::{Schedule, Step, Storage, World, steps};
 
-use crate::world::{Between, Mistake, World};
+use crate::power_cuts::{BUDGET, OWNER, STEPS, new_world, roll_back};
 
-/// The most runs for one defect.
-const RUNS: u64 = 200;
-
-/// One of the runs fails, with a text that contains `how`.
-fn is_found(between: Between, mistake: Mistake, how: &str) {
-    let found = (1..=RUNS).find_map(|seed| {
-        let mut world = World::new(seed, false, between);
-        world.mistake = mistake;
-        let wrong = world.run(60).err().filter(|wrong| wrong.contains(how))?;
-        Some((seed, wrong))
-    });
-    let (seed, wrong) = found.expect("the defect is found");
-    println!("seed {seed}: {wrong}");
+/// Asserts that one of 200 runs fails with a message that contains `expected`.
+fn assert_found(mount: fn(SimDisk) -> DurableState, steps: &[(u32, Step)], expected: &str) {
+    let run = |seed| {
+        let schedule = Schedule::random(seed, 60..=60, steps).only_at(OWNER);
+        catch(|| schedule.run(&mut new_world(seed, Storage::Durable, mount))).err()
+    };
+    assert!((1..=200).filter_map(run).any(|failure| failure.contains(expected)));
 }
 
-/// A disk that does things in the wrong order.
+/// A disk that omits or reorders operations.
 #[derive(Debug)]
-struct Wrong {
+struct DefectiveDisk {
     disk: SimDisk,
     defect: Defect,
     held_back: Vec<(u64, Vec<u8>)>,
     /// The disk must sync before the next write.
     is_due: bool,
-    /// The new file has not replaced the present one yet.
+    /// The new file has not replaced the current one yet.
     is_new: bool,
 }
 
@@ -40,14 +36,14 @@ enum Defect {
     SyncBeforeWrite,
     /// The disk syncs only at the next write.
     LateSync,
-    /// The same, but new files are stored correctly.
+    /// Like `LateSync`, but new files are stored correctly.
     LateSyncOfChanges,
-    NoSyncOfPlace,
+    NoDirectorySync,
 }
 
-impl Wrong {
-    fn state(disk: SimDisk, defect: Defect) -> DurableState {
-        DurableState::on(Wrong {
+impl DefectiveDisk {
+    fn mount(disk: SimDisk, defect: Defect) -> DurableState {
+        DurableState::on(DefectiveDisk {
             disk,
             defect,
             held_back: Vec::new(),
@@ -62,7 +58,7 @@ impl Wrong {
     }
 }
 
-impl Disk for Wrong {
+impl Disk for DefectiveDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         self.disk.read()
     }
@@ -86,7 +82,7 @@ impl Disk for Wrong {
     fn sync(&mut self) -> io::Result<()> {
         match self.defect {
             Defect::NoSync => Ok(()),
-            Defect::NoSyncOfPlace => self.disk.sync(),
+            Defect::NoDirectorySync => self.disk.sync(),
             Defect::SyncBeforeWrite => {
                 self.disk.sync()?;
                 self.write_held_back()
@@ -105,39 +101,57 @@ impl Disk for Wrong {
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        if self.defect == Defect::NoSyncOfPlace { Ok(()) } else { self.disk.sync_place() }
+        if self.defect == Defect::NoDirectorySync { Ok(()) } else { self.disk.sync_place() }
     }
 }
 
 #[test]
 fn a_missing_sync_is_found() {
-    is_found(|disk| Wrong::state(disk, Defect::NoSync), Mistake::None, "lost");
+    assert_found(|disk| DefectiveDisk::mount(disk, Defect::NoSync), STEPS, "a write is lost");
 }
 
 #[test]
 fn a_sync_before_the_write_is_found() {
-    is_found(|disk| Wrong::state(disk, Defect::SyncBeforeWrite), Mistake::None, "lost");
+    assert_found(
+        |disk| DefectiveDisk::mount(disk, Defect::SyncBeforeWrite),
+        STEPS,
+        "a write is lost",
+    );
 }
 
 #[test]
 fn an_acknowledgement_before_the_sync_is_found() {
-    is_found(|disk| Wrong::state(disk, Defect::LateSync), Mistake::None, "lost");
+    assert_found(|disk| DefectiveDisk::mount(disk, Defect::LateSync), STEPS, "a write is lost");
 }
 
-/// The acknowledged changes are durable, but the visible ones are not.
+/// A peer receives a change that is not yet durable.
 #[test]
 fn a_change_that_is_visible_before_the_sync_is_found() {
-    is_found(|disk| Wrong::state(disk, Defect::LateSyncOfChanges), Mistake::Shows, "peer");
+    assert_found(
+        |disk| DefectiveDisk::mount(disk, Defect::LateSyncOfChanges),
+        STEPS,
+        "a peer is ahead",
+    );
 }
 
-/// After an older file was restored, a version names another change than before.
+/// After a rollback, the owner meets only a peer without state, which cannot reveal the rollback.
 #[test]
 fn a_version_that_is_used_twice_is_found() {
-    is_found(DurableState::on, Mistake::Forgets, "used twice");
+    let meet_empty_peer = |world: &mut World, at| {
+        roll_back(world, at);
+        world.machines[1].spec.id = b"new".into();
+        steps::wipe(world, 1);
+        world.round(1, at, BUDGET);
+    };
+    assert_found(DurableState::on, &[(1, meet_empty_peer)], "used twice");
 }
 
-/// If the folder is not synced, the old file can be back after a power cut.
+/// If the directory is not synced, the old file can reappear after a power cut.
 #[test]
-fn a_missing_sync_of_the_folder_is_found() {
-    is_found(|disk| Wrong::state(disk, Defect::NoSyncOfPlace), Mistake::None, "opened");
+fn a_missing_sync_of_the_directory_is_found() {
+    assert_found(
+        |disk| DefectiveDisk::mount(disk, Defect::NoDirectorySync),
+        STEPS,
+        "a write is lost",
+    );
 }

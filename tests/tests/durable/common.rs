@@ -78,8 +78,3 @@ pub(crate) fn file_number(disk: &SimDisk) -> u64 {
     let file = disk.contents().expect("a file");
     u64::from_le_bytes(*file[20..].first_chunk().expect("a header"))
 }
-
-/// A number from the environment.
-pub(crate) fn number(name: &str, default: u64) -> u64 {
-    std::env::var(name).map_or(default, |text| text.parse().expect("a number"))
-}

@@ -8,8 +8,9 @@ use fastrand::Rng;
 use plasmid::{Batch, Config, DurableState, Error, FileError, Filter, Host};
 use plasmid_tests::disk::SimDisk;
 use plasmid_tests::fuzz::file::frame;
+use plasmid_tests::seeds::number;
 
-use crate::common::{in_memory, kill, meet, number, process};
+use crate::common::{in_memory, kill, meet, process};
 
 const HEADER_LEN: usize = 40;
 const FRAME_HEADER_LEN: usize = 32;
@@ -135,7 +136,7 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
     let (file, all) = file();
     let mut rng = Rng::with_seed(number("SEED", 1));
     let (mut refused, mut opened) = (0, 0);
-    let files = number("FILES", FILES);
+    let files = number("RUNS", FILES);
     for round in 0..files {
         let mut bytes = file.clone();
         mutate(&mut rng, &mut bytes);
@@ -173,7 +174,7 @@ fn damaged_records_with_correct_checksums_cause_no_panic() {
     assert!(!held(&open_bytes(frame(0, &frames)).expect("a sound file")).is_empty());
     let mut rng = Rng::with_seed(number("SEED", 1));
     let (mut refused, mut opened) = (0, 0);
-    let files = number("FILES", FILES);
+    let files = number("RUNS", FILES);
     for _ in 0..files {
         let number = if rng.bool() { 0 } else { u64::MAX };
         let mut frames = frames.clone();

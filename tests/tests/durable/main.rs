@@ -1,27 +1,17 @@
-//! A host with a file, on a disk that fails in every way in which a disk can fail. No acknowledged
-//! change is ever lost, nobody sees a change that could still be lost, and no version names two
-//! changes.
+//! Hosts with a file, mostly on a simulated disk that fails. No acknowledged change is lost, no
+//! reader or peer sees a change that can still be lost, and no version is used for two changes.
 //!
-//! One host, the owner, writes to a file on a simulated disk. It meets two peers, which receive its
-//! changes. The power fails between any two calls of the disk, processes are killed, writes fail,
-//! and files are damaged or replaced by older copies. Then the owner opens the file again, and its
-//! contents are compared with the acknowledged changes.
-//!
-//! `CUTS` is the number of power cuts, and `SEED` selects other runs.
+//! To try other runs: `RUNS=10000 SEED=50000 cargo test -p plasmid-tests --test durable`.
 
 mod bugs;
-mod changes;
-mod checks;
 mod common;
 mod copies;
-mod cuts;
-mod ends;
 mod failures;
-mod faults;
 mod files;
 mod older;
 mod places;
+mod power_cuts;
+mod restarts;
 mod space;
 mod threads;
 mod time;
-mod world;
