@@ -14,7 +14,7 @@ test-random:
 	RUNS=10000 $(tests) --test convergence long_schedules::
 	RUNS=700 $(tests) --test convergence large_rounds::
 	RUNS=5000 $(tests) --test convergence the_newest_write
-	RUNS=2000 $(tests) --test search
+	RUNS=2000 $(tests) --test hostile_peers no_hostile_message
 	DEEP=1 $(tests) --test model_check
 	FUZZ=6 $(tests) --test fuzz
 	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel

@@ -164,6 +164,11 @@ impl World {
         self.all().map(|at| &self[at])
     }
 
+    /// Like [`hosts`](World::hosts), but mutable.
+    pub fn hosts_mut(&mut self) -> impl Iterator<Item = &mut Host> {
+        self.machines.iter_mut().map(|machine| machine.host.in_memory())
+    }
+
     /// The current state of a host.
     pub fn view(&self, at: usize) -> View {
         self.machines[at].host.view()
@@ -208,7 +213,6 @@ impl Index<usize> for World {
 
 impl IndexMut<usize> for World {
     fn index_mut(&mut self, at: usize) -> &mut Host {
-        let AnyHost::Memory(host) = &mut self.machines[at].host else { panic!("{at} has a file") };
-        host
+        self.machines[at].host.in_memory()
     }
 }

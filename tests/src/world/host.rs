@@ -23,6 +23,11 @@ impl AnyHost {
         }
     }
 
+    pub(super) fn in_memory(&mut self) -> &mut Host {
+        let AnyHost::Memory(host) = self else { panic!("the host has a file") };
+        host
+    }
+
     pub(super) fn view(&self) -> View {
         self.read(|host| host.view().clone())
     }

@@ -110,11 +110,12 @@ impl World {
         all.flat_map(round).collect()
     }
 
-    /// Advances the time and gossips once per second. Returns the number of bytes sent.
-    pub fn gossip_for(&mut self, seconds: u64, budget: usize) -> usize {
+    /// Advances the time and gossips once per second, with a budget of 64 KiB. Returns the number
+    /// of bytes sent.
+    pub fn gossip_for(&mut self, seconds: u64) -> usize {
         let second = |_| {
             self.advance(1000);
-            self.gossip(budget)
+            self.gossip(1 << 16)
         };
         (0..seconds).flat_map(second).map(|packet| packet.bytes.len()).sum()
     }

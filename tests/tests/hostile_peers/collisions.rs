@@ -3,10 +3,12 @@
 
 use std::collections::HashMap;
 
-use plasmid_core::Host;
+use plasmid_core::wire::{Kind, Message};
+use plasmid_tests::craft::answering;
 use plasmid_tests::sketches::{MAX_CELLS, Salt};
+use plasmid_tests::world::{Packet, Spec, World};
 
-use crate::pair::{BUDGET, bytes, cluster, host, id, ids, meet, short, sketch_in, teach, version};
+use crate::pair::{BUDGET, cluster, id, ids, short, teach, version};
 
 const UPDATES: usize = 25;
 
@@ -37,10 +39,9 @@ fn cells(salt: &Salt, id: &[u8], size: usize) -> u64 {
     cells.into_iter().fold(0, |all, cell| all * size as u64 + cell as u64)
 }
 
-/// Hosts that hold the same participants and gossip with random peers.
+/// A world whose hosts hold the same participants, with counters for its traffic.
 struct Fleet {
-    rng: fastrand::Rng,
-    hosts: Vec<Host>,
+    world: World,
     rounds: usize,
     bytes: usize,
     /// The number of sketches sent in reply to an undecodable sketch.
@@ -62,27 +63,24 @@ struct Cost {
 
 impl Fleet {
     fn new(hosts: u8, participants: usize) -> Fleet {
-        let mut hosts: Vec<_> =
-            (0..hosts).map(|number| host(&[b'a' + number], number.into())).collect();
-        hosts.iter_mut().for_each(|host| teach(host, &ids(participants), 1));
-        let rng = fastrand::Rng::with_seed(5);
-        let mut fleet = Fleet { rng, hosts, rounds: 0, bytes: 0, retries: 0, attacks: 0 };
+        let mut world = World::new(5);
+        for n in 0..hosts {
+            let at = world.add(Spec::new([b'a' + n], answering()));
+            teach(&mut world[at], &ids(participants), 1);
+        }
+        let mut fleet = Fleet { world, rounds: 0, bytes: 0, retries: 0, attacks: 0 };
         (0..20).for_each(|_| fleet.meet_all());
         fleet
     }
 
     /// Lets each host start a round with a random peer.
     fn meet_all(&mut self) {
-        let hosts = self.hosts.len();
-        for initiator in 0..hosts {
-            let responder = (initiator + self.rng.usize(1..hosts)) % hosts;
-            let [a, b] = self.hosts.get_disjoint_mut([initiator, responder]).expect("two hosts");
-            let messages = meet(a, b, BUDGET);
-            let sketches = messages.iter().filter(|message| sketch_in(message).is_some()).count();
-            self.retries += sketches.saturating_sub(1);
-            self.rounds += 1;
-            self.bytes += bytes(&messages);
-        }
+        let packets = self.world.gossip(BUDGET);
+        let is_retry =
+            |message: &Message<'_>| message.kind != Kind::Syn && message.sketch.is_some();
+        self.retries += packets.iter().map(Packet::message).filter(is_retry).count();
+        self.rounds += self.world.machines.len();
+        self.bytes += packets.iter().map(|packet| packet.bytes.len()).sum::<usize>();
     }
 
     /// Measures the cost of spreading honest updates. Before each one, every second host receives a
@@ -93,13 +91,13 @@ impl Fleet {
         for update in 0..UPDATES {
             if !attackers.is_empty() {
                 self.attacks += 1;
-                let hosts = self.hosts.iter_mut().step_by(2);
+                let hosts = self.world.hosts_mut().step_by(2);
                 hosts.for_each(|host| teach(host, attackers, self.attacks));
             }
-            let owner = self.rng.usize(..self.hosts.len());
-            let written = self.hosts[owner].set(b"k", &[update as u8]).expect("a small value");
-            let id = self.hosts[owner].id().to_vec();
-            while self.hosts.iter().any(|host| version(host, &id) != Some(written)) {
+            let owner = self.world.random_host();
+            let written = self.world[owner].set(b"k", &[update as u8]).expect("a small value");
+            let id = self.world[owner].id().to_vec();
+            while self.world.hosts().any(|host| version(host, &id) != Some(written)) {
                 self.meet_all();
                 time += 1;
             }
@@ -158,10 +156,10 @@ fn hide(fleet: &mut Fleet, honest: [u8; 4], attackers: &[[u8; 8]], max: usize) -
     (fleet.rounds, fleet.bytes) = (0, 0);
     let (mut slowest, mut news) = (0, 1);
     for update in 2..2 + UPDATES as u64 {
-        teach(&mut fleet.hosts[0], &[honest], update);
+        teach(&mut fleet.world[0], &[honest], update);
         let mut rounds = 0;
-        while fleet.hosts.iter().any(|host| version(host, &honest) != Some(update)) {
-            for host in &mut fleet.hosts {
+        while fleet.world.hosts().any(|host| version(host, &honest) != Some(update)) {
+            for host in fleet.world.hosts_mut() {
                 news += 1;
                 teach(host, attackers, news);
             }

@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use plasmid_core::{Error, Filter, Host, Status};
-use plasmid_tests::craft::{Craft, EVICTED, acked, digest, set, tag, updates};
+use plasmid_tests::craft::{Craft, EVICTED, acked, answering, digest, set, tag, updates};
 
-use crate::fleet::Fleet;
+use crate::fleet::{attack, correct_copies, new_fleet};
 use crate::pair::{cluster, host, meet, short};
 
 /// Starts a message from another process with the victim's id.
@@ -101,49 +101,48 @@ fn a_host_forgets_absurd_generations_when_it_gets_a_clock() {
 
 #[test]
 fn a_forged_map_disappears_when_the_attack_stops() {
-    let mut fleet = Fleet::new(8);
+    let mut fleet = new_fleet(answering());
     // The attacker sends two forged maps, each with a generation above the victim's.
     for _ in 0..2 {
-        let generation = fleet.hosts[0].generation() + 1000;
-        fleet.attack(1, &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
-        fleet.pass(5);
-        fleet.hosts[0].set(b"new", b"v").expect("the victim can still write");
+        let generation = fleet[0].generation() + 1000;
+        attack(&mut fleet[1], &updates(b"a", generation, 0, 1, &set(1, b"k", b"forged")));
+        fleet.gossip_for(5);
+        fleet[0].set(b"new", b"v").expect("the victim can still write");
     }
-    fleet.pass(10);
-    assert_eq!(fleet.readers(), 7);
+    fleet.gossip_for(10);
+    assert_eq!(correct_copies(&fleet, 0), 7);
 
     // With one forged map per second, the attacker takes over the id, and the victim yields.
     for _ in 0..30 {
-        let generation =
-            fleet.hosts[2].participant(b"a").expect("a known participant").generation();
-        fleet.attack(2, &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
-        fleet.pass(1);
+        let generation = fleet[2].participant(b"a").expect("a known participant").generation();
+        attack(&mut fleet[2], &updates(b"a", generation + 1, 0, 1, &set(1, b"k", b"forged")));
+        fleet.gossip_for(1);
     }
-    assert_eq!(fleet.hosts[0].set(b"new", b"w"), Err(Error::Conflict));
+    assert_eq!(fleet[0].set(b"new", b"w"), Err(Error::Conflict));
     // The victim recovers automatically about a minute after the attack.
-    fleet.pass(75);
-    fleet.hosts[0].set(b"new", b"w").expect("the attack is over");
-    fleet.pass(10);
-    assert_eq!(fleet.readers(), 7);
+    fleet.gossip_for(75);
+    fleet[0].set(b"new", b"w").expect("the attack is over");
+    fleet.gossip_for(10);
+    assert_eq!(correct_copies(&fleet, 0), 7);
 }
 
 #[test]
 fn endless_forged_evictions_hide_no_map() {
     const SECONDS: u64 = 300;
-    let mut fleet = Fleet::new(8);
-    let idle = fleet.pass(SECONDS);
+    let mut fleet = new_fleet(answering());
+    let idle = fleet.gossip_for(SECONDS);
     let mut cursors: Vec<Vec<u8>> = Vec::new();
-    for host in &mut fleet.hosts {
+    for host in fleet.hosts_mut() {
         cursors.push(host.changes(None, 1000, Filter::default()).cursor);
     }
     let (mut sent, mut seen, mut reported) = (0, 0, 0);
     for second in 0..SECONDS as usize {
         let at = 1 + second % 7;
-        let generation = fleet.hosts[0].generation();
-        fleet.attack(at, &updates(b"a", generation, 0, EVICTED, b""));
-        sent += fleet.pass(1);
-        seen += fleet.readers();
-        for (host, cursor) in fleet.hosts.iter_mut().zip(&mut cursors) {
+        let generation = fleet[0].generation();
+        attack(&mut fleet[at], &updates(b"a", generation, 0, EVICTED, b""));
+        sent += fleet.gossip_for(1);
+        seen += correct_copies(&fleet, 0);
+        for (host, cursor) in fleet.hosts_mut().zip(&mut cursors) {
             let changes = host.changes(Some(cursor), 1000, Filter::default());
             reported += changes.list.len();
             *cursor = changes.cursor;
@@ -155,9 +154,9 @@ fn endless_forged_evictions_hide_no_map() {
     assert!(sent < 2 * idle, "{sent} bytes, {idle} without the attack");
 
     // A participant that is really dead disappears.
-    let dead = fleet.hosts.remove(0);
-    fleet.hosts[0].evict(dead.id()).expect("a known participant");
-    fleet.pass(80);
+    let dead = fleet.machines.remove(0).spec.id;
+    fleet[0].evict(&dead).expect("a known participant");
+    fleet.gossip_for(80);
     let status = |host: &Host| host.participant(b"a").map(|copy| copy.status());
-    assert!(fleet.hosts.iter().all(|host| status(host) == Some(Status::Evicted)));
+    assert!(fleet.hosts().all(|host| status(host) == Some(Status::Evicted)));
 }

@@ -32,6 +32,7 @@ mod hiding;
 mod identity;
 mod pair;
 mod reflection;
+mod search;
 mod shared;
 mod sketches;
 mod status;

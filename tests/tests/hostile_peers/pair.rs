@@ -81,8 +81,3 @@ pub(crate) fn sketch_in(message: &[u8]) -> Option<usize> {
     let message = Message::decode(message).expect("hosts send valid messages");
     message.sketch.map(|sketch| sketch.size())
 }
-
-/// Returns the total size of the messages.
-pub(crate) fn bytes(messages: &[Vec<u8>]) -> usize {
-    messages.iter().map(Vec::len).sum()
-}

@@ -6,7 +6,7 @@ use std::time::Duration;
 use plasmid_core::{Config, Host, Status};
 use plasmid_tests::craft::{Craft, acked, answering, heard_line, tag};
 
-use crate::fleet::Fleet;
+use crate::fleet::new_fleet;
 use crate::pair::{cluster, from, host, meet, short};
 
 /// A host accepts a forged acknowledgement, but never one above its own version.
@@ -36,18 +36,19 @@ fn a_forged_acknowledgement_does_not_prevent_convergence() {
 #[test]
 fn forged_signs_of_life_delay_an_eviction_only_while_they_come() {
     let evict_after = Some(Duration::from_secs(20));
-    let mut fleet = Fleet::with(8, &Config { evict_after, ..answering() });
-    let dead = fleet.hosts.remove(0);
+    let mut fleet = new_fleet(Config { evict_after, ..answering() });
+    let dead = fleet.view(0);
+    fleet.machines.remove(0);
     let version = dead.participant(b"a").expect("its own map").max_version();
     let line = heard_line(short(b"a"), dead.generation() as u16, 0, version);
     let forged = Craft::new(3, cluster()).section(tag::HEARD, &line).finish();
     let is_evicted =
         |host: &Host| host.participant(b"a").is_some_and(|copy| copy.status() == Status::Evicted);
     for _ in 0..200 {
-        fleet.hosts[0].receive(&forged, 0).expect("a valid message");
-        fleet.pass(1);
+        fleet[0].receive(&forged, 0).expect("a valid message");
+        fleet.gossip_for(1);
     }
-    assert!(!fleet.hosts.iter().any(is_evicted));
-    fleet.pass(200);
-    assert!(fleet.hosts.iter().all(is_evicted));
+    assert!(!fleet.hosts().any(is_evicted));
+    fleet.gossip_for(200);
+    assert!(fleet.hosts().all(is_evicted));
 }

@@ -1,11 +1,11 @@
-//! Hostile messages as text, for the output of a failed search.
+//! Formats forged messages for the output of a failed search.
 
 use std::fmt::Debug;
 
 use plasmid_core::wire::{Entry, Message, ParticipantDelta, Sender};
 
-/// A message as text. Each of its sections has a line of its own.
-pub(crate) fn message(bytes: &[u8]) -> String {
+/// Formats a message, with one line for each item of its sections.
+pub(super) fn message(bytes: &[u8]) -> String {
     let message = match Message::decode(bytes) {
         Ok(message) => message,
         Err(error) => return format!("{} bytes that are refused: {error}", bytes.len()),

@@ -1,5 +1,5 @@
-//! Draws hostile messages. All of them follow the format, and every number in them is one that
-//! matters: 0, 1, the present number, its neighbours, or the greatest one.
+//! Generates forged messages. All are well-formed, and every number in them is a boundary value: 0,
+//! 1, the current value, its neighbours, or the maximum.
 
 use fastrand::Rng;
 use plasmid_core::Status;
@@ -10,8 +10,12 @@ use plasmid_tests::craft::{
     want,
 };
 use plasmid_tests::sketches::{Copy, Salt};
+use plasmid_tests::world::World;
 
-use crate::fleet::{Fleet, HOSTS, PARTICIPANTS, id};
+/// The number of hosts during the attack.
+pub(super) const HOSTS: usize = 8;
+/// The limit on participants at each host. One forged message can exceed it.
+pub(super) const PARTICIPANTS: u64 = 12;
 
 const MAX_GENERATION: u64 = (1 << 63) - 1;
 const MAX_VERSION: u64 = EVICTED - 1;
@@ -21,26 +25,31 @@ const YEAR: u64 = (365 * 24 * 3_600_000) << 16;
 /// The number of attempts to give valid numbers to one participant delta.
 const TRIES: usize = 50;
 
-/// A hostile message, in parts that can be left out.
+/// Returns the id of the host with this index.
+pub(super) fn id(at: usize) -> [u8; 1] {
+    [b'a' + at as u8]
+}
+
+/// A forged message, in parts that can be removed individually.
 #[derive(Clone)]
-pub(crate) struct Hostile {
+pub(super) struct Forgery {
     /// The host that receives it.
-    pub(crate) to: usize,
+    pub(super) to: usize,
     head: Craft,
     /// The tag of each section, and the parts of its body.
     sections: Vec<(u64, Vec<Vec<u8>>)>,
 }
 
-impl Hostile {
-    pub(crate) fn bytes(&self) -> Vec<u8> {
+impl Forgery {
+    pub(super) fn bytes(&self) -> Vec<u8> {
         let sections = self.sections.iter();
         let all = sections
             .fold(self.head.clone(), |all, (tag, parts)| all.section(*tag, &parts.concat()));
         all.finish()
     }
 
-    /// The same message without one of its parts. Some of these break the format.
-    pub(crate) fn smaller(&self) -> Vec<Hostile> {
+    /// Returns the variants of this message that lack one part. Some of them are malformed.
+    pub(super) fn smaller(&self) -> Vec<Forgery> {
         let mut all = Vec::new();
         for (at, (_, parts)) in self.sections.iter().enumerate() {
             for part in 0..parts.len() {
@@ -56,28 +65,28 @@ impl Hostile {
     }
 }
 
-/// An attacker. It is a member of the cluster, so it knows what every host holds.
-pub(crate) struct Attacker<'a> {
+/// An attacker that knows the state of every host, as a member of the cluster can.
+pub(super) struct Attacker<'a> {
     rng: &'a mut Rng,
-    fleet: &'a Fleet,
+    world: &'a World,
     /// The host that receives the message.
     to: usize,
     /// The host that most of the message is about.
     victim: usize,
 }
 
-/// Draw a message that evicts a host.
-pub(crate) fn eviction(rng: &mut Rng, fleet: &Fleet) -> Hostile {
-    let mut attacker = Attacker::new(rng, fleet);
+/// Returns a message that evicts a host.
+pub(super) fn eviction(rng: &mut Rng, world: &World) -> Forgery {
+    let mut attacker = Attacker::new(rng, world);
     let victim = id(attacker.victim);
     let delta = ParticipantDelta::new(&victim, attacker.generation(&victim), 0, EVICTED).finish();
     let head = Craft::new(3, cluster_hash(b""));
-    Hostile { to: attacker.to, head, sections: vec![(tag::DELTA, vec![delta])] }
+    Forgery { to: attacker.to, head, sections: vec![(tag::DELTA, vec![delta])] }
 }
 
-/// Draw a hostile message for some host of the fleet.
-pub(crate) fn message(rng: &mut Rng, fleet: &Fleet) -> Hostile {
-    let mut attacker = Attacker::new(rng, fleet);
+/// Returns a forged message for a random host.
+pub(super) fn message(rng: &mut Rng, world: &World) -> Forgery {
+    let mut attacker = Attacker::new(rng, world);
     loop {
         let message = attacker.message();
         if Message::decode(&message.bytes()).is_ok() {
@@ -87,16 +96,21 @@ pub(crate) fn message(rng: &mut Rng, fleet: &Fleet) -> Hostile {
 }
 
 impl<'a> Attacker<'a> {
-    fn new(rng: &'a mut Rng, fleet: &'a Fleet) -> Self {
+    fn new(rng: &'a mut Rng, world: &'a World) -> Self {
         let (to, victim) = (rng.usize(..HOSTS), rng.usize(..HOSTS));
-        Attacker { rng, fleet, to, victim }
+        Attacker { rng, world, to, victim }
+    }
+
+    /// The time, if the hosts have clocks.
+    fn now_ms(&self) -> Option<u64> {
+        self.world[self.to].view().now().map(|_| self.world.now_ms)
     }
 
     fn chance(&mut self, one_in: u8) -> bool {
         self.rng.u8(..one_in) == 0
     }
 
-    /// The id of the victim, of another host, or of a stranger.
+    /// Returns the id of the victim, of another host, or of an invented participant.
     fn id(&mut self) -> Vec<u8> {
         match self.rng.u8(..8) {
             0 => id(self.rng.usize(..HOSTS)).to_vec(),
@@ -105,29 +119,30 @@ impl<'a> Attacker<'a> {
         }
     }
 
-    /// A number that matters where `now` is the present one, and `max` the greatest.
+    /// Returns a boundary value for a field whose current value is `now`.
     fn number(&mut self, now: u64, max: u64) -> u64 {
         let all = [0, 1, now.saturating_sub(1), now, now + 1, max - 1, max];
         all[self.rng.usize(..all.len())].min(max)
     }
 
     fn generation(&mut self, id: &[u8]) -> u64 {
-        let owner = self.fleet.hosts.iter().find(|host| host.id() == id);
+        let owner = self.world.hosts().find(|host| host.id() == id);
         let now = owner.map_or(1, |owner| owner.generation());
         if self.rng.bool() {
             return now;
         }
-        // Without a clock, the greatest generation moves by half a second with each message.
+        // Without a clock, the maximum accepted generation grows by half a second with each
+        // message.
         let moved = (1 << 62) + ((self.rng.u64(..200) * 500) << 16);
-        let accepted = self.fleet.now_ms.map_or(moved, |now_ms| (now_ms << 16) + YEAR);
+        let accepted = self.now_ms().map_or(moved, |now_ms| (now_ms << 16) + YEAR);
         let max = [MAX_GENERATION, accepted][self.rng.usize(..2)];
         self.number(now, max)
     }
 
     fn version(&mut self, id: &[u8]) -> u64 {
-        let owner = self.fleet.hosts.iter().find(|host| host.id() == id);
+        let owner = self.world.hosts().find(|host| host.id() == id);
         let own = owner.and_then(|owner| owner.participant(id));
-        let copy = self.fleet.hosts[self.to].participant(id);
+        let copy = self.world[self.to].participant(id);
         let known = if self.rng.bool() { own } else { copy };
         let now = known.map_or(1, |copy| match self.rng.u8(..4) {
             0 => copy.gc_version(),
@@ -136,7 +151,7 @@ impl<'a> Attacker<'a> {
         self.number(now, MAX_VERSION)
     }
 
-    fn message(&mut self) -> Hostile {
+    fn message(&mut self) -> Forgery {
         let kind = self.rng.u8(1..=3);
         let (sender, nonce) = (self.id(), self.rng.u64(..3));
         let generation = self.generation(&sender);
@@ -192,13 +207,13 @@ impl<'a> Attacker<'a> {
             let ahead_ms = self.number(1000, MAX_GENERATION);
             add(tag::REFUSED, vec![refused(&self.id(), ahead_ms)]);
         }
-        Hostile { to: self.to, head, sections }
+        Forgery { to: self.to, head, sections }
     }
 
-    /// The copies of the receiver, sorted by short id. Some numbers are changed.
+    /// Returns the receiver's digest lines, sorted by short id, with some numbers falsified.
     fn copies(&mut self) -> Vec<Copy> {
         let cluster = cluster_hash(b"");
-        let (host, victim) = (&self.fleet.hosts[self.to], id(self.victim));
+        let (host, victim) = (&self.world[self.to], id(self.victim));
         let copies = host.view().participants();
         let mut all: Vec<Copy> = copies
             .iter()
@@ -225,7 +240,7 @@ impl<'a> Attacker<'a> {
         if all.is_empty() { vec![(short_id(cluster, &victim), generation, version)] } else { all }
     }
 
-    /// Four versions that ascend, as the numbers of a catch-up do.
+    /// Returns four ascending versions, as a catch-up requires.
     fn progress(&mut self) -> [u64; 4] {
         let victim = id(self.victim);
         let mut all = [0; 4].map(|_| self.version(&victim));
@@ -233,19 +248,19 @@ impl<'a> Attacker<'a> {
         all
     }
 
-    /// The updates of a few participants, or of many strangers. Sometimes all hosts are evicted
-    /// before that.
+    /// Returns the deltas of one or two participants. Sometimes evictions of all hosts, or many
+    /// invented participants, precede them.
     fn delta(&mut self) -> Vec<Vec<u8>> {
         let mut parts = Vec::new();
         if self.chance(8) {
             for at in 0..HOSTS {
-                let generation = self.fleet.hosts[at].generation();
+                let generation = self.world[at].generation();
                 parts.push(ParticipantDelta::new(&id(at), generation, 0, EVICTED).finish());
             }
         }
         if self.chance(8) {
-            for stranger in 0..self.number(PARTICIPANTS, PARTICIPANTS + 1) {
-                let delta = ParticipantDelta::new(&[b'y', stranger as u8], 1, 0, 1);
+            for invented in 0..self.number(PARTICIPANTS, PARTICIPANTS + 1) {
+                let delta = ParticipantDelta::new(&[b'y', invented as u8], 1, 0, 1);
                 parts.push(delta.entries(&set(1, b"k", b"v")).finish());
             }
         }
@@ -255,8 +270,8 @@ impl<'a> Attacker<'a> {
         parts
     }
 
-    /// The updates of one participant, or of a shared key. Its parts are drawn first, and then
-    /// numbers until the format allows them. Some parts never fit together.
+    /// Returns the delta of a participant or shared key. Draws its structure first, and then
+    /// numbers until it is well-formed. Some structures have no valid numbers.
     fn participant_delta(&mut self) -> Vec<u8> {
         loop {
             let id = self.id();
@@ -299,7 +314,7 @@ impl<'a> Attacker<'a> {
         let mut delta =
             ParticipantDelta::new(id, generation, from, to).entries(&entries.collect::<Vec<u8>>());
         let [checked_to, end, check_until, compacted_to] = self.progress();
-        // Mostly, the numbers of a compaction fit together.
+        // The numbers of a compaction are usually consistent.
         let gc_version = if self.chance(4) { self.version(id) } else { compacted_to };
         let horizon = if self.rng.bool() { gc_version } else { horizon };
         if parts & 1 != 0 && gc_version > 0 {
@@ -335,17 +350,17 @@ impl<'a> Attacker<'a> {
         }
     }
 
-    /// A write of a shared key, or a piece of one.
+    /// Returns a write of a shared key, or a fragment of one.
     fn shared_delta(&mut self) -> ParticipantDelta {
-        let entries = self.fleet.hosts[self.to].view().shared_entries();
+        let entries = self.world[self.to].view().shared_entries();
         let now = entries.first().map_or(1, |entry| entry.version);
         let last_year = MAX_VERSION - (YEAR << 2);
-        let accepted = self.fleet.now_ms.map_or(last_year, |ms| (ms << 18) + (YEAR << 2));
+        let accepted = self.now_ms().map_or(last_year, |ms| (ms << 18) + (YEAR << 2));
         let max = [MAX_VERSION, accepted][self.rng.usize(..2)];
         let version = self.number(now, max);
-        // Without clocks, hosts do not agree on the time, and so on the values that have ended.
-        let has_end = self.fleet.now_ms.is_some() && self.chance(4);
-        let end_ms = if has_end { self.number(now >> 18, MAX_VERSION) } else { 0 };
+        // Without clocks, hosts disagree about which values have expired.
+        let expires = self.now_ms().is_some() && self.chance(4);
+        let end_ms = if expires { self.number(now >> 18, MAX_VERSION) } else { 0 };
         let (has_value, value) = if self.chance(3) { (0, &b""[..]) } else { (1, &b"forged"[..]) };
         let entry = set(version, b"=", &shared_value(has_value, end_ms, &self.id(), value));
         let key = [b's', b'0' + self.rng.u8(..5)];
