@@ -1,10 +1,11 @@
-//! Readers that lag behind.
+//! Copies that lag behind their owner.
 
 use std::collections::BTreeMap;
 
 use plasmid_core::{Change, Config, Filter, Host};
+use plasmid_tests::world::World;
 
-use crate::{DATAGRAM, ROOMY, host, reached, receive, round, values};
+use crate::{DATAGRAM, LARGE, reached, receive, values, world_of};
 
 const KEYS: u64 = 300;
 
@@ -12,43 +13,20 @@ fn key(number: u64) -> Vec<u8> {
     format!("key{number}").into_bytes()
 }
 
-/// An owner, and the versions in which it deleted keys.
-struct Owner {
-    host: Host,
-    deleted: BTreeMap<Vec<u8>, Vec<u64>>,
+/// Deletes a key if it has a value. Returns the key and the version of the delete.
+fn delete(host: &mut Host, key: Vec<u8>) -> Option<(Vec<u8>, u64)> {
+    host.get(&key)?;
+    let version = host.delete(&key).expect("the key is short");
+    Some((key, version))
 }
 
-impl Owner {
-    fn delete(&mut self, key: &[u8]) {
-        if self.host.get(key).is_some() {
-            let version = self.host.delete(key).expect("the key is short");
-            self.deleted.entry(key.to_vec()).or_default().push(version);
-        }
-    }
-
-    /// Check what a reader sees now against what it saw before: no value is older, and every key
-    /// that has disappeared was deleted.
-    fn check(&self, before: &BTreeMap<Vec<u8>, (u64, Vec<u8>)>, reader: &Host) {
-        let after = values(reader, b"owner");
-        for (key, (seen, _)) in before {
-            match after.get(key) {
-                Some((version, _)) => assert!(version >= seen, "{key:?} went back"),
-                None => {
-                    let later = self.deleted.get(key).and_then(|versions| versions.last());
-                    assert!(later.is_some_and(|version| version > seen), "{key:?} disappeared");
-                }
-            }
-        }
-    }
-}
-
-/// Apply the changes since `cursor` to what a reader of changes knows. Returns the next cursor.
+/// Applies the changes since `cursor` to `followed`. Returns the next cursor.
 fn follow(
-    reader: &mut Host,
+    host: &mut Host,
     cursor: &[u8],
     followed: &mut BTreeMap<Vec<u8>, (u64, Vec<u8>)>,
 ) -> Vec<u8> {
-    let changes = reader.changes(Some(cursor), usize::MAX, Filter::default());
+    let changes = host.changes(Some(cursor), usize::MAX, Filter::default());
     for change in &changes.list {
         assert_eq!(change.origin().participant, b"owner");
         match *change {
@@ -64,48 +42,55 @@ fn follow(
     changes.cursor
 }
 
-/// A reader has missed a compaction, and the owner keeps writing. Returns the rounds until they are
-/// in sync.
+/// Returns the number of rounds that a copy needs to get in sync after it has missed a compaction,
+/// while its owner keeps writing.
 fn rounds_until_in_sync(seed: u64) -> usize {
-    let mut rng = fastrand::Rng::with_seed(seed);
-    let config = || Config { auto_compact: false, ..Config::default() };
-    let mut owner = Owner { host: host(b"owner", 1 + seed, 1, config()), deleted: BTreeMap::new() };
-    let mut reader = host(b"reader", 100 + seed, 1, config());
+    let config = Config { auto_compact: false, ..Config::default() };
+    let (mut world, [owner, reader]) = world_of(seed, ["owner", "reader"], config);
+    // The version of the last delete of each key.
+    let mut deleted = BTreeMap::new();
     for number in 0..KEYS {
-        owner.host.set(&key(number), &[1; 30]).expect("the value is small");
+        world[owner].set(&key(number), &[1; 30]).expect("the value is small");
     }
-    round(&mut reader, &mut owner.host, ROOMY, || false);
-    let first = reader.changes(None, usize::MAX, Filter::default());
+    world.round(reader, owner, LARGE);
+    let first = world[reader].changes(None, usize::MAX, Filter::default());
     let mut cursor = first.cursor;
-    let mut followed = values(&reader, b"owner");
+    let mut followed = values(&world[reader], b"owner");
 
     for number in 0..KEYS {
         match number % 3 {
-            0 => owner.delete(&key(number)),
-            1 => assert!(owner.host.set(&key(number), &[2; 30]).is_ok()),
+            0 => deleted.extend(delete(&mut world[owner], key(number))),
+            1 => assert!(world[owner].set(&key(number), &[2; 30]).is_ok()),
             _ => {}
         }
     }
-    owner.host.compact(None).expect("nothing is in the way");
+    world[owner].compact(None).expect("the host can write");
     for turn in 0..2_000 {
         if turn % 10 == 0 {
-            owner.host.set(&key(rng.u64(..KEYS)), &[3; 30]).expect("the value is small");
-            owner.delete(&key(rng.u64(..KEYS)));
-            owner.host.compact(None).expect("nothing is in the way");
+            let [first, second] = [(); 2].map(|()| key(world.rng.u64(..KEYS)));
+            world[owner].set(&first, &[3; 30]).expect("the value is small");
+            deleted.extend(delete(&mut world[owner], second));
+            world[owner].compact(None).expect("the host can write");
         }
-        let before = (values(&reader, b"owner"), reached(&reader, b"owner"));
-        round(&mut reader, &mut owner.host, DATAGRAM, || rng.u8(..4) == 0);
-        assert!(reached(&reader, b"owner") >= before.1, "the reader went back");
-        owner.check(&before.0, &reader);
-        cursor = follow(&mut reader, &cursor, &mut followed);
-        assert_eq!(followed, values(&reader, b"owner"));
+        let before = (values(&world[reader], b"owner"), reached(&world[reader], b"owner"));
+        world.round_with(reader, owner, DATAGRAM, |world, _| world.rng.u8(..4) > 0);
+        assert!(reached(&world[reader], b"owner") >= before.1, "the reader went back");
+        let after = values(&world[reader], b"owner");
+        for (key, (seen, _)) in &before.0 {
+            match after.get(key) {
+                Some((version, _)) => assert!(version >= seen, "{key:?} is older than before"),
+                None => assert!(deleted.get(key) > Some(seen), "{key:?} has disappeared"),
+            }
+        }
+        cursor = follow(&mut world[reader], &cursor, &mut followed);
+        assert_eq!(followed, after);
 
-        let copy = reader.participant(b"owner").expect("the reader has a copy");
-        let own = owner.host.participant(b"owner").expect("a host knows itself");
+        let copy = world[reader].participant(b"owner").expect("the reader has a copy");
+        let own = world[owner].participant(b"owner").expect("a host knows itself");
         let is_in_sync =
             (copy.max_version(), copy.gc_version()) == (own.max_version(), own.gc_version());
         if is_in_sync {
-            assert_eq!(values(&reader, b"owner"), values(&owner.host, b"owner"));
+            assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
             return turn;
         }
     }
@@ -122,50 +107,48 @@ fn a_lagging_reader_gets_in_sync_while_its_owner_writes_and_compacts() {
     }
 }
 
-/// A host can begin the next round at once when `again` says so. Then it gets everything without
-/// waiting, and it stops when there is nothing more.
+/// A host that starts another round whenever `again` is set receives all updates, and then stops.
 #[test]
-fn a_host_that_begins_again_when_told_to_gets_everything() {
-    let mut owner = host(b"owner", 1, 1, Config::default());
-    let mut reader = host(b"reader", 2, 1, Config::default());
+fn repeating_rounds_while_again_is_set_delivers_everything() {
+    let (mut world, [owner, reader]) = world_of(1, ["owner", "reader"], Config::default());
     for number in 0..KEYS {
-        owner.set(&key(number), &[1; 30]).expect("the value is small");
+        world[owner].set(&key(number), &[1; 30]).expect("the value is small");
     }
     let (mut rounds, mut again) = (0, true);
     while again {
         rounds += 1;
-        again = pull(&mut reader, &mut owner);
+        again = pull(&mut world, reader, owner);
     }
-    assert_eq!(values(&reader, b"owner"), values(&owner, b"owner"));
+    assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
     // 300 updates of about 40 bytes take 30 datagrams or a few more.
     assert!((25..45).contains(&rounds), "{rounds} rounds");
 }
 
-/// The same holds for a reader that missed a compaction. It has all updates after the first round,
-/// but it must compare its entries with a list that takes several datagrams.
+/// A copy that has missed a compaction has all updates after the first round, but must still be
+/// compared with a keep list that spans several datagrams.
 #[test]
-fn a_host_that_begins_again_when_told_to_catches_up() {
-    let config = || Config { auto_compact: false, ..Config::default() };
-    let mut owner = host(b"owner", 1, 1, config());
-    let mut reader = host(b"reader", 2, 1, config());
+fn repeating_rounds_while_again_is_set_completes_a_catch_up() {
+    let config = Config { auto_compact: false, ..Config::default() };
+    let (mut world, [owner, reader]) = world_of(1, ["owner", "reader"], config);
     for number in 0..2 * KEYS {
-        owner.set(&key(number), b"v").expect("the value is small");
+        world[owner].set(&key(number), b"v").expect("the value is small");
     }
-    round(&mut reader, &mut owner, ROOMY, || false);
-    owner.delete(&key(7)).expect("there is no limit");
-    owner.compact(None).expect("nothing is in the way");
+    world.round(reader, owner, LARGE);
+    world[owner].delete(&key(7)).expect("there is no limit");
+    world[owner].compact(None).expect("the host can write");
     let mut rounds = 1;
-    while pull(&mut reader, &mut owner) {
+    while pull(&mut world, reader, owner) {
         rounds += 1;
         assert!(rounds < 20, "the reader never stops");
     }
     assert!(rounds > 1, "the list fits into one datagram");
-    assert_eq!(values(&reader, b"owner"), values(&owner, b"owner"));
+    assert_eq!(values(&world[reader], b"owner"), values(&world[owner], b"owner"));
 }
 
-/// The reader begins a round, and receives the answer. Returns whether it should begin again.
-fn pull(reader: &mut Host, owner: &mut Host) -> bool {
-    let syn = reader.initiate(DATAGRAM).expect("the budget is large enough");
-    let syn_ack = receive(owner, &syn, DATAGRAM).message.expect("every Syn is answered");
-    receive(reader, &syn_ack, DATAGRAM).again
+/// Sends a Syn from the reader, and delivers the answer. Returns `again`.
+fn pull(world: &mut World, reader: usize, owner: usize) -> bool {
+    let syn = world[reader].initiate(DATAGRAM).expect("the budget is large enough");
+    let syn_ack =
+        receive(&mut world[owner], &syn, DATAGRAM).message.expect("every Syn is answered");
+    receive(&mut world[reader], &syn_ack, DATAGRAM).again
 }
