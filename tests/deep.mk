@@ -25,7 +25,7 @@ test-power:
 	KILLS=1000 CUTS=300 $(tests) --features fuse --test crash
 
 test-fleets:
-	FLEETS=1 $(tests) --test fleets
+	DEEP=1 $(tests) --test fleets
 
 # Nodes while their network fails and processes are stopped: first simulated ones, and then real ones. Their
 # tests run one after the other, because some need a calm machine.

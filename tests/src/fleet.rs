@@ -1,89 +1,95 @@
-//! A simulated fleet. In each period, every host calls another one, which is drawn at random. Each
-//! host has its own point in the period, and a call takes no time. The same seed gives the same
-//! calls and the same writes, whatever the hosts are.
+//! Measures how fast updates spread through a fleet, and at what cost.
 //!
-//! Here, times are counted in periods, and an exchange is one round of the protocol.
+//! In each period, every host initiates one round with a random peer, at a fixed offset within the
+//! period. Rounds take no time, and all times are in periods. The same seed gives the same rounds
+//! and writes for every implementation of [`Fleet`].
 
+pub mod estimate;
 pub mod hosts;
-pub mod model;
-pub mod plain;
+pub mod ideal;
 
 use fastrand::Rng;
 
-/// The hosts, as the simulation sees them.
+/// The hosts under measurement: real ones, or an estimate of their behaviour.
 pub trait Fleet {
     /// The number of hosts.
     fn count(&self) -> usize;
 
-    /// A host changes its key.
-    fn write(&mut self, who: usize);
+    /// Changes the only key of a host.
+    fn write(&mut self, at: usize);
 
-    /// One exchange, which `caller` begins. The updates that arrived are added to `brought`.
-    fn meet(&mut self, caller: usize, called: usize, brought: &mut Vec<Brought>) -> Said;
+    /// Runs one round, and appends the updates that it delivered to `deliveries`.
+    fn round(
+        &mut self,
+        initiator: usize,
+        responder: usize,
+        deliveries: &mut Vec<Delivery>,
+    ) -> Traffic;
 }
 
-/// The updates of one participant that an exchange brought.
+/// The updates of one participant that a round has delivered to one host.
 #[derive(Clone, Copy, Debug)]
-pub struct Brought {
+pub struct Delivery {
     /// The participant.
-    pub whose: usize,
+    pub owner: usize,
     /// The number of its updates.
     pub versions: u64,
 }
 
-/// The traffic of one exchange, or of many.
+/// The traffic of one or more rounds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Said {
-    /// The number of exchanges.
-    pub exchanges: u64,
+pub struct Traffic {
+    /// The number of rounds.
+    pub rounds: u64,
     /// The number of messages.
     pub messages: u64,
     /// The bytes of all messages.
     pub bytes: u64,
     /// The bytes of the updates in them.
     pub delta: u64,
-    /// How many sketches could not be read, so that the responder described itself.
-    pub again: u64,
+    /// The number of undecodable sketches, which the responder answered with its own sketch or
+    /// digest.
+    pub retries: u64,
 }
 
-impl Said {
-    /// Add the traffic of another exchange.
-    pub fn add(&mut self, other: Said) {
-        self.exchanges += other.exchanges;
+impl Traffic {
+    /// Adds the traffic of other rounds.
+    pub fn add(&mut self, other: Traffic) {
+        self.rounds += other.rounds;
         self.messages += other.messages;
         self.bytes += other.bytes;
         self.delta += other.delta;
-        self.again += other.again;
+        self.retries += other.retries;
     }
 
-    /// The mean bytes of an exchange without its updates.
+    /// The mean number of bytes per round, excluding updates.
     pub fn reconciliation(&self) -> f64 {
-        (self.bytes - self.delta) as f64 / self.exchanges as f64
+        (self.bytes - self.delta) as f64 / self.rounds as f64
     }
 }
 
-/// The order of calls and writes.
-struct Schedule {
+/// The order of rounds and writes.
+struct Timetable {
     rng: Rng,
-    /// The hosts in the order of their calls, which is the same in every period.
+    /// The hosts in the order in which they initiate, which is the same in every period.
     turns: Vec<usize>,
-    /// The points in the period at which they call.
+    /// The offset of each turn within the period.
     phases: Vec<f64>,
 }
 
-impl Schedule {
-    fn new(seed: u64, count: usize) -> Schedule {
+impl Timetable {
+    fn new(seed: u64, count: usize) -> Timetable {
         let mut rng = Rng::with_seed(seed);
         let mut turns: Vec<usize> = (0..count).collect();
         rng.shuffle(&mut turns);
         let mut phases: Vec<f64> = (0..count).map(|_| rng.f64()).collect();
         phases.sort_by(f64::total_cmp);
-        Schedule { rng, turns, phases }
+        Timetable { rng, turns, phases }
     }
 
-    /// The host with that turn, and the time of its call.
-    fn turn(&self, round: u32, nth: usize) -> (usize, f64) {
-        (self.turns[nth], f64::from(round) + self.phases[nth])
+    /// Returns the initiator and the time of the `nth` round in a period.
+    fn turn(&self, period: u32, nth: usize) -> (usize, f64) {
+        (self.turns[nth], f64::from(period) + self.phases[nth])
     }
 
     fn other(&mut self, than: usize) -> usize {
@@ -91,7 +97,7 @@ impl Schedule {
     }
 }
 
-/// How one update of each host has spread to all others.
+/// The result of [`spread`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Spread {
     /// The time until the last host has an update, as the mean of all updates.
@@ -101,28 +107,29 @@ pub struct Spread {
     /// The time until all hosts have everything.
     pub all: f64,
     /// The traffic until then.
-    pub said: Said,
+    pub traffic: Traffic,
 }
 
-/// Every host writes once at the start. No host knows another one yet.
+/// Lets every host write once, and runs rounds until all hosts have all updates. The hosts must not
+/// know each other yet.
 pub fn spread(fleet: &mut impl Fleet, seed: u64) -> Spread {
     let count = fleet.count();
-    let mut schedule = Schedule::new(seed, count);
-    for who in 0..count {
-        fleet.write(who);
+    let mut timetable = Timetable::new(seed, count);
+    for at in 0..count {
+        fleet.write(at);
     }
-    let (mut spread, mut brought) = (Spread::default(), Vec::new());
+    let (mut spread, mut deliveries) = (Spread::default(), Vec::new());
     let (mut missing, mut open) = (vec![count - 1; count], count);
-    for round in 0.. {
+    for period in 0.. {
         for turn in 0..count {
-            let (caller, now) = schedule.turn(round, turn);
-            let called = schedule.other(caller);
-            brought.clear();
-            spread.said.add(fleet.meet(caller, called, &mut brought));
-            for news in &brought {
+            let (initiator, now) = timetable.turn(period, turn);
+            let responder = timetable.other(initiator);
+            deliveries.clear();
+            spread.traffic.add(fleet.round(initiator, responder, &mut deliveries));
+            for delivery in &deliveries {
                 spread.mean += now;
-                missing[news.whose] -= 1;
-                if missing[news.whose] == 0 {
+                missing[delivery.owner] -= 1;
+                if missing[delivery.owner] == 0 {
                     open -= 1;
                     spread.last += now;
                     spread.all = now;
@@ -138,47 +145,48 @@ pub fn spread(fleet: &mut impl Fleet, seed: u64) -> Spread {
     unreachable!("there is always another period")
 }
 
-/// A fleet in which hosts keep writing.
+/// The result of [`load`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Load {
-    /// How many updates a copy is behind its owner, as the mean of all times and copies.
+    /// The number of versions by which a copy is behind its owner, as the mean of all times and
+    /// copies.
     pub stale: f64,
     /// The traffic.
-    pub said: Said,
+    pub traffic: Traffic,
 }
 
-/// In each period, there are so many updates, each of a random host at a random time. The first
-/// `warm_up` periods are not counted.
+/// Measures a fleet with `updates` writes per period, each by a random host at a random time. The
+/// first `warm_up` periods are not counted.
 pub fn load(
     fleet: &mut impl Fleet,
     seed: u64,
     updates: usize,
-    (warm_up, rounds): (usize, usize),
+    (warm_up, periods): (usize, usize),
 ) -> Load {
     let count = fleet.count();
-    let mut schedule = Schedule::new(seed, count);
-    let (mut load, mut brought, mut lacking) = (Load::default(), Vec::new(), 0);
-    for round in 0..warm_up + rounds {
-        let mut writes: Vec<usize> = (0..updates).map(|_| schedule.rng.usize(..count)).collect();
+    let mut timetable = Timetable::new(seed, count);
+    let (mut load, mut deliveries, mut lacking) = (Load::default(), Vec::new(), 0);
+    for period in 0..warm_up + periods {
+        let mut writes: Vec<usize> = (0..updates).map(|_| timetable.rng.usize(..count)).collect();
         writes.sort_unstable();
         for turn in 0..count {
             while writes.last().is_some_and(|last| count - 1 - last <= turn) {
                 writes.pop();
-                let owner = schedule.rng.usize(..count);
+                let owner = timetable.rng.usize(..count);
                 fleet.write(owner);
                 lacking += count as u64 - 1;
             }
-            let caller = schedule.turns[turn];
-            let called = schedule.other(caller);
-            brought.clear();
-            let said = fleet.meet(caller, called, &mut brought);
-            lacking -= brought.iter().map(|news| news.versions).sum::<u64>();
-            if round >= warm_up {
-                load.said.add(said);
+            let initiator = timetable.turns[turn];
+            let responder = timetable.other(initiator);
+            deliveries.clear();
+            let traffic = fleet.round(initiator, responder, &mut deliveries);
+            lacking -= deliveries.iter().map(|delivery| delivery.versions).sum::<u64>();
+            if period >= warm_up {
+                load.traffic.add(traffic);
                 load.stale += lacking as f64;
             }
         }
     }
-    load.stale /= (rounds * count * count * (count - 1)) as f64;
+    load.stale /= (periods * count * count * (count - 1)) as f64;
     load
 }

@@ -2,7 +2,7 @@
 
 use std::error::Error;
 
-use plasmid_tests::fleet::plain::one_update;
+use plasmid_tests::fleet::ideal::one_update;
 
 use super::contestant::{Contestant, Figures, Program};
 use super::plots::Plots;
@@ -18,9 +18,11 @@ const RUNS: u64 = 1_000;
 pub(crate) fn fleets(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
     let mut ours = Contestant::start(Program::Ours);
     let chitchat = Contestant::start(Program::Chitchat).ask("w5 128");
-    for (kind, count, name) in
-        [("hosts", 128, "128"), ("hosts", 2_000, "2,000"), ("model", 10_000, "10,000 (model)")]
-    {
+    for (kind, count, name) in [
+        ("hosts", 128, "128"),
+        ("hosts", 2_000, "2,000"),
+        ("estimate", 10_000, "10,000 (estimate)"),
+    ] {
         let figures = ours.ask(&format!("w5 spreading {kind} {count}"));
         let of = |figure| figures.as_ref().and_then(|figures: &Figures| figures.get(figure));
         let row = |what| format!("W5 N = {name}, {what}");
@@ -51,8 +53,10 @@ pub(crate) fn fleets(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error
         let serf_bytes = ("Serf's formula, fan-out 3", Some(serf_bytes));
         rows.add_compared(bytes, Unit::Bytes, of("bytes"), serf_bytes, Target::Nothing);
     }
-    for (kind, count, name) in [("hosts", 2_000, "2,000"), ("model", 10_000, "10,000 (model)")] {
-        // With exact digests, the model behaves exactly like real hosts, and is much faster.
+    for (kind, count, name) in
+        [("hosts", 2_000, "2,000"), ("estimate", 10_000, "10,000 (estimate)")]
+    {
+        // With exact digests, the estimate behaves exactly like real hosts, and is much faster.
         let [sketches, exact] =
             [kind, "exact"].map(|kind| ours.ask(&format!("w5 loaded {kind} {count}")));
         let of = |figures: &Option<Figures>, figure| figures.as_ref()?.get(figure);

@@ -1,10 +1,10 @@
-//! W5: whole fleets in a simulation, of real hosts or of a model. The tests check that the model
-//! behaves like real hosts.
+//! W5: whole fleets in a simulation, of real hosts or of an estimate. The tests check that the
+//! estimate behaves like real hosts.
 
 use plasmid_core::{Config, Digests, Error, Host, Mode, Process};
+use plasmid_tests::fleet::estimate::Estimate;
 use plasmid_tests::fleet::hosts::{self, Hosts};
-use plasmid_tests::fleet::model::{Model, Says};
-use plasmid_tests::fleet::{Brought, Fleet, Said, load, spread};
+use plasmid_tests::fleet::{Delivery, Fleet, Traffic, load, spread};
 use serde_json::{Value, json};
 
 use super::hosts::config;
@@ -20,7 +20,7 @@ const SEED: u64 = 1;
 /// Every host writes one key, and does not know any other host yet.
 pub(crate) fn spreading(kind: &str, count: usize) -> Result<Value, Error> {
     Ok(match kind {
-        "model" => spreading_in(Model::new(count, Says::Smallest)),
+        "estimate" => spreading_in(Estimate::new(count, Digests::Smallest)),
         "compressed" => spreading_in(Compressed::new(count)?),
         _ => spreading_in(Hosts::new(count, Digests::Smallest)),
     })
@@ -28,23 +28,23 @@ pub(crate) fn spreading(kind: &str, count: usize) -> Result<Value, Error> {
 
 fn spreading_in(mut fleet: impl Fleet) -> Value {
     let spread = spread(&mut fleet, SEED);
-    let bytes = spread.said.bytes as f64 / fleet.count() as f64;
+    let bytes = spread.traffic.bytes as f64 / fleet.count() as f64;
     json!({ "last": spread.last, "mean": spread.mean, "all": spread.all, "bytes": bytes })
 }
 
 /// All hosts know each other, and some of them write.
 pub(crate) fn loaded(kind: &str, count: usize) -> Value {
     match kind {
-        "model" => loaded_in(Model::level(count, Says::Smallest)),
-        "exact" => loaded_in(Model::level(count, Says::Exact)),
-        _ => loaded_in(Hosts::level(count, Digests::Smallest)),
+        "estimate" => loaded_in(Estimate::in_sync(count, Digests::Smallest)),
+        "exact" => loaded_in(Estimate::in_sync(count, Digests::Plain)),
+        _ => loaded_in(Hosts::in_sync(count, Digests::Smallest)),
     }
 }
 
 fn loaded_in(mut fleet: impl Fleet) -> Value {
     let load = load(&mut fleet, SEED, UPDATES, PERIODS);
-    let again = load.said.again as f64 / load.said.exchanges as f64;
-    let bytes = load.said.reconciliation();
+    let again = load.traffic.retries as f64 / load.traffic.rounds as f64;
+    let bytes = load.traffic.reconciliation();
     json!({ "stale": load.stale, "reconciliation": bytes, "again": again })
 }
 
@@ -69,24 +69,29 @@ impl Fleet for Compressed {
         self.0.len()
     }
 
-    fn write(&mut self, who: usize) {
-        let value = Values::of(who).next(hosts::VALUE);
-        self.0[who].set(&key(who), &value).expect("a small value");
+    fn write(&mut self, at: usize) {
+        let value = Values::of(at).next(hosts::VALUE);
+        self.0[at].set(&key(at), &value).expect("a small value");
     }
 
-    fn meet(&mut self, caller: usize, called: usize, brought: &mut Vec<Brought>) -> Said {
+    fn round(
+        &mut self,
+        initiator: usize,
+        responder: usize,
+        deliveries: &mut Vec<Delivery>,
+    ) -> Traffic {
         let count = self.count();
-        let [a, b] = self.0.get_disjoint_mut([caller, called]).expect("two hosts");
+        let [a, b] = self.0.get_disjoint_mut([initiator, responder]).expect("two hosts");
         let known = |a: &Host, b: &Host| {
-            let knows = |host: &Host, who| version(host, &id(who)) > 0;
-            (0..count).map(|who| [knows(a, who), knows(b, who)]).collect::<Vec<_>>()
+            let knows = |host: &Host, at| version(host, &id(at)) > 0;
+            (0..count).map(|at| [knows(a, at), knows(b, at)]).collect::<Vec<_>>()
         };
         let before = known(a, b);
         let bytes = stream_round(a, b, Mode::PushPull).expect("sound messages");
         // One of the two hosts knew the participant, so at most one of them learns about it.
         let after = known(a, b);
-        let news = (0..count).filter(|who| before[*who] != after[*who]);
-        brought.extend(news.map(|whose| Brought { whose, versions: 1 }));
-        Said { exchanges: 1, bytes: bytes as u64, ..Said::default() }
+        let delivery = (0..count).filter(|at| before[*at] != after[*at]);
+        deliveries.extend(delivery.map(|owner| Delivery { owner, versions: 1 }));
+        Traffic { rounds: 1, bytes: bytes as u64, ..Traffic::default() }
     }
 }

@@ -1,22 +1,24 @@
 //! A fleet of real hosts.
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Digests, Host, LocalState, Process};
+use plasmid_core::{Config, Digests, Host, LocalState};
 
-use super::{Brought, Fleet, Said};
+use super::{Delivery, Fleet, Traffic};
 use crate::craft::{answering, prefixed, varint};
+use crate::world::checkers::in_sync;
+use crate::world::{Spec, World};
 
-/// A budget with room for every message.
+/// A budget that is large enough for every message.
 const BUDGET: usize = 64 << 20;
 /// The key of every host: 16 bytes, as in the other benchmarks.
 pub const KEY: &[u8] = b"key-000000000001";
-/// The bytes of a value.
+/// The length of a value.
 pub const VALUE: usize = 16;
 
-/// A fleet of real hosts, each with one key.
-pub struct Hosts(Vec<Host>);
+/// A world of real hosts, each with one key.
+pub struct Hosts(World);
 
-/// The id of a host: 16 bytes.
+/// Returns the id of a host: 16 bytes.
 pub fn id(number: usize) -> Vec<u8> {
     [&b"member--"[..], &(number as u64).to_be_bytes()].concat()
 }
@@ -30,98 +32,93 @@ fn version(host: &Host, id: &[u8]) -> Option<u64> {
 }
 
 impl Hosts {
-    /// Hosts that do not know each other.
+    /// Creates hosts that do not know each other.
     pub fn new(count: usize, digests: Digests) -> Hosts {
-        let host = |at: usize| {
-            let number = at as u64 + 1;
-            // The host must not compact by itself, because every update is planned.
-            let (auto_compact, state) = (false, LocalState { history: false });
-            let mut config = Config { digests, auto_compact, state, ..answering() };
-            config.limits.message_bytes = BUDGET as u64;
-            let process = Process { generation: 1, nonce: number, seed: number };
-            Host::new(&id(at), process, config).expect("the options are sound")
-        };
-        Hosts((0..count).map(host).collect())
+        // Automatic compaction would add updates that the measurement does not expect.
+        let (auto_compact, state) = (false, LocalState { history: false });
+        let mut config = Config { digests, auto_compact, state, ..answering() };
+        config.limits.message_bytes = BUDGET as u64;
+        let mut world = World::new(0);
+        for at in 0..count {
+            world.add(Spec::new(id(at), config.clone()));
+        }
+        Hosts(world)
     }
 
-    /// Hosts that have written once and are in sync.
-    pub fn level(count: usize, digests: Digests) -> Hosts {
-        let mut fleet = Hosts::new(count, digests);
-        // One more host collects and distributes the updates. The others never know it, because it
-        // does not write.
-        let mut all = Hosts::new(count + 1, digests).0.pop().expect("there is one more");
-        let empty = all.initiate(BUDGET).expect("the budget is large enough");
-        for host in &mut fleet.0 {
-            host.set(KEY, &[0; VALUE]).expect("the value is small");
-            let news = answer(host, &empty).expect("every Syn is answered");
-            all.receive(&news, 0).expect("the message is sound");
+    /// Creates hosts that have written once and are in sync.
+    pub fn in_sync(count: usize, digests: Digests) -> Hosts {
+        // An extra host collects and distributes the updates. It never writes, so the others do not
+        // learn of it.
+        let (Hosts(mut world), hub) = (Hosts::new(count + 1, digests), count);
+        let empty = world[hub].initiate(BUDGET).expect("the budget is large enough");
+        for at in 0..count {
+            world[at].set(KEY, &[0; VALUE]).expect("the value is small");
+            pull(&mut world, hub, at, &empty);
         }
-        for host in &mut fleet.0 {
-            let syn = host.initiate(BUDGET).expect("the budget is large enough");
-            let news = answer(&mut all, &syn).expect("every Syn is answered");
-            host.receive(&news, 0).expect("the message is sound");
+        for at in 0..count {
+            let syn = world[at].initiate(BUDGET).expect("the budget is large enough");
+            pull(&mut world, at, hub, &syn);
         }
-        fleet
+        world.machines.pop();
+        Hosts(world)
     }
 
     /// Whether every host has everything.
-    pub fn is_level(&self) -> bool {
-        let owners = self.0.iter().enumerate();
-        let versions: Vec<_> = owners.map(|(at, owner)| version(owner, &id(at))).collect();
-        let has_all = |host: &Host| {
-            versions.iter().enumerate().all(|(at, newest)| version(host, &id(at)) == *newest)
-        };
-        self.0.iter().all(has_all)
+    pub fn is_in_sync(&self) -> bool {
+        in_sync(&self.0).is_ok()
     }
 }
 
-fn answer(host: &mut Host, message: &[u8]) -> Option<Vec<u8>> {
-    host.receive(message, BUDGET).expect("the message is sound").message
+/// Delivers a Syn and its answer, but no Ack.
+fn pull(world: &mut World, initiator: usize, responder: usize, syn: &[u8]) {
+    let answer = world[responder].receive(syn, BUDGET).expect("the Syn is valid").message;
+    world[initiator].receive(&answer.expect("every Syn is answered"), 0).expect("it is valid");
 }
 
 impl Fleet for Hosts {
     fn count(&self) -> usize {
-        self.0.len()
+        self.0.machines.len()
     }
 
-    fn write(&mut self, who: usize) {
-        self.0[who].set(KEY, &[1; VALUE]).expect("the value is small");
+    fn write(&mut self, at: usize) {
+        self.0[at].set(KEY, &[1; VALUE]).expect("the value is small");
     }
 
-    fn meet(&mut self, caller: usize, called: usize, brought: &mut Vec<Brought>) -> Said {
-        let [a, b] = self.0.get_disjoint_mut([caller, called]).expect("there are two hosts");
-        let mut said = Said { exchanges: 1, ..Said::default() };
-        let mut next = Some(a.initiate(BUDGET).expect("the budget is large enough"));
-        let (mut from, mut to) = (a, b);
-        while let Some(bytes) = next {
-            said.messages += 1;
-            said.bytes += bytes.len() as u64;
-            let message = Message::decode(&bytes).expect("the message is sound");
+    fn round(
+        &mut self,
+        initiator: usize,
+        responder: usize,
+        deliveries: &mut Vec<Delivery>,
+    ) -> Traffic {
+        let mut traffic = Traffic { rounds: 1, ..Traffic::default() };
+        self.0.round_with(initiator, responder, BUDGET, |world, packet| {
+            traffic.messages += 1;
+            traffic.bytes += packet.bytes.len() as u64;
+            let (message, to) = (packet.message(), &world[packet.to]);
             let describes = message.digest.is_some() || message.sketch.is_some();
-            said.again += u64::from(said.messages == 2 && describes);
+            traffic.retries += u64::from(traffic.messages == 2 && describes);
             if message.delta.is_some() {
-                said.delta += delta_len(&message);
+                traffic.delta += delta_len(&message);
             }
-            for news in message.delta.iter().flat_map(|delta| delta.participants()) {
-                let versions = news.to.saturating_sub(version(to, news.id).unwrap_or(0));
+            for delta in message.delta.iter().flat_map(|delta| delta.participants()) {
+                let versions = delta.to.saturating_sub(version(to, delta.id).unwrap_or(0));
                 if versions > 0 {
-                    brought.push(Brought { whose: number(news.id), versions });
+                    deliveries.push(Delivery { owner: number(delta.id), versions });
                 }
             }
-            next = answer(to, &bytes);
-            core::mem::swap(&mut from, &mut to);
-        }
-        said
+            true
+        });
+        traffic
     }
 }
 
-/// The bytes of the delta section of a message.
+/// Returns the size of the delta section of a message.
 fn delta_len(message: &Message<'_>) -> u64 {
-    let parts = message.delta.iter().flat_map(|delta| delta.participants()).map(|news| {
-        let numbers = [news.generation, news.from, news.to].map(|number| varint(number).len());
-        let entries = prefixed(news.entries.bytes()).len();
+    let parts = message.delta.iter().flat_map(|delta| delta.participants()).map(|delta| {
+        let numbers = [delta.generation, delta.from, delta.to].map(|number| varint(number).len());
+        let entries = prefixed(delta.entries.bytes()).len();
         // There are no optional parts, because no host compacts its map.
-        (prefixed(news.id).len() + numbers.iter().sum::<usize>() + 1 + entries) as u64
+        (prefixed(delta.id).len() + numbers.iter().sum::<usize>() + 1 + entries) as u64
     });
     let body = parts.sum::<u64>();
     1 + varint(body).len() as u64 + body
