@@ -106,8 +106,8 @@ fn sectors(at: usize, bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
 /// Put bytes at a position of a file. If the file ends before that position, `stale` bytes fill the
 /// gap, and then zeros.
 fn put(file: &mut Vec<u8>, at: usize, bytes: &[u8], stale: &[u8]) {
-    while file.len() < at + bytes.len() {
-        file.push(stale.get(file.len()).copied().unwrap_or(0));
-    }
+    let len = file.len().max(at + bytes.len());
+    file.extend_from_slice(stale.get(file.len()..len.min(stale.len())).unwrap_or_default());
+    file.resize(len, 0);
     file[at..at + bytes.len()].copy_from_slice(bytes);
 }

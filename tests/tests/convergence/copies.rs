@@ -81,10 +81,13 @@ fn without_limits(world: &mut World) {
     add_hosts(world, |_| Limits::default());
     // The first host also knows participants that wrote once and then stopped.
     let stopped = if world.rng.u8(..16) == 0 { 45..70 } else { 0..3 };
+    let syn = world[0].initiate(4096).expect("the budget is large enough");
     for n in 0..world.rng.u8(stopped) {
         let at = world.add(Spec { generation: 0, ..Spec::new([b'~', n], Config::default()) });
         world.call(at, Call::Set(b"k".into(), vec![n], None));
-        world.stream_round([0, at], Mode::Pull, 1 << 16, |_| ());
+        let answer = world[at].receive(&syn, 4096).expect("the Syn is valid").message;
+        world[0].receive(&answer.expect("every Syn is answered"), 0).expect("the answer is valid");
+        assert_eq!(world[0].view().total(), usize::from(n) + 2);
         world.machines.pop();
     }
 }

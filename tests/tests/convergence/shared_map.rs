@@ -70,7 +70,12 @@ fn restart(world: &mut World, at: usize) {
         (0..9).for_each(|_| drop(world.round(at, peer, 4096)));
     }
     let keeps_file = world.machines[at].spec.storage == Storage::Durable && world.rng.u8(..4) > 0;
-    if keeps_file { steps::cut_power(world, at) } else { steps::wipe(world, at) }
+    if keeps_file {
+        world.cut_power(at);
+        steps::kill(world, at);
+    } else {
+        steps::wipe(world, at);
+    }
 }
 
 /// Sets a clock to the true time, an hour off, or three years ahead. Does nothing if any host lacks

@@ -41,17 +41,17 @@ const MINIMUMS: [(&str, f64); 6] = [
 
 #[test]
 fn nothing_acknowledged_is_lost() {
-    run_all(200, &MINIMUMS, |seed| run(seed, Storage::Durable));
+    run_all(185, &MINIMUMS, |seed| run(seed, Storage::Durable));
 }
 
 /// A relaxed host can lose its last changes, but it never reuses their versions.
 #[test]
 fn nothing_lost_comes_back_under_the_same_version() {
-    run_all(50, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed));
+    run_all(47, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed));
 }
 
 fn run(seed: u64, storage: Storage) -> Coverage {
-    Schedule::random(seed, 64..=64, STEPS).only_at(OWNER).test(|schedule| {
+    Schedule::random(seed, 60..=60, STEPS).only_at(OWNER).test(|schedule| {
         let mut world = new_world(seed, storage, DurableState::on);
         schedule.run(&mut world);
         steps::crash(&mut world, OWNER);
