@@ -1,7 +1,7 @@
-# `make test-deep` runs the tests that take long: more random schedules, more power cuts, larger fleets,
+# `make test-deep` runs the slow tests: more random schedules, more power cuts, larger fleets,
 # and the C tests under valgrind and with forced panics. The Makefile of the repository includes this file.
 #
-# tests/README.md explains the variables. `make test-deep SEED=2` makes other schedules.
+# tests/README.md explains the variables. `make test-deep SEED=2` generates different schedules.
 
 .PHONY: test-deep test-random test-power test-fleets test-nodes test-c-deep test-python-deep soak
 test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python-deep test-js-deep
@@ -27,8 +27,8 @@ test-power:
 test-fleets:
 	DEEP=1 $(tests) --test fleets
 
-# Nodes while their network fails and processes are stopped: first simulated ones, and then real ones. Their
-# tests run one after the other, because some need a calm machine.
+# Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
+# run sequentially, because some of them need an idle machine.
 test-nodes:
 	STORMS=2 $(CARGO) test -q -p plasmid --features node --lib simulation
 	FAULT=10 $(tests) --test nodes -- --test-threads=1

@@ -1,12 +1,12 @@
-//! The contents of a file on a disk that loses what was not synced. It can lose any sector, in any
-//! order. Zeros, or bytes that were on the disk before, take the place of what was lost.
+//! A simulated file that can lose any unsynced sector. Lost sectors read as zeros, or as data that
+//! was on the disk earlier.
 
 use fastrand::Rng;
 
-/// A disk writes a whole sector or nothing of it.
+/// The unit that a disk writes atomically.
 const SECTOR: usize = 512;
 
-/// The system holds files in memory in pages, and writes whole pages.
+/// The unit in which the operating system caches files and writes them back.
 const PAGE: usize = 4096;
 
 /// The bytes of a file, and which of them are durable.
@@ -16,12 +16,12 @@ pub struct Contents {
     durable: Vec<u8>,
     /// The writes since the last sync.
     unsynced: Vec<(usize, Vec<u8>)>,
-    /// The file was emptied since the last sync, before these writes.
+    /// Whether the file was truncated after the last sync and before the unsynced writes.
     is_emptied: bool,
 }
 
 impl Contents {
-    /// A file with those bytes, which are all durable.
+    /// Creates a file whose bytes are all durable.
     pub fn durable(bytes: Vec<u8>) -> Self {
         Contents { now: bytes.clone(), durable: bytes, ..Contents::default() }
     }
@@ -36,21 +36,21 @@ impl Contents {
         &self.durable
     }
 
-    /// Write bytes at a position.
+    /// Writes bytes at an offset.
     pub fn write(&mut self, at: usize, bytes: &[u8]) {
         put(&mut self.now, at, bytes, &[]);
         self.unsynced.push((at, bytes.to_vec()));
     }
 
-    /// Remove all bytes.
+    /// Truncates the file to length 0.
     pub fn empty(&mut self) {
         self.now.clear();
         self.unsynced.clear();
         self.is_emptied = true;
     }
 
-    /// Make the written pages durable. A page that an earlier sync has lost is not written again,
-    /// unless the program wrote to it since.
+    /// Makes the dirty pages durable. A page that a failed sync has lost is dirty again only after
+    /// another write to it.
     pub fn sync(&mut self) {
         if std::mem::take(&mut self.is_emptied) {
             self.durable.clear();
@@ -63,33 +63,34 @@ impl Contents {
         self.durable.resize(self.durable.len().max(self.now.len()), 0);
     }
 
-    /// Lose some of the bytes that were not synced. `stale` are bytes that were on the disk before.
+    /// Simulates a power cut, which loses a random part of the unsynced sectors. Holes can be
+    /// filled from `stale`, the earlier contents of the disk.
     pub fn lose(&mut self, rng: &mut Rng, stale: &[u8]) {
         let stale = if rng.bool() { stale } else { &[] };
         if std::mem::take(&mut self.is_emptied) && rng.bool() {
             self.durable.clear();
         }
-        // The part of the sectors that survives.
+        // The probability that a sector survives.
         let survives = *rng.choice(&[0.0, 0.1, 0.5, 0.9, 1.0]).expect("a choice");
-        let mut pieces: Vec<(usize, Vec<u8>)> = Vec::new();
+        let mut parts: Vec<(usize, Vec<u8>)> = Vec::new();
         for (at, bytes) in self.unsynced.drain(..) {
             let mut from = at;
-            for piece in sectors(at, &bytes) {
-                pieces.push((from, piece.to_vec()));
-                from += piece.len();
+            for part in sectors(at, &bytes) {
+                parts.push((from, part.to_vec()));
+                from += part.len();
             }
         }
-        rng.shuffle(&mut pieces);
-        for (at, piece) in pieces {
+        rng.shuffle(&mut parts);
+        for (at, part) in parts {
             if rng.f64() < survives {
-                put(&mut self.durable, at, &piece, stale);
+                put(&mut self.durable, at, &part, stale);
             }
         }
         self.now.clone_from(&self.durable);
     }
 
-    /// As [`lose`](Contents::lose). But programs read the lost bytes until the power fails, because
-    /// the system still has them in memory, and believes that they are on the disk.
+    /// Simulates a failed fsync: like [`lose`](Contents::lose), but the lost bytes stay readable
+    /// until the power fails, because the page cache has marked them as clean.
     pub fn lose_unseen(&mut self, rng: &mut Rng) {
         let now = std::mem::take(&mut self.now);
         self.lose(rng, &[]);
@@ -97,13 +98,13 @@ impl Contents {
     }
 }
 
-/// Cut bytes at the ends of sectors. They are at position `at` of the file.
+/// Splits bytes that start at file offset `at` at the sector boundaries.
 fn sectors(at: usize, bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     let (first, rest) = bytes.split_at(bytes.len().min(SECTOR - at % SECTOR));
     std::iter::once(first).filter(|first| !first.is_empty()).chain(rest.chunks(SECTOR))
 }
 
-/// Put bytes at a position of a file. If the file ends before that position, `stale` bytes fill the
+/// Writes bytes at an offset. If the file ends before that offset, `stale` bytes fill the
 /// gap, and then zeros.
 fn put(file: &mut Vec<u8>, at: usize, bytes: &[u8], stale: &[u8]) {
     let len = file.len().max(at + bytes.len());

@@ -1,8 +1,8 @@
-//! A disk in memory for one host. It loses what was not synced, and fails when a test wants it to.
+//! A simulated disk for one host, with injected faults.
 //!
-//! It treats a program as badly as a real file system may. A power cut can lose any sector that was
-//! written and not synced, in any order. Zeros or the bytes of another file take the place of what
-//! was lost. If the power fails soon after a file was replaced, the old file can be back.
+//! It gives only the guarantees of a real file system. A power cut can lose any unsynced sector,
+//! which then reads as zeros or as data of another file. A power cut can also undo a rename until
+//! the directory is synced.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -12,21 +12,21 @@ use plasmid::Disk;
 
 use crate::contents::Contents;
 
-/// The disk. A clone is the same disk, so the next process can use it.
+/// A simulated disk. Clones refer to the same disk, so that the next process can use it.
 #[derive(Clone, Debug, Default)]
 pub struct SimDisk {
     inner: Arc<Mutex<Inner>>,
-    /// The process that uses this clone. It begins when the file is read.
+    /// The process that uses this clone. A process starts by reading the file.
     process: u64,
 }
 
 #[derive(Debug, Default)]
 struct Inner {
     files: Vec<Contents>,
-    /// The present file. `None`: there is none.
-    place: Option<usize>,
-    /// The file that is certainly present after a power cut.
-    durable_place: Option<usize>,
+    /// The index of the file at the host's path, if there is one.
+    current: Option<usize>,
+    /// The value of `current` at the last sync of the directory.
+    durable_current: Option<usize>,
     /// The file that is being written.
     open: Option<usize>,
     faults: Faults,
@@ -36,14 +36,15 @@ struct Inner {
     process: u64,
 }
 
-/// What will go wrong.
+/// Scheduled failures of a disk.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Faults {
-    /// After so many more writes, one writes only half of its bytes and fails with that error.
+    /// After this many more writes, each write stores only half of its bytes and returns this
+    /// error.
     pub write: Option<(u64, io::ErrorKind)>,
-    /// After so many more syncs, one fails and loses some of the bytes.
+    /// After this many more syncs, each sync fails and loses some of the unsynced bytes.
     pub sync: Option<u64>,
-    /// After so many more calls, the machine stops: all calls fail and change nothing.
+    /// After this many more calls, the machine stops: all calls fail and change nothing.
     pub stop: Option<u64>,
 }
 
@@ -52,8 +53,9 @@ impl SimDisk {
         self.inner.lock().expect("no call has panicked")
     }
 
-    /// The disk, for a call of its process.
-    fn step(&self) -> io::Result<MutexGuard<'_, Inner>> {
+    /// Locks the disk for one operation. Fails if the process was killed or the machine has
+    /// stopped.
+    fn operation(&self) -> io::Result<MutexGuard<'_, Inner>> {
         let mut inner = self.lock();
         if inner.process != self.process {
             return Err(io::Error::other("the process was killed"));
@@ -66,60 +68,60 @@ impl SimDisk {
         Ok(inner)
     }
 
-    /// From now on, these faults happen. They replace the earlier ones.
+    /// Replaces the scheduled faults.
     pub fn set_faults(&self, faults: Faults) {
         self.lock().faults = faults;
     }
 
-    /// Kill the process that uses the disk: its calls fail from now on, and change nothing. What it
-    /// has written stays, also what it has not synced.
+    /// Kills the process that uses the disk: its calls fail from now on, and change nothing. Its
+    /// writes remain, including the unsynced ones.
     ///
     /// Call this before a test drops a host that must not be closed.
     pub fn kill(&self) {
         self.lock().process += 1;
     }
 
-    /// The power fails. This kills the process too, and ends all faults.
+    /// Cuts the power. This also kills the process and clears all faults.
     pub fn cut_power(&self, rng: &mut Rng) {
         let mut inner = self.lock();
-        let is_replaced = inner.place == inner.durable_place || rng.bool();
-        let place = if is_replaced { inner.place } else { inner.durable_place };
+        let is_replaced = inner.current == inner.durable_current || rng.bool();
+        let current = if is_replaced { inner.current } else { inner.durable_current };
         let stale = inner.files.last().map(|file| file.after_cut().to_vec());
-        let file = place.map(|place| {
-            let mut file = inner.files[place].clone();
+        let file = current.map(|current| {
+            let mut file = inner.files[current].clone();
             file.lose(rng, &stale.unwrap_or_default());
             file
         });
         inner.restart(file);
     }
 
-    /// The bytes of the present file.
+    /// The bytes of the current file.
     pub fn contents(&self) -> Option<Vec<u8>> {
         let inner = self.lock();
-        inner.place.map(|place| inner.files[place].now().to_vec())
+        inner.current.map(|current| inner.files[current].now().to_vec())
     }
 
-    /// Replace the present file by another one, as somebody does who restores a copy. This kills
-    /// the process too, and ends all faults.
+    /// Replaces the file, as restoring a backup does. This also kills the process and clears all
+    /// faults.
     pub fn put(&self, contents: Vec<u8>) {
         self.lock().restart(Some(Contents::durable(contents)));
     }
 
     /// The numbers of writes and syncs since the last power cut.
-    pub fn done(&self) -> (u64, u64) {
+    pub fn writes_and_syncs(&self) -> (u64, u64) {
         let inner = self.lock();
         (inner.writes, inner.syncs)
     }
 }
 
 impl Inner {
-    /// Only that file is left, and all of its bytes are durable.
+    /// Resets the disk so that it contains only `file`, which must be durable.
     fn restart(&mut self, file: Option<Contents>) {
-        let place = file.as_ref().map(|_| 0);
+        let current = file.as_ref().map(|_| 0);
         *self = Inner {
             files: file.into_iter().collect(),
-            place,
-            durable_place: place,
+            current,
+            durable_current: current,
             process: self.process + 1,
             ..Inner::default()
         };
@@ -131,7 +133,7 @@ impl Inner {
     }
 }
 
-/// Count down to a fault. Returns whether it happens now.
+/// Counts down to a fault. Returns whether it happens now.
 fn is_due(left: &mut u64) -> bool {
     let due = *left == 0;
     *left = left.saturating_sub(1);
@@ -139,8 +141,8 @@ fn is_due(left: &mut u64) -> bool {
 }
 
 impl Disk for SimDisk {
-    /// A host reads its file when it begins. So this starts a new process, and kills the one before
-    /// it.
+    /// Also starts a new process and kills the previous one, because a host reads its file only
+    /// when it starts.
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         self.kill();
         let process = self.lock().process;
@@ -149,14 +151,14 @@ impl Disk for SimDisk {
     }
 
     fn create(&mut self) -> io::Result<()> {
-        let mut inner = self.step()?;
+        let mut inner = self.operation()?;
         inner.files.push(Contents::default());
         inner.open = Some(inner.files.len() - 1);
         Ok(())
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        let mut inner = self.step()?;
+        let mut inner = self.operation()?;
         inner.writes += 1;
         let at = usize::try_from(at).map_err(io::Error::other)?;
         if let Some((left, kind)) = &mut inner.faults.write
@@ -171,7 +173,7 @@ impl Disk for SimDisk {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        let mut inner = self.step()?;
+        let mut inner = self.operation()?;
         inner.syncs += 1;
         if let Some(left) = &mut inner.faults.sync
             && is_due(left)
@@ -185,14 +187,14 @@ impl Disk for SimDisk {
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        let mut inner = self.step()?;
-        inner.place = inner.open;
+        let mut inner = self.operation()?;
+        inner.current = inner.open;
         Ok(())
     }
 
     fn sync_place(&mut self) -> io::Result<()> {
-        let mut inner = self.step()?;
-        inner.durable_place = inner.place;
+        let mut inner = self.operation()?;
+        inner.durable_current = inner.current;
         Ok(())
     }
 }

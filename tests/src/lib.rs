@@ -1,5 +1,5 @@
-//! What the behaviour tests share: the language of the transcripts, a naive model of what copies
-//! may contain, a network that loses, repeats, reorders and damages messages, and simulated fleets.
+//! Support code for the behaviour tests: the simulated [`world`] with its checkers, the interpreter
+//! of transcripts, hand-crafted messages, fuzzing, and measurements of fleets.
 //!
 //! The tests themselves are in `tests/`. All of them use public interfaces only.
 

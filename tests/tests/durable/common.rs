@@ -1,4 +1,4 @@
-//! Hosts with fixed numbers, in memory or on a simulated disk.
+//! Helpers for the tests that call [`plasmid::Host`] directly.
 
 use plasmid::{Config, DurableState, Host, Process, Status};
 use plasmid_tests::disk::SimDisk;
@@ -10,12 +10,12 @@ pub(crate) const fn process(generation: u64, nonce: u64) -> Process {
     Process { generation, nonce, seed: nonce }
 }
 
-/// A host in memory.
+/// Creates a host in memory.
 pub(crate) fn in_memory(id: impl AsRef<[u8]>, process: Process, config: Config) -> Host {
-    plasmid_core::Host::new(id.as_ref(), process, config).expect("a host").into()
+    plasmid_core::Host::new(id.as_ref(), process, config).expect("a usable host").into()
 }
 
-/// Open the host `a` on that disk. A new disk begins with generation 1.
+/// Opens the host `a`. On an empty disk, it starts in generation 1.
 pub(crate) fn open(disk: &SimDisk, nonce: u64) -> Host {
     open_with(disk, nonce, Config::default())
 }
@@ -30,50 +30,50 @@ pub(crate) fn open_relaxed(disk: &SimDisk, nonce: u64) -> Host {
     Host::open("a", Config::default(), state.relaxed()).expect("the file opens")
 }
 
-/// The process is killed. So its host is dropped, but not closed.
+/// Drops a host without closing its file, as if its process was killed.
 pub(crate) fn kill(disk: &SimDisk, host: Host) {
     disk.kill();
     drop(host);
 }
 
-/// One round. Both hosts answer until one has nothing to say.
+/// Runs one round.
 pub(crate) fn meet(initiator: &Host, responder: &Host, budget: usize) {
-    let mut message = Some(initiator.initiate(budget).expect("a budget"));
+    let mut message = Some(initiator.initiate(budget).expect("a valid budget"));
     for host in [responder, initiator].into_iter().cycle() {
         let Some(bytes) = message else { return };
-        message = host.receive(&bytes, budget).expect("a message").message;
+        message = host.receive(&bytes, budget).expect("a valid message").message;
     }
 }
 
-/// Store what waits. After news of another process, this is a new generation.
+/// Stores pending changes, such as a new generation after a conflict.
 pub(crate) fn store(host: &Host) {
-    host.change(|_| ()).expect("a sound disk");
+    host.change(|_| ()).expect("the disk works");
 }
 
-/// The values of a participant.
+/// Returns the values of a participant.
 pub(crate) fn entries(host: &Host, id: &[u8]) -> Vec<Update> {
-    let view = host.view().expect("a host");
+    let view = host.view().expect("a usable host");
     let own = |one: plasmid::Update<'_>| (one.version, one.key.to_vec(), one.value.map(Vec::from));
     let entries = view.participant(id).map(|participant| participant.entries());
     entries.unwrap_or_default().into_iter().map(own).collect()
 }
 
 pub(crate) fn status(host: &Host, id: &[u8]) -> Option<Status> {
-    host.view().expect("a host").participant(id).map(|participant| participant.status())
+    host.view().expect("a usable host").participant(id).map(|participant| participant.status())
 }
 
-/// The generation and version of a participant. Both are 0 if the host does not know it.
+/// Returns the generation and version of a participant. Both are 0 if the host does not know it.
 pub(crate) fn reached(host: &Host, id: &[u8]) -> (u64, u64) {
-    let view = host.view().expect("a host");
+    let view = host.view().expect("a usable host");
     let participant = view.participant(id);
     participant.map_or((0, 0), |participant| (participant.generation(), participant.max_version()))
 }
 
 pub(crate) fn conflicts(host: &Host) -> u64 {
-    host.read(plasmid_core::Host::conflicts).expect("a host")
+    host.read(plasmid_core::Host::conflicts).expect("a usable host")
 }
 
-/// The number of the present file. It grows when the file is replaced.
+/// Returns the sequence number in the file header, which grows whenever the file is replaced.
 pub(crate) fn file_number(disk: &SimDisk) -> u64 {
     let file = disk.contents().expect("a file");
     u64::from_le_bytes(*file[20..].first_chunk().expect("a header"))

@@ -8,10 +8,10 @@ use plasmid_tests::disk::SimDisk;
 
 use crate::common::{entries, in_memory, kill, meet, open_with, process, reached, status};
 
-/// Enough for all updates of these tests.
+/// A budget that is large enough for all updates of these tests.
 const LARGE: usize = 1 << 16;
 
-/// A host that remembers so many participants that have left.
+/// Opens a host that remembers at most `departed` departed participants.
 fn open(disk: &SimDisk, nonce: u64, departed: u64) -> Host {
     let limits = Limits { departed, ..Limits::default() };
     open_with(disk, nonce, Config { auto_compact: false, limits, ..Config::default() })
@@ -20,16 +20,16 @@ fn open(disk: &SimDisk, nonce: u64, departed: u64) -> Host {
 fn peer(id: impl AsRef<[u8]>, generation: u64) -> Host {
     let config = Config { auto_compact: false, ..Config::default() };
     let peer = in_memory(id, process(generation, generation), config);
-    peer.set("k", "v").expect("room");
+    peer.set("k", "v").expect("within the limits");
     peer
 }
 
 fn tick(host: &Host, ms: u64) {
-    host.tick_at(Duration::from_millis(ms)).expect("a sound disk");
+    host.tick_at(Duration::from_millis(ms)).expect("the disk works");
 }
 
 fn acked(host: &Host, peer: &[u8]) -> Option<u64> {
-    host.read(|host| host.acked_version(peer)).expect("a host")
+    host.read(|host| host.acked_version(peer)).expect("a usable host")
 }
 
 /// A copy that has missed a compaction removes the keys that the owner may have deleted. They must
@@ -42,15 +42,18 @@ fn deleted_keys_do_not_come_back() {
         let mut now = 1 << 40;
         let writer = peer("w", 5);
         for n in 1..=30 {
-            writer.set(format!("k{n}"), [7; 40]).expect("room");
+            writer.set(format!("k{n}"), [7; 40]).expect("within the limits");
         }
         meet(&host, &writer, LARGE);
         for n in 1..=10 {
-            writer.delete(format!("k{n}")).expect("room");
+            writer.delete(format!("k{n}")).expect("within the limits");
         }
-        writer.change(|writer| writer.compact(None)).expect("a host").expect("room");
+        writer
+            .change(|writer| writer.compact(None))
+            .expect("a usable host")
+            .expect("within the limits");
         for n in 20..=29 {
-            writer.set(format!("k{n}"), [8; 90]).expect("room");
+            writer.set(format!("k{n}"), [8; 90]).expect("within the limits");
         }
         while reached(&host, b"w") != reached(&writer, b"w") {
             now += 6000;
@@ -58,7 +61,7 @@ fn deleted_keys_do_not_come_back() {
             meet(&host, &writer, budget);
         }
         assert_eq!(entries(&host, b"w"), entries(&writer, b"w"));
-        host.close().expect("a sound disk");
+        host.close().expect("the disk works");
         let host = open(&disk, 2, 9);
         assert_eq!(entries(&host, b"w"), entries(&writer, b"w"), "budget {budget}");
     }
@@ -75,10 +78,10 @@ fn a_forgotten_participant_stays_forgotten() {
     for id in ["q", "r"] {
         host.evict(id).expect("a known participant");
     }
-    peers[0].leave().expect("room");
+    peers[0].leave().expect("within the limits");
     meet(&peers[0], &host, LARGE);
-    assert_eq!((status(&host, b"p"), host.view().expect("a host").forgotten()), (None, 1));
-    host.close().expect("a sound disk");
+    assert_eq!((status(&host, b"p"), host.view().expect("a usable host").forgotten()), (None, 1));
+    host.close().expect("the disk works");
     assert_eq!(status(&open(&disk, 2, 2), b"p"), None);
 }
 
@@ -93,20 +96,20 @@ fn no_remembered_participant_is_forgotten() {
         let peers = [peer(ids[0], 10), peer(ids[1], 20), peer(ids[2], 5)];
         peers.iter().for_each(|peer| meet(peer, &host, LARGE));
         for peer in &peers[..2] {
-            peer.leave().expect("room");
+            peer.leave().expect("within the limits");
             meet(peer, &host, LARGE);
         }
         tick(&host, 1 << 40);
-        peers[0].change(|peer| peer.renew()).expect("a host").expect("a generation");
-        peers[0].set("k", "again").expect("room");
-        peers[2].leave().expect("room");
+        peers[0].change(|peer| peer.renew()).expect("a usable host").expect("a generation");
+        peers[0].set("k", "again").expect("within the limits");
+        peers[2].leave().expect("within the limits");
         for at in [0, 2] {
             meet(&peers[at], &host, LARGE);
         }
         let all = |host: &Host| ids.map(|id| status(host, &id));
         let before = all(&host);
         assert_eq!(before, [Some(Status::Present), Some(Status::Left), Some(Status::Left)]);
-        host.close().expect("a sound disk");
+        host.close().expect("the disk works");
         assert_eq!(all(&open(&disk, 2, 2)), before);
     }
 }
@@ -122,17 +125,17 @@ fn entries_of_a_forgotten_copy_are_left_out() {
     tick(&host, 1 << 40);
     host.evict("x").expect("a known participant");
     assert_eq!(status(&host, b"x"), None);
-    // Neither x nor z has heard of the eviction.
-    x.set("k", "w").expect("room");
+    // Neither x nor z has received the eviction.
+    x.set("k", "w").expect("within the limits");
     meet(&x, &z, LARGE);
-    let syn = host.initiate(LARGE).expect("a budget");
-    let answer = z.receive(&syn, LARGE).expect("a message").message.expect("news");
-    host.receive(&answer, 0).expect("a message");
+    let syn = host.initiate(LARGE).expect("a valid budget");
+    let answer = z.receive(&syn, LARGE).expect("a valid message").message.expect("an answer");
+    host.receive(&answer, 0).expect("a valid message");
     assert_eq!((status(&host, b"x"), reached(&host, b"x").1), (Some(Status::Present), 2));
-    host.close().expect("a sound disk");
+    host.close().expect("the disk works");
     let host = open(&disk, 2, 0);
     assert_eq!(status(&host, b"x"), None);
-    // Now x hears of the eviction, and comes back in a new generation.
+    // Now x receives the eviction, and comes back in a new generation.
     for _ in 0..2 {
         meet(&x, &host, LARGE);
     }
@@ -140,18 +143,18 @@ fn entries_of_a_forgotten_copy_are_left_out() {
     assert!(!entries(&x, b"x").is_empty());
 }
 
-/// The file does not contain what the peers have acknowledged. They say it again.
+/// The file does not contain the acknowledged versions. The peers repeat their acknowledgements.
 #[test]
 fn acknowledged_versions_are_known_again_after_a_restart() {
     let disk = SimDisk::default();
     let host = open(&disk, 1, 9);
     let other = peer("o", 50);
-    host.set("k", "v").expect("room");
+    host.set("k", "v").expect("within the limits");
     for _ in 0..3 {
         meet(&host, &other, LARGE);
     }
     assert_eq!(acked(&host, b"o"), Some(1));
-    host.close().expect("a sound disk");
+    host.close().expect("the disk works");
     let host = open(&disk, 2, 9);
     for _ in 0..3 {
         meet(&host, &other, LARGE);
@@ -159,14 +162,14 @@ fn acknowledged_versions_are_known_again_after_a_restart() {
     assert_eq!(acked(&host, b"o"), Some(1));
 }
 
-/// A process was killed before it stored a copy. So the owner of this copy must not count on the
-/// old acknowledgement any more.
+/// A process was killed before it stored a copy. The copy's owner must therefore discard the old
+/// acknowledgement.
 #[test]
-fn a_lost_copy_takes_its_acknowledgement_back() {
+fn a_lost_copy_voids_its_acknowledgement() {
     let disk = SimDisk::default();
     let host = open(&disk, 1, 9);
     let owner = peer("o", 50);
-    host.set("k", "v").expect("room");
+    host.set("k", "v").expect("within the limits");
     tick(&host, 1 << 40);
     for _ in 0..3 {
         meet(&owner, &host, LARGE);
@@ -176,8 +179,8 @@ fn a_lost_copy_takes_its_acknowledgement_back() {
     kill(&disk, host);
     let host = open(&disk, 2, 9);
     assert_eq!(status(&host, b"o"), None);
-    let syn = host.initiate(LARGE).expect("a budget");
-    owner.receive(&syn, LARGE).expect("a message");
+    let syn = host.initiate(LARGE).expect("a valid budget");
+    owner.receive(&syn, LARGE).expect("a valid message");
     assert_ne!(acked(&owner, b"a"), Some(1));
     meet(&host, &owner, LARGE);
     meet(&owner, &host, LARGE);

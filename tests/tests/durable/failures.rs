@@ -1,4 +1,4 @@
-//! What a program hears of a disk that fails, and what it can still do.
+//! The errors after a disk failure, and the operations that still work.
 
 use std::time::Duration;
 
@@ -9,17 +9,16 @@ use crate::common::{
     entries, file_number, in_memory, kill, meet, open, open_relaxed, open_with, process,
 };
 
-/// Any time will do.
+/// An arbitrary time.
 const START: Duration = Duration::from_secs(500_000 * 3600);
 
-/// The next sync but `after` fails.
+/// Returns faults with which `after` syncs succeed, and later ones fail.
 fn failing_sync(after: u64) -> Faults {
     Faults { sync: Some(after), ..Faults::default() }
 }
 
-/// A close has failed to sync the end of the file. The next process reads this end all the same,
-/// because the system still has it in memory. So this end does not prove that everything before it
-/// is on the disk.
+/// The sync of a close fails, but the next process still reads the closing record from the page
+/// cache. That record therefore does not prove that the data before it is durable.
 #[test]
 fn the_bytes_of_a_failed_close_are_written_again() {
     for (seed, is_relaxed) in (0..50).flat_map(|seed| [(seed, false), (seed, true)]) {
@@ -27,12 +26,12 @@ fn the_bytes_of_a_failed_close_are_written_again() {
         let open = |nonce| if is_relaxed { open_relaxed(&disk, nonce) } else { open(&disk, nonce) };
         let host = open(1);
         let peer = in_memory("b", process(1, 50), Config::default());
-        // Its copy takes several pages of the file.
+        // The copy of the peer's map spans several pages of the file.
         for n in 0..200u8 {
-            peer.set([n], [n; 100]).expect("room");
+            peer.set([n], [n; 100]).expect("within the limits");
         }
-        host.set("k", "v").expect("room");
-        host.tick().expect("a sound disk");
+        host.set("k", "v").expect("within the limits");
+        host.tick().expect("the disk works");
         meet(&host, &peer, 1 << 16);
         disk.set_faults(failing_sync(0));
         host.close().expect_err("the disk fails");
@@ -40,8 +39,8 @@ fn the_bytes_of_a_failed_close_are_written_again() {
 
         let host = open(2);
         for n in 0..5u8 {
-            host.set([n], "acknowledged").expect("room");
-            host.tick().expect("a sound disk");
+            host.set([n], "acknowledged").expect("within the limits");
+            host.tick().expect("the disk works");
         }
         let before = entries(&host, b"a");
         assert_eq!(before.len(), 6);
@@ -51,8 +50,8 @@ fn the_bytes_of_a_failed_close_are_written_again() {
     }
 }
 
-/// The host could not replace its file after it had stored a change. That change is safe. The next
-/// one returns the error.
+/// Replacing the file fails after a write was stored. That write succeeds, and the next one returns
+/// the error.
 #[test]
 fn the_next_write_returns_the_error_of_a_replacement() {
     let run = |fails_at: Option<usize>| {
@@ -64,7 +63,7 @@ fn the_next_write_returns_the_error_of_a_replacement() {
                 // The first sync stores the change, and the second one the new file.
                 disk.set_faults(failing_sync(1));
             }
-            host.set("k", [1; 1000]).expect("a sound disk");
+            host.set("k", [1; 1000]).expect("the disk works");
             if fails_at == Some(round) || file_number(&disk) != before {
                 return (round, host);
             }
@@ -87,7 +86,7 @@ fn the_next_write_returns_the_error_of_a_replacement() {
 fn a_failure_is_final() {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
-    host.set("k", "1").expect("a sound disk");
+    host.set("k", "1").expect("the disk works");
     disk.set_faults(failing_sync(0));
     let error = host.set("k", "2").expect_err("the disk fails");
     assert!(matches!(error, Error::File { error: FileError::Io { .. }, .. }));
@@ -106,25 +105,25 @@ fn a_failure_is_final() {
     assert_eq!(host.get("k"), Ok(Some(b"1".to_vec())));
 }
 
-/// The host still gossips. So its clock must go on: otherwise it would tell its peers for ever that
-/// a silent participant was alive a moment ago.
+/// The host still gossips, so its clock must advance. Otherwise it would keep reporting that a
+/// silent participant was alive a moment ago.
 #[test]
-fn the_clock_goes_on_after_a_failure() {
+fn the_clock_advances_after_a_failure() {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
     let peer = in_memory("b", process(1, 50), Config::default());
-    peer.set("k", "v").expect("room");
-    host.tick_at(START).expect("a sound disk");
+    peer.set("k", "v").expect("within the limits");
+    host.tick_at(START).expect("the disk works");
     meet(&host, &peer, 4096);
     disk.set_faults(failing_sync(0));
     let error = host.set("k", "v").expect_err("the disk fails");
     let silence = Duration::from_secs(3600);
     assert_eq!(host.tick_at(START + silence), Err(error));
-    let heard = host.read(|host| host.participant(b"b")?.last_heard()).expect("a host");
+    let heard = host.read(|host| host.participant(b"b")?.last_heard()).expect("a usable host");
     assert_eq!(heard, Some(silence));
 }
 
-/// Limits count the written changes, although nobody sees them yet.
+/// Pending changes count towards the limits, although they are not visible yet.
 #[test]
 fn limits_count_changes_that_are_not_stored_yet() {
     let limits = Limits { keys_per_participant: 3, ..Limits::default() };
@@ -132,48 +131,49 @@ fn limits_count_changes_that_are_not_stored_yet() {
     let keys = |host: &plasmid_core::Host| host.participant(b"a").map_or(0, |own| own.len());
     let write = |host: &mut plasmid_core::Host| {
         for key in [b"1", b"2", b"3"] {
-            host.set(key, b"v").expect("room");
+            host.set(key, b"v").expect("within the limits");
         }
         assert!(matches!(host.set(b"4", b"v"), Err(plasmid_core::Error::Limit { .. })));
-        // Deleting a written key is a change. Deleting a missing key is none.
+        // Deleting a written key is a change. Deleting a missing key is not.
         assert_eq!(host.delete(b"1"), Ok(4));
         assert_eq!(host.delete(b"1"), Ok(4));
         assert_eq!(host.delete(b"5"), Ok(4));
         assert_eq!(host.set(b"4", b"v"), Ok(5));
         assert_eq!(keys(host), 0);
     };
-    host.change(write).expect("a sound disk");
+    host.change(write).expect("the disk works");
     assert_eq!(host.read(keys), Ok(3));
 }
 
-/// A relaxed host writes to the disk at a tick, or when many changes wait. It syncs only at a tick.
+/// A relaxed host writes to the disk at a tick, or when many changes are pending. It syncs only at
+/// a tick.
 #[test]
 fn a_relaxed_host_waits_for_the_next_tick() {
     let disk = SimDisk::default();
     let host = open_relaxed(&disk, 1);
-    let before = disk.done();
-    host.set("k", "1").expect("room");
-    assert_eq!((disk.done(), host.get("k")), (before, Ok(Some(b"1".to_vec()))));
-    host.set("k", vec![2; 100_000]).expect("room");
-    assert!(disk.done().0 > before.0 && disk.done().1 == before.1);
-    host.tick().expect("a sound disk");
-    assert!(disk.done().1 > before.1);
+    let before = disk.writes_and_syncs();
+    host.set("k", "1").expect("within the limits");
+    assert_eq!((disk.writes_and_syncs(), host.get("k")), (before, Ok(Some(b"1".to_vec()))));
+    host.set("k", vec![2; 100_000]).expect("within the limits");
+    assert!(disk.writes_and_syncs().0 > before.0 && disk.writes_and_syncs().1 == before.1);
+    host.tick().expect("the disk works");
+    assert!(disk.writes_and_syncs().1 > before.1);
 
     // The changes before the tick are durable. A later one is lost, so there is a new generation.
-    host.set("late", "3").expect("room");
-    let generation = host.view().expect("a host").generation();
+    host.set("late", "3").expect("within the limits");
+    let generation = host.view().expect("a usable host").generation();
     disk.cut_power(&mut fastrand::Rng::with_seed(1));
     kill(&disk, host);
     let host = open_relaxed(&disk, 2);
     assert_eq!(host.get("k"), Ok(Some(vec![2; 100_000])));
     assert_eq!(host.get("late"), Ok(None));
-    assert!(host.view().expect("a host").generation() > generation);
+    assert!(host.view().expect("a usable host").generation() > generation);
 
-    // After a close, there is none.
-    let generation = host.view().expect("a host").generation();
-    host.set("late", "4").expect("room");
-    host.close().expect("a sound disk");
+    // After a close, the generation stays the same.
+    let generation = host.view().expect("a usable host").generation();
+    host.set("late", "4").expect("within the limits");
+    host.close().expect("the disk works");
     let host = open_relaxed(&disk, 3);
     assert_eq!(host.get("late"), Ok(Some(b"4".to_vec())));
-    assert_eq!(host.view().expect("a host").generation(), generation);
+    assert_eq!(host.view().expect("a usable host").generation(), generation);
 }

@@ -6,12 +6,12 @@
 mod bugs;
 mod common;
 mod copies;
+mod corruption;
 mod failures;
-mod files;
-mod older;
-mod places;
 mod power_cuts;
+mod real_files;
 mod restarts;
+mod rollbacks;
 mod space;
 mod threads;
 mod time;

@@ -7,7 +7,7 @@ use plasmid_tests::disk::SimDisk;
 
 use crate::common::{file_number, in_memory, meet, open, open_with, process};
 
-/// A thousand keys are set again and again. The file never takes more than three times their bytes.
+/// A thousand keys are overwritten repeatedly. The file never exceeds three times their size.
 #[test]
 fn endless_changes_do_not_fill_the_disk() {
     for history in [true, false] {
@@ -16,34 +16,34 @@ fn endless_changes_do_not_fill_the_disk() {
         let host = open_with(&disk, 1, config);
         let keys = 1000u64;
         let live = keys * (16 + 100);
-        let mut most = 0;
+        let mut max_len = 0;
         for round in 0..4 * keys {
             let write = |host: &mut plasmid_core::Host| {
                 for n in 0..10 {
                     let key = format!("{:016}", (10 * round + n) % keys);
-                    host.set(key.as_bytes(), &[7; 100]).expect("room");
+                    host.set(key.as_bytes(), &[7; 100]).expect("within the limits");
                 }
             };
-            host.change(write).expect("a sound disk");
-            most = most.max(disk.contents().map_or(0, |bytes| bytes.len() as u64));
+            host.change(write).expect("the disk works");
+            max_len = max_len.max(disk.contents().map_or(0, |bytes| bytes.len() as u64));
         }
-        println!("history {history}: {most} bytes for {live}");
-        assert!(most <= 3 * live, "{most} bytes for {live}");
+        println!("history {history}: {max_len} bytes for {live}");
+        assert!(max_len <= 3 * live, "{max_len} bytes for {live}");
     }
 }
 
-/// `fill` gives the host a large state. Then a few small changes must not replace the file each
-/// time.
-fn is_seldom_replaced(fill: impl Fn(&Host)) {
+/// Asserts that 200 small writes replace the file at most once, after `fill` has given the host a
+/// large state.
+fn assert_rarely_replaced(fill: impl Fn(&Host)) {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
     let now = Duration::from_millis(1 << 40);
-    host.tick_at(now).expect("a sound disk");
+    host.tick_at(now).expect("the disk works");
     fill(&host);
-    host.tick_at(now + Duration::from_secs(10)).expect("a sound disk");
+    host.tick_at(now + Duration::from_secs(10)).expect("the disk works");
     let before = file_number(&disk);
     for round in 0..200u32 {
-        host.set("k", round.to_le_bytes()).expect("room");
+        host.set("k", round.to_le_bytes()).expect("within the limits");
     }
     let times = file_number(&disk) - before;
     assert!(times <= 1, "the file was replaced {times} times");
@@ -51,14 +51,14 @@ fn is_seldom_replaced(fill: impl Fn(&Host)) {
 
 #[test]
 fn many_deadlines_do_not_replace_the_file_often() {
-    is_seldom_replaced(|host| {
+    assert_rarely_replaced(|host| {
         let write = |host: &mut plasmid_core::Host| {
             for key in 0..20_000u32 {
                 let ttl = Duration::from_secs(1 << 30);
-                host.set_expiring(&key.to_le_bytes(), b"", ttl).expect("room");
+                host.set_expiring(&key.to_le_bytes(), b"", ttl).expect("within the limits");
             }
         };
-        host.change(write).expect("a sound disk");
+        host.change(write).expect("the disk works");
     });
 }
 
@@ -66,16 +66,16 @@ fn many_deadlines_do_not_replace_the_file_often() {
 fn many_small_participants_do_not_replace_the_file_often() {
     let peer = |id: u32| {
         let peer = in_memory(id.to_le_bytes(), process(1 << 40, 2), Config::default());
-        peer.set("k", "").expect("room");
+        peer.set("k", "").expect("within the limits");
         peer
     };
-    is_seldom_replaced(|host| {
+    assert_rarely_replaced(|host| {
         // The host meets one participant of each group.
         for group in 0..64u32 {
             let hub = peer(64 * group);
             (1..64).for_each(|id| meet(&peer(64 * group + id), &hub, 1 << 16));
             meet(&hub, host, 1 << 16);
         }
-        assert_eq!(host.view().expect("a host").participants().len(), 1 + 64 * 64);
+        assert_eq!(host.view().expect("a usable host").participants().len(), 1 + 64 * 64);
     });
 }

@@ -14,13 +14,13 @@ use crate::common::{in_memory, meet, open, open_relaxed, process};
 
 /// A disk that waits in each sync until the test lets it continue.
 #[derive(Debug)]
-struct Waiting {
+struct BlockingDisk {
     disk: SimDisk,
-    begun: Sender<()>,
-    go_on: Arc<Mutex<Receiver<()>>>,
+    started: Sender<()>,
+    resumed: Arc<Mutex<Receiver<()>>>,
 }
 
-impl Disk for Waiting {
+impl Disk for BlockingDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         self.disk.read()
     }
@@ -34,10 +34,10 @@ impl Disk for Waiting {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        // In the end, nobody listens any more.
-        let _ = self.begun.send(());
-        let go_on = self.go_on.lock().expect("no thread has panicked");
-        let _ = go_on.recv_timeout(Duration::from_secs(60));
+        // The receiver is gone at the end of the test.
+        let _ = self.started.send(());
+        let resumed = self.resumed.lock().expect("no thread has panicked");
+        let _ = resumed.recv_timeout(Duration::from_secs(60));
         self.disk.sync()
     }
 
@@ -50,32 +50,33 @@ impl Disk for Waiting {
     }
 }
 
-/// While the disk works, only the writers wait, and nobody sees their changes. The changes of eight
-/// threads take one sync.
+/// Group commit: the changes of eight threads share one sync. During a sync, only writers block,
+/// and their changes are invisible to readers and peers.
 #[test]
 fn one_sync_stores_the_changes_of_many_threads() {
-    let (begun, is_begun) = channel();
-    let (goes_on, go_on) = channel();
-    let waiting = Waiting { disk: SimDisk::default(), begun, go_on: Arc::new(Mutex::new(go_on)) };
+    let (started, started_syncs) = channel();
+    let (resume, resumed) = channel();
+    let disk =
+        BlockingDisk { disk: SimDisk::default(), started, resumed: Arc::new(Mutex::new(resumed)) };
     // Opening the file takes two syncs.
     for _ in 0..2 {
-        goes_on.send(()).expect("a disk");
+        resume.send(()).expect("a disk");
     }
-    let state = DurableState::on(waiting).with_process(process(1, 1));
+    let state = DurableState::on(disk).with_process(process(1, 1));
     let host = Host::open("a", Config::default(), state).expect("the file opens");
-    assert_eq!(is_begun.try_iter().count(), 2);
+    assert_eq!(started_syncs.try_iter().count(), 2);
     let peer = in_memory("b", process(1, 50), Config::default());
     let received = || {
         meet(&peer, &host, 4096);
-        peer.get_from("a", "0").expect("a host")
+        peer.get_from("a", "0").expect("a usable host")
     };
-    let made = || host.read(persist::made).expect("a host");
+    let made = || host.read(persist::made).expect("a usable host");
     let before = made();
-    let set = |n: u8| host.set([b'0' + n], "v").expect("a sound disk");
+    let set = |n: u8| host.set([b'0' + n], "v").expect("the disk works");
 
     std::thread::scope(|scope| {
         let first = scope.spawn(|| set(0));
-        is_begun.recv().expect("a sync");
+        started_syncs.recv().expect("a sync");
         assert_eq!((host.get("0"), received()), (Ok(None), None));
         let others: Vec<_> = (1..9).map(|n| scope.spawn(move || set(n))).collect();
         while made() < before + 9 {
@@ -84,33 +85,33 @@ fn one_sync_stores_the_changes_of_many_threads() {
         assert_eq!(host.get("1"), Ok(None));
         assert!(!first.is_finished() && others.iter().all(|other| !other.is_finished()));
 
-        goes_on.send(()).expect("a disk");
+        resume.send(()).expect("a disk");
         assert_eq!(first.join().expect("no panic"), 1);
         assert_eq!(host.get("0"), Ok(Some(b"v".to_vec())));
-        is_begun.recv().expect("a sync");
-        goes_on.send(()).expect("a disk");
+        started_syncs.recv().expect("a sync");
+        resume.send(()).expect("a disk");
         let join = |other: std::thread::ScopedJoinHandle<'_, u64>| other.join().expect("no panic");
         let mut versions: Vec<u64> = others.into_iter().map(join).collect();
         versions.sort_unstable();
         assert_eq!(versions, (2..10).collect::<Vec<_>>());
     });
     assert_eq!(received(), Some(b"v".to_vec()));
-    assert!(is_begun.try_recv().is_err(), "there was one more sync");
-    goes_on.send(()).expect("a disk");
-    host.close().expect("a sound disk");
+    assert!(started_syncs.try_recv().is_err(), "there was one more sync");
+    resume.send(()).expect("a disk");
+    host.close().expect("the disk works");
 }
 
 /// After a panic, the host refuses every call. The file contains everything that was acknowledged.
 #[test]
-fn a_panic_in_a_change_spares_the_file() {
+fn a_panic_in_a_change_leaves_the_file_intact() {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
-    host.set("k", "1").expect("a sound disk");
+    host.set("k", "1").expect("the disk works");
     let other = host.clone();
     let panicked = std::thread::spawn(move || {
         other.change(|host| {
-            host.set(b"k", b"2").expect("room");
-            panic!("a panic that the test wants");
+            host.set(b"k", b"2").expect("within the limits");
+            panic!("an intentional panic");
         })
     });
     panicked.join().expect_err("the thread has panicked");
@@ -122,11 +123,11 @@ fn a_panic_in_a_change_spares_the_file() {
     assert_eq!(open(&disk, 2).get("k"), Ok(Some(b"1".to_vec())));
 }
 
-/// A disk that panics in each sync while the switch is on.
+/// A disk that panics in each sync while its flag is set.
 #[derive(Debug)]
-struct Panicking(SimDisk, Arc<AtomicBool>);
+struct PanickingDisk(SimDisk, Arc<AtomicBool>);
 
-impl Disk for Panicking {
+impl Disk for PanickingDisk {
     fn read(&mut self) -> io::Result<Option<Vec<u8>>> {
         self.0.read()
     }
@@ -140,7 +141,7 @@ impl Disk for Panicking {
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        assert!(!self.1.load(Ordering::Relaxed), "a panic that the test wants");
+        assert!(!self.1.load(Ordering::Relaxed), "an intentional panic");
         self.0.sync()
     }
 
@@ -153,13 +154,13 @@ impl Disk for Panicking {
     }
 }
 
-/// The thread that uses the file panics. The others must not wait for it for ever.
+/// If the thread that writes the file panics, the other writers must not block forever.
 #[test]
 fn a_panic_of_the_disk_ends_all_writes() {
     let (disk, switch) = (SimDisk::default(), Arc::new(AtomicBool::new(false)));
-    let state = DurableState::on(Panicking(disk.clone(), Arc::clone(&switch)));
+    let state = DurableState::on(PanickingDisk(disk.clone(), Arc::clone(&switch)));
     let host = Host::open("a", Config::default(), state).expect("the file opens");
-    host.set("k", "1").expect("a sound disk");
+    host.set("k", "1").expect("the disk works");
     switch.store(true, Ordering::Relaxed);
     let set = |n: u8| {
         let host = host.clone();
@@ -182,7 +183,7 @@ fn a_change_that_must_not_wait_is_returned_to_the_caller() {
     drop(host);
     let host = open_relaxed(&disk, 2);
     assert!(matches!(host.try_change(|host| host.set(b"k", b"v")), Ok(Ok(Ok(1)))));
-    // The waiting changes take so much room that the next thread has to write them.
+    // The pending changes become so large that the next writer must store them.
     let large = vec![0; 100_000];
     assert!(matches!(host.try_change(|host| host.set(b"k", &large)), Ok(Ok(Ok(2)))));
     assert!(matches!(host.try_change(|host| host.set(b"k", b"v")), Ok(Err(_))));

@@ -13,15 +13,15 @@ const HOUR: Duration = Duration::from_secs(3600);
 const START: Duration = Duration::from_secs(500_000 * 3600);
 
 fn tick(host: &Host, at: Duration) {
-    host.tick_at(START + at).expect("a sound disk");
+    host.tick_at(START + at).expect("the disk works");
 }
 
 fn now(host: &Host) -> Option<Duration> {
-    host.view().expect("a host").now()
+    host.view().expect("a usable host").now()
 }
 
 fn has(host: &Host, key: &str) -> bool {
-    host.get(key).expect("a host").is_some()
+    host.get(key).expect("a usable host").is_some()
 }
 
 fn restore(snapshot: &[u8]) -> Host {
@@ -29,7 +29,7 @@ fn restore(snapshot: &[u8]) -> Host {
     restored.expect("a snapshot").into()
 }
 
-/// The clock of the system is set back. The host's clock continues from where it was, also in the
+/// The system clock is set back. The host's clock continues from where it was, also in the
 /// next process.
 #[test]
 fn time_does_not_go_back() {
@@ -38,8 +38,8 @@ fn time_does_not_go_back() {
     for at in [Duration::ZERO, 10 * HOUR, 5 * HOUR, 5 * HOUR + MS] {
         tick(&host, at);
     }
-    host.set_expiring("lease", "mine", HOUR).expect("room");
-    host.close().expect("a sound disk");
+    host.set_expiring("lease", "mine", HOUR).expect("within the limits");
+    host.close().expect("the disk works");
     let before = now(&host);
     assert_eq!(before, Some(START + 10 * HOUR + MS));
     let host = open(&disk, 2);
@@ -50,7 +50,7 @@ fn time_does_not_go_back() {
     assert!(!has(&host, "lease"));
 }
 
-/// The clock of the system is wrong for a while. When it is right again, the host's clock is about
+/// The system clock is wrong for a while. When it is right again, the host's clock is about
 /// right too, even if another process has started in between.
 #[test]
 fn a_corrected_clock_is_right() {
@@ -59,16 +59,16 @@ fn a_corrected_clock_is_right() {
         let disk = SimDisk::default();
         let host = open(&disk, 1);
         tick(&host, 10 * HOUR);
-        host.set_expiring("lease", "mine", 4 * HOUR).expect("room");
+        host.set_expiring("lease", "mine", 4 * HOUR).expect("within the limits");
         wrong.iter().for_each(|at| tick(&host, *at));
-        host.close().expect("a sound disk");
+        host.close().expect("the disk works");
         let host = open(&disk, 2);
         if wrong.is_empty() {
-            // A device without a battery begins in 1970, until it has asked the network.
-            let restored = restore(&host.snapshot().expect("a host"));
+            // A device without a battery starts in 1970 until it gets the time from the network.
+            let restored = restore(&host.snapshot().expect("a usable host"));
             for at in [1000 * MS, 2000 * MS, START + 11 * HOUR] {
-                restored.tick_at(at).expect("a host");
-                host.tick_at(at).expect("a sound disk");
+                restored.tick_at(at).expect("a usable host");
+                host.tick_at(at).expect("the disk works");
             }
             assert_eq!(now(&restored), Some(START + 11 * HOUR + 1000 * MS));
             assert!(has(&restored, "lease"));
@@ -80,7 +80,7 @@ fn a_corrected_clock_is_right() {
     }
 }
 
-/// A process sets a value that expires, and ends before it sets the clock. The time begins to count
+/// A process sets a value that expires, and ends before it sets the clock. The TTL starts to run
 /// when a later process sets the clock.
 #[test]
 fn deadlines_wait_for_a_process_with_a_clock() {
@@ -90,9 +90,9 @@ fn deadlines_wait_for_a_process_with_a_clock() {
         tick(&host, Duration::ZERO);
         kill(&disk, host);
         let host = open(&disk, 2);
-        host.set_expiring("lease", "mine", HOUR).expect("room");
+        host.set_expiring("lease", "mine", HOUR).expect("within the limits");
         if is_closed {
-            host.close().expect("a sound disk");
+            host.close().expect("the disk works");
         }
         kill(&disk, host);
         kill(&disk, open(&disk, 3));
@@ -108,17 +108,17 @@ fn deadlines_wait_for_a_process_with_a_clock() {
     }
 }
 
-/// The disk fails at the first tick. So the deadlines do not count yet, and a snapshot of the host
-/// must not say that they do.
+/// The disk fails at the first tick. The TTL has therefore not started, not even in a snapshot of
+/// the host.
 #[test]
 fn a_failed_first_tick_starts_no_deadline() {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
-    host.set_expiring("lease", "mine", HOUR).expect("room");
+    host.set_expiring("lease", "mine", HOUR).expect("within the limits");
     disk.set_faults(Faults { sync: Some(0), ..Faults::default() });
     host.tick_at(START).expect_err("the disk fails");
-    let restored = restore(&host.snapshot().expect("a host"));
-    restored.tick_at(START + MS).expect("a host");
+    let restored = restore(&host.snapshot().expect("a usable host"));
+    restored.tick_at(START + MS).expect("a usable host");
     assert!(has(&restored, "lease"));
 }
 
@@ -129,12 +129,12 @@ fn new_deadlines_count_from_the_first_tick_of_a_process() {
     let disk = SimDisk::default();
     let host = open(&disk, 1);
     tick(&host, Duration::ZERO);
-    host.set_expiring("old", "mine", 3 * HOUR).expect("room");
-    host.close().expect("a sound disk");
-    let restored = restore(&host.snapshot().expect("a host"));
+    host.set_expiring("old", "mine", 3 * HOUR).expect("within the limits");
+    host.close().expect("the disk works");
+    let restored = restore(&host.snapshot().expect("a usable host"));
     let opened = open(&disk, 2);
     for host in [restored, opened] {
-        host.set_expiring("new", "mine", HOUR).expect("room");
+        host.set_expiring("new", "mine", HOUR).expect("within the limits");
         for (at, keys) in [(2 * HOUR, "new old"), (3 * HOUR - MS, "new old"), (3 * HOUR, "")] {
             tick(&host, at);
             let found: Vec<_> = entries(&host, b"a").into_iter().map(|entry| entry.1).collect();

@@ -1,4 +1,4 @@
-//! Older copies of a file. Somebody has restored them.
+//! Restarts from an older copy of the file, as after restoring a backup.
 
 use plasmid::{Config, DurableState, Host};
 use plasmid_tests::disk::SimDisk;
@@ -7,7 +7,7 @@ use crate::common::{
     conflicts, entries, in_memory, kill, meet, open, open_relaxed, process, reached, store,
 };
 
-/// Rounds in both directions, until both hosts agree.
+/// Runs two rounds in each direction.
 fn meet_often(host: &Host, peer: &Host) {
     for _ in 0..2 {
         meet(host, peer, 4096);
@@ -15,8 +15,8 @@ fn meet_often(host: &Host, peer: &Host) {
     }
 }
 
-/// The peers know more than the older copy of the file. So the host takes a new generation, once.
-/// Then all hosts hold what it holds, and nothing of what was lost.
+/// The peer is ahead of the restored file, so the host takes one new generation. The peer then
+/// replaces its copy, which removes the lost writes.
 #[test]
 fn an_older_copy_of_the_file_leads_to_one_new_generation() {
     for rewritten in 0..8 {
@@ -24,7 +24,7 @@ fn an_older_copy_of_the_file_leads_to_one_new_generation() {
         let peer = in_memory("b", process(1, 50), Config::default());
         let write = |host: &Host, key: &str, times: u64| {
             for n in 0..times {
-                host.set(format!("{key}{n}"), "v").expect("a sound disk");
+                host.set(format!("{key}{n}"), "v").expect("the disk works");
             }
         };
         let host = open(&disk, 1);
@@ -36,7 +36,7 @@ fn an_older_copy_of_the_file_leads_to_one_new_generation() {
         disk.put(old);
         drop(host);
         let host = open(&disk, 2);
-        // Fewer changes than were lost, as many, or more.
+        // There can be fewer new writes than lost ones, as many, or more.
         write(&host, "new", rewritten);
         assert_eq!(reached(&host, b"a").0, 1);
         meet_often(&host, &peer);
@@ -57,10 +57,10 @@ fn an_older_copy_of_the_file_leads_to_one_new_generation() {
 }
 
 /// A relaxed host has taken two generations and lost both. Each of them is known to one peer. If
-/// the next process gets a greater generation from a clock, nothing else happens. Otherwise the
-/// host finds one after the other, and takes a greater one by itself each time.
+/// the next process gets a greater generation from a clock, there is no conflict. Otherwise the
+/// host discovers the lost generations one by one, and overtakes each of them.
 #[test]
-fn a_greater_generation_settles_lost_ones() {
+fn a_greater_generation_supersedes_lost_ones() {
     for is_growing in [true, false] {
         let disk = SimDisk::default();
         let peers = ["b", "c"].map(|id| in_memory(id, process(1, 50), Config::default()));
@@ -72,7 +72,7 @@ fn a_greater_generation_settles_lost_ones() {
             Host::open("a", Config::default(), state.relaxed()).expect("the file opens")
         };
         let renew = |host: &Host| {
-            host.change(|host| host.renew()).expect("a sound disk").expect("a generation")
+            host.change(|host| host.renew()).expect("the disk works").expect("a generation")
         };
         let host = open(1);
         let old = disk.contents().expect("a file");
@@ -80,7 +80,7 @@ fn a_greater_generation_settles_lost_ones() {
         for (peer, nonce) in peers.iter().zip(2..) {
             disk.put(old.clone());
             let host = open(nonce);
-            host.set("k", "lost").expect("room");
+            host.set("k", "lost").expect("within the limits");
             // By itself, the host takes a generation that is only a little greater.
             while !is_growing && reached(&host, b"a").0 < nonce << 20 {
                 renew(&host);
@@ -92,7 +92,7 @@ fn a_greater_generation_settles_lost_ones() {
 
         disk.put(old);
         let host = open(4);
-        host.set("k", "v").expect("room");
+        host.set("k", "v").expect("within the limits");
         peers.iter().for_each(|peer| meet_often(&host, peer));
         assert_eq!(conflicts(&host) > 0, !is_growing);
         host.set("k", "v").expect("no other process is running");

@@ -1,5 +1,4 @@
-//! Files on the disk of this machine: who can use them, and what the host does with files that are
-//! not its own.
+//! Files on the real file system: locking, permissions, and foreign or invalid files.
 
 use std::fs;
 use std::io;
@@ -9,14 +8,14 @@ use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host}
 
 use crate::common::process;
 
-/// A folder that is removed when this is dropped.
-struct Folder(PathBuf);
+/// A temporary directory that is removed on drop.
+struct TempDir(PathBuf);
 
-impl Folder {
-    fn new(name: &str) -> Folder {
+impl TempDir {
+    fn new(name: &str) -> TempDir {
         let path = std::env::temp_dir().join(format!("plasmid-{name}-{}", std::process::id()));
-        fs::create_dir_all(&path).expect("a folder");
-        Folder(path)
+        fs::create_dir_all(&path).expect("a directory");
+        TempDir(path)
     }
 
     fn file(&self) -> PathBuf {
@@ -24,7 +23,7 @@ impl Folder {
     }
 }
 
-impl Drop for Folder {
+impl Drop for TempDir {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.0);
     }
@@ -38,16 +37,16 @@ fn open(path: &Path) -> Result<Host, Error> {
     open_as("a", Config::default(), path)
 }
 
-/// Make a file in which `color` is `red`.
+/// Creates a file in which `color` is `red`.
 fn write(path: &Path) {
-    open(path).expect("the file opens").set("color", "red").expect("room");
+    open(path).expect("the file opens").set("color", "red").expect("within the limits");
 }
 
 fn color(path: &Path) -> Option<Vec<u8>> {
-    open(path).expect("the file opens").get("color").expect("a host")
+    open(path).expect("the file opens").get("color").expect("a usable host")
 }
 
-/// What is wrong with the file.
+/// Returns the error of a file that must have been refused.
 fn refusal(opened: Result<Host, Error>) -> FileError {
     match opened {
         Err(Error::File { error, .. }) => error,
@@ -57,24 +56,24 @@ fn refusal(opened: Result<Host, Error>) -> FileError {
 
 #[test]
 fn only_one_host_uses_a_file() {
-    let folder = Folder::new("once");
-    let first = open(&folder.file()).expect("the file opens");
-    assert_eq!(refusal(open(&folder.file())), FileError::InUse);
-    first.close().expect("a sound disk");
-    let second = open(&folder.file()).expect("the file is free");
+    let dir = TempDir::new("once");
+    let first = open(&dir.file()).expect("the file opens");
+    assert_eq!(refusal(open(&dir.file())), FileError::InUse);
+    first.close().expect("the disk works");
+    let second = open(&dir.file()).expect("the file is free");
     assert_eq!(first.set("k", "v"), Err(Error::Closed));
     // The first host has no lock any more, so it cannot release that of the second one.
     drop(first);
-    assert_eq!(refusal(open(&folder.file())), FileError::InUse);
+    assert_eq!(refusal(open(&dir.file())), FileError::InUse);
     drop(second);
-    open(&folder.file()).expect("the file is free");
+    open(&dir.file()).expect("the file is free");
 }
 
 #[cfg(unix)]
 #[test]
 fn a_symbolic_link_leads_to_the_same_lock() {
-    let folder = Folder::new("link");
-    let (path, link) = (folder.file(), folder.0.join("link"));
+    let dir = TempDir::new("link");
+    let (path, link) = (dir.file(), dir.0.join("link"));
     write(&path);
     std::os::unix::fs::symlink(&path, &link).expect("a link");
     let first = open(&path).expect("the file opens");
@@ -82,55 +81,55 @@ fn a_symbolic_link_leads_to_the_same_lock() {
     drop(first);
     // The host replaces the file, and not the link.
     let host = open(&link).expect("the file opens");
-    host.set("color", "blue").expect("room");
+    host.set("color", "blue").expect("within the limits");
     drop(host);
     assert_eq!(color(&path), Some(b"blue".to_vec()));
 }
 
-/// Files with similar names do not disturb each other. The names of the lock and of the next file
-/// are refused.
+/// Files with similar names do not disturb each other. The names of the lock file and of the
+/// temporary file are reserved.
 #[test]
 fn similar_names_are_different_files() {
-    let folder = Folder::new("beside");
-    let neighbours = ["state-new", "state.new", "state-lock", "state~"].map(|n| folder.0.join(n));
+    let dir = TempDir::new("reserved");
+    let neighbours = ["state-new", "state.new", "state-lock", "state~"].map(|n| dir.0.join(n));
     neighbours.iter().for_each(|path| write(path));
-    write(&folder.file());
+    write(&dir.file());
     for path in &neighbours {
         assert_eq!(color(path), Some(b"red".to_vec()));
     }
-    for beside in ["state.plasmid-new", "state.plasmid-lock"] {
-        let error = refusal(open(&folder.0.join(beside)));
+    for reserved in ["state.plasmid-new", "state.plasmid-lock"] {
+        let error = refusal(open(&dir.0.join(reserved)));
         let is_reserved =
             matches!(error, FileError::Io { kind: io::ErrorKind::InvalidFilename, .. });
         assert!(is_reserved, "{error:?}");
     }
 }
 
-/// If the next file cannot replace the present one, the disk removes it.
+/// If the temporary file cannot replace the current one, the disk removes it.
 #[test]
 fn an_unfinished_file_is_removed() {
-    let folder = Folder::new("unfinished");
-    let place = folder.0.join("place");
+    let dir = TempDir::new("unfinished");
+    let place = dir.0.join("place");
     let mut disk = FileDisk::open(&place).expect("the place is free");
     disk.create().expect("a file");
-    // A file cannot replace a folder.
-    fs::create_dir_all(place.join("in the way")).expect("a folder");
-    disk.replace().expect_err("there is a folder");
-    let new = folder.0.join("place.plasmid-new");
+    // A file cannot replace a directory.
+    fs::create_dir_all(place.join("in the way")).expect("a directory");
+    disk.replace().expect_err("there is a directory");
+    let new = dir.0.join("place.plasmid-new");
     assert!(new.exists());
     disk.discard();
     assert!(!new.exists());
 }
 
-/// The host replaces its file. The same users can read the new one, and nobody else.
+/// Opening a file replaces it, which must not change its permissions.
 #[cfg(unix)]
 #[test]
 fn a_new_file_has_the_permissions_of_the_old_one() {
     use std::os::unix::fs::PermissionsExt as _;
-    let folder = Folder::new("permissions");
-    let path = folder.file();
+    let dir = TempDir::new("permissions");
+    let path = dir.file();
     write(&path);
-    // The last one is a file that can only be read.
+    // The last mode is read-only.
     for mode in [0o600, 0o640, 0o666, 0o444] {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("a file");
         let before = fs::read(&path).expect("a file");
@@ -142,11 +141,11 @@ fn a_new_file_has_the_permissions_of_the_old_one() {
 }
 
 #[test]
-fn a_file_of_somebody_else_is_refused_and_not_changed() {
-    let folder = Folder::new("foreign");
-    let path = folder.file();
+fn a_foreign_file_is_refused_and_not_changed() {
+    let dir = TempDir::new("foreign");
+    let path = dir.file();
     write(&path);
-    let sound = fs::read(&path).expect("a file");
+    let intact = fs::read(&path).expect("a file");
     let refused = |bytes: &[u8]| {
         fs::write(&path, bytes).expect("a file");
         let error = refusal(open(&path));
@@ -155,33 +154,33 @@ fn a_file_of_somebody_else_is_refused_and_not_changed() {
     };
     assert_eq!(refused(b"key = value\n"), FileError::NotAState);
     assert_eq!(refused(b""), FileError::Damaged { at: 0 });
-    assert_eq!(refused(&sound[..30]), FileError::Damaged { at: 0 });
-    // One bit of the first frame. It was durable before the last change.
-    let mut damaged = sound.clone();
+    assert_eq!(refused(&intact[..30]), FileError::Damaged { at: 0 });
+    // Flip a bit in the first frame, which was durable before the last change.
+    let mut damaged = intact.clone();
     damaged[80] ^= 1;
     assert_eq!(refused(&damaged), FileError::Damaged { at: 40 });
 
-    fs::write(&path, &sound).expect("a file");
+    fs::write(&path, &intact).expect("a file");
     assert_eq!(refusal(open_as("b", Config::default(), &path)), FileError::Foreign);
     let cluster = Config { cluster: b"other".to_vec(), ..Config::default() };
     assert_eq!(refusal(open_as("a", cluster, &path)), FileError::Foreign);
     assert_eq!(color(&path), Some(b"red".to_vec()));
 }
 
-/// The format of a file has a number. This version knows only one.
+/// The header contains a format number, and only format 2 is supported.
 #[test]
 fn an_unknown_format_is_refused_and_not_changed() {
-    let folder = Folder::new("format");
-    let path = folder.file();
+    let dir = TempDir::new("format");
+    let path = dir.file();
     write(&path);
-    let sound = fs::read(&path).expect("a file");
-    assert_eq!(sound[16..20], 2u32.to_le_bytes());
+    let intact = fs::read(&path).expect("a file");
+    assert_eq!(intact[16..20], 2u32.to_le_bytes());
     for (format, error) in [
         (1, FileError::Damaged { at: 0 }),
         (3, FileError::Newer { format: 3 }),
         (u32::MAX, FileError::Newer { format: u32::MAX }),
     ] {
-        let mut bytes = sound.clone();
+        let mut bytes = intact.clone();
         bytes[16..20].copy_from_slice(&format.to_le_bytes());
         let checksum = crc32c::crc32c(&bytes[..36]);
         bytes[36..40].copy_from_slice(&checksum.to_le_bytes());
@@ -194,37 +193,37 @@ fn an_unknown_format_is_refused_and_not_changed() {
 /// A file can contain a snapshot. The host replaces it by a file of its own, and takes a new
 /// generation.
 #[test]
-fn a_snapshot_is_a_file_too() {
-    let folder = Folder::new("snapshot");
-    let path = folder.file();
+fn a_snapshot_can_be_opened_as_a_file() {
+    let dir = TempDir::new("snapshot");
+    let path = dir.file();
     let host = open(&path).expect("the file opens");
-    host.set("color", "red").expect("room");
-    let snapshot = host.snapshot().expect("a host");
+    host.set("color", "red").expect("within the limits");
+    let snapshot = host.snapshot().expect("a usable host");
     drop(host);
     fs::write(&path, &snapshot).expect("a file");
     assert_eq!(refusal(open_as("b", Config::default(), &path)), FileError::Foreign);
     assert_eq!(fs::read(&path).expect("a file"), snapshot);
     let host = open(&path).expect("the file opens");
     assert_eq!(host.get("color"), Ok(Some(b"red".to_vec())));
-    let generation = host.view().expect("a host").generation();
+    let generation = host.view().expect("a usable host").generation();
     assert!(generation > 1);
     drop(host);
     assert!(fs::read(&path).expect("a file").starts_with(b"plasmid state\n"));
     let host = open(&path).expect("the file opens");
-    assert_eq!(host.view().expect("a host").generation(), generation);
+    assert_eq!(host.view().expect("a usable host").generation(), generation);
 }
 
-/// An error names the file, and says what to do.
+/// An error contains the path and explains the problem.
 #[test]
 fn errors_name_the_file() {
-    let folder = Folder::new("names");
+    let dir = TempDir::new("names");
     let text = |path: &Path| open(path).expect_err("the file is refused").to_string();
-    let missing = folder.0.join("no/such/folder");
+    let missing = dir.0.join("no/such/dir");
     let expected = format!("cannot open '{}': its directory does not exist", missing.display());
     assert_eq!(text(&missing), expected);
-    let expected = format!("cannot read '{}': it is a directory, not a file", folder.0.display());
-    assert_eq!(text(&folder.0), expected);
-    let path = folder.file();
+    let expected = format!("cannot read '{}': it is a directory, not a file", dir.0.display());
+    assert_eq!(text(&dir.0), expected);
+    let path = dir.file();
     let host = open(&path).expect("the file opens");
     let expected = format!("another host has '{}' open: close that host first", path.display());
     assert_eq!(text(&path), expected);

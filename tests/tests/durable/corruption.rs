@@ -1,5 +1,5 @@
-//! Files with random damage. A host refuses such a file, or it holds only what was written. It
-//! never panics.
+//! Files with random damage. A host refuses such a file, or recovers only updates that were
+//! written. It never panics.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,10 +30,10 @@ fn open_bytes(bytes: Vec<u8>) -> Result<Host, Error> {
 }
 
 /// The updates of all participants, as (participant, version, key, value).
-type Held = BTreeSet<(Vec<u8>, u64, Vec<u8>, Option<Vec<u8>>)>;
+type Updates = BTreeSet<(Vec<u8>, u64, Vec<u8>, Option<Vec<u8>>)>;
 
-fn held(host: &Host) -> Held {
-    let view = host.view().expect("a host");
+fn all_updates(host: &Host) -> Updates {
+    let view = host.view().expect("a usable host");
     let participants = view.participants().into_iter();
     let updates = participants.flat_map(|participant| {
         participant.updates().map(move |update| {
@@ -44,46 +44,48 @@ fn held(host: &Host) -> Held {
     updates.collect()
 }
 
-/// A file that contains every kind of record, and everything that its host ever held.
-fn file() -> (Vec<u8>, Held) {
+/// Returns a file with every kind of record, and all updates that its host ever held.
+fn file() -> (Vec<u8>, Updates) {
     let disk = SimDisk::default();
-    let mut all = Held::new();
+    let mut all = Updates::new();
     let peer = |n: u8| in_memory([b'p', n], process(7, u64::from(n)), Config::default());
     let mut peers: Vec<Host> = (0..4).map(peer).collect();
     for life in 0..3u64 {
         let host = open(&disk, 10 + life).expect("the file opens");
         for round in 0..12u64 {
             let now = Duration::from_millis(1_000_000 + life * 100_000 + round * 3_000);
-            host.tick_at(now).expect("a sound disk");
+            host.tick_at(now).expect("the disk works");
             let value = (life * 100 + round).to_be_bytes();
-            host.set("key", value).expect("room");
-            host.set_expiring([b'x', round as u8], value, Duration::from_secs(5)).expect("room");
+            host.set("key", value).expect("within the limits");
+            host.set_expiring([b'x', round as u8], value, Duration::from_secs(5))
+                .expect("within the limits");
             let mut batch = Batch::new();
-            host.commit(batch.set("one", value).set("two", "2").delete("key")).expect("room");
+            host.commit(batch.set("one", value).set("two", "2").delete("key"))
+                .expect("within the limits");
             for peer in &peers {
-                peer.set("round", value).expect("room");
+                peer.set("round", value).expect("within the limits");
                 meet(peer, &host, 4096);
-                all.extend(held(&host));
+                all.extend(all_updates(&host));
             }
             match round {
-                5 => drop(host.change(|host| host.compact(None)).expect("a sound disk")),
+                5 => drop(host.change(|host| host.compact(None)).expect("the disk works")),
                 7 => drop(host.evict(b"p\x03").expect("a known participant")),
-                9 => drop(host.change(|host| host.renew()).expect("a sound disk")),
+                9 => drop(host.change(|host| host.renew()).expect("the disk works")),
                 _ => {}
             }
-            host.tick_at(now).expect("a sound disk");
-            all.extend(held(&host));
+            host.tick_at(now).expect("the disk works");
+            all.extend(all_updates(&host));
         }
         peers.pop();
         if life == 1 {
-            host.close().expect("a sound disk");
+            host.close().expect("the disk works");
         }
         kill(&disk, host);
     }
     (disk.contents().expect("a file"), all)
 }
 
-/// The payloads of the frames of a sound file.
+/// Returns the payloads of the frames of a valid file.
 fn payloads(file: &[u8]) -> Vec<Vec<u8>> {
     let (mut at, mut payloads) = (HEADER_LEN, Vec::new());
     while file[at..].starts_with(b"\xf1log") {
@@ -95,7 +97,7 @@ fn payloads(file: &[u8]) -> Vec<Vec<u8>> {
     payloads
 }
 
-/// Damage some of the bytes.
+/// Applies up to five random mutations.
 fn mutate(rng: &mut Rng, bytes: &mut Vec<u8>) {
     for _ in 0..*rng.choice(&[1, 1, 1, 2, 5]).expect("a choice") {
         if bytes.is_empty() {
@@ -110,25 +112,25 @@ fn mutate(rng: &mut Rng, bytes: &mut Vec<u8>) {
             5 => drop(bytes.drain(at..to)),
             6 => bytes[at..to].fill(0),
             _ => {
-                let piece = bytes[at..to].to_vec();
+                let chunk = bytes[at..to].to_vec();
                 let into = rng.usize(..bytes.len());
-                bytes.splice(into..into, piece);
+                bytes.splice(into..into, chunk);
             }
         }
     }
 }
 
-/// A host from a damaged file works like any other host.
-fn use_it(host: &Host) {
+/// Checks that a host from a damaged file works like any other host.
+fn exercise(host: &Host) {
     let peer = in_memory("peer", process(7, 1), Config::default());
     let _ = host.set("new", "value");
-    let now = host.view().expect("a host").now().unwrap_or_default();
-    host.tick_at(now.saturating_add(Duration::from_secs(10))).expect("a sound disk");
-    let _ = host.change(|host| host.compact(None)).expect("a sound disk");
+    let now = host.view().expect("a usable host").now().unwrap_or_default();
+    host.tick_at(now.saturating_add(Duration::from_secs(10))).expect("the disk works");
+    let _ = host.change(|host| host.compact(None)).expect("the disk works");
     meet(host, &peer, 4096);
-    host.changes(None, 100, Filter::default()).expect("a host");
-    host.snapshot().expect("a host");
-    host.close().expect("a sound disk");
+    host.changes(None, 100, Filter::default()).expect("a usable host");
+    host.snapshot().expect("a usable host");
+    host.close().expect("the disk works");
 }
 
 #[test]
@@ -144,7 +146,7 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
         disk.put(bytes.clone());
         match open(&disk, 100) {
             Err(Error::File { error: FileError::Io { .. }, .. }) => {
-                panic!("round {round}: the disk is sound")
+                panic!("round {round}: an I/O error without a disk fault")
             }
             Err(_) => {
                 refused += 1;
@@ -152,12 +154,12 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
             }
             Ok(host) => {
                 opened += 1;
-                let found = held(&host);
+                let found = all_updates(&host);
                 let invented: Vec<_> = found.difference(&all).collect();
                 assert!(invented.is_empty(), "round {round}: {invented:?}");
                 let is_owner = |(id, ..): &(Vec<u8>, u64, _, _)| id == b"owner";
                 assert!(found.iter().any(is_owner), "round {round}: the own map is empty");
-                use_it(&host);
+                exercise(&host);
             }
         }
     }
@@ -165,13 +167,13 @@ fn a_damaged_file_is_refused_or_holds_only_what_was_written() {
     assert!(refused > files / 6 && opened > files / 30);
 }
 
-/// The checksums are correct, but the records are damaged. A defect of this library could cause
-/// that, or an attacker.
+/// The checksums are correct, but the records are damaged. A bug in this library or an attacker
+/// could cause that.
 #[test]
 fn damaged_records_with_correct_checksums_cause_no_panic() {
     let (file, _) = file();
     let frames = payloads(&file);
-    assert!(!held(&open_bytes(frame(0, &frames)).expect("a sound file")).is_empty());
+    assert!(!all_updates(&open_bytes(frame(0, &frames)).expect("the file is valid")).is_empty());
     let mut rng = Rng::with_seed(number("SEED", 1));
     let (mut refused, mut opened) = (0, 0);
     let files = number("RUNS", FILES);
@@ -200,7 +202,7 @@ fn damaged_records_with_correct_checksums_cause_no_panic() {
             Err(other) => panic!("{other}"),
             Ok(host) => {
                 opened += 1;
-                use_it(&host);
+                exercise(&host);
             }
         }
     }
@@ -208,7 +210,8 @@ fn damaged_records_with_correct_checksums_cause_no_panic() {
     assert!(refused > files / 6 && opened > files / 30);
 }
 
-/// The whole checkpoint was durable before its file replaced the one before it.
+/// A checkpoint is synced before its file replaces the old one, so a crash cannot leave it
+/// incomplete.
 #[test]
 fn a_file_without_its_whole_checkpoint_is_refused() {
     let (file, _) = file();
@@ -220,7 +223,7 @@ fn a_file_without_its_whole_checkpoint_is_refused() {
     let end = HEADER_LEN + checkpoint + FRAME_HEADER_LEN;
     assert!(checkpoint > 500 && open_bytes(file[..end].to_vec()).is_ok());
     for at in 0..end {
-        assert!(open_bytes(file[..at].to_vec()).is_err(), "the file was cut at {at}");
+        assert!(open_bytes(file[..at].to_vec()).is_err(), "the file was truncated at {at}");
         for file in [&file[..], &file[..end]] {
             let mut file = file.to_vec();
             file[at] ^= 1;
