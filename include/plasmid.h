@@ -1052,8 +1052,8 @@ PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeo
  * the node uses the first free port from 7527 upwards. With an empty address, the node does not
  * listen, and only opens outbound connections.
  *
- * By default, a node with secrets listens on all interfaces, and a node without secrets accepts
- * connections only from its own machine.
+ * By default, a node with secrets listens on all interfaces. A node without secrets, or with
+ * `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
  */
 PLASMID_API
 plasmid_status plasmid_config_set_listen(plasmid_config *config,

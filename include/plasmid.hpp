@@ -712,8 +712,8 @@ class Config {
   /// Set the address on which a node listens, such as "0.0.0.0" or "10.0.0.7:7527". With an empty
   /// address, the node only opens outbound connections.
   ///
-  /// By default, a node with secrets listens on all interfaces, and a node without secrets accepts
-  /// connections only from its own machine.
+  /// By default, a node with secrets listens on all interfaces. A node without secrets, or with
+  /// set_accept_unsealed(true), accepts connections only from its own machine.
   Config& set_listen(View address) & {
     return check(plasmid_config_set_listen(handle(), address.data(), address.size()));
   }

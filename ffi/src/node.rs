@@ -208,8 +208,8 @@ pub unsafe extern "C" fn plasmid_config_add_seed(
 /// the node uses the first free port from 7527 upwards. With an empty address, the node does not
 /// listen, and only opens outbound connections.
 ///
-/// By default, a node with secrets listens on all interfaces, and a node without secrets accepts
-/// connections only from its own machine.
+/// By default, a node with secrets listens on all interfaces. A node without secrets, or with
+/// `plasmid_config_set_accept_unsealed` enabled, accepts connections only from its own machine.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_config_set_listen(
     config: *mut plasmid_config,

@@ -18,8 +18,8 @@ const { waitUntil } = require('./wait.js')
  *   (`'10.0.0.7:7527'`), DNS names (`'plasmid.default.svc'`; every resolved address is used), or
  *   files that list seeds (`'file:/etc/plasmid/seeds'`). The default port is 7527.
  * @property {string} [listen] The address to listen on, such as `'0.0.0.0'`. Default: all
- *   interfaces if there are secrets, and otherwise only loopback. With `''`, the node makes only
- *   outbound connections.
+ *   interfaces if there are secrets and `acceptUnsealed` is off, and otherwise only loopback. With
+ *   `''`, the node makes only outbound connections.
  * @property {string} [advertise] The address that peers should connect to, if the node cannot
  *   detect it, for example behind NAT.
  * @property {string} [path] A file that stores the node's state across restarts.

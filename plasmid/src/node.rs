@@ -82,7 +82,8 @@ pub struct Node {
     control: Arc<Control>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     has_file: bool,
-    /// Whether seeds may be on other machines. This requires a secret or the `listen` option.
+    /// Whether seeds may be on other machines. This requires the `listen` option, or a secret
+    /// without `accept_unsealed`.
     allows_remote: bool,
 }
 
@@ -112,7 +113,8 @@ impl Node {
             // Otherwise unrelated programs that omit the name would join one cluster.
             return Err(Error::Address("a node needs the name of its cluster".into()));
         }
-        let allows_remote = !config.secrets.is_empty() || listen.is_some();
+        let refuses_strangers = !config.secrets.is_empty() && !config.accept_unsealed;
+        let allows_remote = refuses_strangers || listen.is_some();
         let seeds = parse_seeds(&seeds, allows_remote)?;
         let listener = listen::listen(listen.as_deref(), allows_remote)?;
         let listens_on = listener.as_ref().and_then(|listener| listener.local_addr().ok());
@@ -368,8 +370,8 @@ fn parse_seeds(texts: &[impl AsRef<str>], allows_remote: bool) -> Result<Vec<See
             let correct = if let Seed::Name(..) = seed { "correct the name, " } else { "" };
             return Err(Error::Address(format!(
                 "{text} is not localhost, but this node only talks to its own machine: {correct}\
-                 give all nodes the same secret, or set `listen` if only trusted machines can \
-                 reach them"
+                 give all nodes the same secret (without `accept_unsealed`), or set `listen` if \
+                 only trusted machines can reach them"
             )));
         }
         seeds.push(seed);

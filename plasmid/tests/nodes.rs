@@ -301,3 +301,14 @@ fn a_node_changes_its_default_id_after_a_conflict() -> Result<(), Error> {
     assert_eq!(id(&owner)?, taken);
     Ok(())
 }
+
+#[test]
+fn a_node_that_accepts_unsealed_messages_stays_on_loopback() -> Result<(), Error> {
+    let mut options = NodeOptions::default();
+    options.config.secrets = vec![Secret::new(new_secret()?).expect("a secret")];
+    options.config.accept_unsealed = true;
+    let node = start("unsealed", options)?;
+    assert!(matches!(node.addresses()[..], [address] if address.ip().is_loopback()));
+    assert!(matches!(node.join(&["192.0.2.1"]), Err(Error::Address(_))));
+    Ok(())
+}

@@ -49,8 +49,9 @@ use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 ///   DNS names with any number of addresses (`"plasmid.default.svc"`), or files that list seeds
 ///   (`"file:/etc/plasmid/seeds"`). The default port is 7527.
 /// - `listen`: the address to listen on, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. The default is
-///   all interfaces if there are secrets, and otherwise only loopback. The default port is the
-///   first free one from 7527 up. With `""`, the node only opens outbound connections.
+///   all interfaces if there are secrets and `accept_unsealed` is off, and otherwise only loopback.
+///   The default port is the first free one from 7527 up. With `""`, the node only opens outbound
+///   connections.
 /// - `advertise`: the address that peers connect to, if the node cannot detect it (behind NAT).
 /// - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
 ///   anything.

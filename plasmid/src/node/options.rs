@@ -27,8 +27,8 @@ pub struct NodeOptions {
     /// first free one from 7527 upwards. With an empty string, the node opens only outbound
     /// connections.
     ///
-    /// By default, a node with secrets listens on all interfaces. A node without secrets accepts
-    /// connections only from its own machine.
+    /// By default, a node with secrets listens on all interfaces. A node without secrets, or with
+    /// [`accept_unsealed`](Config::accept_unsealed), accepts connections only from its own machine.
     pub listen: Option<String>,
     /// The address that peers should connect to, such as `203.0.113.7:7527`. Only needed if the
     /// node cannot detect it, for example behind NAT with port forwarding.
