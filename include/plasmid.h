@@ -1038,9 +1038,11 @@ plasmid_status plasmid_node_join(plasmid_node *node,
                                  size_t address_len);
 
 /**
- * Leave the cluster permanently, and close the node. This blocks until three other nodes, or all
- * if there are fewer, have confirmed the departure. Only a node with a file needs this function: a
- * node without one leaves when it is closed.
+ * Leave the cluster, and close the node. This blocks until three other nodes, or all if there are
+ * fewer, have confirmed the departure. Only a node with a file needs this function: a node without
+ * one leaves when it is closed.
+ *
+ * A node that is later started with the same file rejoins with an empty map.
  *
  * Returns `PLASMID_TIMED_OUT` if too few nodes confirm within `timeout_ms`. The node is closed
  * even then.

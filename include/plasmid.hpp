@@ -1513,8 +1513,10 @@ class Node {
   /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
   void close() { check(plasmid_node_close(handle())); }
 
-  /// Leave the cluster permanently, and close the node. Only a node with a file needs this: a node
-  /// without one leaves when it is closed.
+  /// Leave the cluster, and close the node. Only a node with a file needs this: a node without one
+  /// leaves when it is closed.
+  ///
+  /// A node that is later started with the same file rejoins with an empty map.
   ///
   /// Throws PLASMID_TIMED_OUT unless three other nodes, or all if there are fewer, confirm the
   /// departure within `timeout`. The node is closed even then.

@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 
 use fastrand::Rng;
 use nix::sys::signal::{SigSet, SigmaskHow};
-use plasmid_core::MemberState;
+use plasmid_core::{MemberState, Status};
 
 use crate::durable_state::Location;
 use crate::error::Error;
@@ -137,6 +137,12 @@ impl Node {
         };
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick()?;
+        // Rejoin if the file is from a node that left the cluster.
+        let status =
+            host.read(|host| host.view().participant(host.id()).map(|own| own.status()))?;
+        if status != Some(Status::Present) {
+            host.renew()?;
+        }
         let control = Arc::new(Control::new(host.own_news()?));
         control.own_card.update(&host, own_addresses.addresses(), Vec::new(), true)?;
 
@@ -291,8 +297,10 @@ impl Node {
         self.stop()
     }
 
-    /// Leaves the cluster permanently, and closes the node. Waits until three other hosts have
-    /// learned of the departure, or all of them if there are fewer.
+    /// Leaves the cluster, and closes the node. Waits until three other hosts have learned of the
+    /// departure, or all of them if there are fewer.
+    ///
+    /// A node that is later started with the same file rejoins with an empty map.
     ///
     /// # Errors
     ///

@@ -101,6 +101,30 @@ fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> 
     Ok(())
 }
 
+#[test]
+fn a_node_that_has_left_rejoins_from_its_file() -> Result<(), Error> {
+    let directory = std::env::temp_dir().join(cluster("plasmid-rejoin"));
+    std::fs::create_dir_all(&directory).expect("a directory");
+    let open = || {
+        let state = Some(DurableState::new(directory.join("a.state")));
+        start("rejoin", NodeOptions { state, ..with_id("a") })
+    };
+    let witness = start("rejoin", with_id("witness"))?;
+    let node = open()?;
+    node.host().set("color", "red")?;
+    node.wait_joined(TIMEOUT)?;
+    node.leave(TIMEOUT)?;
+    drop(node);
+
+    let node = open()?;
+    assert_eq!(node.host().get("color")?, None);
+    node.host().set("size", "9")?;
+    wait_until("the node has rejoined", || Ok(witness.host().get_from("a", "size")?.is_some()))?;
+    drop(node);
+    std::fs::remove_dir_all(&directory).expect("a removable directory");
+    Ok(())
+}
+
 /// Returns a free loopback address outside the port range for local discovery.
 fn free_port() -> SocketAddr {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");

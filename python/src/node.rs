@@ -216,7 +216,9 @@ impl Node {
         self.host.get().wait_seen(py, version, peers, timeout)
     }
 
-    /// Leave the cluster permanently, and close the node. `timeout` is in seconds.
+    /// Leave the cluster, and close the node. `timeout` is in seconds.
+    ///
+    /// A node that is later started with the same file rejoins with an empty map.
     ///
     /// Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
     /// departure in time. The node is closed in either case.

@@ -208,7 +208,9 @@ class Node(Generic[T]):
         The arguments are those of `plasmid.Host.wait_seen`.
         """
     def leave(self, timeout: float) -> None:
-        """Leave the cluster permanently, and close the node. `timeout` is in seconds.
+        """Leave the cluster, and close the node. `timeout` is in seconds.
+
+        A node that is later started with the same file rejoins with an empty map.
 
         Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
         departure in time. The node is closed in either case.
