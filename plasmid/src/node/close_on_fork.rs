@@ -3,6 +3,7 @@
 //! If a child kept the inherited sockets open, the port would stay in use after the parent exits.
 //! Peers would also not notice the exit, because the connections would stay open.
 
+use std::ops::{Deref, DerefMut};
 use std::os::fd::{AsRawFd, RawFd};
 use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 
@@ -20,26 +21,41 @@ static SOCKETS: [AtomicI32; MAX_SOCKETS] = [const { AtomicI32::new(FREE) }; MAX_
 /// The index at which the next search for a free slot starts.
 static NEXT: AtomicUsize = AtomicUsize::new(0);
 
-/// Registers a socket to be closed in forked children. Drop this guard before closing the socket,
-/// because the descriptor can then be reused for another file.
+/// A socket that is closed in forked children. When dropped, it is unregistered before it is
+/// closed, because the descriptor can then be reused for another file.
 #[derive(Debug)]
-pub(crate) struct CloseOnFork {
+pub(crate) struct CloseOnFork<S> {
+    socket: S,
     slot: Option<usize>,
 }
 
-impl CloseOnFork {
-    pub(crate) fn new(socket: &impl AsRawFd) -> Self {
-        let (socket, start) = (socket.as_raw_fd(), NEXT.fetch_add(1, Ordering::Relaxed));
+impl<S: AsRawFd> CloseOnFork<S> {
+    pub(crate) fn new(socket: S) -> Self {
+        let (descriptor, start) = (socket.as_raw_fd(), NEXT.fetch_add(1, Ordering::Relaxed));
         let mut slots = (0..MAX_SOCKETS).map(|at| (start + at) % MAX_SOCKETS);
         let take = |at: &usize| {
             let slot = &SOCKETS[*at];
-            slot.compare_exchange(FREE, socket + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
+            slot.compare_exchange(FREE, descriptor + 1, Ordering::AcqRel, Ordering::Relaxed).is_ok()
         };
-        CloseOnFork { slot: slots.find(take) }
+        CloseOnFork { socket, slot: slots.find(take) }
     }
 }
 
-impl Drop for CloseOnFork {
+impl<S> Deref for CloseOnFork<S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
+        &self.socket
+    }
+}
+
+impl<S> DerefMut for CloseOnFork<S> {
+    fn deref_mut(&mut self) -> &mut S {
+        &mut self.socket
+    }
+}
+
+impl<S> Drop for CloseOnFork<S> {
     fn drop(&mut self) {
         if let Some(slot) = self.slot {
             SOCKETS[slot].store(FREE, Ordering::Release);

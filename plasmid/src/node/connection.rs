@@ -50,9 +50,7 @@ impl From<Error> for CloseReason {
 /// A connection to another host.
 #[derive(Debug)]
 pub(crate) struct Connection {
-    /// Declared first, because it must be dropped before the socket.
-    _close_on_fork: CloseOnFork,
-    socket: TcpStream,
+    socket: CloseOnFork<TcpStream>,
     endpoint: Endpoint,
     /// Bytes that the socket has not accepted yet.
     unsent: Vec<u8>,
@@ -66,13 +64,11 @@ pub(crate) struct Connection {
 
 impl Connection {
     pub(crate) const fn new(
-        close_on_fork: CloseOnFork,
-        socket: TcpStream,
+        socket: CloseOnFork<TcpStream>,
         endpoint: Endpoint,
         deadline: Duration,
     ) -> Self {
         Connection {
-            _close_on_fork: close_on_fork,
             socket,
             endpoint,
             unsent: Vec::new(),
@@ -94,7 +90,7 @@ impl Connection {
         self.has_sent_more
     }
 
-    pub(crate) const fn socket(&mut self) -> &mut TcpStream {
+    pub(crate) fn socket(&mut self) -> &mut TcpStream {
         &mut self.socket
     }
 

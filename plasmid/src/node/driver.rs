@@ -52,8 +52,7 @@ pub(crate) struct Driver {
     maintenance: Maintenance,
     peers: Peers,
     poll: Poll,
-    listener: Option<TcpListener>,
-    _close_on_fork: Option<CloseOnFork>,
+    listener: Option<CloseOnFork<TcpListener>>,
     started: Instant,
     last_token: usize,
     pending: BTreeMap<usize, PendingConnection>,
@@ -77,9 +76,7 @@ pub(crate) struct Driver {
 
 /// An outbound connection whose TCP handshake is in progress.
 struct PendingConnection {
-    /// Declared first, because it must be dropped before the socket.
-    _close_on_fork: CloseOnFork,
-    socket: TcpStream,
+    socket: CloseOnFork<TcpStream>,
     address: SocketAddr,
     deadline: Duration,
 }
@@ -103,8 +100,7 @@ impl Driver {
             maintenance,
             peers,
             poll,
-            _close_on_fork: listener.as_ref().map(CloseOnFork::new),
-            listener,
+            listener: listener.map(CloseOnFork::new),
             started: Instant::now(),
             last_token: FIRST_CONNECTION,
             pending: BTreeMap::new(),
@@ -215,16 +211,15 @@ impl Driver {
     fn connect(&mut self, address: SocketAddr, now: Duration) {
         let id = self.next_token();
         let interest = Interest::READABLE | Interest::WRITABLE;
-        let socket = TcpStream::connect(address).and_then(|mut socket| {
-            let close_on_fork = CloseOnFork::new(&socket);
-            self.poll.registry().register(&mut socket, Token(id), interest)?;
-            Ok((close_on_fork, socket))
+        let socket = TcpStream::connect(address).and_then(|socket| {
+            let mut socket = CloseOnFork::new(socket);
+            self.poll.registry().register(&mut *socket, Token(id), interest)?;
+            Ok(socket)
         });
         match socket {
-            Ok((_close_on_fork, socket)) => {
+            Ok(socket) => {
                 let deadline = now + CONNECT_TIMEOUT;
-                self.pending
-                    .insert(id, PendingConnection { _close_on_fork, socket, address, deadline });
+                self.pending.insert(id, PendingConnection { socket, address, deadline });
             }
             Err(error) => self.on_connect_failed(address, &error, now),
         }
@@ -239,7 +234,7 @@ impl Driver {
             return Ok(());
         }
         let Some(pending) = self.pending.remove(&id) else { return Ok(()) };
-        let PendingConnection { _close_on_fork: close_on_fork, socket, address, .. } = pending;
+        let PendingConnection { socket, address, .. } = pending;
         if let Err(error) = opened {
             self.on_connect_failed(address, &error, now);
             return Ok(());
@@ -248,7 +243,7 @@ impl Driver {
             self.maintenance.learn_address(&mut self.peers, address.ip(), now);
         }
         let stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
-        self.add(id, close_on_fork, socket, Endpoint::Initiator(stream), now + ROUND_TIMEOUT);
+        self.add(id, socket, Endpoint::Initiator(stream), now + ROUND_TIMEOUT);
         self.peers.on_connected(id, address, now);
         Ok(())
     }
@@ -256,14 +251,13 @@ impl Driver {
     fn add(
         &mut self,
         id: usize,
-        close_on_fork: CloseOnFork,
-        socket: TcpStream,
+        socket: CloseOnFork<TcpStream>,
         endpoint: Endpoint,
         deadline: Duration,
     ) {
         // Disable Nagle's algorithm, which would delay small messages.
         let _ = socket.set_nodelay(true);
-        self.connections.insert(id, Connection::new(close_on_fork, socket, endpoint, deadline));
+        self.connections.insert(id, Connection::new(socket, endpoint, deadline));
     }
 
     /// Writes and reads on a connection, and reports completed rounds and changes to [`Peers`].

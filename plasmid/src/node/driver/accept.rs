@@ -31,7 +31,7 @@ impl Driver {
         let mut accepted = Vec::new();
         while accepted.len() < MAX_ACCEPTED {
             match listener.accept() {
-                Ok((socket, _)) => accepted.push((CloseOnFork::new(&socket), socket)),
+                Ok((socket, _)) => accepted.push(CloseOnFork::new(socket)),
                 Err(error) if error.kind() == ErrorKind::WouldBlock => break,
                 Err(_) => {
                     // Retry at the next wakeup. Retrying immediately could spin.
@@ -41,19 +41,13 @@ impl Driver {
             }
         }
         self.has_backlog = accepted.len() == MAX_ACCEPTED;
-        for (close_on_fork, mut socket) in accepted {
+        for mut socket in accepted {
             self.enforce_inbound_limits();
             let id = self.next_token();
             let interest = Interest::READABLE | Interest::WRITABLE;
-            if self.poll.registry().register(&mut socket, Token(id), interest).is_ok() {
+            if self.poll.registry().register(&mut *socket, Token(id), interest).is_ok() {
                 let exchange = self.host.exchange(Rounds::Many)?;
-                self.add(
-                    id,
-                    close_on_fork,
-                    socket,
-                    Endpoint::Responder(exchange),
-                    now + ROUND_TIMEOUT,
-                );
+                self.add(id, socket, Endpoint::Responder(exchange), now + ROUND_TIMEOUT);
             }
         }
         Ok(())
