@@ -24,6 +24,35 @@ const TICK_INTERVAL: Duration = Duration::from_secs(1);
 /// If an id conflict lasts this long, the node changes its generated id or reports the conflict.
 const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// An id conflict has ended if the host has not detected it again for this long.
+const CONFLICT_RESET_AFTER: Duration = Duration::from_secs(60);
+
+/// Measures the duration of the current id conflict.
+#[derive(Default)]
+struct ConflictTimer {
+    /// The host's count of id conflicts at the last tick.
+    count: u64,
+    /// The time at which the current conflict was first detected.
+    started_at: Duration,
+    /// The time at which the conflict ends, unless it is detected again.
+    ends_at: Duration,
+}
+
+impl ConflictTimer {
+    /// Records the host's count of id conflicts. Returns `true` if the count has grown, and the
+    /// current conflict has lasted for `CONFLICT_TIMEOUT`.
+    fn update(&mut self, count: u64, now: Duration) -> bool {
+        if count <= std::mem::replace(&mut self.count, count) {
+            return false;
+        }
+        if now >= self.ends_at {
+            self.started_at = now;
+        }
+        self.ends_at = now + CONFLICT_RESET_AFTER;
+        now >= self.started_at + CONFLICT_TIMEOUT
+    }
+}
+
 /// The periodic tasks that run in a node's event loop.
 pub(crate) struct Maintenance {
     pub(crate) host: Host,
@@ -35,10 +64,7 @@ pub(crate) struct Maintenance {
     /// The node's default id, which it may change once after a conflict. `None` if the program
     /// chose the id, or if it has already been changed.
     generated_id: Option<Vec<u8>>,
-    /// The host's count of id conflicts at the last tick.
-    conflicts: u64,
-    /// The time at which the first id conflict was noticed.
-    conflict_at: Option<Duration>,
+    conflict_timer: ConflictTimer,
     next_at: Duration,
 }
 
@@ -58,8 +84,7 @@ impl Maintenance {
             own_addresses,
             has_file,
             generated_id,
-            conflicts: 0,
-            conflict_at: None,
+            conflict_timer: ConflictTimer::default(),
             next_at: Duration::ZERO,
         }
     }
@@ -140,8 +165,7 @@ impl Maintenance {
             self.host.read(|host| (host.should_rename(), host.conflicts()))?;
         // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
         // other node also acts if the conflict persists.
-        let has_grown = conflicts > std::mem::replace(&mut self.conflicts, conflicts);
-        let is_stuck = has_grown && now >= *self.conflict_at.get_or_insert(now) + CONFLICT_TIMEOUT;
+        let is_stuck = self.conflict_timer.update(conflicts, now);
         if !should_rename && !is_stuck {
             return Ok(());
         }
@@ -272,5 +296,22 @@ pub(crate) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
     match result {
         Err(Error::Host(_) | Error::File { .. }) => Ok(()),
         result => result,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_id_conflict_gets_the_full_timeout() {
+        let mut timer = ConflictTimer::default();
+        let mut is_stuck = |count, seconds| timer.update(count, Duration::from_secs(seconds));
+        assert!(!is_stuck(1, 10));
+        assert!(!is_stuck(1, 20), "the first conflict did not recur");
+        assert!(!is_stuck(2, 1000), "the second conflict has only just started");
+        assert!(!is_stuck(3, 1002));
+        assert!(!is_stuck(3, 1003));
+        assert!(is_stuck(4, 1006));
     }
 }
