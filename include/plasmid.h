@@ -931,7 +931,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  * - If a host has a file and is not relaxed, every function that changes it blocks on disk I/O.
  *
  * Forks
- * - In the child, inherited nodes do not run, and their connections are closed.
+ * - In the child, inherited nodes do not run, and their connections are closed. They have no
+ *   events, and their statistics are zero.
  * - Inherited hosts are read-only, because two processes must not write under one id. Functions
  *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
  *   node or host with a different id instead.

@@ -38,6 +38,7 @@ use plasmid_core::{MemberState, Status};
 use crate::durable_state::Location;
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::Card;
 use crate::node::control::Control;
 use crate::node::driver::Driver;
 use crate::node::maintenance::Maintenance;
@@ -77,6 +78,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 ///
 /// The node runs in a background thread, which also calls [`Host::tick`]. Dropping the node
 /// [closes](Node::close) it.
+///
+/// In a [forked child](crate::was_forked), an inherited node does not run. It has no events, and
+/// its statistics are zero.
 pub struct Node {
     host: Host,
     control: Arc<Control>,
@@ -208,6 +212,12 @@ impl Node {
     /// Returns the addresses at which this node accepts connections, in order of preference. A node
     /// that listens on a wildcard address learns them from its connections.
     pub fn addresses(&self) -> Vec<SocketAddr> {
+        if self.is_forked() {
+            // Read the card from the host, which does not block after a fork.
+            let card =
+                self.host.read(|host| host.view().participant(host.id())?.card().map(Card::parse));
+            return card.ok().flatten().unwrap_or_default().addresses;
+        }
         self.control.own_card.addresses()
     }
 
@@ -255,11 +265,17 @@ impl Node {
     /// are none, waits for one. The result is empty if `timeout` passes or the node is closed
     /// first.
     pub fn events(&self, after: u64, timeout: Duration) -> Vec<Event> {
+        if self.is_forked() {
+            return Vec::new();
+        }
         self.control.wait_events(after, timeout)
     }
 
     /// Returns statistics for monitoring.
     pub fn stats(&self) -> Stats {
+        if self.is_forked() {
+            return Stats::default();
+        }
         let refused = self.host.read(plasmid_core::Host::refused_messages).unwrap_or_default();
         Stats { refused, ..self.control.stats() }
     }

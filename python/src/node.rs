@@ -38,7 +38,8 @@ use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 /// Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
 ///
 /// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
-/// `plasmid`. In a forked child, the node is read-only, so start a new node there.
+/// `plasmid`. In a forked child, the node is read-only, and its statistics are zero. Start a new
+/// node there.
 ///
 /// Arguments:
 ///

@@ -34,6 +34,12 @@ static void parent(int to_main, int from_main) {
   CHECK(read(from_main, &byte, 1) == 1);
   // The inherited node is unusable, but a new node works.
   CHECK_STATUS(PLASMID_CONFLICT, plasmid_node_wait_joined(node, TIMEOUT_MS));
+  OK(plasmid_node_address(node, address, sizeof address - 1, &len));
+  uint64_t number;
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_node_event(node, 0, UINT64_MAX, NULL, 0, &len, &number));
+  plasmid_stats stats;
+  OK(plasmid_node_stats(node, &stats, sizeof stats));
+  CHECK(stats.bytes_in == 0);
   plasmid_node_free(node);
   plasmid_node *own = start("child", cluster_config());
   OK(plasmid_node_wait_joined(own, TIMEOUT_MS));

@@ -18,13 +18,14 @@ pub(super) fn report(node: &Node) -> Result<String, Error> {
         let (at, text) = (event.at.as_millis(), text(&event.text));
         format!("{{\"number\":{},\"at_ms\":{at},\"text\":{text}}}", event.number)
     });
+    let problems = if node.is_forked() { Vec::new() } else { node.control.problems() };
     Ok(format!(
         "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\"problems\":{},\"events\":{}}}",
         bytes(&id),
         list(node.addresses().iter().map(|address| text(&address.to_string()))),
         stats(&node.stats()),
         list(members),
-        list(node.control.problems().iter().map(|problem| text(problem))),
+        list(problems.iter().map(|problem| text(problem))),
         list(events),
     ))
 }
