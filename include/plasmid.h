@@ -954,11 +954,22 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *
  * A node reports problems as events. To log them, run this loop in a dedicated thread:
  *
- *   char text[512];
- *   size_t len;
+ *   char *text = NULL;
+ *   size_t cap = 0, len;
  *   uint64_t last = 0;
- *   while (!plasmid_node_event(node, last, UINT64_MAX, text, sizeof text, &len, &last))
- *     fprintf(stderr, "%.*s\n", (int)len, text);
+ *   for (;;) {
+ *     plasmid_status status = plasmid_node_event(node, last, UINT64_MAX, text, cap, &len, &last);
+ *     if (status == PLASMID_OK) {
+ *       fprintf(stderr, "%.*s\n", (int)len, text);
+ *     } else if (status == PLASMID_BUFFER_TOO_SHORT) {
+ *       cap = len;
+ *       text = realloc(text, cap);
+ *       if (!text) abort();
+ *     } else {
+ *       break;
+ *     }
+ *   }
+ *   free(text);
  */
 
 /**
