@@ -34,10 +34,10 @@ pub(crate) fn overwritten(history: bool) -> Result<Value, Error> {
     let before = resident("VmRSS");
     let mut host = host_with(0, config(history))?;
     let mut values = Values::of(0);
-    for round in 0..ROUNDS {
+    // Each pass uses a different stride. A stride must be coprime to `KEYS` to reach every key.
+    for stride in (1..).step_by(2).filter(|stride| stride % 5 != 0).take(ROUNDS) {
         for number in 0..KEYS {
-            // Each pass uses a different stride through the keys.
-            host.set(&key((number * (2 * round + 1)) % KEYS), &values.next(16))?;
+            host.set(&key((number * stride) % KEYS), &values.next(16))?;
         }
     }
     let growth = resident("VmHWM") - before;
