@@ -443,6 +443,9 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
  * The TTL counts from the latest `plasmid_host_tick`. Without a node, call that function first. If
  * the clock has never been set, the value expires at the first tick.
  *
+ * Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired and
+ * deleted ones. Older ones are silently dropped, even if they have not expired.
+ *
  * `version` and errors: as for `plasmid_shared_set`.
  */
 PLASMID_API

@@ -1411,6 +1411,9 @@ class Shared {
   /// Set a key that expires after `ttl`. Use this for short-lived keys. Each host hides the value
   /// when its own clock reaches the deadline. The TTL counts from the latest Host::tick, so without
   /// a node, tick first.
+  ///
+  /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired and
+  /// deleted ones. Older ones are silently dropped, even if they have not expired.
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_set_expiring(host_->handle(), key.data(), key.size(), value.data(),

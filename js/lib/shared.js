@@ -40,7 +40,9 @@ class SharedMap {
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The value expires on all hosts after this many milliseconds, even
-   *   if this process has crashed.
+   *   if this process has crashed. Hosts keep only the 65,536 most recently written shared keys
+   *   with a TTL, counting expired and deleted ones. Older ones are silently dropped, even if they
+   *   have not expired.
    * @returns {bigint}
    */
   set(key, value, options = {}) {

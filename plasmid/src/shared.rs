@@ -54,6 +54,9 @@ impl Shared<'_> {
     /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
     /// the deadline. The TTL counts from the last [`Host::tick`], so call that first.
     ///
+    /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
+    /// and deleted ones. Older ones are silently dropped, even if they have not expired.
+    ///
     /// # Errors
     ///
     /// Same as [`set`](Shared::set).

@@ -22,6 +22,9 @@ impl Host {
     /// stays when this host leaves. With a `ttl`, each host hides the value once it has expired by
     /// that host's clock.
     ///
+    /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
+    /// and deleted ones. Older ones are silently dropped, even if they have not expired.
+    ///
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
     ///

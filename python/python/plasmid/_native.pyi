@@ -871,6 +871,9 @@ class SharedMap(MutableMapping[T, T]):
         clock, even if the writer has crashed. The TTL is counted from the last `Host.tick`, so call
         `tick` first.
 
+        Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
+        and deleted ones. Older ones are silently dropped, even if they have not expired.
+
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
         Raises `LimitError` if a limit would be exceeded, and `ClosedError` after `Host.close`. In
