@@ -30,7 +30,7 @@ test-fleets:
 # Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
 # run sequentially, because some of them need an idle machine.
 test-nodes:
-	STORMS=2 $(CARGO) test -q -p plasmid --features node --lib simulation
+	SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
 # The real nodes again, with faults that last two minutes.

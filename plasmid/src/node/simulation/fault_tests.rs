@@ -7,11 +7,11 @@ use crate::node::simulation::basic_tests::converged_cluster;
 const SECOND: Duration = Duration::from_secs(1);
 
 /// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
-/// `STORMS` multiplies `count`.
+/// `SIMULATION_SCALE` multiplies `count`.
 fn with_seeds(count: u64, test: impl Fn(u64)) {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let first: u64 = number("SEED");
-    (first..first + count * number("STORMS")).for_each(test);
+    (first..first + count * number("SIMULATION_SCALE")).for_each(test);
 }
 
 /// Injects `faults` random faults into `count` nodes, each affecting at most `max_nodes`.
