@@ -163,6 +163,7 @@ pub(crate) fn roll_back(world: &mut World, at: usize) -> Option<u64> {
     let lost = (version(world) > older_version).then(|| world.view(at).generation());
     world.machines[at].disk.put(older_file);
     world.restart(at, Source::OlderFile);
+    assert_eq!(version(world), older_version);
     world.count("older files");
     // There can be fewer new writes than lost ones, as many, or more.
     (0..world.rng.u8(..6)).for_each(|_| write(world, at));

@@ -26,7 +26,7 @@ pub struct Durability {
 }
 
 /// The state of one participant at one host.
-#[derive(Default, PartialEq)]
+#[derive(PartialEq)]
 struct State {
     position: (u64, u64),
     map: Map,

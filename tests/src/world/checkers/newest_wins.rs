@@ -89,8 +89,11 @@ impl Checker for NewestWins {
 
 impl NewestWins {
     fn record(&mut self, at: usize, key: &[u8], write: Write) {
-        if !write.is_temporary() {
-            self.stored.entry(at).or_default().insert(key.to_vec(), write.version);
+        let stored = self.stored.entry(at).or_default();
+        if write.is_temporary() {
+            stored.remove(key);
+        } else {
+            stored.insert(key.to_vec(), write.version);
         }
         self.writes.entry(key.to_vec()).or_default().push(write);
     }
