@@ -69,7 +69,7 @@ fn set_up(world: &mut World, storage: Storage) {
     }
 }
 
-/// Restarts a host without its state, in a generation that the previous process cannot have reached.
+/// Restarts a host without its state, in a generation above all that it had before.
 fn wipe(world: &mut World, at: usize) {
     world.machines[at].spec.generation += 1 << 40;
     steps::wipe(world, at);
