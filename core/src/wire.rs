@@ -38,7 +38,7 @@ pub(crate) mod varint;
 pub(crate) mod want;
 
 pub use bounds::{MAX_ID_BYTES, MIN_BUDGET};
-pub use delta::{Delta, ParticipantDelta, ParticipantDeltas, Piece};
+pub use delta::{Delta, Fragment, ParticipantDelta, ParticipantDeltas};
 pub use digest::{Digest, DigestLine, DigestLines};
 pub use entries::Entries;
 pub use entry::{Body, Entry, Op, Ops};

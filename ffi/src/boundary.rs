@@ -102,21 +102,21 @@ impl Buffer {
     }
 
     /// Validates the pointers and the capacity. `(NULL, 0)` is a valid, empty buffer.
-    pub(crate) fn check(self) -> Outcome<Room> {
+    pub(crate) fn check(self) -> Outcome<CheckedBuffer> {
         check_extent("out", self.start, self.capacity)?;
         let len = self.len.required()?;
-        Ok(Room { start: self.start, capacity: self.capacity, len })
+        Ok(CheckedBuffer { start: self.start, capacity: self.capacity, len })
     }
 }
 
 /// A [`Buffer`] whose pointers and capacity have been validated.
-pub(crate) struct Room {
+pub(crate) struct CheckedBuffer {
     start: *mut u8,
     pub(crate) capacity: usize,
     len: Slot<usize>,
 }
 
-impl Room {
+impl CheckedBuffer {
     /// Copies `bytes` to the buffer. Fails without copying if they do not all fit.
     pub(crate) fn put(self, bytes: &[u8]) -> Outcome {
         if bytes.len() > self.capacity {

@@ -4,7 +4,7 @@ use std::ffi::c_void;
 
 use plasmid::{Answer, Error, Host, core};
 
-use crate::boundary::{Buffer, Input, Out, Room};
+use crate::boundary::{Buffer, CheckedBuffer, Input, Out};
 use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::status::{Outcome, plasmid_status};
@@ -195,7 +195,7 @@ pub unsafe extern "C" fn plasmid_host_receive(
 
 /// Copies `message` to the buffer, or returns its error. A budget that is too small is reported as
 /// a short buffer, with the required size in `*out_len`.
-fn put_message(out: Room, message: Result<Vec<u8>, Error>) -> Outcome {
+fn put_message(out: CheckedBuffer, message: Result<Vec<u8>, Error>) -> Outcome {
     match message {
         Ok(message) => out.put(&message),
         Err(Error::Host(core::Error::BudgetTooSmall { needed })) => Err(out.too_short(needed)),

@@ -204,7 +204,7 @@ class Interpreter:
                 changed = bytearray(self.buffers[name])
                 changed[int(offset)] ^= int(mask, 16)
                 return bytes(changed), []
-            case ["mend", name]:
+            case ["fix_checksum", name]:
                 return with_valid_checksum(self.buffers[name]), []
             case [name, *verb] if name in self.hosts:
                 return self.host_verb(self.hosts[name], verb)

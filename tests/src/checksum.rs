@@ -2,7 +2,7 @@
 
 /// Replaces the last four bytes with the CRC-32C of the bytes before them. Does nothing if there
 /// are fewer than four.
-pub fn mend(message: &mut [u8]) {
+pub fn fix_checksum(message: &mut [u8]) {
     if let Some((body, crc)) = message.split_last_chunk_mut::<4>() {
         *crc = crc32c::crc32c(body).to_le_bytes();
     }

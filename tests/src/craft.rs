@@ -96,7 +96,7 @@ impl Craft {
     /// Appends the checksum, and returns the message.
     pub fn finish(mut self) -> Vec<u8> {
         self.0.extend_from_slice(&[0; 4]);
-        checksum::mend(&mut self.0);
+        checksum::fix_checksum(&mut self.0);
         self.0
     }
 }
@@ -202,9 +202,9 @@ impl ParticipantDelta {
     }
 
     /// Adds a fragment of the entry `version`, whose full size is `total` bytes.
-    pub fn piece(self, version: u64, total: u64, offset: u64, bytes: &[u8]) -> ParticipantDelta {
-        let piece = [varint(version), varint(total), varint(offset), prefixed(bytes)].concat();
-        self.option(8, &piece)
+    pub fn fragment(self, version: u64, total: u64, offset: u64, bytes: &[u8]) -> ParticipantDelta {
+        let fragment = [varint(version), varint(total), varint(offset), prefixed(bytes)].concat();
+        self.option(8, &fragment)
     }
 
     /// Marks the id as a shared key.

@@ -30,7 +30,7 @@ pub const TARGETS: [(&str, Target); 4] =
 /// host, and are replaced with a valid checksum.
 pub fn message(input: &[u8]) {
     let mut message = input.to_vec();
-    checksum::mend(&mut message);
+    checksum::fix_checksum(&mut message);
     let seed = input.last_chunk().map_or(0, |seed| u32::from_le_bytes(*seed));
     let mut pick = Choices::random(seed.into());
     let mut host = host::target(&mut pick);

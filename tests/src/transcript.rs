@@ -136,7 +136,7 @@ impl Interpreter {
             ["exchange", a, b, ref budget @ ..] => self.exchange(a, b, size_or_default(budget)?),
             ["pull", a, b] => self.pull(a, b),
             ["pump", s, x, ref options @ ..] => self.pump_named(s, x, options),
-            ["hex" | "join" | "cut" | "flip" | "mend", ..] => self.edit(words),
+            ["hex" | "join" | "cut" | "flip" | "fix_checksum", ..] => self.edit(words),
             [name, ref verb @ ..] if self.hosts.contains_key(name) => self.host_command(name, verb),
             [name, ref verb @ ..] if self.ends.contains_key(name) => self.end_command(name, verb),
             _ => Err(not_understood(words)),

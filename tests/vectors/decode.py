@@ -462,25 +462,25 @@ def decode_participant_delta(reader):
     horizon = reader.version() if parts & 2 else to
     require(horizon != to or not parts & 2, "a horizon is written that is equal to `to`")
     keep = decode_keep_list(Reader(reader.bytes())) if parts & 4 else None
-    piece = decode_piece(reader) if parts & 8 else None
+    fragment = decode_fragment(reader) if parts & 8 else None
     entries = decode_entries(entries, after, to)
     if is_shared:
         require(
             generation == after == gc_version == 0 and not keep, "a shared key has extra fields"
         )
-        is_written = len(entries) == 1 and not piece and entries[0]["version"] == to == horizon
-        is_piece = not entries and piece and to == 0
-        require(is_written or is_piece, "a shared key without one entry or a fragment")
+        is_written = len(entries) == 1 and not fragment and entries[0]["version"] == to == horizon
+        is_fragment = not entries and fragment and to == 0
+        require(is_written or is_fragment, "a shared key without one entry or a fragment")
         entries = [decode_shared_entry(entry) for entry in entries]
     if after == 0 and to in (0, EVICTED) and not parts:
         require(not entries, "a participant without updates has entries")
     else:
-        require(after < to or (after == to and (keep or piece)), "a delta is empty")
+        require(after < to or (after == to and (keep or fragment)), "a delta is empty")
         require(to < EVICTED, "an evicted participant has parts or a `from`")
     require(gc_version <= horizon, "the gc_version is above the horizon")
     require(to <= horizon or after == to, "`to` is above the horizon")
     require(not keep or keep["compacted_to"] <= gc_version, "a keep list above the gc_version")
-    require(not piece or to < piece["version"] <= horizon, "a fragment is out of range")
+    require(not fragment or to < fragment["version"] <= horizon, "a fragment is out of range")
     if entries and entries[-1].get("kind") == "Leave":
         require(not parts and entries[-1]["version"] == to, "a Leave has parts or is below `to`")
     return {
@@ -493,7 +493,7 @@ def decode_participant_delta(reader):
         "gc_version": gc_version,
         "horizon": horizon,
         "keep": keep,
-        "piece": piece,
+        "fragment": fragment,
     }
 
 
@@ -520,7 +520,7 @@ def decode_keep_list(reader):
     return keep
 
 
-def decode_piece(reader):
+def decode_fragment(reader):
     version, total, offset = reader.version(), reader.varint(), reader.varint()
     data = reader.bytes()
     require(data and offset + len(data) <= total, "a fragment is empty or extends past its entry")

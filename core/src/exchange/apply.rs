@@ -17,7 +17,7 @@ use crate::replica::fragments;
 use crate::replica::state::{OtherUsage, State};
 use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
-use crate::wire::delta::{ParticipantDelta, Piece};
+use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
@@ -190,7 +190,7 @@ fn accept(
             Status::Present => (copy.max_version, copy.catch_up()),
         },
         // Do not create a copy for an unknown participant that has no updates.
-        None if updates.to == 0 && updates.piece.is_none() => return Err(Outcome::Complete),
+        None if updates.to == 0 && updates.fragment.is_none() => return Err(Outcome::Complete),
         _ => (0, None),
     };
     let has_left = updates.entries.last().is_some_and(|entry| entry.body == Body::Leave);
@@ -218,7 +218,7 @@ fn is_news(copy: &Replica, updates: &ParticipantDelta<'_>) -> bool {
         || updates
             .keep
             .is_some_and(|keep| copy.is_continued_by(&keep) || starts_check(keep.catch_up))
-        || updates.piece.is_some_and(|piece| piece.version > copy.max_version)
+        || updates.fragment.is_some_and(|fragment| fragment.version > copy.max_version)
 }
 
 /// The copy that a participant delta is being applied to, with the context needed to apply it.
@@ -247,8 +247,8 @@ impl Target<'_> {
         }
         if self.copy.status == Status::Present {
             self.copy.horizon = self.copy.horizon.max(updates.horizon);
-            if let Some(piece) = updates.piece.filter(|_| outcome == Outcome::Complete) {
-                outcome = self.apply_fragment(&piece);
+            if let Some(fragment) = updates.fragment.filter(|_| outcome == Outcome::Complete) {
+                outcome = self.apply_fragment(&fragment);
             }
             self.copy.finish_catch_up(self.before, self.settings.hasher);
             self.shrink(updates);
@@ -333,14 +333,14 @@ impl Target<'_> {
     }
 
     /// Adds a fragment of the next update, and appends the update once it is complete.
-    fn apply_fragment(&mut self, piece: &Piece<'_>) -> Outcome {
-        let partial = match add_fragment(self.copy, piece, self.settings.config, self.others) {
+    fn apply_fragment(&mut self, fragment: &Fragment<'_>) -> Outcome {
+        let partial = match add_fragment(self.copy, fragment, self.settings.config, self.others) {
             Ok(Some(partial)) => partial,
             Ok(None) => return Outcome::Complete,
             Err(outcome) => return outcome,
         };
         let whole = partial.whole();
-        let entry = whole.and_then(|bytes| fragments::entry(piece.version, bytes));
+        let entry = whole.and_then(|bytes| fragments::entry(fragment.version, bytes));
         let is_applied = entry.is_some_and(|entry| self.append(&entry));
         if is_applied { Outcome::Complete } else { Outcome::Skipped }
     }

@@ -6,7 +6,7 @@ use crate::replica::copy::Replica;
 use crate::replica::fragments;
 use crate::replica::shared::order;
 use crate::replica::state::State;
-use crate::wire::delta::{ParticipantDelta, Piece};
+use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::{Entry, Op};
 use crate::wire::shared::SharedValue;
 use crate::wire::short::ShortId;
@@ -21,9 +21,9 @@ pub(super) fn apply_shared(
         // Another key has the same short id.
         return Outcome::Skipped;
     }
-    match (updates.entries.clone().next(), updates.piece) {
+    match (updates.entries.clone().next(), updates.fragment) {
         (Some(entry), _) => apply_write(state, key, short, &entry),
-        (None, Some(piece)) => apply_fragment(state, key, short, &piece),
+        (None, Some(fragment)) => apply_fragment(state, key, short, &fragment),
         (None, None) => Outcome::Complete,
     }
 }
@@ -49,9 +49,14 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
 
 /// Adds a fragment of a write, and applies the write once it is complete. Until then, readers see
 /// the old value.
-fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'_>) -> Outcome {
-    let writer = SharedValue::writer_in(piece.bytes).filter(|_| piece.offset == 0);
-    if state.refuses(piece.version, writer) {
+fn apply_fragment(
+    state: &mut State,
+    key: &[u8],
+    short: ShortId,
+    fragment: &Fragment<'_>,
+) -> Outcome {
+    let writer = SharedValue::writer_in(fragment.bytes).filter(|_| fragment.offset == 0);
+    if state.refuses(fragment.version, writer) {
         return Outcome::Skipped;
     }
     if state.at(short).is_none() {
@@ -62,15 +67,15 @@ fn apply_fragment(state: &mut State, key: &[u8], short: ShortId, piece: &Piece<'
     }
     let added = state.change_quietly(short, |copy, settings, others| {
         let held = copy.extras.partial.as_ref().map(|partial| partial.version());
-        if held.is_some_and(|held| held < piece.version) {
+        if held.is_some_and(|held| held < fragment.version) {
             // A newer write makes the partially received one obsolete.
             copy.extras.clear(|extras| extras.partial = None);
         }
-        add_fragment(copy, piece, settings.config, others)
+        add_fragment(copy, fragment, settings.config, others)
     });
     let outcome = match added {
         Some(Ok(Some(partial))) => {
-            let whole = partial.whole().and_then(|bytes| fragments::entry(piece.version, bytes));
+            let whole = partial.whole().and_then(|bytes| fragments::entry(fragment.version, bytes));
             whole.map_or(Outcome::Skipped, |entry| apply_write(state, key, short, &entry))
         }
         Some(Err(outcome)) => outcome,

@@ -6,7 +6,7 @@ use crate::config::Config;
 use crate::replica::copy::Replica;
 use crate::replica::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
 use crate::replica::state::OtherUsage;
-use crate::wire::delta::Piece;
+use crate::wire::delta::Fragment;
 
 /// The result of applying the updates of one participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -25,12 +25,14 @@ pub(super) enum Outcome {
 /// or `Err` if the fragment would exceed a limit.
 pub(super) fn add_fragment(
     copy: &mut Replica,
-    piece: &Piece<'_>,
+    fragment: &Fragment<'_>,
     config: &Config,
     others: &OtherUsage,
 ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
     // For a shared key, a write with the same version can still win by its tie-breaker.
-    if piece.version < copy.max_version || piece.version == copy.max_version && !copy.is_shared {
+    if fragment.version < copy.max_version
+        || fragment.version == copy.max_version && !copy.is_shared
+    {
         return Ok(None);
     }
     let limits = &config.limits;
@@ -40,7 +42,7 @@ pub(super) fn add_fragment(
         max_update_bytes: limits.message_bytes.min(max_len),
         refusals: others.refusals,
     };
-    match copy.extras.change(|extras| fragments::add(&mut extras.partial, piece, space)) {
+    match copy.extras.change(|extras| fragments::add(&mut extras.partial, fragment, space)) {
         fragments::Outcome::Full => return Err(Outcome::FragmentLimit),
         fragments::Outcome::TooLarge => return Err(Outcome::Skipped),
         fragments::Outcome::Ignored => return Ok(None),

@@ -13,7 +13,7 @@ use crate::exchange::compare::Missing;
 use crate::exchange::decide::Payload;
 use crate::log::scan::Quota;
 use crate::replica::copy::Replica;
-use crate::wire::delta::{Piece, Trailer, put_header};
+use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
 use crate::wire::message::{Writer, tag};
@@ -321,7 +321,7 @@ impl<'a> Missing<'a> {
             gc_version: copy.gc_version,
             horizon,
             keep: keep_list,
-            piece: None,
+            fragment: None,
             is_shared: copy.is_shared,
         };
 
@@ -396,7 +396,7 @@ impl<'a> Missing<'a> {
             Payload::WithKeepList { from, .. } | Payload::Updates(from) => (from, Vec::new()),
             Payload::HeaderOnly(_) => return,
         };
-        let piece = Piece {
+        let fragment = Fragment {
             version: entry.version,
             total: entry.bytes.len() as u64,
             offset: offset as u64,
@@ -410,7 +410,7 @@ impl<'a> Missing<'a> {
             gc_version: copy.gc_version,
             horizon,
             keep: &keep,
-            piece: Some(piece),
+            fragment: Some(fragment),
             is_shared: copy.is_shared,
         };
         trailer.put(out);

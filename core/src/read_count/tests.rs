@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::READS;
 use crate::config::{Config, Limits, Process};
 use crate::host::Host;
-use crate::wire::delta::{Piece, Trailer, put_header};
+use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::{put_compact, put_delete, put_set};
 use crate::wire::keep::{self, CatchUp};
 use crate::wire::message::{Kind, Sender, Writer, tag};
@@ -80,8 +80,8 @@ fn check(attack: impl Fn(usize) -> usize) {
 /// Encodes a delta with the first `len` bytes of a fragmented update of participant `number`.
 fn fragment(number: usize, len: usize) -> Vec<u8> {
     let bytes = &[7; 100][..len];
-    let piece = Some(Piece { version: 1, total: 200, offset: 0, bytes });
-    updates(&id(number), 0, &[], Trailer { horizon: 1, piece, ..Trailer::bare(0) })
+    let fragment = Some(Fragment { version: 1, total: 200, offset: 0, bytes });
+    updates(&id(number), 0, &[], Trailer { horizon: 1, fragment, ..Trailer::bare(0) })
 }
 
 #[test]

@@ -4,7 +4,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use crate::log::memory::reserve_tight;
-use crate::wire::delta::Piece;
+use crate::wire::delta::Fragment;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 
@@ -84,10 +84,10 @@ pub(crate) struct Capacity {
 /// Adds `fragment` to the partial update, or starts a new one, within the limits of `capacity`.
 pub(crate) fn add(
     partial: &mut Option<Arc<PartialUpdate>>,
-    fragment: &Piece<'_>,
+    fragment: &Fragment<'_>,
     capacity: Capacity,
 ) -> Outcome {
-    let Piece { version, total, offset, bytes } = *fragment;
+    let Fragment { version, total, offset, bytes } = *fragment;
     if total > capacity.max_update_bytes {
         return Outcome::TooLarge;
     }
@@ -140,14 +140,14 @@ mod tests {
 
     const CAPACITY: Capacity = Capacity { free_bytes: 100, max_update_bytes: 100, refusals: 0 };
 
-    fn fragment(version: u64, offset: u64, bytes: &[u8]) -> Piece<'_> {
-        Piece { version, total: 6, offset, bytes }
+    fn fragment(version: u64, offset: u64, bytes: &[u8]) -> Fragment<'_> {
+        Fragment { version, total: 6, offset, bytes }
     }
 
     #[test]
     fn fragments_may_overlap_repeat_and_arrive_out_of_order() {
         let mut partial = None;
-        let mut put = |fragment: &Piece<'_>| add(&mut partial, fragment, CAPACITY);
+        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
         assert_eq!(put(&fragment(3, 2, b"cd")), Outcome::Ignored);
         assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
         assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Ignored);
@@ -160,7 +160,7 @@ mod tests {
     #[test]
     fn a_stalled_partial_update_is_discarded() {
         let mut partial = None;
-        let mut put = |fragment: &Piece<'_>| add(&mut partial, fragment, CAPACITY);
+        let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
         assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
         for _ in 1..MAX_UNRELATED_FRAGMENTS {
             assert_eq!(put(&fragment(5, 0, b"AB")), Outcome::Ignored);

@@ -49,13 +49,13 @@ pub struct ParticipantDelta<'a> {
     /// 3).
     pub entries: Entries<'a>,
     /// A fragment of the next update, if that update is too large for one message.
-    pub piece: Option<Piece<'a>>,
+    pub fragment: Option<Fragment<'a>>,
 }
 
 /// A fragment of an entry that is too large for one message. The entry is the first one after the
 /// participant delta's version `to`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Piece<'a> {
+pub struct Fragment<'a> {
     /// The version of the entry.
     pub version: u64,
     /// The size of the whole entry, in bytes.
@@ -66,7 +66,7 @@ pub struct Piece<'a> {
     pub bytes: &'a [u8],
 }
 
-impl<'a> Piece<'a> {
+impl<'a> Fragment<'a> {
     fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
         let (version, total, offset) = (reader.version()?, reader.varint()?, reader.varint()?);
         let bytes = reader.slice()?;
@@ -74,7 +74,7 @@ impl<'a> Piece<'a> {
         if bytes.is_empty() || end.is_none_or(|end| end > total) {
             return Err(Error::Malformed("a fragment is empty or extends past its entry"));
         }
-        Ok(Piece { version, total, offset, bytes })
+        Ok(Fragment { version, total, offset, bytes })
     }
 
     fn put(&self, out: &mut Vec<u8>) {
@@ -98,7 +98,7 @@ impl<'a> ParticipantDelta<'a> {
         let gc_version = if has(part::GC_VERSION) { reader.version()? } else { 0 };
         let horizon = if has(part::HORIZON) { reader.version()? } else { to };
         let keep = if has(part::KEEP) { Some(KeepList::decode(reader.slice()?)?) } else { None };
-        let piece = if has(part::FRAGMENT) { Some(Piece::read(reader)?) } else { None };
+        let fragment = if has(part::FRAGMENT) { Some(Fragment::read(reader)?) } else { None };
         let updates = ParticipantDelta {
             id,
             is_shared: has(part::SHARED),
@@ -109,7 +109,7 @@ impl<'a> ParticipantDelta<'a> {
             horizon,
             keep,
             entries,
-            piece,
+            fragment,
         };
         updates.check_numbers(parts)?;
         Ok(updates)
@@ -124,7 +124,7 @@ impl<'a> ParticipantDelta<'a> {
             return require(is_bare, "an evicted participant has updates");
         }
         // An empty participant delta is valid only as the announcement of a new generation.
-        let has_news = self.from < self.to || self.keep.is_some() || self.piece.is_some();
+        let has_news = self.from < self.to || self.keep.is_some() || self.fragment.is_some();
         let is_new_generation = self.to == 0 && parts == 0;
         let is_valid = self.from <= self.to && (has_news || is_new_generation);
         require(is_valid, "a participant delta has an empty version range")?;
@@ -144,8 +144,8 @@ impl<'a> ParticipantDelta<'a> {
             let is_compacted = keep.catch_up.compacted_to <= self.gc_version;
             require(is_compacted, "a keep list's compacted_to is above the gc_version")?;
         }
-        if let Some(piece) = self.piece {
-            let is_next = self.to < piece.version && piece.version <= self.horizon;
+        if let Some(fragment) = self.fragment {
+            let is_next = self.to < fragment.version && fragment.version <= self.horizon;
             require(is_next, "a fragment's version is out of range")?;
         }
         Ok(())
@@ -162,7 +162,7 @@ impl<'a> ParticipantDelta<'a> {
         let is_bare = self.generation == 0 && self.from == 0 && self.gc_version == 0;
         let mut values =
             self.entries.map(|entry| entry.version == self.to && SharedValue::of(&entry).is_some());
-        let is_valid = match (values.next(), self.piece) {
+        let is_valid = match (values.next(), self.fragment) {
             (Some(is_value), None) => is_value && self.horizon == self.to,
             (None, Some(_)) => self.to == 0,
             _ => false,
@@ -180,7 +180,7 @@ impl<'a> ParticipantDelta<'a> {
         let is_plain = self.gc_version == 0
             && self.horizon == self.to
             && self.keep.is_none()
-            && self.piece.is_none();
+            && self.fragment.is_none();
         require(!has_left || is_plain, "a delta with a Leave has optional parts")
     }
 
@@ -213,14 +213,14 @@ pub(crate) struct Trailer<'a> {
     pub(crate) horizon: u64,
     /// The encoded keep list, or an empty slice if there is none.
     pub(crate) keep: &'a [u8],
-    pub(crate) piece: Option<Piece<'a>>,
+    pub(crate) fragment: Option<Fragment<'a>>,
     pub(crate) is_shared: bool,
 }
 
 impl Trailer<'_> {
     /// Creates a trailer without optional fields.
     pub(crate) const fn bare(to: u64) -> Self {
-        Trailer { to, gc_version: 0, horizon: to, keep: &[], piece: None, is_shared: false }
+        Trailer { to, gc_version: 0, horizon: to, keep: &[], fragment: None, is_shared: false }
     }
 
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
@@ -240,9 +240,9 @@ impl Trailer<'_> {
             parts |= part::KEEP;
             varint::put_bytes(out, self.keep);
         }
-        if let Some(piece) = &self.piece {
+        if let Some(fragment) = &self.fragment {
             parts |= part::FRAGMENT;
-            piece.put(out);
+            fragment.put(out);
         }
         out[parts_at] = parts;
     }
@@ -270,13 +270,14 @@ impl<'a> Delta<'a> {
     /// Appends the encoded delta to `out`.
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         for updates in self.participants() {
-            let ParticipantDelta { id, generation, from, to, gc_version, horizon, piece, .. } =
-                updates;
+            let ParticipantDelta {
+                id, generation, from, to, gc_version, horizon, fragment, ..
+            } = updates;
             let keep = updates.keep.map_or_else(Vec::new, |keep| keep.encode());
             put_header(out, id, generation, from);
             varint::put_bytes(out, updates.entries.bytes());
             let is_shared = updates.is_shared;
-            Trailer { to, gc_version, horizon, keep: &keep, piece, is_shared }.put(out);
+            Trailer { to, gc_version, horizon, keep: &keep, fragment, is_shared }.put(out);
         }
     }
 

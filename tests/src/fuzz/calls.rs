@@ -37,7 +37,7 @@ fn message(pick: &mut Choices) -> Vec<u8> {
         let at = pick.usize(..bytes.len());
         let end = (at + pick.usize(..12)).min(bytes.len());
         bytes.splice(at..end, pick.bytes(12));
-        checksum::mend(&mut bytes);
+        checksum::fix_checksum(&mut bytes);
     }
     bytes
 }

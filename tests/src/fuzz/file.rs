@@ -24,7 +24,7 @@ const MAGIC: &[u8] = b"plasmid state\n\0\0\x02\0\0\0";
 pub fn run(input: &[u8]) {
     let file = if persist::is_snapshot(input) {
         let mut snapshot = input.to_vec();
-        checksum::mend(&mut snapshot);
+        checksum::fix_checksum(&mut snapshot);
         snapshot
     } else if input.starts_with(MAGIC) {
         input.to_vec()

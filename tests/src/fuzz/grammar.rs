@@ -206,7 +206,7 @@ fn shared_delta(pick: &mut Choices) -> Vec<u8> {
     let offset = if pick.bool() { 0 } else { pick.usize(..whole.len()) };
     let fragment = &whole[offset..pick.usize(offset + 1..=whole.len())];
     let delta = ParticipantDelta::new(key, 0, 0, 0).horizon(version);
-    let delta = delta.piece(version, whole.len() as u64, offset as u64, fragment);
+    let delta = delta.fragment(version, whole.len() as u64, offset as u64, fragment);
     delta.option(SHARED_PART, b"").finish()
 }
 
@@ -252,7 +252,7 @@ fn participant_delta(pick: &mut Choices) -> Vec<u8> {
         let end = pick.usize(offset + 1..=whole.len());
         let offset = if pick.bool() { 0 } else { offset };
         let total = whole.len() as u64;
-        delta = delta.piece(version, total, offset as u64, &whole[offset..end]);
+        delta = delta.fragment(version, total, offset as u64, &whole[offset..end]);
         has_news = true;
     }
     if has_news { delta.finish() } else { ParticipantDelta::new(id, generation, 0, 0).finish() }

@@ -36,7 +36,7 @@ pub fn messages() -> Vec<Vec<u8>> {
         updates(b"r", GENERATION, 0, EVICTED, b""),
         updates(b"s", GENERATION, 0, 6, &sets(1..=6)),
         updates(b"t", GENERATION, 0, 4, &sets(1..=4)),
-        delta(b"u", 0, 0).horizon(1).piece(1, set(1).len() as u64, 0, &set(1)[..5]).finish(),
+        delta(b"u", 0, 0).horizon(1).fragment(1, set(1).len() as u64, 0, &set(1)[..5]).finish(),
         shared(b"flag", Some(b"on")),
         shared(b"mode", None),
     ];

@@ -119,7 +119,7 @@ fn send(end: &mut End, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
 /// usually sealed if `has_secret`.
 fn envelope(pick: &mut Choices, has_secret: bool) -> Vec<u8> {
     let mut message = if pick.bool() { grammar::message(pick) } else { pick.bytes(300) };
-    checksum::mend(&mut message);
+    checksum::fix_checksum(&mut message);
     if pick.u8(..4) == 0 {
         message = compress(&message);
     }

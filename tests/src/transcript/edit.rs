@@ -1,4 +1,4 @@
-//! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and `mend`.
+//! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and `fix_checksum`.
 
 use super::{Interpreter, Outcome, Output, not_understood, number};
 use crate::checksum;
@@ -25,7 +25,7 @@ impl Interpreter {
                 let byte = bytes.get_mut(number(offset)? as usize);
                 *byte.ok_or_else(is_short)? ^= hex(mask)?[0];
             }
-            ["mend", _] => checksum::mend(&mut bytes),
+            ["fix_checksum", _] => checksum::fix_checksum(&mut bytes),
             _ => return Err(not_understood(words)),
         }
         Ok(Output::BytesWithLines(bytes, Vec::new()))

@@ -72,7 +72,7 @@ fn a_damaged_snapshot_is_refused_or_harmless() {
             corpus = (0..8).map(|_| populated_host(&mut pick).snapshot()).collect();
         }
         let mut bytes = mutate::input(&mut pick, &corpus);
-        checksum::mend(&mut bytes);
+        checksum::fix_checksum(&mut bytes);
         let config = host::target(&mut pick).config().clone();
         let (result, peak) = memory::measure(|| Host::restore(&bytes, NEXT_PROCESS, config));
         assert!(peak <= 16 * bytes.len() + (64 << 10), "peak memory of {peak} bytes: {bytes:02x?}");
@@ -105,7 +105,7 @@ fn a_damaged_cursor_is_refused_or_harmless() {
         corpus.push(page.cursor);
         let _ = host.receive(&grammar::message(&mut pick), 0);
         let mut bytes = mutate::input(&mut pick, &corpus);
-        checksum::mend(&mut bytes);
+        checksum::fix_checksum(&mut bytes);
         let before = Dump::of(&host);
         let changes = host.changes(Some(&bytes), limit, Filter::default());
         accepted += u64::from(changes.list.first() != Some(&Change::Reset));

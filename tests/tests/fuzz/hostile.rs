@@ -77,7 +77,7 @@ fn fragments_of_other_updates_never_overflow_a_counter() {
     let mut host = host(b"me");
     let fragment = |version, offset| {
         let delta = ParticipantDelta::new(b"p", 1, 0, 0).horizon(version);
-        delta.piece(version, 10, offset, b"ab").finish()
+        delta.fragment(version, 10, offset, b"ab").finish()
     };
     receive(&mut host, &fragment(3, 0));
     for _ in 0..300 {
@@ -243,7 +243,7 @@ fn fragments_of_an_oversized_update_displace_no_other_fragments() {
     let mut host = host(b"me");
     let fragment = |id: &[u8], from, total| {
         let delta = ParticipantDelta::new(id, 1, from, from).horizon(from + 1);
-        delta.piece(from + 1, total, 0, b"ab").finish()
+        delta.fragment(from + 1, total, 0, b"ab").finish()
     };
     receive(&mut host, &fragment(b"p", 0, 10));
     receive(&mut host, &updates(b"q", 1, 0, 1, &set(1, b"k", b"v")));

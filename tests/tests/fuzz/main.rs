@@ -108,7 +108,7 @@ fn input(pick: &mut Choices, corpus: &[Vec<u8>], number: u64) -> Vec<u8> {
     }
     let mut bytes = mutate::input(pick, corpus);
     if number.is_multiple_of(2) {
-        checksum::mend(&mut bytes);
+        checksum::fix_checksum(&mut bytes);
     }
     bytes
 }

@@ -18,7 +18,7 @@ fn snapshot(clock: [u8; 2], copies: &[Vec<u8>], deadlines: &[u8]) -> Vec<u8> {
     let head = [&b"plasmid\x01"[..], &cluster().to_be_bytes(), &clock].concat();
     let mut bytes = [head, vec![copies.len() as u8], copies.concat(), deadlines.to_vec()].concat();
     bytes.extend([0; 4]);
-    checksum::mend(&mut bytes);
+    checksum::fix_checksum(&mut bytes);
     bytes
 }
 
@@ -40,7 +40,7 @@ fn a_host_that_holds_a_fragment_of_a_shared_key_is_restored() {
     let mut host = host(b"me");
     let entry = craft::shared(1, b"p", 0, Some(b"value"));
     let delta = ParticipantDelta::new(b"flag", 0, 0, 0).horizon(1);
-    let delta = delta.piece(1, entry.len() as u64, 0, &entry[..5]);
+    let delta = delta.fragment(1, entry.len() as u64, 0, &entry[..5]);
     receive(&mut host, &delta.option(craft::SHARED_PART, b"").finish());
     let restored = restore(&host.snapshot()).expect("a snapshot");
     assert_eq!(restored.view().shared_len(), 0);

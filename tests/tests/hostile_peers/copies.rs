@@ -118,7 +118,7 @@ fn a_false_horizon_brings_no_deleted_key_back() {
     let away = fleet.machines.pop().expect("there are eight hosts");
     let (generation, version) = reached(&fleet);
     let forged = ParticipantDelta::new(b"a", generation, version, version);
-    let forged = forged.horizon(LAST).piece(version + 1, 100, 0, b"x").finish();
+    let forged = forged.horizon(LAST).fragment(version + 1, 100, 0, b"x").finish();
     attack(&mut fleet[1], &forged);
     for key in 0..10u8 {
         fleet[0].delete(&[key]).expect("the victim can still write");

@@ -74,7 +74,7 @@ fn the_number_of_unfinished_shared_keys_is_bounded() {
     for first in (0..100_000_u32).step_by(1000) {
         let fragments = (first..first + 1000).map(|key| {
             let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
-            delta.piece(1, 400, 0, &[1]).shared()
+            delta.fragment(1, 400, 0, &[1]).shared()
         });
         send(&mut host, fragments);
     }
@@ -88,7 +88,7 @@ fn unfinished_shared_keys_hold_up_no_others() {
     let (mut a, mut b) = (ticked(b"a", 1, answering()), ticked(b"b", 2, answering()));
     let fragments = (0..2000_u32).map(|key| {
         let delta = ParticipantDelta::new(&key.to_be_bytes(), 0, 0, 0).horizon(1);
-        delta.piece(1, 4000, 0, &[1; 400]).shared()
+        delta.fragment(1, 4000, 0, &[1; 400]).shared()
     });
     send(&mut a, fragments);
     b.set_shared(b"large", &[2; 3000], None).expect("within the limits");

@@ -97,6 +97,6 @@ pub(crate) fn deleted() -> Messages {
 pub(crate) fn fragments(len: usize) -> Messages {
     many(move |id, _| {
         let delta = ParticipantDelta::new(id, 1, 0, 0).horizon(1);
-        delta.piece(1, 100_000, 0, &vec![7; len]).finish()
+        delta.fragment(1, 100_000, 0, &vec![7; len]).finish()
     })
 }

@@ -125,12 +125,12 @@ fn participant_delta(delta: ParticipantDelta<'_>) -> Value {
             "versions": keep.versions().collect::<Vec<_>>(),
         })
     });
-    let piece = delta.piece.map(|piece| {
+    let fragment = delta.fragment.map(|fragment| {
         json!({
-            "version": piece.version,
-            "total": piece.total,
-            "offset": piece.offset,
-            "bytes": hex(piece.bytes),
+            "version": fragment.version,
+            "total": fragment.total,
+            "offset": fragment.offset,
+            "bytes": hex(fragment.bytes),
         })
     });
     json!({
@@ -143,7 +143,7 @@ fn participant_delta(delta: ParticipantDelta<'_>) -> Value {
         "gc_version": delta.gc_version,
         "horizon": delta.horizon,
         "keep": keep,
-        "piece": piece,
+        "fragment": fragment,
     })
 }
 

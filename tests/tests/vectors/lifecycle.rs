@@ -188,7 +188,7 @@ pub(crate) fn by_hand(list: &mut List) {
         .horizon(greatest)
         .keep(&keep_list((greatest, 1, below), below, &[1, below - 2]))
         .entries(&batch(below, &[(b"a", Some(b"")), (b"b", None)]))
-        .piece(greatest, (1 << 63) - 1, (1 << 63) - 2, b"x");
+        .fragment(greatest, (1 << 63) - 1, (1 << 63) - 2, b"x");
     let meaning = "All optional parts, with numbers that are as large as possible.";
     list.add("every_part", meaning, &ack(&[every.finish()]));
 
@@ -221,7 +221,7 @@ pub(crate) fn by_hand(list: &mut List) {
     list.add("keep_list_alone", meaning, &ack(&[checks.finish()]));
 
     let alone = ParticipantDelta::new(b"p", 7, 0, 0).horizon(3);
-    let alone = alone.piece(3, 9, 0, &set(3, b"k", b"v")[..4]);
+    let alone = alone.fragment(3, 9, 0, &set(3, b"k", b"v")[..4]);
     let meaning = "A fragment of the first update. It makes the participant known.";
     list.add("fragment_alone", meaning, &ack(&[alone.finish()]));
 

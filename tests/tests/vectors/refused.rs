@@ -80,7 +80,7 @@ fn frame(list: &mut List) {
     list.add("only_a_checksum", "Four bytes cannot be both version and checksum.", &[1, 0, 0, 0]);
     let mut syn = valid_syn();
     syn[0] = 3;
-    plasmid_tests::checksum::mend(&mut syn);
+    plasmid_tests::checksum::fix_checksum(&mut syn);
     list.add("wire_version_3", "Another version of the format.", &syn);
     let mut syn = valid_syn();
     syn[30] ^= 1;

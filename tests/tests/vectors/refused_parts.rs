@@ -77,7 +77,7 @@ fn departed(list: &mut List) {
     evicted("evicted_with_gc_version", delta().gc_version(1));
     evicted("evicted_with_a_horizon", delta().horizon(1));
     evicted("evicted_with_a_keep_list", delta().keep(&keep_list((9, 0, 5), 5, &[])));
-    evicted("evicted_with_a_fragment", delta().piece(1, 9, 0, b"x"));
+    evicted("evicted_with_a_fragment", delta().fragment(1, 9, 0, b"x"));
     let meaning = "There are no parts beside a Leave.";
     let mut left = |name: &str, delta: ParticipantDelta| {
         list.delta(name, meaning, &delta.entries(&leave(9)).finish());
@@ -87,7 +87,7 @@ fn departed(list: &mut List) {
     left("left_with_a_horizon", delta().horizon(10));
     let keep = keep_list((9, 0, 5), 5, &[]);
     left("left_with_a_keep_list", delta().gc_version(9).keep(&keep));
-    left("left_with_a_fragment", delta().horizon(10).piece(10, 9, 0, b"x"));
+    left("left_with_a_fragment", delta().horizon(10).fragment(10, 9, 0, b"x"));
 }
 
 fn parts(list: &mut List) {
@@ -140,18 +140,18 @@ fn keep_lists(list: &mut List) {
 }
 
 fn fragments(list: &mut List) {
-    let mut piece =
+    let mut fragment =
         |name: &str, meaning: &str, version: u64, total: u64, offset: u64, bytes: &[u8]| {
             let delta = ParticipantDelta::new(b"p", 1, 3, 3).horizon(9);
-            list.delta(name, meaning, &delta.piece(version, total, offset, bytes).finish());
+            list.delta(name, meaning, &delta.fragment(version, total, offset, bytes).finish());
         };
     let end = "A fragment must end within its entry.";
-    piece("fragment_empty", "A fragment has at least one byte.", 4, 9, 0, b"");
-    piece("fragment_beyond_its_entry", end, 4, 9, 7, b"xyz");
-    piece("fragment_at_the_end_of_everything", end, 4, (1 << 63) - 1, (1 << 63) - 1, b"xyz");
-    piece("fragment_of_an_empty_entry", end, 4, 0, 0, b"x");
-    piece("fragment_at_to", "Its version must be above `to`.", 3, 9, 0, b"xyz");
-    piece(
+    fragment("fragment_empty", "A fragment has at least one byte.", 4, 9, 0, b"");
+    fragment("fragment_beyond_its_entry", end, 4, 9, 7, b"xyz");
+    fragment("fragment_at_the_end_of_everything", end, 4, (1 << 63) - 1, (1 << 63) - 1, b"xyz");
+    fragment("fragment_of_an_empty_entry", end, 4, 0, 0, b"x");
+    fragment("fragment_at_to", "Its version must be above `to`.", 3, 9, 0, b"xyz");
+    fragment(
         "fragment_above_the_horizon",
         "Its version must not exceed the horizon.",
         10,
@@ -160,8 +160,8 @@ fn fragments(list: &mut List) {
         b"xyz",
     );
     let version = "A version must be below 2^60.";
-    piece("fragment_of_2_to_the_60", version, EVICTED, 9, 0, b"xyz");
-    let long = ParticipantDelta::new(b"p", 1, 3, 3).horizon(9).piece(4, 9, 0, b"xyz").finish();
+    fragment("fragment_of_2_to_the_60", version, EVICTED, 9, 0, b"xyz");
+    let long = ParticipantDelta::new(b"p", 1, 3, 3).horizon(9).fragment(4, 9, 0, b"xyz").finish();
     list.delta("fragment_truncated", "The last byte is missing.", &long[..long.len() - 1]);
 }
 

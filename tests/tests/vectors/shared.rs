@@ -133,11 +133,11 @@ pub(crate) fn refused(list: &mut refused::List) {
     let tombstone = of(0, 0, 9, &delete(9, b"="));
     add("shared_key_with_a_tombstone", "A delete is a Set without a value inside.", tombstone);
 
-    let piece = |to| ParticipantDelta::new(b"k", 0, 0, to).horizon(12);
+    let fragment = |to| ParticipantDelta::new(b"k", 0, 0, to).horizon(12);
     let meaning = "A shared key has an entry or a fragment, but not both.";
-    let both = piece(9).entries(&one).piece(12, 9, 0, b"x").shared();
+    let both = fragment(9).entries(&one).fragment(12, 9, 0, b"x").shared();
     add("shared_key_with_an_entry_and_a_fragment", meaning, both);
-    let above = piece(9).piece(12, 9, 0, b"x").shared();
+    let above = fragment(9).fragment(12, 9, 0, b"x").shared();
     add("shared_fragment_after_version_9", "With a fragment, `to` must be 0.", above);
 
     let mut value = |name: &str, meaning: &str, stored: &[u8]| {

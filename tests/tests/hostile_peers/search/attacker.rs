@@ -331,7 +331,7 @@ impl<'a> Attacker<'a> {
         if parts & 10 == 10 {
             let (version, whole) = (self.version(id), set(1, b"k0", b"forged"));
             let total = self.number(whole.len() as u64, MAX_GENERATION);
-            delta = delta.piece(version, total, 0, &whole[..1 + self.rng.usize(..whole.len())]);
+            delta = delta.fragment(version, total, 0, &whole[..1 + self.rng.usize(..whole.len())]);
         }
         delta
     }
@@ -370,6 +370,6 @@ impl<'a> Attacker<'a> {
         }
         let total = self.number(entry.len() as u64, MAX_GENERATION);
         let delta = ParticipantDelta::new(&key, 0, 0, 0).horizon(version);
-        delta.piece(version, total, 0, &entry).shared()
+        delta.fragment(version, total, 0, &entry).shared()
     }
 }

@@ -48,9 +48,9 @@ fn participant_delta(delta: &ParticipantDelta<'_>) -> String {
         let versions: Vec<u64> = keep.versions().collect();
         text.push_str(&format!(", keep {versions:?} up to {} in {:?}", keep.end, keep.catch_up));
     }
-    if let Some(piece) = delta.piece {
-        let (version, total, end) = (piece.version, piece.total, piece.bytes.len());
-        text.push_str(&format!(", {end} bytes from {} of {version} ({total})", piece.offset));
+    if let Some(fragment) = delta.fragment {
+        let (version, total, end) = (fragment.version, fragment.total, fragment.bytes.len());
+        text.push_str(&format!(", {end} bytes from {} of {version} ({total})", fragment.offset));
     }
     text
 }
