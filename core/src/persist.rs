@@ -42,7 +42,6 @@
 //! [`Host::restore`]: crate::Host::restore
 
 mod checkpoint;
-pub(crate) mod record;
 mod recovery;
 mod saving;
 mod snapshot;

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::host::durable::Durable;
-use crate::persist::record::Record;
+use crate::record::Record;
 use crate::replica::change::OwnChange;
 use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;

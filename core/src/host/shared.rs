@@ -6,7 +6,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::persist::record::put_copy;
+use crate::record::put_copy;
 use crate::replica::copy::Replica;
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;

@@ -6,7 +6,7 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::host::Host;
-use crate::persist::record::Record;
+use crate::record::Record;
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
 use crate::replica::evidence::Evidence;

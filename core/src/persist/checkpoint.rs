@@ -4,8 +4,8 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::persist::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines};
 use crate::persist::saving::stored_view;
+use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines};
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
 use crate::replica::view::View;

@@ -10,7 +10,7 @@ use crate::config::{Config, Process};
 use crate::error::Error;
 use crate::host::Host;
 use crate::host::durable::{Durable, Written};
-use crate::persist::record::{Growth, ProcessInfo, Record};
+use crate::record::{Growth, ProcessInfo, Record};
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;

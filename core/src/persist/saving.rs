@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::persist::record::Record;
+use crate::record::Record;
 use crate::replica::change::OwnChange;
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
