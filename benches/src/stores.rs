@@ -50,8 +50,8 @@ pub(crate) trait Store: Send + Sized {
     /// The thread-safe form of the store.
     type Shared: Writers;
 
-    /// Opens or creates the store in `folder`.
-    fn open(folder: &Path, options: Options) -> Outcome<Self>;
+    /// Opens or creates the store in `directory`.
+    fn open(directory: &Path, options: Options) -> Outcome<Self>;
     /// Adds `entries` and removes the versions in `dropped`, in one commit. A store that removes
     /// replaced entries automatically ignores `dropped`.
     fn put(&mut self, entries: &[Entry], dropped: &[u64]) -> Outcome<()>;
@@ -77,10 +77,10 @@ pub(crate) fn measure<S: Store>(words: &[&str]) -> Result<Value, Box<dyn Error>>
         ["commit", writers] => times::commits::<S>(writers.parse()?),
         ["make", count, end] => times::make::<S>(count.parse()?, end),
         ["open", count, end, how] => times::opening::<S>(count, end, options(how)),
-        ["clear"] => folder::<S>("").and_then(emptied).map(|_| json!({})),
+        ["clear"] => directory::<S>("").and_then(emptied).map(|_| json!({})),
         ["space", keys] => space::overwriting::<S>(keys.parse()?),
         ["damage", end, how] => damage::trials::<S>(end, how),
-        ["judge", folder, how] => Ok(damage::judge::<S>(Path::new(folder), options(how))),
+        ["judge", directory, how] => Ok(damage::judge::<S>(Path::new(directory), options(how))),
         _ => Err(format!("nothing is called {words:?}").into()),
     };
     figures.map_err(|error| -> Box<dyn Error> { error })
@@ -98,25 +98,25 @@ fn entries(count: usize, len: usize) -> impl Iterator<Item = Entry> {
 }
 
 /// Returns a directory for the store under Cargo's `target`, so that it is on a real disk.
-pub(crate) fn folder<S: Store>(name: &str) -> Outcome<PathBuf> {
+pub(crate) fn directory<S: Store>(name: &str) -> Outcome<PathBuf> {
     let program = env::current_exe()?;
     let target = program.ancestors().nth(2).unwrap_or(Path::new("target"));
     Ok(target.join("bench/stores").join(S::NAME).join(name))
 }
 
-/// Recreates `folder` as an empty directory, and returns it.
-pub(crate) fn emptied(folder: PathBuf) -> Outcome<PathBuf> {
-    match fs::remove_dir_all(&folder) {
+/// Recreates `directory` as an empty directory, and returns it.
+pub(crate) fn emptied(directory: PathBuf) -> Outcome<PathBuf> {
+    match fs::remove_dir_all(&directory) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
-        _ => fs::create_dir_all(&folder)?,
+        _ => fs::create_dir_all(&directory)?,
     }
-    Ok(folder)
+    Ok(directory)
 }
 
-/// Lists the files in `folder` with their sizes, sorted by name.
-fn files(folder: &Path) -> Outcome<Vec<(PathBuf, u64)>> {
+/// Lists the files in `directory` with their sizes, sorted by name.
+fn files(directory: &Path) -> Outcome<Vec<(PathBuf, u64)>> {
     let mut files = Vec::new();
-    for file in fs::read_dir(folder)? {
+    for file in fs::read_dir(directory)? {
         let file = file?;
         files.push((file.path(), file.metadata()?.len()));
     }

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::hosts::{config, host_with};
 use super::writing::time_per_set;
-use crate::stores::{Outcome, emptied, folder, measure};
+use crate::stores::{Outcome, directory, emptied, measure};
 
 mod durable;
 mod file;
@@ -27,7 +27,7 @@ pub(crate) fn stores(words: &[&str]) -> Result<Value, Box<dyn Error>> {
 /// file.
 fn sets(storage: &str) -> Outcome<Value> {
     let host = if storage == "relaxed" {
-        durable::open(&emptied(folder::<Host>("sets")?)?, true)?
+        durable::open(&emptied(directory::<Host>("sets")?)?, true)?
     } else {
         host_with(0, config(false))?.into()
     };

@@ -12,7 +12,7 @@ use std::{env, process, thread};
 
 use serde_json::{Value, json};
 
-use super::{ENTRY, Options, Outcome, Store, copy_files, emptied, entries, files, folder};
+use super::{ENTRY, Options, Outcome, Store, copy_files, directory, emptied, entries, files};
 
 /// The number of entries in the store. Each is committed and fsynced separately.
 const ENTRIES: usize = 1_000;
@@ -27,7 +27,7 @@ const VERDICTS: [&str; 7] = ["same", "earlier", "empty", "error", "wrong", "cras
 /// Runs all trials, and returns the count of each verdict. `end` is `closed` or `killed`, for a
 /// clean or unclean shutdown. `how` is `checked` to run the store's integrity check.
 pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
-    let made = emptied(folder::<S>("damage")?)?;
+    let made = emptied(directory::<S>("damage")?)?;
     let mut store = S::open(&made, Options::Durable)?;
     entries(ENTRIES, ENTRY).try_for_each(|one| store.put(&[one], &[]))?;
     if end == "closed" {
@@ -36,12 +36,12 @@ pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
         // Skip the destructor, to simulate a killed process.
         std::mem::forget(store);
     }
-    let sound = copy_files(&made, folder::<S>("sound")?)?;
+    let intact = copy_files(&made, directory::<S>("intact")?)?;
     // The damaged copies need not be durable, and memory is faster than a disk.
     let memory = Path::new("/dev/shm");
     let place = if memory.is_dir() { memory } else { &env::temp_dir() };
     let scratch = place.join(format!("plasmid-stores-{}", process::id()));
-    let bytes: u64 = files(&sound)?.iter().map(|(_, len)| len).sum();
+    let bytes: u64 = files(&intact)?.iter().map(|(_, len)| len).sum();
     let mut random = fastrand::Rng::with_seed(1);
     let mut counts = BTreeMap::from([("bytes".to_owned(), bytes)]);
     for verdict in VERDICTS {
@@ -50,7 +50,7 @@ pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
         }
     }
     for trial in 0..FLIPS + CUTS {
-        let scratch = copy_files(&sound, scratch.clone())?;
+        let scratch = copy_files(&intact, scratch.clone())?;
         let (file, at) = pick(&scratch, &mut random)?;
         let kind = if trial < FLIPS { "flipped" } else { "cut" };
         if kind == "flipped" {
@@ -71,9 +71,9 @@ pub(crate) fn trials<S: Store>(end: &str, how: &str) -> Outcome<Value> {
     Ok(json!(counts))
 }
 
-/// Picks a random byte among all files in `folder`. Returns its file and offset.
-fn pick(folder: &Path, random: &mut fastrand::Rng) -> Outcome<(PathBuf, u64)> {
-    let files = files(folder)?;
+/// Picks a random byte among all files in `directory`. Returns its file and offset.
+fn pick(directory: &Path, random: &mut fastrand::Rng) -> Outcome<(PathBuf, u64)> {
+    let files = files(directory)?;
     let all: u64 = files.iter().map(|(_, len)| len).sum();
     let mut at = random.u64(..all);
     for (file, len) in files {
@@ -86,7 +86,7 @@ fn pick(folder: &Path, random: &mut fastrand::Rng) -> Outcome<(PathBuf, u64)> {
 }
 
 /// Runs [`judge`] in a child process. Returns the verdict and the first two lines of stderr.
-fn ask<S: Store>(folder: &Path, how: &str) -> Outcome<(String, String)> {
+fn ask<S: Store>(directory: &Path, how: &str) -> Outcome<(String, String)> {
     let mut child = Command::new(env::current_exe()?)
         .args(env::args_os().skip(1))
         .stdin(Stdio::piped())
@@ -94,7 +94,7 @@ fn ask<S: Store>(folder: &Path, how: &str) -> Outcome<(String, String)> {
         .stderr(Stdio::piped())
         .spawn()?;
     if let Some(mut stdin) = child.stdin.take() {
-        writeln!(stdin, "stores {} judge {} {how}", S::NAME, folder.display())?;
+        writeln!(stdin, "stores {} judge {} {how}", S::NAME, directory.display())?;
     }
     let begun = Instant::now();
     while child.try_wait()?.is_none() {
@@ -116,8 +116,8 @@ fn ask<S: Store>(folder: &Path, how: &str) -> Outcome<(String, String)> {
 }
 
 /// Opens a damaged store, compares its entries with those written, and returns the verdict.
-pub(crate) fn judge<S: Store>(folder: &Path, options: Options) -> Value {
-    let read = S::open(folder, options).and_then(|mut store| {
+pub(crate) fn judge<S: Store>(directory: &Path, options: Options) -> Value {
+    let read = S::open(directory, options).and_then(|mut store| {
         let read = store.read()?;
         store.close()?;
         Ok(read)
@@ -128,8 +128,8 @@ pub(crate) fn judge<S: Store>(folder: &Path, options: Options) -> Value {
             "error"
         }
         Ok(all) => {
-            let sound = entries(ENTRIES, ENTRY).zip(&all).take_while(|(put, read)| put == *read);
-            match sound.count() {
+            let intact = entries(ENTRIES, ENTRY).zip(&all).take_while(|(put, read)| put == *read);
+            match intact.count() {
                 count if count < all.len() => {
                     let (version, bytes) = &all[count];
                     let text = String::from_utf8_lossy(bytes);

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{ENTRY, Options, Outcome, Store, emptied, entry, files, folder};
+use super::{ENTRY, Options, Outcome, Store, directory, emptied, entry, files};
 
 const COMMITS: usize = 100_000;
 /// The number of commits per fsync. An fsync after every commit would take too long.
@@ -11,8 +11,8 @@ const SYNCED: u64 = 100;
 /// Overwrites `keys` keys repeatedly. Returns the peak and the final ratio of disk usage to live
 /// data (keys, values and versions).
 pub(crate) fn overwriting<S: Store>(keys: usize) -> Outcome<Value> {
-    let folder = emptied(folder::<S>("space")?)?;
-    let mut store = S::open(&folder, Options::Relaxed)?;
+    let directory = emptied(directory::<S>("space")?)?;
+    let mut store = S::open(&directory, Options::Relaxed)?;
     let live = (keys * (size_of::<u64>() + ENTRY)) as f64;
     let mut most = 0;
     for at in 0..COMMITS {
@@ -25,15 +25,15 @@ pub(crate) fn overwriting<S: Store>(keys: usize) -> Outcome<Value> {
         store.put(&[new], replaced.as_slice())?;
         if version.is_multiple_of(SYNCED) {
             store.sync()?;
-            most = most.max(bytes(&folder)?);
+            most = most.max(bytes(&directory)?);
         }
     }
     let all = store.read()?;
     assert_eq!(all.len(), keys);
     store.close()?;
-    Ok(json!({ "most": most as f64 / live, "closed": bytes(&folder)? as f64 / live }))
+    Ok(json!({ "most": most as f64 / live, "closed": bytes(&directory)? as f64 / live }))
 }
 
-fn bytes(folder: &std::path::Path) -> Outcome<u64> {
-    Ok(files(folder)?.iter().map(|(_, len)| len).sum())
+fn bytes(directory: &std::path::Path) -> Outcome<u64> {
+    Ok(files(directory)?.iter().map(|(_, len)| len).sum())
 }

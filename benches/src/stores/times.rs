@@ -5,8 +5,8 @@ use std::thread;
 use serde_json::{Value, json};
 
 use super::{
-    ENTRY, Entry, KEY, Options, Outcome, Store, Writers, copy_files, emptied, entries, entry,
-    folder,
+    ENTRY, Entry, KEY, Options, Outcome, Store, Writers, copy_files, directory, emptied, entries,
+    entry,
 };
 use crate::clock::clocked;
 use crate::input::VALUE;
@@ -21,8 +21,8 @@ const TOGETHER: usize = 10_000;
 /// Measures the time per entry with `writers` threads. Each thread waits until its entry is durable
 /// before writing the next.
 pub(crate) fn commits<S: Store>(writers: usize) -> Outcome<Value> {
-    let folder = emptied(folder::<S>("commit")?)?;
-    let mut store = S::open(&folder, Options::Durable)?;
+    let directory = emptied(directory::<S>("commit")?)?;
+    let mut store = S::open(&directory, Options::Durable)?;
     store.put(&entries(BEFORE, ENTRY).collect::<Vec<_>>(), &[])?;
     let news = (BEFORE + 1..).map(|number| entry(number as u64, number, ENTRY));
     let mut news: Vec<Entry> = news.take(writers * COMMITS).collect();
@@ -50,11 +50,11 @@ pub(crate) fn commits<S: Store>(writers: usize) -> Outcome<Value> {
 /// Creates a store with `count` entries for [`opening`]. `end` is `closed` or `killed`, for a clean
 /// or unclean shutdown.
 pub(crate) fn make<S: Store>(count: usize, end: &str) -> Outcome<Value> {
-    let made = emptied(folder::<S>("made")?)?;
+    let made = emptied(directory::<S>("made")?)?;
     let mut store = S::open(&made, Options::Durable)?;
     let all: Vec<Entry> = entries(count, KEY + VALUE).collect();
     all.chunks(TOGETHER).try_for_each(|some| store.put(some, &[]))?;
-    let place = folder::<S>(&format!("{count}-{end}"))?;
+    let place = directory::<S>(&format!("{count}-{end}"))?;
     if end == "killed" {
         copy_files(&made, place)?;
         store.close()?;
@@ -67,10 +67,10 @@ pub(crate) fn make<S: Store>(count: usize, end: &str) -> Outcome<Value> {
 
 /// Measures the time to open a store created by [`make`] and read all its entries.
 pub(crate) fn opening<S: Store>(count: &str, end: &str, options: Options) -> Outcome<Value> {
-    let place = folder::<S>(&format!("{count}-{end}"))?;
-    let folder = copy_files(&place, folder::<S>("open")?)?;
+    let place = directory::<S>(&format!("{count}-{end}"))?;
+    let directory = copy_files(&place, directory::<S>("open")?)?;
     let (opened, ns) = clocked(|| {
-        let mut store = S::open(&folder, options)?;
+        let mut store = S::open(&directory, options)?;
         let all = store.read()?;
         Outcome::Ok((store, all))
     });

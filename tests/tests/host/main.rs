@@ -1,8 +1,9 @@
-//! Tests features that transcripts cannot express: cards, marks, renames, secrets, views.
+//! Tests single features of a host that transcripts cannot express.
 
 mod cards;
 mod marks;
 mod rename;
+mod rounds;
 mod sealed;
 mod views;
 

@@ -19,8 +19,8 @@ impl Store for Redb {
     const NAME: &'static str = "redb";
     type Shared = Grouped<Redb>;
 
-    fn open(folder: &Path, options: Options) -> Outcome<Self> {
-        let mut database = Database::create(folder.join("entries"))?;
+    fn open(directory: &Path, options: Options) -> Outcome<Self> {
+        let mut database = Database::create(directory.join("entries"))?;
         if options == Options::Checked {
             // This also repairs a damaged database. The benchmark then judges the repaired entries.
             database.check_integrity()?;

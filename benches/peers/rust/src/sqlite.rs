@@ -12,8 +12,8 @@ impl Store for Sqlite {
     const NAME: &'static str = "sqlite";
     type Shared = Grouped<Sqlite>;
 
-    fn open(folder: &Path, options: Options) -> Outcome<Self> {
-        let connection = Connection::open(folder.join("entries"))?;
+    fn open(directory: &Path, options: Options) -> Outcome<Self> {
+        let connection = Connection::open(directory.join("entries"))?;
         connection.pragma_update(None, "journal_mode", "WAL")?;
         // FULL fsyncs the WAL on each commit. NORMAL fsyncs it only before a checkpoint.
         let synchronous = if options == Options::Relaxed { "NORMAL" } else { "FULL" };
