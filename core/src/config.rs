@@ -61,8 +61,9 @@ pub struct Config {
     /// victim. Default: `true`.
     ///
     /// A message counts as a datagram if its budget is at most 65,535 bytes. With this option,
-    /// hosts pad their requests to at most a third of the budget, and do not answer requests that
-    /// are too short. So all hosts of a cluster must use the same setting.
+    /// hosts pad each request (to a third of the budget at most) to allow a large enough answer,
+    /// and do not answer requests that are too short. So all hosts of a cluster must use the same
+    /// setting.
     pub pad_datagrams: bool,
     /// Whether the host compacts its own map automatically. Default: `true`.
     ///
@@ -78,8 +79,9 @@ pub struct Config {
     ///
     /// The program must call [`Host::tick`] at least four times per period. Time during which this
     /// process was paused does not count. Hosts stagger their evictions, so an eviction can take up
-    /// to two periods, or four if many participants are silent. In a cluster of N hosts, a sign of
-    /// life takes about N/4 rounds to arrive, so choose a period many times longer than that.
+    /// to two periods, or four if many participants are silent. In a cluster of N hosts, a
+    /// participant's latest known sign of life is about N/4 rounds old, so choose a period many
+    /// times longer than that.
     ///
     /// If a participant was stopped on purpose ([`Host::mark`](crate::Host::mark)), the period is
     /// 24 times as long.
@@ -94,7 +96,7 @@ pub struct Config {
     /// To recover, restart it with a new file.
     ///
     /// With `None`, or without a clock ([`Host::tick`](crate::Host::tick)), the host refuses only
-    /// generations from after the year 4199.
+    /// generations from after the year 4199, and writes of shared keys from about 2108 on.
     pub generation_ahead: Option<Duration>,
     /// The limits of the host.
     pub limits: Limits,

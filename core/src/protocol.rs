@@ -8,7 +8,8 @@
 //! ```
 //!
 //! A host handles every message in four steps: **decode, apply, answer, learn**. Only apply and
-//! learn change the host, so only they need a lock if threads share it.
+//! learn change the host, so only they need a lock if threads share it. The answer can be built
+//! from a clone of the [`View`].
 
 use alloc::vec::Vec;
 
@@ -25,8 +26,8 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
 
 impl Host {
-    /// Starts a round and returns its Syn, which has at most `budget` bytes. The host does not wait
-    /// for an answer, so losing the Syn is harmless.
+    /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
+    /// state for the round, so losing the Syn is harmless.
     ///
     /// # Errors
     ///
@@ -128,7 +129,7 @@ impl View {
             Kind::Syn if message.pull => Request::Nothing,
             // Request the updates that this host lacks, according to the comparison.
             Kind::Syn | Kind::SynAck => Request::Want(wants),
-            // An Ack only delivers requested updates.
+            // An Ack never leads to a new want.
             Kind::Ack => Request::Nothing,
         };
         AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)

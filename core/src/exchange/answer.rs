@@ -260,7 +260,7 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
     };
     let start = out.len();
     out.within(space - for_updates, |out| describe(out, view, &request, peer, rng, is_stream));
-    // The delta must precede the description on the wire, so set the description aside. Most
+    // The delta must precede the request and status sections on the wire, so set those aside. Most
     // messages have no delta and skip this copy.
     let has_more = !missing.is_empty() || until.is_some();
     let description = if has_more { out.split_off(start) } else { Vec::new() };
@@ -287,7 +287,8 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
 }
 
 /// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.
-/// The cap is raised if a participant's next update needs more, but at most `max_delta` bytes.
+/// If a participant's next update needs more than that, and fits into `max_delta`, its size is
+/// reserved instead.
 fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) -> usize {
     let all = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     let next = missing.iter().map(Missing::next_len).filter(|len| *len <= max_delta).max();

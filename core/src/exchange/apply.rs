@@ -28,7 +28,7 @@ use crate::wire::short::ShortId;
 pub struct Applied {
     /// Whether the message advanced any copy.
     pub(crate) is_news: bool,
-    /// The number of partially received updates that were discarded to free memory for the
+    /// The number of attempts to discard a partially received update, to free memory for the
     /// fragments in this message.
     pub(crate) discarded_partials: usize,
     /// The sender of the message.
@@ -51,8 +51,8 @@ pub(crate) fn apply(
     let before = state.at(short).map(progress);
     let is_complete = apply_with_retries(state, updates, short, applied);
     applied.is_news |= match (before, state.at(short).map(progress)) {
-        // The partial update must have grown. It shrinks to nothing if the reassembled update is
-        // refused, which is not progress.
+        // A partial update counts as progress only if it grew. It is dropped if the reassembled
+        // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
         (before, now) => before.is_none() && now.is_some(),
     };

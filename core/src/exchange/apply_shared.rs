@@ -1,5 +1,5 @@
-//! Applies received writes of shared keys. The newest write wins, regardless of which participant
-//! wrote it or which peer sent it.
+//! Applies received writes of shared keys. The newest write wins. There is no access control: the
+//! host verifies neither the writer nor the sender.
 
 use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::replica::copy::Replica;

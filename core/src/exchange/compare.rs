@@ -294,7 +294,8 @@ impl<'a> Comparer<'a, '_> {
             };
             let reached = match from {
                 // No updates will be sent, because there are none or the peer is their owner.
-                // Assume that the peer has an older generation, so that it is sent this one.
+                // Assume that the peer has an older generation, so that the answer announces the
+                // current generation.
                 0 if copy.reached().1 == 0 || short == self.peer => {
                     copy.generation.checked_sub(1).map(|older| (older, 0))
                 }

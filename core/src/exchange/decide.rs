@@ -36,8 +36,8 @@ pub(super) fn decide(copy: &Replica, theirs: &PeerCopy) -> Option<Payload> {
     let (generation, reached) = copy.reached();
     let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < generation);
     // A copy that is catching up may contain deleted keys, so it is not sent. The exception is an
-    // owner with an older generation: it gets only the generation, which no other host may be able
-    // to report to it.
+    // owner with an older generation: it is sent the newer generation without updates, because this
+    // host may be the only one that knows of it.
     if copy.catch_up().is_some() && !(theirs.is_owner && is_older) {
         return None;
     }

@@ -19,7 +19,8 @@ use crate::wire::short::keyed_hash;
 const MAX_AMPLIFICATION: usize = 3;
 
 /// The maximum size of a datagram, in bytes. A larger budget implies another transport, such as a
-/// message queue, where the sender's address cannot be spoofed. Amplification is not limited there.
+/// message queue, which is assumed to deliver answers to the real sender. Amplification is not
+/// limited there.
 const MAX_DATAGRAM: usize = 65_535;
 
 impl Terms {

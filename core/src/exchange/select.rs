@@ -1,8 +1,7 @@
 //! Selects the updates that fit into a message, and writes them.
 //!
 //! Participants can be sent in any order. But if an update is omitted, all later updates of the
-//! same participant must be omitted too (Scuttlebutt paper,
-//! 3).
+//! same participant must be omitted too (Scuttlebutt paper, §3).
 
 use alloc::vec::Vec;
 
@@ -244,8 +243,8 @@ impl<'a> Missing<'a> {
         HEAD_LEN + self.copy.id.len()
     }
 
-    /// A tighter upper bound than [`head_len`](Missing::head_len), with which [`breadth`] would
-    /// leave space unused.
+    /// A tighter upper bound than [`head_len`](Missing::head_len). [`breadth`] uses it, because the
+    /// looser bound would leave space unused.
     fn tight_head_len(&self) -> usize {
         let Payload::Updates(from) = self.payload else {
             return self.head_len();

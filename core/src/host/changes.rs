@@ -24,7 +24,8 @@ use crate::wire::short::ShortId;
 pub struct Changes<'a> {
     /// The changes, grouped by participant, and in version order within each group.
     pub list: Vec<Change<'a>>,
-    /// The opaque cursor to pass to the next [`Host::changes`] call.
+    /// The opaque cursor to pass to the next [`Host::changes`] call. The reader can store these
+    /// bytes anywhere.
     pub cursor: Vec<u8>,
     /// Whether more changes are available right now.
     pub more: bool,

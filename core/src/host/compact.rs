@@ -51,8 +51,8 @@ impl Host {
         Ok(up_to)
     }
 
-    /// Compacts the map if the entry in `scratch`, which changes `changes` keys, then fits into
-    /// `participant_bytes`. Returns whether it did so.
+    /// Compacts the map if that frees enough of `participant_bytes` for the entry in `scratch`.
+    /// `changes` is the number of keys in that entry. Returns whether the map was compacted.
     pub(super) fn compact_to_fit(&mut self, changes: usize) -> bool {
         let log = &self.own().log;
         if !self.config().auto_compact || log.dead() == 0 || log.has_batches() {

@@ -21,8 +21,8 @@ pub(crate) enum Start {
     Nothing,
     /// The reader has seen all changes up to this journal position.
     Position(u64),
-    /// Like `Position`, but the journal has dropped later records. So changed copies are reported
-    /// in full.
+    /// Like `Position`, but the journal has overflowed and dropped records that the reader has not
+    /// seen. So changed copies are reported in full.
     Stale(u64),
 }
 

@@ -88,8 +88,8 @@ impl Host {
         Ok(version)
     }
 
-    /// Appends an entry that changes no key: a compaction, an eviction or a card. `put` encodes it
-    /// with the given version, which is also returned.
+    /// Appends an entry that changes no key: a compaction, an eviction or a card. `put` receives
+    /// the buffer and the next version, and encodes the entry. Returns that version.
     pub(super) fn append_control(
         &mut self,
         put: impl FnOnce(&mut Vec<u8>, u64),

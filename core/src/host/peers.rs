@@ -31,8 +31,8 @@ const EXTRA_CELLS: u64 = 4;
 /// always send the digest to the same ones.
 const DIGEST_EVERY: u64 = 67;
 
-/// The maximum size of the periodic digest in a datagram, in bytes. Successive digests cover
-/// different participants.
+/// The maximum size of the periodic digest in a datagram, in bytes. If not all participants fit,
+/// each digest covers a random range of them.
 const DIGEST_LEN: usize = 2048;
 
 /// The approximate size of a line in a digest, in bytes.
@@ -108,8 +108,9 @@ impl Peers {
         }
     }
 
-    /// Returns the version that `peer` has acknowledged of this host's map in `generation`.
-    /// Acknowledgements that the peer sent before its own generation `since` do not count.
+    /// Returns the version that `peer` has acknowledged of this host's map in `generation`. `since`
+    /// is the peer's current generation. Acknowledgements from its earlier generations do not
+    /// count, because it may have lost its state.
     pub(crate) fn acked(&self, peer: ShortId, generation: u64, since: u64) -> Option<u64> {
         let known = self.peers.get(&peer).filter(|known| known.generation >= since)?;
         (known.holds.0 == generation + 1).then_some(known.holds.1)

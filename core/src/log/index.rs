@@ -54,8 +54,8 @@ pub(crate) struct Index {
 struct Slot {
     /// The offset of the entry. A log stays far below 2³² bytes.
     start: u32,
-    /// The position of the next older entry about the same subject, or `NONE`, `HOLE` or `LOST`. A
-    /// batch has several subjects, so it always has `NONE` or `HOLE`.
+    /// The position of the next older entry about the same subject, or `NONE`, `HOLE` or
+    /// `OLDER_REMOVED`. A batch has several subjects, so it always has `NONE` or `HOLE`.
     older: u32,
 }
 

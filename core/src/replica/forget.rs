@@ -1,5 +1,5 @@
-//! Removal of participants that are silent, have an implausible generation, or have the id to which
-//! the host is renamed.
+//! Removal of participants: silent ones, those whose generation is too far ahead, and the previous
+//! owner of the host's new id after a rename.
 //!
 //! A host stores a limited number of participants, and a peer can forge ids. If forged participants
 //! were never removed, they could keep real ones out forever. So at the limit, a participant that

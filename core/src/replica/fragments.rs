@@ -9,7 +9,7 @@ use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
 
 /// A partial update may be discarded after this many consecutive fragments of other updates of the
-/// same participant. Peers have then probably replaced it.
+/// same participant. By then, probably no peer has that update any more.
 const MAX_UNRELATED_FRAGMENTS: u8 = 8;
 
 /// The approximate memory overhead of a partial update, in bytes.

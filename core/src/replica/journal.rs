@@ -139,8 +139,9 @@ impl Journal {
         self.changes
     }
 
-    /// Records the state `before` of a copy that is about to change, unless no cursor was issued
-    /// since the copy's latest record at `changed_at`. Returns the new value for `changed_at`.
+    /// Records the state `before` of a copy that is about to change. `changed_at` is the position
+    /// of the copy's latest record. A new record is added only if a cursor was issued since then.
+    /// Returns the new value for `changed_at`.
     pub(crate) fn note(&mut self, short: ShortId, changed_at: u64, before: CopyState) -> u64 {
         self.changes += 1;
         if changed_at > self.issued {

@@ -105,8 +105,8 @@ impl<'a> Participant<'a> {
     }
 
     /// The time since this copy was last known to be complete. Only changes made since then can be
-    /// missing. 0 for the host itself. `None` in the same cases as
-    /// [`last_heard`](Participant::last_heard).
+    /// missing. 0 for the host itself. `None` if the copy was never known to be complete, or if the
+    /// host has no clock ([`Host::tick`](crate::Host::tick)).
     pub fn staleness(&self) -> Option<Duration> {
         let evidence = self.copy.extras.evidence.as_ref();
         self.since(evidence.and_then(|evidence| evidence.complete_at(self.copy.max_version)))

@@ -21,8 +21,8 @@ use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::short::{ShortId, cluster_hash, short_id};
 
-/// A partial update is stalled if, since its latest fragment, the host has refused more than this
-/// many fragments per partial update that it holds.
+/// A partial update counts as stalled if it receives no fragment while the host refuses more than
+/// `MAX_REFUSALS` × n fragments, where n is the number of partial updates.
 const MAX_REFUSALS: u64 = 16;
 
 /// The number of partial updates to examine when choosing one to discard.

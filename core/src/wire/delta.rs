@@ -45,8 +45,7 @@ pub struct ParticipantDelta<'a> {
     /// The versions that the sender still holds. Present only if the receiver missed a compaction.
     pub keep: Option<KeepList<'a>>,
     /// The updates, in ascending version order. If an update does not fit into the message, all
-    /// later updates of this participant are omitted too (Scuttlebutt paper,
-    /// 3).
+    /// later updates of this participant are omitted too (Scuttlebutt paper, §3).
     pub entries: Entries<'a>,
     /// A fragment of the next update, if that update is too large for one message.
     pub fragment: Option<Fragment<'a>>,
