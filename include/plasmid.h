@@ -228,7 +228,8 @@ typedef struct plasmid_node plasmid_node;
  *
  * By default, a node communicates only with nodes on the same machine. To include other machines,
  * give it a secret (`plasmid_config_add_secret`) or a listen address
- * (`plasmid_config_set_listen`).
+ * (`plasmid_config_set_listen`). With `plasmid_config_set_accept_unsealed` enabled, only a listen
+ * address has this effect.
  *
  * Errors:
  * - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.
@@ -303,8 +304,8 @@ PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_h
  * Free a host. NULL is allowed.
  *
  * This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
- * exchange, batch or reader of changes still refers to the host, the file stays open until the
- * last of them is freed.
+ * exchange, batch, notifier or reader of changes still refers to the host, the file stays open
+ * until the last of them is freed.
  */
 PLASMID_API void plasmid_host_free(plasmid_host *host);
 
@@ -463,7 +464,8 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
  *
  * Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
  * missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
- * separately: hosts remember the 65,536 most recently written ones, whether deleted or not.
+ * separately: the deletion of such a key is forgotten after 65,536 other keys have been written
+ * with a TTL.
  *
  * `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
  *
@@ -653,7 +655,10 @@ typedef struct {
  */
 #define PLASMID_CHANGE_SUSPECT 9
 
-/** Several hosts have reported the participant unreachable. Its process has probably exited. */
+/**
+ * The participant's process has probably exited: two nodes (or the only other one) have reported
+ * it unreachable, or it has been silent for over a minute.
+ */
 #define PLASMID_CHANGE_FAIL 10
 
 /** The participant was shut down deliberately, and may restart later. */
@@ -757,7 +762,10 @@ typedef struct {
 /** The member may have failed: one node has reported it unreachable. */
 #define PLASMID_MEMBER_SUSPECT 2
 
-/** Several nodes have reported the member unreachable. Its process has probably exited. */
+/**
+ * The member's process has probably exited: two nodes (or the only other one) have reported it
+ * unreachable, or it has been silent for over a minute.
+ */
 #define PLASMID_MEMBER_FAILED 3
 
 /** The member was closed, but may restart from its file. */
@@ -1008,7 +1016,7 @@ plasmid_status plasmid_node_report(const plasmid_node *node,
  * before use: `plasmid_stats stats = {0};`.
  */
 typedef struct {
-  /** The number of nodes to which this one has an open connection. */
+  /** The number of open outbound connections on which a peer has answered. */
   uint64_t peers;
   /** The number of completed rounds. */
   uint64_t rounds;
@@ -1461,8 +1469,8 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
  * initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
  * arrives on that stream.
  *
- * `peers` is the number of hosts to wait for. 0 means three, or all other present participants if
- * there are fewer, but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
+ * `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
+ * but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
@@ -1683,8 +1691,8 @@ PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms
  * departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
  * shows that some peers have this version.
  *
- * The departure persists across restarts. So do not leave if another process will resume from this
- * host's file.
+ * Without a node, the departure persists across restarts. So do not leave if another process will
+ * resume from this host's file.
  *
  * A repeated call changes nothing, and succeeds with the same version. Other errors: as for
  * `plasmid_host_set`.

@@ -229,7 +229,8 @@ enum class ChangeKind : std::uint32_t {
   /// The participant may have failed: one host has reported it unreachable. After `join` or
   /// `replace`, assume that a participant is alive unless the next change reports otherwise.
   suspect = PLASMID_CHANGE_SUSPECT,
-  /// Several hosts have reported the participant unreachable. Its process has probably exited.
+  /// The participant's process has probably exited: two nodes (or the only other one) have reported
+  /// it unreachable, or it has been silent for over a minute.
   fail = PLASMID_CHANGE_FAIL,
   /// The participant was shut down deliberately, and may restart later.
   stop = PLASMID_CHANGE_STOP,
@@ -282,7 +283,8 @@ enum class MemberState : std::uint32_t {
   alive = PLASMID_MEMBER_ALIVE,
   /// The member may have failed: one node has reported it unreachable.
   suspect = PLASMID_MEMBER_SUSPECT,
-  /// Several nodes have reported the member unreachable. Its process has probably exited.
+  /// The member's process has probably exited: two nodes (or the only other one) have reported it
+  /// unreachable, or it has been silent for over a minute.
   failed = PLASMID_MEMBER_FAILED,
   /// The member was closed, but may restart from its file.
   stopped = PLASMID_MEMBER_STOPPED
@@ -1220,7 +1222,8 @@ class Host {
   }
 
   /// Block until this host's state has been replicated to `peers` other hosts. 0 means three, or
-  /// all if there are fewer. A node or another thread must keep gossiping during the call.
+  /// all live peers if there are fewer, but at least one. A node or another thread must keep
+  /// gossiping during the call.
   ///
   /// If `version` is not 0, wait for the host's own map up to that version. Otherwise wait for the
   /// host's entire state as of this call, including shared keys.

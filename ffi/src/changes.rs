@@ -48,7 +48,8 @@ pub const PLASMID_CHANGE_RESET: u32 = 8;
 /// the next change reports otherwise.
 pub const PLASMID_CHANGE_SUSPECT: u32 = 9;
 
-/// Several hosts have reported the participant unreachable. Its process has probably exited.
+/// The participant's process has probably exited: two nodes (or the only other one) have reported
+/// it unreachable, or it has been silent for over a minute.
 pub const PLASMID_CHANGE_FAIL: u32 = 10;
 
 /// The participant was shut down deliberately, and may restart later.

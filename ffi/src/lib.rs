@@ -7,7 +7,7 @@
 //! `include/plasmid.h`. That header's section "Rules for all functions" comes from `plasmid.h.in`.
 //! Exported items have the same names in Rust and C, so one search finds both.
 
-// The Rust names are the C names, so that one search finds both.
+// Exported types use their C names.
 #![allow(non_camel_case_types)]
 // The header states the safety requirements once, for all functions.
 #![allow(clippy::missing_safety_doc)]

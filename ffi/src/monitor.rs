@@ -22,7 +22,8 @@ pub const PLASMID_MEMBER_ALIVE: u32 = 1;
 /// The member may have failed: one node has reported it unreachable.
 pub const PLASMID_MEMBER_SUSPECT: u32 = 2;
 
-/// Several nodes have reported the member unreachable. Its process has probably exited.
+/// The member's process has probably exited: two nodes (or the only other one) have reported it
+/// unreachable, or it has been silent for over a minute.
 pub const PLASMID_MEMBER_FAILED: u32 = 3;
 
 /// The member was closed, but may restart from its file.
@@ -56,7 +57,7 @@ pub struct plasmid_member {
 /// before use: `plasmid_stats stats = {0};`.
 #[repr(C)]
 pub struct plasmid_stats {
-    /// The number of nodes to which this one has an open connection.
+    /// The number of open outbound connections on which a peer has answered.
     pub peers: u64,
     /// The number of completed rounds.
     pub rounds: u64,

@@ -111,8 +111,8 @@ fn descriptor(_: &News) -> Outcome<i32> {
 /// initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
 /// arrives on that stream.
 ///
-/// `peers` is the number of hosts to wait for. 0 means three, or all other present participants if
-/// there are fewer, but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
+/// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
+/// but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error

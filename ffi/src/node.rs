@@ -60,7 +60,8 @@ impl Settings {
 ///
 /// By default, a node communicates only with nodes on the same machine. To include other machines,
 /// give it a secret (`plasmid_config_add_secret`) or a listen address
-/// (`plasmid_config_set_listen`).
+/// (`plasmid_config_set_listen`). With `plasmid_config_set_accept_unsealed` enabled, only a listen
+/// address has this effect.
 ///
 /// Errors:
 /// - `PLASMID_ADDRESS`: the node cannot listen on its address, or cannot use a seed.

@@ -101,7 +101,8 @@ unsafe fn set(
 ///
 /// Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
 /// missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
-/// separately: hosts remember the 65,536 most recently written ones, whether deleted or not.
+/// separately: the deletion of such a key is forgotten after 65,536 other keys have been written
+/// with a TTL.
 ///
 /// `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
 ///

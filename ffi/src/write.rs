@@ -134,8 +134,8 @@ pub unsafe extern "C" fn plasmid_host_compact(
 /// departure through gossip, so keep gossiping for a few seconds, until `plasmid_host_acked_by`
 /// shows that some peers have this version.
 ///
-/// The departure persists across restarts. So do not leave if another process will resume from this
-/// host's file.
+/// Without a node, the departure persists across restarts. So do not leave if another process will
+/// resume from this host's file.
 ///
 /// A repeated call changes nothing, and succeeds with the same version. Other errors: as for
 /// `plasmid_host_set`.

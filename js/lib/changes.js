@@ -74,7 +74,7 @@ const PAGE_SIZE = 64
  * @property {import('./encoding.js').Word} [prefix] Report only keys with this prefix. Changes
  *   without a key, such as `join`, are still reported.
  * @property {import('./encoding.js').Word} [participant] Report only changes of this participant,
- *   and of shared keys whose last writer it is.
+ *   and of the shared keys that it was the last to write.
  * @property {Uint8Array} [cursor] The position to resume from. Without a cursor, the feed starts
  *   with the host's full state.
  * @property {AbortSignal} [signal] Ends the loop with an `AbortError`.

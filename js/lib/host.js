@@ -273,8 +273,8 @@ class Host extends Maps {
    * @param {object} [options]
    * @param {number} [options.version] Wait only for the host's own map, up to this version.
    *   Default: wait for the host's full state at the time of the call.
-   * @param {number} [options.peers] The number of peers to wait for. Default: three, or all if
-   *   there are fewer.
+   * @param {number} [options.peers] The number of peers to wait for. Default: three, or all live
+   *   peers if there are fewer, but at least one.
    * @param {number} [options.timeout] In milliseconds. Default: no timeout.
    * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}

@@ -23,7 +23,7 @@ function load() {
 
 /**
  * Wrap an addon function so that its exceptions and rejections become `PlasmidError`s.
- * @param {(...words: any[]) => any} inner
+ * @param {(...args: any[]) => any} inner
  * @returns {any}
  */
 function withErrorConversion(inner) {

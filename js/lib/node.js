@@ -181,8 +181,8 @@ class Node extends Host {
   }
 
   /**
-   * Statistics for monitoring. `peers` is the number of open connections. The completed `rounds`
-   * and the byte counts are totals since the node started.
+   * Statistics for monitoring. `peers` is the number of open outbound connections. The completed
+   * `rounds` and the byte counts are totals since the node started.
    * @returns {{ peers: number, rounds: number, bytesIn: number, bytesOut: number }}
    */
   stats() {

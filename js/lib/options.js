@@ -28,7 +28,8 @@ const { DurableState, LocalState } = require('./state.js')
  *   those of the participant with the most pending updates, or the oldest one of every participant.
  * @property {boolean} [compression] Whether large messages on streams are compressed.
  * @property {boolean} [padDatagrams] Whether datagrams are padded and each answer is limited to
- *   three times the size of its request. This prevents amplification attacks.
+ *   three times the size of its request. This prevents amplification attacks. All hosts of a
+ *   cluster must use the same value. Default: `true`.
  * @property {boolean} [autoCompact] Whether the host removes its tombstones and replaced values
  *   automatically.
  * @property {number} [tombstoneAge] The age at which the host removes tombstones. Default: an hour.
@@ -38,11 +39,14 @@ const { DurableState, LocalState } = require('./state.js')
  *   than this far ahead of its clock. Default: a year.
  * @property {number} [keyBytes] The maximum size of a key. Default: 1,024.
  * @property {number} [valueBytes] The maximum size of a value. Default: 1 MiB.
- * @property {number} [messageBytes] The maximum size of a message. Default: 16 MiB.
- * @property {number} [participants] The maximum number of participants. Default: 65,536.
- * @property {number} [keysPerParticipant] The maximum number of keys in a map. Default: 131,072.
+ * @property {number} [messageBytes] The maximum size of an update, and of a message except on
+ *   streams. Default: 16 MiB.
+ * @property {number} [participants] The maximum number of present participants. Default: 65,536.
+ * @property {number} [keysPerParticipant] The maximum number of keys per participant. Default:
+ *   131,072.
  * @property {number} [participantBytes] The memory limit for one participant. Default: 256 MiB.
- * @property {number} [stateBytes] The memory limit for the whole state. Default: 1 GiB.
+ * @property {number} [stateBytes] The memory limit for the copies of other maps and the shared map
+ *   together. The host's own map does not count. Default: 1 GiB.
  * @property {number} [fragmentBytes] The memory limit for reassembling fragmented updates. Default:
  *   64 MiB.
  * @property {number} [departed] The maximum number of participants to remember after they have left

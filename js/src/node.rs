@@ -97,7 +97,8 @@ pub fn node_close(env: &Env, node: Handle<Node>, host: Handle<Host>) -> Result<O
     })
 }
 
-/// Closes the node synchronously. Used at process exit, when Node.js no longer waits for promises.
+/// Closes the node synchronously. Used if the JavaScript constructor fails, and at process exit,
+/// when Node.js no longer waits for promises.
 #[napi(catch_unwind)]
 pub fn node_end(node: Handle<Node>, host: Handle<Host>) {
     host.flush();

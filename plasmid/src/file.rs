@@ -44,8 +44,8 @@ const FRAME_MAGIC: [u8; 4] = *b"\xf1log";
 
 const FRAME_HEADER_LEN: usize = 32;
 
-/// The maximum ratio of the total payload of apparent frames in a file's invalid tail to the length
-/// of that tail. Stale frames can overlap after a power failure, but not this much.
+/// The maximum number of frames that may cover each byte after the last valid frame, on average.
+/// Stale frames can overlap after a power failure, but only a crafted file exceeds this limit.
 const MAX_OVERLAP: usize = 16;
 
 /// The file is extended with zeros in steps of this many bytes. Writes are a third faster if the

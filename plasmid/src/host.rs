@@ -180,13 +180,14 @@ impl Host {
         Ok(self.change(|host| host.renew())??)
     }
 
-    /// Leaves the cluster, which empties the host's map. Returns the version of this change.
+    /// Leaves the cluster, which empties the host's map here and on all other hosts. Returns the
+    /// version of this change.
     ///
     /// Keep gossiping until some peers have received the change.
     /// `host.read(|host| host.acked_by(version))` returns how many have.
     ///
     /// Do not leave if the next process will resume from this host's file. Leaving persists across
-    /// restarts, until [`renew`](Host::renew) is called.
+    /// restarts, until [`renew`](Host::renew) is called. A node does that when it starts.
     ///
     /// # Errors
     ///

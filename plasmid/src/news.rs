@@ -60,7 +60,7 @@ impl Host {
         self.read(|_| ())?;
         let waker = Arc::new(Waker::new()?);
         listeners.add(Arc::downgrade(&waker));
-        // Start signalled, so that the client reads the existing state.
+        // Start signalled, so that the caller reads the existing state.
         waker.wake();
         Ok(News { host: self.clone(), waker })
     }

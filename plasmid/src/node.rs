@@ -76,7 +76,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// # }
 /// ```
 ///
-/// The node runs in a background thread, which also calls [`Host::tick`]. Dropping the node
+/// The node runs in the background, and calls [`Host::tick`] automatically. Dropping the node
 /// [closes](Node::close) it.
 ///
 /// In a [forked child](crate::was_forked), an inherited node does not run. It has no events, and

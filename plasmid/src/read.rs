@@ -12,7 +12,8 @@ impl Host {
     ///
     /// # Errors
     ///
-    /// [`Error::Panicked`] if an earlier call has panicked.
+    /// [`Error::Panicked`] if an earlier call has panicked. In a forked child, [`Error::Forked`] if
+    /// another thread was writing during the fork.
     pub fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
         self.read(|host| host.get(key.as_ref()).map(<[u8]>::to_vec))
     }

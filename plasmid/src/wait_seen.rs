@@ -53,7 +53,7 @@ impl Host {
     ) -> Result<WaitSeen, Error> {
         self.check_open()?;
         let waiter = self.waiters().register()?;
-        // Wake the gossip thread if it is waiting for news, so that it starts rounds now.
+        // Wake the thread that gossips for this host, so that it starts rounds now.
         self.lock().wake();
         Ok(WaitSeen { host: self.clone(), waiter, version, peers })
     }

@@ -104,7 +104,8 @@ mod imp {
         /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
         /// interrupted the wait.
         pub(super) fn sleep(&self, timeout: Option<Duration>) -> bool {
-            // Round up to the milliseconds that `poll` takes, to avoid spinning in the last one.
+            // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down
+            // to 0 would cause a busy loop.
             let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
             let timeout = timeout.map_or(PollTimeout::NONE, |time| {
                 PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)

@@ -77,7 +77,7 @@ impl FromPyObject<'_, '_> for Key {
     }
 }
 
-/// A value: a [`Key`], or a `float` or a `bool` as text.
+/// A value: any type that [`Key`] accepts, or a `float` or a `bool` as text.
 pub(crate) struct Value(Key);
 
 impl Deref for Value {

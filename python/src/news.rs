@@ -16,8 +16,7 @@ const FALLBACK_SIGNAL_INTERVAL: Duration = Duration::from_millis(500);
 /// Wakes a `plasmid.Changes` when its host has new changes.
 #[pyclass(frozen, name = "_News", module = "plasmid._native")]
 pub(crate) struct News {
-    /// Keeps the host open. This field must be dropped first, because `HostHandle` releases the GIL
-    /// while it closes the host.
+    /// Keeps the host open. Dropping the last `HostHandle` closes the host, with the GIL released.
     _host: HostHandle,
     news: plasmid::News,
 }
@@ -55,8 +54,8 @@ impl Host {
     /// shared keys. Only rounds on streams can confirm that. If this host created the stream, the
     /// mode must be `"push-pull"`, and a round is confirmed by the peer's next message.
     ///
-    /// `peers` is the number of peers to wait for. The default is three, or all present peers if
-    /// there are fewer, but at least one.
+    /// `peers` is the number of peers to wait for. The default is three, or all live peers if there
+    /// are fewer, but at least one.
     ///
     /// Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
     /// names a peer that has not confirmed. Raises `ClosedError` if the host is closed before or

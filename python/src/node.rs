@@ -164,8 +164,9 @@ impl Node {
         class.call1((&self.host, cursor, prefix, participant))
     }
 
-    /// Return all members that have not left, including this node, as a list of `plasmid.Member`.
-    /// The state of a member is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
+    /// Return all members that have not left or been evicted, including this node, as a list of
+    /// `plasmid.Member`. The state of a member is `"alive"`, `"suspect"`, `"failed"` or
+    /// `"stopped"`.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
@@ -236,8 +237,8 @@ impl Node {
         self.host.get().host.close(py)
     }
 
-    /// Return metrics. `peers` is the number of open connections. The others are totals since the
-    /// start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
+    /// Return metrics. `peers` is the number of open outbound connections. The others are totals
+    /// since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
     /// (`refused_malformed`, `refused_foreign` and so on).
     fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
         let stats = py.detach(|| self.node.stats());

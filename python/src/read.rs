@@ -215,8 +215,8 @@ impl Host {
     /// `plasmid.Changes` wraps this method in an iterator that waits for new changes.
     ///
     /// `prefix` selects the keys that start with it, and does not affect changes without a key,
-    /// such as `"join"`. `participant` selects one participant, and the shared keys whose last
-    /// writer it is.
+    /// such as `"join"`. `participant` selects one participant, and the shared keys that it was the
+    /// last to write.
     #[pyo3(signature = (cursor=None, limit=Unsigned(1024), prefix=None, participant=None))]
     #[pyo3(text_signature = "($self, cursor=None, limit=1024, prefix=None, participant=None)")]
     fn changes<'py>(

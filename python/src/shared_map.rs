@@ -53,9 +53,9 @@ impl Host {
 impl SharedMap {
     /// Set a key. Returns the version of this write.
     ///
-    /// With `ttl_ms`, the value expires after that many milliseconds. Each host hides it by its own
-    /// clock, even if the writer has crashed. The TTL is counted from the last `Host.tick`, so call
-    /// `tick` first.
+    /// With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
+    /// own clock reaches the deadline, even if the writer has crashed. The TTL is counted from the
+    /// last `Host.tick`, so call `tick` first.
     ///
     /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
     /// and deleted ones. Older ones are silently dropped, even if they have not expired.

@@ -12,8 +12,7 @@ use crate::threads::{HostHandle, Locked};
 /// connection. Only one thread at a time can use a stream. The others get a `BusyError`.
 #[pyclass(frozen, module = "plasmid._native")]
 pub(crate) struct Stream {
-    /// Keeps the host open. This field must be dropped first, because `HostHandle` releases the GIL
-    /// while it closes the host.
+    /// Keeps the host open. Dropping the last `HostHandle` closes the host, with the GIL released.
     pub(crate) host: HostHandle,
     pub(crate) stream: Locked<plasmid::Stream>,
 }

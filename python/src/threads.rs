@@ -206,7 +206,7 @@ impl HostHandle {
     /// Closes the host, and its node if it has one.
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
         let result = match self.0.node.clone() {
-            // HostOwner a node can wait for peers, so allow Ctrl-C.
+            // Closing a node can wait for peers, so allow Ctrl-C.
             Some(node) if !self.is_forked() => interruptible(py, move || Ok(node.close()?))?,
             _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
         };

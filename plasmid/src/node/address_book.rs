@@ -191,8 +191,9 @@ impl AddressBook {
         all.copied().filter(move |at| self.attempts(at).is_none_or(|attempts| attempts.is_due(now)))
     }
 
-    /// Picks the least recently tried member that passes `is_free` and has an address that has not
-    /// failed. Returns that address. Over time, this rotates through all members.
+    /// Returns the address of the least recently tried member. Skips members that `is_free`
+    /// rejects, and addresses whose last attempt failed. Over time, this rotates through all
+    /// members.
     pub(crate) fn next_healthy(
         &self,
         is_free: impl Fn(&Contact) -> bool,

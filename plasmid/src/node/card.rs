@@ -34,8 +34,8 @@ pub(crate) struct Card {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct LostMember {
     pub(crate) id: Vec<u8>,
-    /// The member's latest generation and version known to the reporting node. Any newer update
-    /// proves that the member was alive afterwards, and invalidates the report.
+    /// The generation and version of the member's latest update that the reporting node has. Any
+    /// newer update proves that the member was alive afterwards, and invalidates the report.
     pub(crate) last: (u64, u64),
 }
 

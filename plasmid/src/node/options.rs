@@ -19,9 +19,10 @@ pub struct NodeOptions {
     /// The node's id, which must be unique in the cluster. The default is the id stored in its
     /// file, or else the hostname and port, as in `web-1:7527`.
     pub id: Option<Vec<u8>>,
-    /// The seeds through which the node finds members on other machines. Each is an address
-    /// (`10.0.0.7:7527`), a DNS name whose addresses are all used (`plasmid.default.svc`), or a
-    /// file with one of these per line (`file:/etc/plasmid/seeds`). The default port is 7527.
+    /// The seeds through which the node finds its cluster. Nodes on the same machine find each
+    /// other without seeds. A seed is an address (`10.0.0.7:7527`), a DNS name whose addresses are
+    /// all used (`plasmid.default.svc`), or a file with one of these per line
+    /// (`file:/etc/plasmid/seeds`). The default port is 7527.
     pub seeds: Vec<String>,
     /// The address to listen on, such as `0.0.0.0` or `10.0.0.7:7527`. The default port is the
     /// first free one from 7527 upwards. With an empty string, the node opens only outbound

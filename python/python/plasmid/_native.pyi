@@ -186,7 +186,7 @@ class Node(Generic[T]):
         `participant` by node. `help(plasmid.Changes)` explains how to resume from a `cursor`.
         """
     def members(self) -> list[Member[T]]:
-        """Return all members that have not left, including this node, as a list of
+        """Return all members that have not left or been evicted, including this node, as a list of
         `plasmid.Member`. The state of a member is `"alive"`, `"suspect"`, `"failed"` or
         `"stopped"`.
         """
@@ -223,8 +223,8 @@ class Node(Generic[T]):
         A closed node is read-only. A second call does nothing.
         """
     def stats(self) -> dict[str, int]:
-        """Return metrics. `peers` is the number of open connections. The others are totals since
-        the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
+        """Return metrics. `peers` is the number of open outbound connections. The others are totals
+        since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
         (`refused_malformed`, `refused_foreign` and so on).
         """
     def report(self) -> dict[str, Any]:
@@ -696,8 +696,8 @@ class Host(Generic[T]):
         shared keys. Only rounds on streams can confirm that. If this host created the stream, the
         mode must be `"push-pull"`, and a round is confirmed by the peer's next message.
 
-        `peers` is the number of peers to wait for. The default is three, or all present peers if
-        there are fewer, but at least one.
+        `peers` is the number of peers to wait for. The default is three, or all live peers if there
+        are fewer, but at least one.
 
         Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
         names a peer that has not confirmed. Raises `ClosedError` if the host is closed before or
@@ -734,8 +734,8 @@ class Host(Generic[T]):
         `plasmid.Changes` wraps this method in an iterator that waits for new changes.
 
         `prefix` selects the keys that start with it, and does not affect changes without a key,
-        such as `"join"`. `participant` selects one participant, and the shared keys whose last
-        writer it is.
+        such as `"join"`. `participant` selects one participant, and the shared keys that it was the
+        last to write.
         """
     @property
     def shared(self) -> SharedMap[T]:
@@ -867,9 +867,9 @@ class SharedMap(MutableMapping[T, T]):
     def set(self, key: _Key, value: _Value, ttl_ms: int | None = None) -> int:
         """Set a key. Returns the version of this write.
 
-        With `ttl_ms`, the value expires after that many milliseconds. Each host hides it by its own
-        clock, even if the writer has crashed. The TTL is counted from the last `Host.tick`, so call
-        `tick` first.
+        With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
+        own clock reaches the deadline, even if the writer has crashed. The TTL is counted from the
+        last `Host.tick`, so call `tick` first.
 
         Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
         and deleted ones. Older ones are silently dropped, even if they have not expired.

@@ -101,8 +101,9 @@ impl Peers {
             addresses: member.card.addresses.clone(),
         };
         let members: Vec<Contact> = members.map(contact).collect();
-        // Connect to each new member with such a probability that about `TARGET_CONNECTIONS` nodes
-        // do. Otherwise a large cluster would not notice if the member exited soon after joining.
+        // Decide at random whether to probe each new member, so that about `TARGET_CONNECTIONS`
+        // nodes of the cluster connect to it. Otherwise a large cluster would not notice if the
+        // member exited soon after joining.
         let new = members.iter().filter(|member| self.book.member(&member.id).is_none());
         let to_probe = new.filter(|_| self.rng.usize(..members.len()) < TARGET_CONNECTIONS);
         let to_probe = to_probe.filter_map(|member| member.addresses.first());
