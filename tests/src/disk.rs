@@ -30,6 +30,7 @@ struct Inner {
     /// The file that is being written.
     open: Option<usize>,
     faults: Faults,
+    had_faults: bool,
     writes: u64,
     syncs: u64,
     /// The process that is alive. All earlier ones were killed.
@@ -70,7 +71,14 @@ impl SimDisk {
 
     /// Replaces the scheduled faults.
     pub fn set_faults(&self, faults: Faults) {
-        self.lock().faults = faults;
+        let mut inner = self.lock();
+        inner.had_faults |= !matches!(faults, Faults { write: None, sync: None, stop: None });
+        inner.faults = faults;
+    }
+
+    /// Whether any fault was scheduled since the last power cut or [`put`](SimDisk::put).
+    pub(crate) fn had_faults(&self) -> bool {
+        self.lock().had_faults
     }
 
     /// Kills the process that uses the disk: its calls fail from now on, and change nothing. Its

@@ -114,6 +114,7 @@ impl Oracle {
     /// Records the starts, snapshots and new generations of a host.
     pub(super) fn follow_process(&mut self, view: &View, at: usize, event: Event<'_>) {
         let generation = view.generation();
+        assert_eq!(own(view).generation(), generation, "the own map is in another generation");
         let successor = match event {
             Event::SnapshotTaken => {
                 return drop(self.snapshots.insert(at, self.owners[&at].clone()));
@@ -148,7 +149,10 @@ impl Oracle {
         let owner = self.owners.get_mut(&at).expect("the host has started");
         match call {
             Call::Set(..) | Call::Delete(_) | Call::Commit(_) => {
-                owner.write(machine, own, call, result)
+                owner.write(machine, own, call, result);
+                for (key, value) in BTreeMap::from_iter(call.ops()) {
+                    machine.host.read(|host| assert_eq!(host.get(&key), value.as_deref()));
+                }
             }
             Call::Tick(now) => owner.tick(machine, own, now.as_millis() as u64),
             Call::Compact(up_to) => {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::{MemberState, Mode, Rounds};
 
+use super::checkers::{Budgets, Refusals};
 use super::host::own;
 use super::workload::flip_bit;
 use super::{Call, Event, Machine, Source, Spec, World, pick, random_config};
@@ -181,17 +182,20 @@ pub fn misdirect(world: &mut World, at: usize) {
     packet.to = at;
 }
 
-/// Flips a bit of a datagram, truncates it, inserts a byte, or removes one.
+/// Flips a bit of a datagram, truncates it, inserts a byte, or removes one. Repeated
+/// corruptions of a datagram accumulate.
 pub fn corrupt(World { rng, packets, .. }: &mut World, _: usize) {
     let Some(packet) = rng.choice(packets) else { return };
-    let bytes = packet.corrupted.insert(packet.bytes.clone());
-    let index = rng.usize(..bytes.len());
+    let bytes = packet.corrupted.get_or_insert_with(|| packet.bytes.clone());
+    let Some(index) = rng.choice(0..bytes.len()) else { return };
     match rng.u8(..4) {
         0 => flip_bit(rng, bytes),
         1 => bytes.truncate(index),
         2 => bytes.insert(index, rng.u8(..)),
         _ => drop(bytes.remove(index)),
     }
+    // One corruption can undo another.
+    packet.corrupted.take_if(|bytes| *bytes == packet.bytes);
 }
 
 /// Isolates only this host or, one time in four, no host.
@@ -236,10 +240,15 @@ pub fn stream_round(world: &mut World, at: usize) {
 
 // Processes and disks.
 
-/// Restarts the host without its state, and with a random ordering and kind of digests.
-pub fn wipe(world: &mut World, at: usize) {
+/// Chooses a random ordering and kind of digests for the host's next process.
+pub fn reconfigure(world: &mut World, at: usize) {
     let (config, new) = (&mut world.machines[at].spec.config, random_config(&mut world.rng));
     (config.ordering, config.digests) = (new.ordering, new.digests);
+}
+
+/// Calls [`reconfigure`], and restarts the host without its state.
+pub fn wipe(world: &mut World, at: usize) {
+    reconfigure(world, at);
     world.restart(at, Source::Empty);
 }
 
@@ -259,8 +268,9 @@ pub fn restore(world: &mut World, at: usize) {
 /// Runs a round with a short-lived twin: a process with the same id and a newer generation.
 /// Three times in four, the program then renews the host.
 pub fn meet_twin(world: &mut World, at: usize) {
-    // The checkers expect one owner per id, so they must not observe the twin.
+    // Most checkers expect one owner per id, so they must not observe the twin.
     let checkers = mem::take(&mut world.checkers);
+    world.check(Budgets).check(Refusals::default());
     let generation = world.view(at).generation() + 1000;
     let twin = world.add(Spec { generation, ..world.machines[at].spec.clone() });
     (0..world.rng.u8(..4)).for_each(|_| set(world, twin));
@@ -281,6 +291,13 @@ pub fn kill(world: &mut World, at: usize) {
 
 /// Like [`kill`], but the power can fail several times while the new process opens the file.
 pub fn crash(world: &mut World, at: usize) {
+    cut_power_while_opening(world, at);
+    kill(world, at);
+}
+
+/// Starts zero or more processes, and cuts the power while each one opens the file. Then clears the
+/// faults of the disk. The caller must restart the host.
+pub fn cut_power_while_opening(world: &mut World, at: usize) {
     while world.rng.u8(..4) == 0 {
         let stop = Some(world.rng.u64(..6));
         world.machines[at].disk.set_faults(Faults { stop, ..Faults::default() });
@@ -289,7 +306,6 @@ pub fn crash(world: &mut World, at: usize) {
         world.cut_power(at);
     }
     world.machines[at].disk.set_faults(Faults::default());
-    kill(world, at);
 }
 
 /// Cuts the power, and restarts the host like [`crash`].

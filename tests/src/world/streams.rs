@@ -76,7 +76,7 @@ impl World {
         mut between: impl FnMut(&mut World),
     ) {
         let mut connection = self.connect(a, b, Rounds::One, mode);
-        for _ in 0..150 + 1_000_000 / chunk {
+        for _ in 1..150 + 1_000_000 / chunk {
             assert!(self.transfer(&mut connection, chunk, false), "the stream has failed");
             between(self);
             let Connection { stream, exchange, .. } = &connection;

@@ -3,6 +3,7 @@
 
 use std::cell::RefCell;
 use std::hash::{DefaultHasher, Hasher};
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -16,6 +17,8 @@ use plasmid_tests::world::checkers::{
 use plasmid_tests::world::{
     Call, Checker, Event, Schedule, Spec, Step, World, pick, random_config, steps,
 };
+
+const CLOCK_SKEWS_MS: Range<i64> = -3000..3000;
 
 const STEPS: &[(u32, Step)] = &[
     (30, steps::set),
@@ -39,7 +42,7 @@ const STEPS: &[(u32, Step)] = &[
     (3, steps::connect),
     (3, steps::request_round),
     (12, steps::transfer),
-    (3, steps::wipe),
+    (3, wipe),
     (3, steps::snapshot),
     (3, steps::restore),
     (3, steps::meet_twin),
@@ -124,10 +127,17 @@ fn add_hosts(world: &mut World, limits: fn(&mut Rng) -> Limits) {
         world.add(Spec {
             generation: pick(rng, &[0, 0, 0, 1, 1, 1 << 60]),
             generation_step: Some(1),
+            clock_skew_ms: Some(rng.i64(CLOCK_SKEWS_MS)),
             is_staged: rng.bool(),
             ..Spec::new(vec![b'a' + n; pick(rng, &[1, 1, 2, 3, 128])], config)
         });
     }
+}
+
+/// Restarts a host without its state. Its new clock can be behind that of the previous process.
+fn wipe(world: &mut World, at: usize) {
+    world.machines[at].spec.clock_skew_ms = Some(world.rng.i64(CLOCK_SKEWS_MS));
+    steps::wipe(world, at);
 }
 
 /// Runs a schedule in a new world. Every fourth seed also checks determinism: a second run must
@@ -149,7 +159,8 @@ fn run(seed: u64, schedule: &Schedule, set_up: fn(&mut World)) -> World {
             (2, 700..=2999),
             (3, large),
         ];
-        world.check(Copies::default()).check(Messages::default()).check(Conflicts::default());
+        world.check(Copies::default()).check(Messages::default());
+        world.check(Conflicts::allowing_equal_generations());
         set_up(world.check(trace.clone()));
         (world, move || trace.0.borrow().finish())
     };

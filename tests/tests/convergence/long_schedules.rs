@@ -5,7 +5,7 @@ use fastrand::Rng;
 use plasmid_core::Config;
 use plasmid_tests::seeds::run_all;
 use plasmid_tests::world::checkers::{ChangeFeed, Conflicts, Quiescence, Restarts};
-use plasmid_tests::world::{Schedule, Spec, Step, Storage, World, random_config, steps};
+use plasmid_tests::world::{AnyHost, Schedule, Spec, Step, Storage, World, random_config, steps};
 
 #[test]
 fn honest_hosts_agree_and_then_send_no_updates() {
@@ -32,7 +32,7 @@ fn honest_hosts_agree_and_then_send_no_updates() {
             (1, wipe),
             (evicts.into(), steps::evict),
             (restores.into(), snapshot_and_restore),
-            (has_files.into(), steps::kill),
+            (2 * u32::from(has_files), reopen),
             (has_files.into(), steps::wait_and_close),
         ];
         Schedule::random(seed, 20..330, weights).test(|schedule| {
@@ -69,10 +69,24 @@ fn set_up(world: &mut World, storage: Storage) {
     }
 }
 
-/// Restarts a host without its state, in a generation above all that it had before.
+/// Restarts a host without its state, in a generation above all that it had before. Later
+/// processes of the other hosts are offered a higher generation too, as they would be by a clock.
 fn wipe(world: &mut World, at: usize) {
-    world.machines[at].spec.generation += 1 << 40;
+    world.machines.iter_mut().for_each(|machine| machine.spec.generation += 1 << 40);
     steps::wipe(world, at);
+}
+
+/// Kills or closes a host, and restarts it from its file with other options.
+fn reopen(world: &mut World, at: usize) {
+    if let AnyHost::Stored(host) = &world.machines[at].host
+        && world.rng.bool()
+    {
+        // Bypass the checkers. After a close they expect unchanged copies, but the restart reveals
+        // recent evictions that were still hidden from readers.
+        host.close().expect("the disk works");
+    }
+    steps::reconfigure(world, at);
+    steps::kill(world, at);
 }
 
 fn snapshot_and_restore(world: &mut World, at: usize) {

@@ -72,6 +72,7 @@ fn restart(world: &mut World, at: usize) {
     let keeps_file = world.machines[at].spec.storage == Storage::Durable && world.rng.u8(..4) > 0;
     if keeps_file {
         world.cut_power(at);
+        steps::reconfigure(world, at);
         steps::kill(world, at);
     } else {
         steps::wipe(world, at);

@@ -9,7 +9,9 @@ use plasmid_core::{Error, Host};
 use plasmid_tests::disk::{Faults, SimDisk};
 use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::world::checkers::{Durability, OwnMaps, Restarts, UniqueVersions, in_sync};
-use plasmid_tests::world::{Call, Schedule, Source, Spec, Step, Storage, World, pick, steps};
+use plasmid_tests::world::{
+    Call, Schedule, Source, Spec, Step, Storage, World, map_of, pick, steps,
+};
 
 pub(crate) const OWNER: usize = 0;
 /// A budget that is large enough for all updates.
@@ -41,13 +43,13 @@ const MINIMUMS: [(&str, f64); 6] = [
 
 #[test]
 fn nothing_acknowledged_is_lost() {
-    run_all(185, &MINIMUMS, |seed| run(seed, Storage::Durable));
+    run_all(200, &MINIMUMS, |seed| run(seed, Storage::Durable));
 }
 
 /// A relaxed host can lose its last changes, but it never reuses their versions.
 #[test]
 fn nothing_lost_comes_back_under_the_same_version() {
-    run_all(47, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed));
+    run_all(50, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed));
 }
 
 fn run(seed: u64, storage: Storage) -> Coverage {
@@ -158,12 +160,14 @@ pub(crate) fn roll_back(world: &mut World, at: usize) -> Option<u64> {
     let version = |world: &World| world.view(at).participant(b"owner").map(|own| own.max_version());
     steps::crash(world, at);
     let (older_file, older_version) = (world.machines[at].disk.contents()?, version(world));
+    let older_map = map_of(&world.view(at), b"owner");
     (0..world.rng.u8(1..5)).for_each(|_| write(world, at));
     world.all_rounds(BUDGET);
     let lost = (version(world) > older_version).then(|| world.view(at).generation());
     world.machines[at].disk.put(older_file);
+    steps::cut_power_while_opening(world, at);
     world.restart(at, Source::OlderFile);
-    assert_eq!(version(world), older_version);
+    assert_eq!((version(world), map_of(&world.view(at), b"owner")), (older_version, older_map));
     world.count("older files");
     // There can be fewer new writes than lost ones, as many, or more.
     (0..world.rng.u8(..6)).for_each(|_| write(world, at));

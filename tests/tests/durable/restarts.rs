@@ -31,7 +31,9 @@ fn a_host_is_the_same_after_a_restart() {
             (8 * departs, |world, _| steps::wait_and_close(world, STORED)),
             (8 * (1 - departs), |world, _| steps::close(world, STORED)),
         ];
-        Schedule::random(seed, 450..=450, weights).test(|schedule| {
+        // On average, a step runs twice per unit of its weight.
+        let len = weights.iter().map(|(weight, _)| 2 * *weight as usize).sum::<usize>();
+        Schedule::random(seed, len..=len, weights).test(|schedule| {
             let mut world = random_world(seed);
             schedule.run(&mut world);
             assert_eq!(world.machines[STORED].host.read(Host::conflicts), 0);

@@ -14,7 +14,10 @@ fn a_silent_participant_grows_older_at_all_hosts() {
             world[at].set(b"color", b"red").expect("the value is small");
         }
         world.advance(1000);
-        (0..2).for_each(|_| drop(world.all_rounds(1200)));
+        // Only the first host meets the participant that will stop. The others rely on its reports.
+        for peer in (0..4).flat_map(|_| 1..=survivors) {
+            world.round(0, peer, 1200);
+        }
         let silent = world.machines.remove(survivors).spec.id;
         for second in 2..302 {
             for at in world.all() {

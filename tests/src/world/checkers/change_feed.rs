@@ -10,11 +10,11 @@ impl Checker for ChangeFeed {
     fn observe(&mut self, World { machines, rng, .. }: &mut World, at: usize, event: Event<'_>) {
         let Machine { host, reader, .. } = &mut machines[at];
         match event {
-            // In the other cases the reader stays behind, so the state changes between its pages.
+            // Catch up only half of the time, so that the state also changes between pages.
             Event::PageRead if rng.bool() => {
                 host.change(|host| reader.catch_up(host, rng.usize(1..8)))
             }
-            // In the other cases the reader keeps its cursor, and the new process must reset it.
+            // Half of the readers keep their old cursor, which the new process must reset.
             Event::Started(..) if rng.bool() => *reader = Reader::default(),
             _ => {}
         }

@@ -5,12 +5,24 @@ use std::collections::BTreeMap;
 use crate::world::{Call, Checker, Event, World};
 
 /// Checks that a host reports a conflict if and only if it has met a twin. Also checks that no
-/// datagram causes a new generation without a reason.
+/// datagram causes a new generation before the first twin or eviction of the run.
 #[derive(Default)]
 pub struct Conflicts {
     /// The number of conflicts and the generation of each host at its previous event.
     previous: BTreeMap<usize, (u64, u64)>,
     expects_new_generations: bool,
+    allows_equal_generations: bool,
+}
+
+impl Conflicts {
+    /// Creates a checker that also accepts new generations once a host has started in the same
+    /// generation as a peer.
+    ///
+    /// An acknowledgement identifies its receiver only by the generation. A host can therefore
+    /// mistake a misdirected one for proof of a corrupted copy, and renew itself to replace it.
+    pub fn allowing_equal_generations() -> Conflicts {
+        Conflicts { allows_equal_generations: true, ..Conflicts::default() }
+    }
 }
 
 impl Checker for Conflicts {
@@ -21,9 +33,7 @@ impl Checker for Conflicts {
         let before = self.previous.insert(at, (conflicts, generation)).unwrap_or_default();
         assert!(conflicts == 0 || machine.has_met_twin, "a conflict without a twin");
         match event {
-            // An acknowledgement identifies its receiver only by the generation. If two hosts have
-            // the same one, a misdirected acknowledgement looks like a corrupted copy.
-            Event::Started(..) => {
+            Event::Started(..) if self.allows_equal_generations => {
                 let mut peers = world.all().filter(|peer| *peer != at);
                 self.expects_new_generations |=
                     peers.any(|peer| world.view(peer).generation() == generation);

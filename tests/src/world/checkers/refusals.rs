@@ -49,7 +49,8 @@ impl Checker for Refusals {
             Event::Called(call, Err(error)) => {
                 let is_io =
                     matches!(error, plasmid::Error::File { error: FileError::Io { .. }, .. });
-                assert!(is_io, "{call:?} has failed without a disk failure: {error}");
+                let is_injected = is_io && world.machines[at].disk.had_faults();
+                assert!(is_injected, "{call:?} has failed without a disk failure: {error}");
             }
             _ => {}
         }
