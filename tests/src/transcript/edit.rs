@@ -1,4 +1,5 @@
-//! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and `fix_checksum`.
+//! The transcript commands that build and edit buffers: `hex`, `join`, `cut`, `flip` and
+//! `fix_checksum`.
 
 use super::{Interpreter, Outcome, Output, not_understood, number};
 use crate::checksum;
