@@ -141,19 +141,26 @@ pub(crate) fn decompress<'f>(
     };
     let mut reader = Reader::new(compressed);
     let len = reader.varint()?;
-    Limit::MessageBytes.check(len, 1, MAX_STREAM_MESSAGE as u64)?;
+    Limit::MessageBytes.check(len, 0, MAX_STREAM_MESSAGE as u64)?;
     if len as usize > MAX_RATIO * frame.len() {
         return Err(Error::Malformed("the compression ratio is above 64"));
     }
     reader.slice()?;
     let message = (compression.decompress)(reader.rest(), len as usize);
-    let message = message.filter(|message| message.len() as u64 == len);
+    let message = message.filter(|message| len > 0 && message.len() as u64 == len);
     message.map(Cow::Owned).ok_or(Error::Malformed("a compressed message is damaged"))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_empty_compressed_message_is_malformed() {
+        let compression = Compression { compress: |_| None, decompress: |_, _| Some(Vec::new()) };
+        let refused = decompress(Cow::Borrowed(&[COMPRESSED, 0, 0]), &compression);
+        assert_eq!(refused, Err(Error::Malformed("a compressed message is damaged")));
+    }
 
     #[test]
     fn frames_are_reassembled_from_chunks_of_any_size() {
