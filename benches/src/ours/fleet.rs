@@ -11,13 +11,13 @@ use super::hosts::config;
 use crate::input::{Values, id, key};
 use crate::rounds::{stream_round, version};
 
-/// The updates of the whole fleet in each period.
+/// The number of updates that the whole fleet writes in each period.
 const UPDATES: usize = 10;
-/// The periods before the measurement, and the measured ones.
+/// The number of warm-up periods, and of measured periods.
 const PERIODS: (usize, usize) = (20, 40);
 const SEED: u64 = 1;
 
-/// Every host writes one key, and does not know any other host yet.
+/// Measures a cold start: every host writes one key, and knows no other host yet.
 pub(crate) fn spreading(kind: &str, count: usize) -> Result<Value, Error> {
     Ok(match kind {
         "estimate" => spreading_in(Estimate::new(count, Digests::Smallest)),
@@ -32,7 +32,7 @@ fn spreading_in(mut fleet: impl Fleet) -> Value {
     json!({ "last": spread.last, "mean": spread.mean, "all": spread.all, "bytes": bytes })
 }
 
-/// All hosts know each other, and some of them write.
+/// Measures the steady state: all hosts know each other, and some of them write.
 pub(crate) fn loaded(kind: &str, count: usize) -> Value {
     match kind {
         "estimate" => loaded_in(Estimate::in_sync(count, Digests::Smallest)),
@@ -87,7 +87,7 @@ impl Fleet for Compressed {
             (0..count).map(|at| [knows(a, at), knows(b, at)]).collect::<Vec<_>>()
         };
         let before = known(a, b);
-        let bytes = stream_round(a, b, Mode::PushPull).expect("sound messages");
+        let bytes = stream_round(a, b, Mode::PushPull).expect("valid messages");
         // One of the two hosts knew the participant, so at most one of them learns about it.
         let after = known(a, b);
         let delivery = (0..count).filter(|at| before[*at] != after[*at]);

@@ -148,7 +148,7 @@ impl Table {
 }
 
 fn find(rows: &[Row], short: ShortId) -> Result<usize, usize> {
-    rows.binary_search_by_key(&short, |(copy, _)| *copy)
+    rows.binary_search_by_key(&short, |(short, _)| *short)
 }
 
 /// Returns the index of `short` in `rows`, or the index at which it would be inserted.
