@@ -36,7 +36,7 @@ use crate::error::{Error, Limit};
 use crate::exchange::describe::Opening;
 use crate::exchange::terms::Terms;
 use crate::host::durable::Durable;
-use crate::host::peers::Peers;
+use crate::host::peers::PeerRecords;
 use crate::host::refused::RefusedMessages;
 use crate::host::sent::SentVersions;
 use crate::replica::copy::Replica;
@@ -57,7 +57,7 @@ pub struct Host {
     pub(crate) rng: Rng,
     pub(crate) identity: Identity,
     pub(crate) upkeep: Upkeep,
-    pub(crate) peers: Peers,
+    pub(crate) peers: PeerRecords,
     /// Identifies this `Host` instance in cursors, so that cursors of other instances are detected.
     pub(crate) instance_id: u64,
     pub(crate) room_needed: usize,
@@ -151,7 +151,7 @@ impl Host {
             rng,
             identity: Identity::default(),
             upkeep: Upkeep::default(),
-            peers: Peers::new(short_id(0, id)),
+            peers: PeerRecords::new(short_id(0, id)),
             instance_id: 0,
             room_needed: 0,
             skipped: 0,

@@ -23,7 +23,7 @@ use crate::log::checksum::Checksum;
 use crate::log::index::{Index, KeyHasher};
 use crate::log::memory::{MAX_SMALL_ENTRIES, MAX_SMALL_LEN, Size};
 use crate::log::scan::Scan;
-use crate::log::store::{Store, find_in};
+use crate::log::store::{EntryStore, find_in};
 use crate::log::subject::{Subject, Update};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
@@ -31,7 +31,7 @@ use crate::wire::entry::{Body, Entry, Op};
 /// The stored entries of one participant. A large log is copy-on-write, so cloning it is cheap.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Log {
-    store: Store,
+    store: EntryStore,
     tally: Tally,
 }
 
@@ -44,17 +44,17 @@ impl Log {
     /// The total size of the entries, in bytes.
     pub(crate) fn len(&self) -> usize {
         match &self.store {
-            Store::Small(small) => small.len(),
-            Store::Large(index) => index.len(),
+            EntryStore::Small(small) => small.len(),
+            EntryStore::Large(index) => index.len(),
         }
     }
 
     /// The memory use of the log as the limits count it, in bytes.
     pub(crate) fn memory(&self) -> usize {
         match &self.store {
-            Store::Large(_) => self.size().memory(),
+            EntryStore::Large(_) => self.size().memory(),
             // A small log has no index, so its entries and keys need not be counted.
-            Store::Small(_) => {
+            EntryStore::Small(_) => {
                 let batches = self.tally.batches.count();
                 Size { len: self.len(), batches, ..Size::default() }.memory()
             }
@@ -65,10 +65,11 @@ impl Log {
     pub(crate) fn size(&self) -> Size {
         let batches = self.tally.batches.count();
         let (entries, keys) = match &self.store {
-            Store::Large(index) => (index.entries(), index.subjects()),
-            Store::Small(small) => Scan::new(small).fold((0, 0), |(entries, keys), (_, held)| {
-                (entries + 1, keys + self.tally.batches.len_of(&held))
-            }),
+            EntryStore::Large(index) => (index.entries(), index.subjects()),
+            EntryStore::Small(small) => Scan::new(small)
+                .fold((0, 0), |(entries, keys), (_, held)| {
+                    (entries + 1, keys + self.tally.batches.len_of(&held))
+                }),
         };
         Size { len: self.len(), entries, keys, batches }
     }
@@ -109,8 +110,8 @@ impl Log {
     pub(crate) fn append(&mut self, entry: &Entry<'_>, history: bool, hasher: &KeyHasher) {
         let Log { store, tally } = self;
         let small = match store {
-            Store::Small(small) => small,
-            Store::Large(index) => {
+            EntryStore::Small(small) => small,
+            EntryStore::Large(index) => {
                 return Arc::make_mut(index).append(entry, tally, history, hasher);
             }
         };
@@ -135,17 +136,17 @@ impl Log {
     /// Reserves capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         match &mut self.store {
-            Store::Large(index) => Arc::make_mut(index).reserve(entries, len),
-            Store::Small(small) if entries <= MAX_SMALL_ENTRIES && len <= MAX_SMALL_LEN => {
+            EntryStore::Large(index) => Arc::make_mut(index).reserve(entries, len),
+            EntryStore::Small(small) if entries <= MAX_SMALL_ENTRIES && len <= MAX_SMALL_LEN => {
                 small.reserve_exact(len);
             }
-            Store::Small(_) => self.build_index(entries, len, hasher),
+            EntryStore::Small(_) => self.build_index(entries, len, hasher),
         }
     }
 
     /// Shrinks the hash table if [`reserve`](Log::reserve) made it much larger than needed.
     pub(crate) fn release_unused(&mut self) {
-        if let Store::Large(index) = &mut self.store
+        if let EntryStore::Large(index) = &mut self.store
             && index.is_table_oversized()
         {
             Arc::make_mut(index).shrink_keys_to_fit();
@@ -155,7 +156,7 @@ impl Log {
     /// Converts a small log to an indexed one, with capacity for `entries` more entries with a
     /// total of `len` bytes.
     fn build_index(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
-        let Store::Small(small) = &self.store else {
+        let EntryStore::Small(small) = &self.store else {
             return;
         };
         let mut index = Index::with_capacity(Scan::new(small).count() + entries, small.len() + len);
@@ -163,7 +164,7 @@ impl Log {
             index.adopt(&held, &self.tally.batches, hasher);
         }
         index.count_superseded();
-        self.store = Store::Large(Arc::new(index));
+        self.store = EntryStore::Large(Arc::new(index));
     }
 
     fn find(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Option<(usize, Entry<'_>)> {
@@ -177,7 +178,7 @@ impl Log {
             // Pass `history = true`, so that only `keep` decides which entries are dropped.
             kept.append(&entry, true, hasher);
         }
-        if let Store::Large(index) = &mut kept.store {
+        if let EntryStore::Large(index) = &mut kept.store {
             Arc::make_mut(index).shrink_to_fit();
         }
         *self = kept;
@@ -210,14 +211,14 @@ impl Log {
             found.extend(self.tally.batches.op(&held, key).map(|op| Update::new(held.version, op)));
         };
         match &self.store {
-            Store::Large(index) => {
+            EntryStore::Large(index) => {
                 let mut next = index.find(&self.tally.batches, Subject::Key(key), hasher);
                 while let Some(at) = next {
                     add(index.entry(at));
                     next = index.older(at, key, &self.tally.batches);
                 }
             }
-            Store::Small(small) => {
+            EntryStore::Small(small) => {
                 Scan::new(small).for_each(|(_, held)| add(held));
                 found.reverse();
             }

@@ -72,11 +72,11 @@ struct OwnedChange {
     generation: u64,
     version: u64,
     is_shared: bool,
-    kind: Kind,
+    kind: ChangeKind,
 }
 
 #[derive(Clone)]
-enum Kind {
+enum ChangeKind {
     Set {
         key: Vec<u8>,
         value: Vec<u8>,
@@ -120,18 +120,20 @@ impl OwnedChange {
     fn new(change: &Change<'_>) -> Self {
         let Origin { participant, generation, version, is_shared } = change.origin();
         let kind = match *change {
-            Change::Set { key, value, .. } => Kind::Set { key: key.into(), value: value.into() },
-            Change::Delete { key, .. } => Kind::Delete { key: key.into() },
-            Change::Join(_) => Kind::Participant(|origin| Change::Join(origin)),
-            Change::Leave(_) => Kind::Participant(|origin| Change::Leave(origin)),
-            Change::Evict(_) => Kind::Participant(|origin| Change::Evict(origin)),
-            Change::Replace(_) => Kind::Participant(|origin| Change::Replace(origin)),
-            Change::Suspect(_) => Kind::Participant(|origin| Change::Suspect(origin)),
-            Change::Fail(_) => Kind::Participant(|origin| Change::Fail(origin)),
-            Change::Stop(_) => Kind::Participant(|origin| Change::Stop(origin)),
-            Change::Recover(_) => Kind::Participant(|origin| Change::Recover(origin)),
-            Change::Conflict(_) => Kind::Participant(|origin| Change::Conflict(origin)),
-            Change::Reset => Kind::Participant(|_| Change::Reset),
+            Change::Set { key, value, .. } => {
+                ChangeKind::Set { key: key.into(), value: value.into() }
+            }
+            Change::Delete { key, .. } => ChangeKind::Delete { key: key.into() },
+            Change::Join(_) => ChangeKind::Participant(|origin| Change::Join(origin)),
+            Change::Leave(_) => ChangeKind::Participant(|origin| Change::Leave(origin)),
+            Change::Evict(_) => ChangeKind::Participant(|origin| Change::Evict(origin)),
+            Change::Replace(_) => ChangeKind::Participant(|origin| Change::Replace(origin)),
+            Change::Suspect(_) => ChangeKind::Participant(|origin| Change::Suspect(origin)),
+            Change::Fail(_) => ChangeKind::Participant(|origin| Change::Fail(origin)),
+            Change::Stop(_) => ChangeKind::Participant(|origin| Change::Stop(origin)),
+            Change::Recover(_) => ChangeKind::Participant(|origin| Change::Recover(origin)),
+            Change::Conflict(_) => ChangeKind::Participant(|origin| Change::Conflict(origin)),
+            Change::Reset => ChangeKind::Participant(|_| Change::Reset),
         };
         OwnedChange { participant: participant.into(), generation, version, is_shared, kind }
     }
@@ -140,9 +142,9 @@ impl OwnedChange {
         let OwnedChange { ref participant, generation, version, is_shared, ref kind } = *self;
         let origin = Origin { participant, generation, version, is_shared };
         match kind {
-            Kind::Set { key, value } => Change::Set { origin, key, value },
-            Kind::Delete { key } => Change::Delete { origin, key },
-            Kind::Participant(change) => change(origin),
+            ChangeKind::Set { key, value } => Change::Set { origin, key, value },
+            ChangeKind::Delete { key } => Change::Delete { origin, key },
+            ChangeKind::Participant(change) => change(origin),
         }
     }
 }

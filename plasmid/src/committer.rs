@@ -13,13 +13,13 @@ use crate::store::Store;
 /// Gives one thread at a time access to a host's [`Store`].
 #[derive(Debug)]
 pub(crate) struct Committer {
-    slot: Mutex<Slot>,
+    slot: Mutex<StoreSlot>,
     is_free: Condvar,
     failure: OnceLock<Error>,
 }
 
 #[derive(Debug)]
-struct Slot {
+struct StoreSlot {
     /// `None` while a thread has acquired the store.
     store: Option<Store>,
     /// The number of stored changes.
@@ -30,7 +30,7 @@ struct Slot {
 
 impl Committer {
     pub(crate) const fn new(store: Store) -> Self {
-        let slot = Slot { store: Some(store), stored: 0, is_poisoned: false };
+        let slot = StoreSlot { store: Some(store), stored: 0, is_poisoned: false };
         Committer { slot: Mutex::new(slot), is_free: Condvar::new(), failure: OnceLock::new() }
     }
 
@@ -81,7 +81,7 @@ impl Committer {
     /// are already stored.
     fn try_acquire(
         &self,
-        slot: &mut Slot,
+        slot: &mut StoreSlot,
         count: Option<u64>,
     ) -> Result<Option<StoreGuard<'_>>, Error> {
         if slot.is_poisoned {
@@ -93,12 +93,12 @@ impl Committer {
     }
 
     /// Locks the slot. Poisoning is ignored because no code panics while holding this mutex.
-    fn slot(&self) -> MutexGuard<'_, Slot> {
+    fn slot(&self) -> MutexGuard<'_, StoreSlot> {
         self.slot.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Slot {
+impl StoreSlot {
     fn has_stored(&self, count: Option<u64>) -> bool {
         count.is_some_and(|count| self.stored >= count)
     }

@@ -9,7 +9,7 @@ use crate::compression::ZSTD;
 use crate::error::Error;
 use crate::process::new_process;
 
-use Kind::{Choice, Number};
+use Setter::{Choice, Number};
 
 /// The options of a host, for bindings to other languages.
 ///
@@ -44,7 +44,7 @@ pub struct Options {
 pub struct InvalidOption(String);
 
 /// The values that an option accepts, and its setter.
-enum Kind {
+enum Setter {
     /// Any number. Its range is checked when the host is created.
     Number(fn(&mut Options, u64)),
     /// An index into the list of names.
@@ -52,7 +52,7 @@ enum Kind {
 }
 
 /// Every option that is a number or a choice.
-const OPTIONS: [(&str, Kind); 25] = [
+const OPTIONS: [(&str, Setter); 25] = [
     ("history", Choice(&["off", "on"], |o, on| o.config.state.history = on == 1)),
     (
         "ordering",

@@ -37,7 +37,7 @@ impl View {
     pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
         let request = opening.request.clone();
         let missing = opening.held.and_then(|held| self.own_updates(held));
-        let contents = Contents {
+        let contents = Draft {
             kind: Kind::Syn,
             peer: None,
             missing: missing.into_iter().collect(),
@@ -149,8 +149,8 @@ impl AnswerBuilder<'_, '_> {
         // would fill every message, and the peer would never receive anything else.
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
         let shared_first = !is_refused;
-        let contents = Contents { kind, peer, missing, shared_first, until, request };
-        let Written { bytes, has_updates, more, room_needed } =
+        let contents = Draft { kind, peer, missing, shared_first, until, request };
+        let EncodedMessage { bytes, has_updates, more, room_needed } =
             write(view, contents, applied.seed, terms);
         let own = view.own();
         let sent = has_updates.then(|| (own.max_version, own.log.checksum()));
@@ -215,7 +215,7 @@ fn differences(message: &Message<'_>, summary: Summary) -> Option<usize> {
 
 /// The contents of an outgoing message, before they are fitted into the budget.
 #[derive(Debug)]
-struct Contents<'a> {
+struct Draft<'a> {
     kind: Kind,
     /// The short id and the generation of the peer, if it is known.
     peer: Option<(ShortId, u64)>,
@@ -230,7 +230,7 @@ struct Contents<'a> {
 
 /// An encoded message, and a summary of its contents.
 #[derive(Debug)]
-struct Written {
+struct EncodedMessage {
     bytes: Vec<u8>,
     has_updates: bool,
     /// The `more` section, if updates were omitted.
@@ -240,8 +240,8 @@ struct Written {
 }
 
 /// Encodes and packs a message. `seed` determines all random choices.
-fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Written {
-    let Contents { kind, peer, missing, shared_first, until, request } = contents;
+fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
+    let Draft { kind, peer, missing, shared_first, until, request } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
@@ -283,7 +283,7 @@ fn write(view: &View, contents: Contents<'_>, seed: u64, terms: &Terms) -> Writt
     let is_too_large = needed > terms.full_budget;
     let room_needed = if is_too_large { needed + view.config.seal_len() } else { 0 };
     let bytes = terms.pack(out.finish(), has_updates, seed);
-    Written { bytes, has_updates, more, room_needed }
+    EncodedMessage { bytes, has_updates, more, room_needed }
 }
 
 /// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.

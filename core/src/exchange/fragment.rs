@@ -43,10 +43,10 @@ pub(super) fn add_fragment(
         refusals: others.refusals,
     };
     match copy.extras.change(|extras| fragments::add(&mut extras.partial, fragment, space)) {
-        fragments::Outcome::Full => return Err(Outcome::FragmentLimit),
-        fragments::Outcome::TooLarge => return Err(Outcome::Skipped),
-        fragments::Outcome::Ignored => return Ok(None),
-        fragments::Outcome::Added => {}
+        fragments::Reassembly::Full => return Err(Outcome::FragmentLimit),
+        fragments::Reassembly::TooLarge => return Err(Outcome::Skipped),
+        fragments::Reassembly::Ignored => return Ok(None),
+        fragments::Reassembly::Added => {}
     }
     let is_whole = |partial: &Arc<PartialUpdate>| partial.whole().is_some();
     if !copy.extras.partial.as_ref().is_some_and(is_whole) {

@@ -133,7 +133,7 @@ struct Page<'a, 'f> {
 #[derive(Clone, Copy)]
 struct Report {
     /// The event to report before the keys, if any.
-    event: Option<Event>,
+    event: Option<ParticipantEvent>,
     /// Whether to report the member state (alive, suspect, failed or stopped).
     has_state: bool,
     /// Whether to report the whole map, instead of the changes above version `after`.
@@ -143,7 +143,7 @@ struct Report {
 
 /// An event that concerns a whole participant.
 #[derive(Clone, Copy)]
-enum Event {
+enum ParticipantEvent {
     Join,
     Leave,
     Evict,
@@ -172,12 +172,12 @@ impl<'a> Page<'a, '_> {
                 let changed = self.rest().filter(move |(_, copy)| copy.changed_at > position);
                 self.participants(changed.map(|(short, copy)| {
                     let copy = state.shown(copy);
-                    (short, copy, Report::all(copy, Event::Replace))
+                    (short, copy, Report::all(copy, ParticipantEvent::Replace))
                 }))
             }
             Start::Nothing => self.participants(self.rest().map(|(short, copy)| {
                 let copy = state.shown(copy);
-                (short, copy, Report::all(copy, Event::Join))
+                (short, copy, Report::all(copy, ParticipantEvent::Join))
             })),
         }
     }
@@ -268,7 +268,7 @@ impl<'a> Page<'a, '_> {
             }
             Some(_) => {
                 // The copy has changed too much to resume from the previous page, so start it over.
-                let report = Report::all(copy, Event::Replace);
+                let report = Report::all(copy, ParticipantEvent::Replace);
                 self.event(copy, report);
                 (report, report.after)
             }
@@ -327,10 +327,10 @@ impl<'a> Page<'a, '_> {
     fn event(&mut self, copy: &'a Replica, report: Report) {
         let origin = origin(copy);
         self.list.extend(report.event.map(|event| match event {
-            Event::Join => Change::Join(origin),
-            Event::Leave => Change::Leave(origin),
-            Event::Evict => Change::Evict(origin),
-            Event::Replace => Change::Replace(origin),
+            ParticipantEvent::Join => Change::Join(origin),
+            ParticipantEvent::Leave => Change::Leave(origin),
+            ParticipantEvent::Evict => Change::Evict(origin),
+            ParticipantEvent::Replace => Change::Replace(origin),
         }));
         self.list.extend(report.has_state.then(|| match copy.extras.member_state {
             MemberState::Alive => Change::Recover(origin),
@@ -366,11 +366,11 @@ fn origin(copy: &Replica) -> Origin<'_> {
 impl Report {
     /// Plans to report `event` and the whole map. For a departed participant, the event is `Leave`
     /// or `Evict` instead.
-    fn all(copy: &Replica, event: Event) -> Self {
+    fn all(copy: &Replica, event: ParticipantEvent) -> Self {
         let event = match copy.status {
             Status::Present => event,
-            Status::Left => Event::Leave,
-            Status::Evicted => Event::Evict,
+            Status::Left => ParticipantEvent::Leave,
+            Status::Evicted => ParticipantEvent::Evict,
         };
         // `Join` and `Replace` imply that the participant is alive, so report only other states.
         let has_state = copy.extras.member_state != MemberState::Alive;
@@ -387,12 +387,12 @@ impl Report {
                 let has_state = before.member_state != Some(copy.extras.member_state);
                 Report { event: None, has_state, is_whole: false, after: before.version }
             }
-            Some(Status::Present) => Report::all(copy, Event::Replace),
+            Some(Status::Present) => Report::all(copy, ParticipantEvent::Replace),
             // The reader already knows that the participant has departed.
             Some(_) if is_same => {
                 Report { event: None, has_state: false, is_whole: true, after: u64::MAX }
             }
-            _ => Report::all(copy, Event::Join),
+            _ => Report::all(copy, ParticipantEvent::Join),
         }
     }
 

@@ -52,7 +52,7 @@ struct Peer {
 
 /// The records of all peers.
 #[derive(Debug)]
-pub(crate) struct Peers {
+pub(crate) struct PeerRecords {
     peers: BTreeMap<ShortId, Peer>,
     /// The moving average of the differences per round, times `SCALE`. `None` before the first
     /// round.
@@ -61,11 +61,11 @@ pub(crate) struct Peers {
     rounds: u64,
 }
 
-impl Peers {
+impl PeerRecords {
     /// Creates an empty table. `phase` is an arbitrary number that staggers the periodic digests of
     /// different hosts.
     pub(crate) fn new(phase: u64) -> Self {
-        Peers { peers: BTreeMap::new(), mean: None, rounds: phase / STEP % DIGEST_EVERY }
+        PeerRecords { peers: BTreeMap::new(), mean: None, rounds: phase / STEP % DIGEST_EVERY }
     }
 
     /// Records that a peer has sent a message. `holds` is the generation and version of the host's
@@ -171,12 +171,12 @@ mod tests {
     use crate::replica::copy::Replica;
     use crate::replica::state::State;
 
-    fn open(peers: &mut Peers) -> Request<'static> {
+    fn open(peers: &mut PeerRecords) -> Request<'static> {
         let host = State::new(Replica::new(b"a", 1), 1, Arc::default(), 1);
         peers.next_request(1, &host.datagram_terms(0).expect("a budget of 0 is valid"))
     }
 
-    fn cells(peers: &mut Peers) -> usize {
+    fn cells(peers: &mut PeerRecords) -> usize {
         match open(peers) {
             Request::Sketch { cells, .. } => cells,
             _ => cells(peers),
@@ -185,7 +185,7 @@ mod tests {
 
     #[test]
     fn sketches_grow_and_shrink_with_the_differences() {
-        let mut peers = Peers::new(0);
+        let mut peers = PeerRecords::new(0);
         assert_eq!(cells(&mut peers), 132);
         peers.note_differences(Some(0));
         assert_eq!(cells(&mut peers), 1);
@@ -197,7 +197,7 @@ mod tests {
 
     #[test]
     fn one_round_at_most_doubles_the_sketch() {
-        let mut peers = Peers::new(0);
+        let mut peers = PeerRecords::new(0);
         peers.note_differences(Some(20));
         let before = cells(&mut peers) - EXTRA_CELLS as usize;
         peers.note_differences(Some(usize::MAX));
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn digests_are_sent_periodically() {
-        let mut peers = Peers::new(0);
+        let mut peers = PeerRecords::new(0);
         let is_digest = |request: &Request<'_>| matches!(request, Request::Digest(DIGEST_LEN));
         let digests = (0..10 * DIGEST_EVERY).map(|_| open(&mut peers)).filter(is_digest).count();
         assert_eq!(digests, 10);

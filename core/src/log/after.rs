@@ -4,19 +4,19 @@
 use alloc::vec::Vec;
 
 use crate::log::scan::{Prefix, Quota, entry_at};
-use crate::log::store::Store;
+use crate::log::store::EntryStore;
 use crate::wire::entry::Entry;
 
 /// Iterator over the entries of a log above some version, in version order.
 #[derive(Clone, Debug)]
 pub(crate) struct After<'a> {
-    store: &'a Store,
+    store: &'a EntryStore,
     /// The location of the next entry: a position in the index, or a byte offset in a small log.
     at: usize,
 }
 
 impl<'a> After<'a> {
-    pub(super) fn new(store: &'a Store, at: usize) -> Self {
+    pub(super) fn new(store: &'a EntryStore, at: usize) -> Self {
         After { store, at }
     }
 
@@ -28,8 +28,8 @@ impl<'a> After<'a> {
     /// The number of remaining entries.
     pub(crate) fn remaining(&self) -> usize {
         match self.store {
-            Store::Large(index) => index.count(self.at),
-            Store::Small(_) => self.clone().count(),
+            EntryStore::Large(index) => index.count(self.at),
+            EntryStore::Small(_) => self.clone().count(),
         }
     }
 
@@ -37,15 +37,15 @@ impl<'a> After<'a> {
     /// removed entries have left.
     pub(crate) fn len(&self) -> usize {
         match self.store {
-            Store::Large(index) => index.len_from(self.at),
-            Store::Small(small) => small.len() - self.at,
+            EntryStore::Large(index) => index.len_from(self.at),
+            EntryStore::Small(small) => small.len() - self.at,
         }
     }
 
     /// Measures the longest prefix of the remaining entries that fits into `quota`.
     pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.store {
-            Store::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
+            EntryStore::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
             _ => Prefix::of(self.clone(), quota),
         }
     }
@@ -53,8 +53,8 @@ impl<'a> After<'a> {
     /// Appends the next `len` bytes of entries to `out`. `len` must end at an entry boundary.
     pub(crate) fn copy(&self, len: usize, out: &mut Vec<u8>) {
         match self.store {
-            Store::Large(index) => index.copy(self.at, len, out),
-            Store::Small(small) => out.extend_from_slice(&small[self.at..self.at + len]),
+            EntryStore::Large(index) => index.copy(self.at, len, out),
+            EntryStore::Small(small) => out.extend_from_slice(&small[self.at..self.at + len]),
         }
     }
 }
@@ -65,12 +65,12 @@ impl<'a> Iterator for After<'a> {
     #[inline]
     fn next(&mut self) -> Option<Entry<'a>> {
         match self.store {
-            Store::Small(small) => {
+            EntryStore::Small(small) => {
                 let entry = (self.at < small.len()).then(|| entry_at(small, self.at))?;
                 self.at += entry.bytes.len();
                 Some(entry)
             }
-            Store::Large(index) => {
+            EntryStore::Large(index) => {
                 self.at = index.skip_holes(self.at)? + 1;
                 Some(index.entry(self.at - 1))
             }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use crate::log::Log;
 use crate::log::index::{Index, KeyHasher};
-use crate::log::store::Store;
+use crate::log::store::EntryStore;
 use crate::log::subject::{Subject, survives_compaction};
 use crate::log::tally::Tally;
 use crate::wire::entry::{Body, Entry, Op};
@@ -47,7 +47,7 @@ impl Log {
         if self.tally.dead == 0 {
             return 0;
         }
-        if let (Store::Large(index), true) = (&mut self.store, self.tally.batches.is_empty()) {
+        if let (EntryStore::Large(index), true) = (&mut self.store, self.tally.batches.is_empty()) {
             return compact_in_place(Arc::make_mut(index), &mut self.tally, up_to, hasher);
         }
         let mut deleted = 0;
@@ -72,7 +72,7 @@ impl Log {
     /// A large log is left alone unless replaced entries make up more than an eighth of it.
     /// Otherwise a peer could trigger a full scan with each small update.
     pub(crate) fn drop_superseded(&mut self, hasher: &KeyHasher) {
-        if let Store::Large(index) = &self.store
+        if let EntryStore::Large(index) = &self.store
             && index.superseded() <= index.len() / 8
         {
             return;

@@ -12,20 +12,20 @@ use crate::wire::entry::Entry;
 
 /// The entries of a log.
 #[derive(Clone, Debug)]
-pub(super) enum Store {
+pub(super) enum EntryStore {
     /// The concatenated entries in wire format. Lookups scan them linearly.
     Small(Vec<u8>),
     /// The entries with an index, copy-on-write.
     Large(Arc<Index>),
 }
 
-impl Default for Store {
+impl Default for EntryStore {
     fn default() -> Self {
-        Store::Small(Vec::new())
+        EntryStore::Small(Vec::new())
     }
 }
 
-impl Store {
+impl EntryStore {
     /// Returns the newest entry about `subject`, and its location: a position in the index, or an
     /// offset in the bytes of a small log.
     pub(super) fn find(
@@ -35,8 +35,8 @@ impl Store {
         hasher: &KeyHasher,
     ) -> Option<(usize, Entry<'_>)> {
         match self {
-            Store::Small(small) => find_in(small, subject, batches),
-            Store::Large(index) => {
+            EntryStore::Small(small) => find_in(small, subject, batches),
+            EntryStore::Large(index) => {
                 let at = index.find(batches, subject, hasher)?;
                 Some((at, index.entry(at)))
             }
@@ -47,8 +47,8 @@ impl Store {
     /// offset in a small log.
     pub(super) fn position(&self, version: u64) -> usize {
         match self {
-            Store::Large(index) => index.position(version),
-            Store::Small(small) => {
+            EntryStore::Large(index) => index.position(version),
+            EntryStore::Small(small) => {
                 let above = Scan::new(small).find(|(_, held)| held.version > version);
                 above.map_or(small.len(), |(at, _)| at)
             }

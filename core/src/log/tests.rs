@@ -89,7 +89,7 @@ fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng
     };
     let dead: usize = kept(0).filter(is_dead).map(|held| held.bytes.len()).sum();
     assert_eq!(log.dead(), dead);
-    if let Store::Large(index) = &log.store {
+    if let EntryStore::Large(index) = &log.store {
         let is_newest = |held: &OracleEntry| {
             held.ops.iter().any(|op| oracle.newest(op.0) == Some(held.version))
         };
@@ -119,8 +119,8 @@ fn check(log: &Log, oracle: &Oracle, hasher: &KeyHasher, rng: &mut fastrand::Rng
 /// Returns the bytes of a log, with its holes.
 fn stored(log: &Log) -> &Vec<u8> {
     match &log.store {
-        Store::Small(small) => small,
-        Store::Large(index) => &index.bytes,
+        EntryStore::Small(small) => small,
+        EntryStore::Large(index) => &index.bytes,
     }
 }
 
@@ -198,7 +198,10 @@ fn without_history_overwriting_takes_no_more_memory() {
         // Holes make up at most half of the bytes, and all entries have about the same size.
         assert!(stored(&log).len() <= 2 * log.len() + bytes.len());
         let slots = log.store.position(u64::MAX);
-        assert!(matches!(log.store, Store::Small(_)) || slots as u64 <= 3 * KEYS, "{slots} slots");
+        assert!(
+            matches!(log.store, EntryStore::Small(_)) || slots as u64 <= 3 * KEYS,
+            "{slots} slots"
+        );
     }
     assert_eq!(log.newest().len() as u64, KEYS);
     assert!(stored(&log).capacity() <= 4 * log.len(), "spare capacity is released");

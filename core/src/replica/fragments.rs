@@ -31,7 +31,7 @@ pub(crate) struct PartialUpdate {
 
 /// The result of adding a fragment.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
+pub(crate) enum Reassembly {
     /// The fragment was added.
     Added,
     /// The fragment is a duplicate, would leave a gap, or belongs to another update.
@@ -86,10 +86,10 @@ pub(crate) fn add(
     partial: &mut Option<Arc<PartialUpdate>>,
     fragment: &Fragment<'_>,
     capacity: Capacity,
-) -> Outcome {
+) -> Reassembly {
     let Fragment { version, total, offset, bytes } = *fragment;
     if total > capacity.max_update_bytes {
-        return Outcome::TooLarge;
+        return Reassembly::TooLarge;
     }
     let is_other = partial.as_ref().is_none_or(|s| (s.version, s.total) != (version, total));
     if is_other {
@@ -97,33 +97,33 @@ pub(crate) fn add(
             let partial = Arc::make_mut(partial);
             partial.unrelated = partial.unrelated.saturating_add(1);
             if partial.unrelated < MAX_UNRELATED_FRAGMENTS {
-                return Outcome::Ignored;
+                return Reassembly::Ignored;
             }
         }
         if offset > 0 {
-            return Outcome::Ignored;
+            return Reassembly::Ignored;
         }
         *partial = None;
     }
     if capacity.free_bytes < offset + bytes.len() as u64 {
-        return Outcome::Full;
+        return Reassembly::Full;
     }
     let partial = partial.get_or_insert_with(|| {
         Arc::new(PartialUpdate { version, total, bytes: Vec::new(), unrelated: 0, touched: 0 })
     });
     let known = partial.bytes.len() as u64;
     let Some(skip) = known.checked_sub(offset).and_then(|skip| usize::try_from(skip).ok()) else {
-        return Outcome::Ignored;
+        return Reassembly::Ignored;
     };
     let Some(more) = bytes.get(skip..).filter(|more| !more.is_empty()) else {
-        return Outcome::Ignored;
+        return Reassembly::Ignored;
     };
     let partial = Arc::make_mut(partial);
     reserve_tight(&mut partial.bytes, more.len());
     partial.bytes.extend_from_slice(more);
     partial.unrelated = 0;
     partial.touched = capacity.refusals;
-    Outcome::Added
+    Reassembly::Added
 }
 
 /// Decodes a reassembled update. Returns `None` unless `bytes` are exactly one entry with the given
@@ -148,12 +148,12 @@ mod tests {
     fn fragments_may_overlap_repeat_and_arrive_out_of_order() {
         let mut partial = None;
         let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
-        assert_eq!(put(&fragment(3, 2, b"cd")), Outcome::Ignored);
-        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
-        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Ignored);
-        assert_eq!(put(&fragment(3, 3, b"d")), Outcome::Ignored);
-        assert_eq!(put(&fragment(3, 1, b"bcd")), Outcome::Added);
-        assert_eq!(put(&fragment(3, 4, b"ef")), Outcome::Added);
+        assert_eq!(put(&fragment(3, 2, b"cd")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 3, b"d")), Reassembly::Ignored);
+        assert_eq!(put(&fragment(3, 1, b"bcd")), Reassembly::Added);
+        assert_eq!(put(&fragment(3, 4, b"ef")), Reassembly::Added);
         assert_eq!(partial.as_ref().and_then(|partial| partial.whole()), Some(&b"abcdef"[..]));
     }
 
@@ -161,11 +161,11 @@ mod tests {
     fn a_stalled_partial_update_is_discarded() {
         let mut partial = None;
         let mut put = |fragment: &Fragment<'_>| add(&mut partial, fragment, CAPACITY);
-        assert_eq!(put(&fragment(3, 0, b"ab")), Outcome::Added);
+        assert_eq!(put(&fragment(3, 0, b"ab")), Reassembly::Added);
         for _ in 1..MAX_UNRELATED_FRAGMENTS {
-            assert_eq!(put(&fragment(5, 0, b"AB")), Outcome::Ignored);
+            assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Ignored);
         }
-        assert_eq!(put(&fragment(5, 0, b"AB")), Outcome::Added);
+        assert_eq!(put(&fragment(5, 0, b"AB")), Reassembly::Added);
         assert_eq!(partial.map(|partial| partial.version()), Some(5));
     }
 
@@ -174,7 +174,7 @@ mod tests {
         let mut partial = None;
         assert_eq!(
             add(&mut partial, &fragment(3, 0, b"abc"), Capacity { free_bytes: 2, ..CAPACITY }),
-            Outcome::Full
+            Reassembly::Full
         );
         assert_eq!(
             add(
@@ -182,7 +182,7 @@ mod tests {
                 &fragment(3, 0, b"abc"),
                 Capacity { max_update_bytes: 5, ..CAPACITY }
             ),
-            Outcome::TooLarge
+            Reassembly::TooLarge
         );
         assert!(partial.is_none());
     }

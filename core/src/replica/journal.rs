@@ -42,7 +42,7 @@ impl CopyState {
 
 /// A short id and a [`CopyState`], bit-packed because there can be very many records.
 #[derive(Clone, Copy, Debug)]
-struct Record {
+struct JournalRow {
     short: ShortId,
     generation: u64,
     /// The version in bits 0 to 59, the status in bits 60 and 61, and the member state in bits 62
@@ -50,7 +50,7 @@ struct Record {
     version: u64,
 }
 
-impl Record {
+impl JournalRow {
     const STATUS: [Option<Status>; 4] =
         [None, Some(Status::Present), Some(Status::Left), Some(Status::Evicted)];
     const MEMBER_STATE: [MemberState; 4] =
@@ -60,20 +60,20 @@ impl Record {
         let CopyState { generation, status, version, member_state } = copy_state;
         let status = status.map_or(0, |status| status as u64 + 1);
         let member_state = member_state.unwrap_or_default() as u64;
-        Record { short, generation, version: member_state << 62 | status << 60 | version }
+        JournalRow { short, generation, version: member_state << 62 | status << 60 | version }
     }
 
     fn copy_state(&self) -> CopyState {
-        let Record { generation, version, .. } = *self;
-        let status = Record::STATUS[(version >> 60) as usize % 4];
-        let member_state = Some(Record::MEMBER_STATE[(version >> 62) as usize]);
+        let JournalRow { generation, version, .. } = *self;
+        let status = JournalRow::STATUS[(version >> 60) as usize % 4];
+        let member_state = Some(JournalRow::MEMBER_STATE[(version >> 62) as usize]);
         CopyState { generation, status, version: version & MAX_VERSION, member_state }
     }
 }
 
 #[derive(Debug)]
 pub(crate) struct Journal {
-    records: VecDeque<Record>,
+    records: VecDeque<JournalRow>,
     /// The position of the oldest record that is still stored. Positions start at 1.
     first: u64,
     /// The position of the most recently issued cursor.
@@ -212,7 +212,7 @@ impl Journal {
             // Grow by a quarter instead of doubling.
             self.records.reserve_exact(self.records.len() / 4 + 1);
         }
-        self.records.push_back(Record::new(short, before));
+        self.records.push_back(JournalRow::new(short, before));
     }
 
     fn trim(&mut self) {
@@ -297,10 +297,10 @@ mod tests {
         let statuses = [None, Some(Status::Present), Some(Status::Left), Some(Status::Evicted)];
         for status in statuses {
             for version in [0, 1, MAX_VERSION] {
-                for member_state in Record::MEMBER_STATE.map(Some) {
+                for member_state in JournalRow::MEMBER_STATE.map(Some) {
                     let copy_state =
                         CopyState { generation: u64::MAX, status, version, member_state };
-                    assert_eq!(Record::new(7, copy_state).copy_state(), copy_state);
+                    assert_eq!(JournalRow::new(7, copy_state).copy_state(), copy_state);
                 }
             }
         }

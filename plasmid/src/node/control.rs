@@ -19,12 +19,12 @@ pub(crate) struct Control {
     /// Wakes the event loop.
     pub(crate) news: News,
     pub(crate) own_card: OwnCard,
-    state: Mutex<State>,
+    state: Mutex<ControlState>,
     changed: Condvar,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct ControlState {
     is_closing: bool,
     /// Whether any round with another host has completed.
     has_joined: bool,
@@ -43,7 +43,7 @@ struct State {
     stats: Stats,
 }
 
-impl State {
+impl ControlState {
     fn all_problems(&self) -> Vec<String> {
         let problems = self.problems.values().map(String::as_str).chain(self.refusals.problems());
         problems.map(str::to_owned).collect()
@@ -60,7 +60,7 @@ impl Control {
         }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, ControlState> {
         // Poisoning is harmless, because no panic can leave the state partly updated.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -139,7 +139,7 @@ impl Control {
 
     /// Waits up to `timeout` until the node has found a peer, tried all addresses, or stopped.
     pub(crate) fn wait_discovery(&self, timeout: Duration) {
-        let is_looking = |state: &mut State| {
+        let is_looking = |state: &mut ControlState| {
             !state.is_discovery_done
                 && !state.has_joined
                 && !state.is_closing
@@ -220,7 +220,7 @@ impl Control {
 
     /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.
     pub(crate) fn wait_events(&self, after: u64, timeout: Duration) -> Vec<Event> {
-        let is_quiet = |state: &mut State| {
+        let is_quiet = |state: &mut ControlState| {
             !state.is_closing && state.failure.is_none() && state.events.after(after).is_empty()
         };
         let wait = self.changed.wait_timeout_while(self.state(), timeout, is_quiet);

@@ -67,7 +67,7 @@ pub(crate) enum Action {
 
 /// The scheduling state of a connection that this node has opened.
 #[derive(Debug)]
-struct Outbound {
+struct OutboundState {
     address: SocketAddr,
     /// The peer's id, or `None` until the first round completes.
     peer: Option<Vec<u8>>,
@@ -87,7 +87,7 @@ struct Outbound {
 #[derive(Debug)]
 pub(crate) struct Peers {
     pub(crate) book: AddressBook,
-    connections: BTreeMap<ConnectionId, Outbound>,
+    connections: BTreeMap<ConnectionId, OutboundState>,
     connecting: BTreeSet<SocketAddr>,
     /// Scheduled connection attempts that test whether a member is alive, each with its earliest
     /// time.
@@ -242,13 +242,13 @@ impl Peers {
             && self.connections.values().all(|connection| connection.peer.is_some());
         if has_all && self.connections.len() > TARGET_CONNECTIONS {
             let kept = self.connections.values_mut().filter(|connection| !connection.is_surplus);
-            let mut kept: Vec<&mut Outbound> = kept.collect();
+            let mut kept: Vec<&mut OutboundState> = kept.collect();
             self.rng.shuffle(&mut kept);
             kept.into_iter()
                 .skip(TARGET_CONNECTIONS)
                 .for_each(|connection| connection.is_surplus = true);
         }
-        let is_over = |connection: &Outbound| {
+        let is_over = |connection: &OutboundState| {
             connection.is_surplus && !connection.is_busy && connection.last_round_at.is_some()
         };
         let id = self
@@ -298,7 +298,7 @@ impl Peers {
     /// Registers a newly established outbound connection.
     pub(crate) fn on_connected(&mut self, id: ConnectionId, address: SocketAddr, now: Duration) {
         self.connecting.remove(&address);
-        let connection = Outbound {
+        let connection = OutboundState {
             address,
             peer: None,
             opened_at: now,

@@ -15,7 +15,7 @@ pub enum Value {
     Word(String),
     /// A key, a value, an id, a message, a cursor, or a snapshot.
     Bytes(Vec<u8>),
-    /// The answer to a message, and its flag `again`.
+    /// The answer to a message, and whether the host should start another round at once.
     Answer(Vec<u8>, bool),
     /// Several values, such as the fields of an update.
     List(Vec<Value>),
