@@ -76,9 +76,7 @@ def test_three_members_share_a_flag(start: Start, cluster: str) -> None:
 
 
 def test_a_node_joins_its_seed(start: Start, seed: plasmid.Node) -> None:
-    process = start("guide/machines.py")
-    assert seed.id in process.communicate()[0].split()
-    assert process.returncode == 0
+    assert seed.id in read_lines(start("guide/machines.py"), 1).pop().split()
 
 
 def test_a_pod_receives_the_flag_and_leaves_on_sigterm(start: Start, seed: plasmid.Node) -> None:
