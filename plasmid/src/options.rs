@@ -52,7 +52,7 @@ enum Setter {
 }
 
 /// Every option that is a number or a choice.
-const OPTIONS: [(&str, Setter); 25] = [
+const OPTIONS: &[(&str, Setter)] = &[
     ("history", Choice(&["off", "on"], |o, on| o.config.state.history = on == 1)),
     (
         "ordering",
@@ -119,7 +119,7 @@ impl Options {
     /// [`InvalidOption`], whose message lists the valid names or values. The options are unchanged.
     pub fn set(&mut self, name: &str, value: u64) -> Result<(), InvalidOption> {
         let Some((_, kind)) = OPTIONS.iter().find(|(known, _)| *known == name) else {
-            let names = OPTIONS.map(|(known, _)| known).join(", ");
+            let names = OPTIONS.iter().map(|(known, _)| *known).collect::<Vec<_>>().join(", ");
             return Err(InvalidOption(format!("there is no option {name:?}; there are {names}")));
         };
         match kind {
