@@ -16,14 +16,15 @@ test('two hosts learn from each other in one round', () => {
 
 test('a member prints what another one writes', async (t) => {
   const cluster = `member-${process.pid}`
-  const member = spawn(process.execPath, [example('member.mjs'), cluster])
+  const member = spawn(process.execPath, [example('member.mjs'), cluster, 'on'])
   t.after(() => member.kill())
   const node = new Node(cluster, { id: 'writer' })
   t.after(() => node.close())
   node.set('color', 'red')
-  // The two lines can come in any order.
+  // The lines can come in any order.
   let printed = ''
-  while (!/writer: color is red\n/.test(printed) || !/: load is 17\n/.test(printed)) {
+  const lines = ['writer: color is red\n', ': load is 17\n', ': sale is on\n']
+  while (!lines.every((line) => printed.includes(line))) {
     const [chunk] = await once(member.stdout, 'data')
     printed += chunk
   }

@@ -16,12 +16,9 @@ struct Member {
 }
 
 impl Member {
-    fn start(program: &Path, cluster: &str) -> Member {
-        // Force line buffering. Output to a pipe would otherwise stay in the program's buffer.
-        let mut process = Command::new("stdbuf")
-            .arg("-oL")
-            .arg(program)
-            .arg(cluster)
+    fn start(program: &Path, arguments: &[&str]) -> Member {
+        let mut process = Command::new(program)
+            .args(arguments)
             .stdout(Stdio::piped())
             .spawn()
             .expect("the program runs");
@@ -55,11 +52,15 @@ impl Drop for Member {
 }
 
 #[test]
-fn members_learn_from_each_other() {
+fn members_set_the_flag_and_learn_from_each_other() {
     let in_c = build("examples/member.c", Language::C("c99"), Linking::Shared, prefix());
     let in_cpp = build("examples/member.cpp", Language::Cpp("c++17"), Linking::Shared, prefix());
     let cluster = format!("members-{}", std::process::id());
-    let members = [in_c, in_cpp].map(|program| Member::start(&program, &cluster));
+    for program in [&in_c, &in_cpp] {
+        let lines = Member::start(program, &[&cluster, "on"]).lines();
+        assert!(lines[1].ends_with(": sale is on"), "{lines:?}");
+    }
+    let members = [in_c, in_cpp].map(|program| Member::start(&program, &[&cluster]));
     let [first, second] = members.each_ref().map(Member::lines);
     assert!(first.iter().all(|line| line.ends_with(": load is 17")), "{first:?}");
     assert!(first[0] != first[1] && first == second, "{first:?} {second:?}");
