@@ -224,8 +224,8 @@ class Node(Generic[T]):
         """
     def stats(self) -> dict[str, int]:
         """Return metrics. `peers` is the number of open outbound connections. The others are totals
-        since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
-        (`refused_malformed`, `refused_foreign` and so on).
+        since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by
+        reason (`refused_malformed`, `refused_foreign` and so on).
         """
     def report(self) -> dict[str, Any]:
         """Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
