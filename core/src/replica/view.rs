@@ -159,7 +159,7 @@ impl View {
         Settings { config: &self.config, hasher: &self.hasher }
     }
 
-    /// The sender fields for this host's messages.
+    /// The fields that identify this host as the sender in the header of its messages.
     pub(crate) fn sender(&self) -> Sender<'_> {
         Sender {
             id: &self.own.id,
