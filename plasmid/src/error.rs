@@ -101,7 +101,7 @@ impl FileError {
     }
 
     fn fmt(&self, path: &str, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let restore = "replace it with an older copy, or delete it";
+        let restore = "keep a copy of it, and then restore a backup or choose another path";
         match self {
             FileError::Io { doing, text, .. } => write!(f, "cannot {doing} {path}: {text}"),
             FileError::InUse => write!(f, "another host has {path} open: close that host first"),

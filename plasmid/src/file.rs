@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! File   := <Header> <Frame>* <zeros>
-//! Header := "plasmid state\n\0\0" <format (4) = 2> <number (8)> <nonce (8)> <checksum (4)>
+//! Header := "plasmid state\n\0\0" <format (4)> <number (8)> <nonce (8)> <checksum (4)>
 //! Frame  := F1 6C 6F 67 <len (4)> <at (8)> <synced (8)> <previous (4)> <checksum (4)> <payload>
 //! ```
 //!
@@ -24,6 +24,8 @@
 //! backup. The host starts a new generation when it finds that a peer has updates that the file
 //! lacks.
 
+mod format;
+
 use std::io;
 use std::path::PathBuf;
 
@@ -33,9 +35,6 @@ use crate::disk::Disk;
 use crate::error::{Error, FileError};
 
 const MAGIC: [u8; 16] = *b"plasmid state\n\0\0";
-
-/// The version of the format.
-const FORMAT: u32 = 2;
 
 const HEADER_LEN: usize = 40;
 
@@ -228,11 +227,11 @@ impl<'a> Contents<'a> {
         }
         let header = bytes.first_chunk::<HEADER_LEN>().ok_or(FileError::Damaged { at: 0 })?;
         let format = read_le(&header[..20], 16) as u32;
-        if format > FORMAT {
+        if format > format::CURRENT {
             return Err(FileError::Newer { format });
         }
         let checksum = checksum(&[&header[..HEADER_LEN - 4]]);
-        if checksum != read_le(header, HEADER_LEN - 4) as u32 || format != FORMAT {
+        if checksum != read_le(header, HEADER_LEN - 4) as u32 || !format::is_readable(format) {
             return Err(FileError::Damaged { at: 0 });
         }
         let (mut at, mut previous, mut has_checkpoint) = (HEADER_LEN, checksum, false);
@@ -292,7 +291,7 @@ impl<'a> Frame<'a> {
 fn header(number: u64, nonce: u64) -> [u8; HEADER_LEN - 4] {
     let mut header = [0; HEADER_LEN - 4];
     header[..16].copy_from_slice(&MAGIC);
-    header[16..20].copy_from_slice(&FORMAT.to_le_bytes());
+    header[16..20].copy_from_slice(&format::CURRENT.to_le_bytes());
     header[20..28].copy_from_slice(&number.to_le_bytes());
     header[28..].copy_from_slice(&nonce.to_le_bytes());
     header

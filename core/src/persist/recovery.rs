@@ -53,6 +53,8 @@ pub struct Recovery {
     /// The durability with which the store was last opened. `None` for a new store.
     last: Option<Durability>,
     has_ended: bool,
+    /// Whether the record of the host's first tick has been read.
+    has_started: bool,
     /// The configured `departed` limit, which is lifted during recovery and restored by `finish`.
     departed: u64,
     untimed_above: Option<u64>,
@@ -112,6 +114,7 @@ impl Recovery {
             has_own: false,
             last: None,
             has_ended: false,
+            has_started: false,
             departed,
             untimed_above: None,
         }
@@ -166,8 +169,9 @@ impl Recovery {
                     return Err(MALFORMED);
                 }
                 if let OwnChange::Start { now_ms, wall_ms } = change {
-                    if state.clock.is_some() {
-                        // `Start` shifts every deadline, so it is accepted only once.
+                    // `Start` shifts every deadline, so it is accepted only once. It can follow a
+                    // `Clock`, if a relaxed host stored its copies right after its first tick.
+                    if core::mem::replace(&mut self.has_started, true) {
                         return Err(MALFORMED);
                     }
                     let clock = Clock { now_ms, ..Clock::first(wall_ms) };

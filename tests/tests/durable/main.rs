@@ -8,6 +8,7 @@ mod common;
 mod copies;
 mod corruption;
 mod failures;
+mod migration;
 mod power_cuts;
 mod real_files;
 mod restarts;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use plasmid::{Config, Host};
+use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_tests::disk::{Faults, SimDisk};
 
 use crate::common::{entries, kill, open, process};
@@ -142,4 +143,34 @@ fn new_deadlines_count_from_the_first_tick_of_a_process() {
         }
     }
     assert_eq!(entries(&open(&disk, 3), b"a"), []);
+}
+
+/// One thread closes a relaxed host while another ticks it for the first time. The file then has
+/// the clock before the record of the first tick.
+#[test]
+fn the_clock_can_be_stored_before_the_first_tick() {
+    let recovery = |nonce| {
+        Recovery::new(b"a", process(1, nonce), Config::default(), Durability::Relaxed)
+            .expect("a valid id")
+    };
+    let mut host = recovery(1).finish().expect("an empty store");
+    host.set_expiring(b"lease", b"mine", HOUR).expect("within the limits");
+    let checkpoint = Checkpoint::new(&mut host);
+    let mut stored: Vec<Vec<u8>> = checkpoint.records().collect();
+    host.tick(START);
+    stored.push(StoredCopies::new(&checkpoint).update(host.view()));
+    let first_tick = persist::unsaved(&mut host).expect("a record").bytes().to_vec();
+    stored.push(first_tick.clone());
+
+    let read = || {
+        let mut recovery = recovery(2);
+        stored.iter().for_each(|records| recovery.read(records).expect("valid records"));
+        recovery
+    };
+    assert!(read().read(&first_tick).is_err(), "a host has only one first tick");
+    let host = read().finish().expect("valid records").into();
+    tick(&host, HOUR - MS);
+    assert!(has(&host, "lease"));
+    tick(&host, HOUR);
+    assert!(!has(&host, "lease"));
 }

@@ -1,6 +1,6 @@
 //! Golden state files and snapshots. Every later version must be able to read them.
 //!
-//! `UPDATE=1` regenerates them. Do this only for a format that has not been released.
+//! They are never regenerated, not even with `UPDATE=1`. A new format gets a new file.
 
 use std::fs;
 use std::time::Duration;
@@ -49,28 +49,29 @@ fn states() -> [Vec<u8>; 2] {
     [disk.contents().expect("a file"), snapshot]
 }
 
+fn golden(name: &str) -> Vec<u8> {
+    fs::read(directory().join("states").join(name)).expect("a golden file")
+}
+
+#[test]
+fn the_current_formats_are_written_as_they_were_released() {
+    for (name, bytes) in ["format_2", "snapshot_1"].into_iter().zip(states()) {
+        assert!(golden(name) == bytes, "{name} is written differently now");
+    }
+}
+
+/// Each of these files is the result of the calls in [`states`].
 #[test]
 fn every_format_is_read() {
-    let generated = ["format_2", "snapshot_1"].into_iter().zip(states());
-    for (name, bytes) in generated {
-        let path = directory().join("states").join(name);
-        if std::env::var_os("UPDATE").is_some() {
-            fs::write(&path, &bytes).expect("a writable file");
-        }
-        assert!(fs::read(&path).expect("a state") == bytes, "{name} is written differently now");
-    }
-    let files = fs::read_dir(directory().join("states")).expect("the states");
-    let files: Vec<_> = files.map(|file| file.expect("a file").path()).collect();
-    assert!(files.len() >= 2);
-    for path in files {
+    for name in ["format_1", "format_2", "snapshot_1", "snapshot_1_a18b765"] {
         let disk = SimDisk::default();
-        disk.put(fs::read(&path).expect("a state"));
+        disk.put(golden(name));
         let host = open(&disk, 2);
         let view = host.view().expect("a host");
         let own = view.participant(b"a").expect("the host itself");
         let entries: Vec<_> = own.entries().iter().map(|entry| (entry.key, entry.value)).collect();
-        assert_eq!(entries, [(&b"last"[..], Some(&b"1"[..]))], "{path:?}");
+        assert_eq!(entries, [(&b"last"[..], Some(&b"1"[..]))], "{name}");
         let evicted = view.participant(b"b").expect("it was evicted");
-        assert_eq!(evicted.status(), Status::Evicted, "{path:?}");
+        assert_eq!(evicted.status(), Status::Evicted, "{name}");
     }
 }
