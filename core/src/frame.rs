@@ -46,18 +46,26 @@ impl Inbound {
 
     /// Consumes bytes from the front of `bytes` until a frame is complete, and returns the frame.
     /// Returns `None` if more bytes are needed.
-    pub(crate) fn take(&mut self, bytes: &mut &[u8]) -> Result<Option<Vec<u8>>, Error> {
+    pub(crate) fn take<'b>(
+        &mut self,
+        bytes: &mut &'b [u8],
+    ) -> Result<Option<Cow<'b, [u8]>>, Error> {
         loop {
             if let Some(len) = length(&self.length)? {
                 Limit::MessageBytes.check(len, 0, MAX_STREAM_MESSAGE as u64)?;
                 let missing = len as usize - self.frame.len();
                 let taken = bytes.split_off(..missing.min(bytes.len())).unwrap_or_default();
+                if taken.len() == len as usize {
+                    // The whole frame is in this chunk, so it needs no copy.
+                    self.length.clear();
+                    return Ok(Some(Cow::Borrowed(taken)));
+                }
                 self.frame.extend_from_slice(taken);
                 if taken.len() < missing {
                     return Ok(None);
                 }
                 self.length.clear();
-                return Ok(Some(core::mem::take(&mut self.frame)));
+                return Ok(Some(Cow::Owned(core::mem::take(&mut self.frame))));
             }
             let Some(byte) = bytes.split_off_first() else {
                 return Ok(None);

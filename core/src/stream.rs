@@ -94,6 +94,8 @@ struct Endpoint {
     first_kind: Option<Kind>,
     /// The position from which this end last requested the remaining updates.
     asked: Option<Position>,
+    /// The participant at which the previous message of this end became full.
+    truncated: Option<ShortId>,
     completed_rounds: u64,
     error: Option<Error>,
 }
@@ -111,6 +113,7 @@ impl Endpoint {
             expected: first_kind,
             first_kind,
             asked: None,
+            truncated: None,
             completed_rounds: 0,
             error: None,
         }
@@ -120,6 +123,7 @@ impl Endpoint {
         StreamTerms {
             expected,
             asked: self.asked,
+            truncated: self.truncated,
             is_pull: self.is_pull,
             peer: self.peer,
             accepts_compressed: self.accepts_compressed == Some(true),
@@ -187,6 +191,7 @@ impl Endpoint {
         };
         let answer = respond(frame, self.terms(expected))?;
         self.asked = answer.asked;
+        self.truncated = answer.truncated;
         self.peer = Some(answer.peer);
         match answer.message {
             Some(message) => self.push(message),

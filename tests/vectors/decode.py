@@ -22,7 +22,16 @@ P, C = (1 << 61) - 1, (1 << 32) - 5
 LONGEST_ROW = 768
 ROW_LENGTHS = [1, 2, 3, 4, 6, 8, 12, 16, 24, 32, 48, 64, 96, 128, 192, 256, 384, LONGEST_ROW]
 MAX_FRAME = 256 << 10
-FILES = ["messages", "refused", "hashes", "shared", "streams", "sketches", "differences"]
+FILES = [
+    "messages",
+    "refused",
+    "hashes",
+    "shared",
+    "streams",
+    "sketches",
+    "differences",
+    "extensions",
+]
 
 
 class Malformed(Exception):
@@ -730,6 +739,10 @@ def check():
         check_sketches(vector)
     for vector in load["differences"]:
         check_difference(vector)
+    for vector in load["extensions"]:
+        for field, kind in (("hex", "Syn"), ("answer", "SynAck")):
+            hello, message = frames(bytes.fromhex(vector[field]))
+            assert (len(hello), decode(message)["kind"]) == (1, kind), vector["name"]
     print(json.dumps([len(vectors) for vectors in load.values()]))
 
 

@@ -9,7 +9,7 @@ use crate::exchange::apply::Applied;
 use crate::exchange::compare::{Coverage, Missing, Summary};
 use crate::exchange::decide::Payload;
 use crate::exchange::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Opening, Request, describe};
-use crate::exchange::resume::Position;
+use crate::exchange::resume::{Position, Progress};
 use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::log::checksum::Checksum;
@@ -43,6 +43,7 @@ impl View {
             missing: missing.into_iter().collect(),
             shared_first: true,
             until: None,
+            progress: terms.stream.map(|_| Progress::default()),
             request,
         };
         write(self, contents, opening.seed, terms).bytes
@@ -78,6 +79,8 @@ pub struct Answer {
     pub(crate) peer: ShortId,
     /// On a stream, the position from which `message` requests the remaining updates.
     pub(crate) asked: Option<Position>,
+    /// On a stream, the participant at which `message` became full.
+    pub(crate) truncated: Option<ShortId>,
     pub(crate) learned: Learned,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
@@ -149,8 +152,9 @@ impl AnswerBuilder<'_, '_> {
         // would fill every message, and the peer would never receive anything else.
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
         let shared_first = !is_refused;
-        let contents = Draft { kind, peer, missing, shared_first, until, request };
-        let EncodedMessage { bytes, has_updates, more, room_needed } =
+        let progress = terms.stream.map(|stream| Progress::after(message, stream.truncated));
+        let contents = Draft { kind, peer, missing, shared_first, until, progress, request };
+        let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
             write(view, contents, applied.seed, terms);
         let own = view.own();
         let sent = has_updates.then(|| (own.max_version, own.log.checksum()));
@@ -162,6 +166,7 @@ impl AnswerBuilder<'_, '_> {
             asks: is_request || more.is_some_and(|more| more.from.is_some()),
             peer: message.sender.short,
             asked,
+            truncated,
             learned: Learned { sent, room_needed, ..learned },
             is_for_twin: false,
         }
@@ -170,7 +175,7 @@ impl AnswerBuilder<'_, '_> {
     /// Requests the remaining updates if this end of a stream has not received all of them. Returns
     /// the position at which the request starts.
     fn ask_for_rest(&mut self, view: &View, stream: StreamTerms) -> Option<Position> {
-        let AnswerBuilder { message, summary, applied, .. } = self;
+        let AnswerBuilder { message, summary, applied, missing, .. } = self;
         let rest = Position::after(stream.asked, view, message, summary.until, applied.is_news)?;
         // A message has only one request, so this one replaces the want. It must therefore start no
         // later than the first wanted participant.
@@ -178,6 +183,10 @@ impl AnswerBuilder<'_, '_> {
             Request::Want(wanted) => wanted.first().map(|wanted| wanted.line.short),
             _ => None,
         };
+        // Some peers ignore the `more` section of a SynAck that has a digest. So that digest must
+        // also cover the updates that may be omitted.
+        let offered = missing.iter().map(|missing| missing.short).min();
+        let first = first.into_iter().chain(offered.filter(|_| message.kind == Kind::Syn)).min();
         let from = first.filter(|first| *first < rest.short).map_or(rest, Position::start);
         self.request = Request::Rest(from.short);
         Some(from)
@@ -225,6 +234,8 @@ struct Draft<'a> {
     shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
     until: Option<ShortId>,
+    /// The state of the round, or `None` for a datagram.
+    progress: Option<Progress>,
     request: Request<'a>,
 }
 
@@ -235,13 +246,15 @@ struct EncodedMessage {
     has_updates: bool,
     /// The `more` section, if updates were omitted.
     more: Option<More>,
+    /// On a stream, the participant at which the message became full.
+    truncated: Option<ShortId>,
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     room_needed: usize,
 }
 
 /// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, request } = contents;
+    let Draft { kind, peer, missing, shared_first, until, progress, request } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
@@ -268,7 +281,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     let start = out.len();
     let delta_budget = DeltaBudget { bytes: space - description.len(), max_delta };
     let order = Order { ordering: view.config.ordering, shared_first };
-    let omitted = select(&mut out, missing, order, rng, delta_budget, is_stream);
+    let omitted = select(&mut out, missing, order, rng, delta_budget, progress);
     let has_updates = out.len() > start;
     let more = more(&omitted, until, is_stream);
     if let Some(more) = &more {
@@ -283,7 +296,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     let is_too_large = needed > terms.full_budget;
     let room_needed = if is_too_large { needed + view.config.seal_len() } else { 0 };
     let bytes = terms.pack(out.finish(), has_updates, seed);
-    EncodedMessage { bytes, has_updates, more, room_needed }
+    EncodedMessage { bytes, has_updates, more, truncated: omitted.truncated, room_needed }
 }
 
 /// Returns the number of bytes to reserve for updates: their total size, capped at half of `space`.
@@ -296,9 +309,9 @@ fn space_for_updates(missing: &[Missing<'_>], space: usize, max_delta: usize) ->
 }
 
 /// Returns the `more` section, if updates were omitted. On a stream, it makes the peer resume at
-/// the first omitted participant or at `until`, the end of the comparison, whichever is lower.
+/// the omitted updates or at `until`, the end of the comparison, whichever is lower.
 fn more(omitted: &Omitted, until: Option<ShortId>, is_stream: bool) -> Option<More> {
-    let from = omitted.first.into_iter().chain(until).min().filter(|_| is_stream);
-    let is_truncated = omitted.first.is_some() || from.is_some();
+    let from = omitted.from.into_iter().chain(until).min().filter(|_| is_stream);
+    let is_truncated = omitted.from.is_some() || from.is_some();
     is_truncated.then_some(More { left: omitted.numbers, from })
 }

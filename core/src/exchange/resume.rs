@@ -1,14 +1,62 @@
 //! Resumes a round on a stream after a truncated message.
 //!
-//! On a stream, updates are sent in short id order, and a truncated message reports the short id at
-//! which it stops. The receiver requests the rest from there. A round thus makes one pass over all
-//! short ids, and the receiver stores only its position.
+//! A truncated message reports a short id below which no updates were omitted. The receiver
+//! requests the rest from there. A round thus makes one pass over all short ids, and the receiver
+//! stores only its [`Position`]. The sender's [`Progress`] decides whether it may send the rest in
+//! any order.
 
+use crate::exchange::compare::Missing;
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{STEP, ShortId};
+
+/// The largest digest, in bytes, that the sender answers in an order of its choice. The digest
+/// must list every copy that was sent ahead of its turn, and it is repeated after each message.
+const MAX_REPEATED_DIGEST_LEN: usize = 4 << 10;
+
+/// The state of a round on a stream, as the sender of updates sees it.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Progress {
+    /// The position from which the peer has requested the rest, or 0 in its first request.
+    asked: ShortId,
+    /// The size of the digest in that request, in bytes.
+    digest_len: usize,
+    /// The participant at which the previous message became full.
+    pub(crate) truncated: Option<ShortId>,
+}
+
+impl Progress {
+    /// Returns the progress after the peer's `message`.
+    pub(crate) fn after(message: &Message<'_>, truncated: Option<ShortId>) -> Self {
+        let digest = message.digest.filter(|_| message.kind != Kind::Syn);
+        let (asked, digest_len) =
+            digest.map_or((0, 0), |digest| (digest.range.first, digest.len()));
+        Progress { asked, digest_len, truncated }
+    }
+
+    /// Returns how far the reported position must stay below the first omitted participant, if the
+    /// updates go in another order than by short id. Returns `None` if they must not. `missing` is
+    /// sorted by short id.
+    ///
+    /// If the position does not advance, the receiver assumes that the message was about the
+    /// participant there, and may give up on it. So the position must advance even while that
+    /// participant waits for its turn. It stays one step below for each missing byte, and thus
+    /// advances whenever the backlog shrinks. The backlog does not shrink if the peer refuses the
+    /// updates, or if their owner writes faster than the stream transmits.
+    pub(crate) fn lead(&self, missing: &[Missing<'_>]) -> Option<u64> {
+        let room = missing.first()?.short.checked_sub(self.asked)?;
+        if room == 0 || self.digest_len > MAX_REPEATED_DIGEST_LEN {
+            return None;
+        }
+        let backlog = missing.iter().map(|missing| {
+            let received = missing.partial.map_or(0, |(_, len)| len);
+            (missing.len() as u64).saturating_sub(received)
+        });
+        backlog.fold(0, u64::saturating_add).checked_mul(STEP).filter(|lead| *lead < room)
+    }
+}
 
 /// The point in the short id order from which a host requests the remaining updates on a stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,7 +120,10 @@ impl Position {
         match message.kind {
             Kind::Syn if message.pull => None,
             Kind::Syn | Kind::SynAck if message.has_digest_or_sketch() => {
-                until.map(Position::start)
+                // The comparison finds the omitted updates only in the range of the digest.
+                let first = message.digest.map_or(0, |digest| digest.range.first);
+                let omitted = message.more.and_then(|more| more.from).filter(|from| *from < first);
+                omitted.or(until).map(Position::start)
             }
             _ => {
                 let truncation = Truncation::of(message)?;

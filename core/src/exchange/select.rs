@@ -4,51 +4,30 @@
 //! same participant must be omitted too (Scuttlebutt paper, §3).
 
 use alloc::vec::Vec;
+use core::cmp::Reverse;
 
 use fastrand::Rng;
 
 use crate::config::Ordering;
 use crate::exchange::compare::Missing;
-use crate::exchange::decide::Payload;
+use crate::exchange::put::{EncodedKeepList, Fit};
+use crate::exchange::resume::Progress;
 use crate::log::scan::Quota;
-use crate::replica::copy::Replica;
-use crate::wire::delta::{Fragment, Trailer, put_header};
-use crate::wire::entry::Entry;
-use crate::wire::keep;
 use crate::wire::message::{Writer, tag};
 use crate::wire::short::ShortId;
-use crate::wire::varint;
-
-/// An upper bound on the size of a participant delta without its id, entries and keep list.
-const HEAD_LEN: usize = 64;
 
 /// A summary of the updates that did not fit into a delta.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Omitted {
     /// The estimated number of generations and versions in which the peer remains behind.
     pub(crate) numbers: u64,
-    /// The first participant with omitted updates. On a stream, all lower short ids are complete.
-    pub(crate) first: Option<ShortId>,
+    /// If updates were omitted, a short id below which all participants are complete.
+    pub(crate) from: Option<ShortId>,
+    /// On a stream, the participant at which the message became full.
+    pub(crate) truncated: Option<ShortId>,
     /// The size in bytes of the largest update that is next in line but needs fragmenting, or 0 if
     /// there is none.
     pub(crate) largest: usize,
-}
-
-/// The keep list in a participant delta.
-#[derive(Debug, Default)]
-struct EncodedKeepList {
-    /// The encoded list. Empty if no list is sent.
-    list: Vec<u8>,
-    /// Whether the peer needs no further keep list after this one.
-    is_complete: bool,
-}
-
-/// The share of a participant's missing updates that fit into the message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Fit {
-    All,
-    Part,
-    Nothing,
 }
 
 /// The space for the delta in a message.
@@ -60,7 +39,7 @@ pub(crate) struct DeltaBudget {
     pub(crate) max_delta: usize,
 }
 
-/// The order in which updates go into a datagram.
+/// The order in which updates go into a message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Order {
     pub(crate) ordering: Ordering,
@@ -80,28 +59,26 @@ impl Order {
 const MAX_STREAM_UPDATES: usize = 4096;
 
 /// Writes the delta section with as many updates as fit. Returns a summary of the omitted ones.
+/// `progress` is `None` for a datagram.
 pub(crate) fn select(
     out: &mut Writer,
     mut missing: Vec<Missing<'_>>,
     order: Order,
     rng: &mut Rng,
     share: DeltaBudget,
-    is_stream: bool,
+    progress: Option<Progress>,
 ) -> Omitted {
     if missing.is_empty() {
         return Omitted::default();
     }
-    if is_stream {
-        // The peer resumes a truncated delta by short id.
-        missing.sort_by_key(|missing| missing.short);
-    } else {
-        sort(&mut missing, order, rng);
-    }
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
-    out.section(tag::DELTA, share.bytes, expected.min(share.bytes), |out, bytes| {
-        if is_stream {
-            stream(out, &missing, Quota { bytes, entries: MAX_STREAM_UPDATES })
-        } else {
+    out.section(tag::DELTA, share.bytes, expected.min(share.bytes), |out, bytes| match progress {
+        Some(progress) => {
+            let free = Quota { bytes, entries: MAX_STREAM_UPDATES };
+            stream(out, &mut missing, order, free, progress)
+        }
+        None => {
+            sort(&mut missing, order, rng);
             datagram(out, &missing, order, rng, DeltaBudget { bytes, ..share })
         }
     })
@@ -113,7 +90,7 @@ fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
     if order.ordering == Ordering::Depth {
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
-            (!order.is_first(missing), core::cmp::Reverse(missing.updates.remaining()))
+            (!order.is_first(missing), Reverse(missing.updates.remaining()))
         });
     }
 }
@@ -160,12 +137,49 @@ fn datagram(
     omitted
 }
 
-/// Writes the delta of a message on a stream: all updates of one participant after another, until
-/// the message is full. The next message resumes at that point.
-fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitted {
+/// Writes the delta of a message on a stream. The updates follow `order` if they need several
+/// messages, and if `progress` allows it. Otherwise they go in short id order, which always brings
+/// a round to its end.
+fn stream(
+    out: &mut Vec<u8>,
+    missing: &mut [Missing<'_>],
+    order: Order,
+    free: Quota,
+    progress: Progress,
+) -> Omitted {
+    missing.sort_by_key(|missing| missing.short);
+    let sizes = missing.iter().map(|missing| (missing.len(), missing.updates.max_remaining()));
+    let has_choice = missing.len() > 1 && !fit_together(sizes, free);
+    let Some(lead) = has_choice.then(|| progress.lead(missing)).flatten() else {
+        return in_sequence(out, missing.iter(), free);
+    };
+    // Ties stay in short id order, and depth order finishes a truncated participant first. Both
+    // keep the peer's digests short.
+    let mut sorted: Vec<&Missing<'_>> = missing.iter().collect();
+    sorted.sort_by_cached_key(|missing| {
+        Reverse(match order.ordering {
+            _ if order.is_first(missing) => usize::MAX,
+            Ordering::Breadth => 0,
+            Ordering::Depth if progress.truncated == Some(missing.short) => usize::MAX - 1,
+            Ordering::Depth => missing.updates.max_remaining(),
+        })
+    });
+    let omitted = match order.ordering {
+        Ordering::Depth => in_sequence(out, sorted.into_iter(), free),
+        Ordering::Breadth => side_by_side(out, &sorted, even_share(missing, free), free),
+    };
+    Omitted { from: omitted.from.map(|from| from - lead), ..omitted }
+}
+
+/// Writes all updates of one participant after another, until the message is full.
+fn in_sequence<'m, 'a: 'm>(
+    out: &mut Vec<u8>,
+    missing: impl Iterator<Item = &'m Missing<'a>>,
+    mut free: Quota,
+) -> Omitted {
     let (start, mut omitted) = (out.len(), Omitted::default());
     for missing in missing {
-        if omitted.first.is_none() {
+        if omitted.truncated.is_none() {
             let fit = missing.put(out, &mut free);
             if fit == Fit::All {
                 continue;
@@ -174,10 +188,58 @@ fn stream(out: &mut Vec<u8>, missing: &[Missing<'_>], mut free: Quota) -> Omitte
                 // The first update alone is larger than a message.
                 missing.put_next_fragment(out, free.bytes);
             }
+            omitted.truncated = Some(missing.short);
         }
         omitted.add(missing);
     }
     omitted
+}
+
+/// Writes the oldest `share` updates of each participant, as far as they fit.
+fn side_by_side(
+    out: &mut Vec<u8>,
+    missing: &[&Missing<'_>],
+    share: usize,
+    mut free: Quota,
+) -> Omitted {
+    let (start, mut omitted) = (out.len(), Omitted::default());
+    for missing in missing {
+        let reserved = free.entries.saturating_sub(share);
+        free.entries -= reserved;
+        if missing.put(out, &mut free) != Fit::All {
+            omitted.add(missing);
+        }
+        free.entries += reserved;
+    }
+    // If nothing fits, each participant's next update needs fragments.
+    if out.len() == start { in_sequence(out, missing.iter().copied(), free) } else { omitted }
+}
+
+/// Returns the number of updates that every participant can put into `free`, but at least 1.
+fn even_share(missing: &[Missing<'_>], free: Quota) -> usize {
+    // An update that fills most of a message must not hold back all other participants.
+    let small: Vec<_> = missing.iter().filter(|one| one.next_len() <= free.bytes / 2).collect();
+    let mut share = 0;
+    for bit in (0..=MAX_STREAM_UPDATES.ilog2()).rev() {
+        let quota = Quota { bytes: 2 * free.bytes, entries: share | 1 << bit };
+        let sizes = small.iter().map(|missing| {
+            let prefix = missing.updates.prefix(quota);
+            (missing.tight_head_len() + prefix.len, prefix.count)
+        });
+        if fit_together(sizes, free) {
+            share = quota.entries;
+        }
+    }
+    share.max(1)
+}
+
+/// Whether participant deltas with these numbers of bytes and of updates fit into `free`.
+fn fit_together(mut sizes: impl Iterator<Item = (usize, usize)>, free: Quota) -> bool {
+    let left = sizes.try_fold(free, |free, (bytes, entries)| {
+        let (bytes, entries) = (free.bytes.checked_sub(bytes)?, free.entries.checked_sub(entries)?);
+        Some(Quota { bytes, entries })
+    });
+    left.is_some()
 }
 
 /// Writes the oldest update of every participant, then the second oldest, and so on.
@@ -223,195 +285,7 @@ fn breadth(
 
 impl Omitted {
     fn add(&mut self, missing: &Missing<'_>) {
-        self.first = self.first.or(Some(missing.short));
+        self.from = Some(self.from.map_or(missing.short, |from| from.min(missing.short)));
         self.numbers += missing.numbers();
-    }
-}
-
-impl<'a> Missing<'a> {
-    /// Returns the number of sketch differences that this participant accounts for: 1 if only the
-    /// peer's version is behind, and 2 if the peer also lacks the generation.
-    pub(crate) fn numbers(&self) -> u64 {
-        match self.payload {
-            Payload::Updates(1..) | Payload::WithKeepList { from: 1.., .. } => 1,
-            _ => 2,
-        }
-    }
-
-    /// An upper bound on the size of the participant delta without updates.
-    fn head_len(&self) -> usize {
-        HEAD_LEN + self.copy.id.len()
-    }
-
-    /// A tighter upper bound than [`head_len`](Missing::head_len). [`breadth`] uses it, because the
-    /// looser bound would leave space unused.
-    fn tight_head_len(&self) -> usize {
-        let Payload::Updates(from) = self.payload else {
-            return self.head_len();
-        };
-        let Replica { id, generation, max_version, gc_version, horizon, .. } = self.copy;
-        let to = (*max_version).max(from);
-        let numbers = [*generation, from, to, *gc_version, to.max(*horizon), to.max(*horizon)];
-        // 7 = 2 bytes for the id's length + 4 for the entries' length + 1 for the flags.
-        numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7
-    }
-
-    /// An upper bound on the size of the participant delta with all updates, but no keep list.
-    pub(crate) fn len(&self) -> usize {
-        self.head_len() + self.updates.len()
-    }
-
-    /// An upper bound on the size of the participant delta with only the next update, or 0 if there
-    /// are no updates.
-    pub(crate) fn next_len(&self) -> usize {
-        self.updates.first().map_or(0, |entry| self.head_len() + entry.bytes.len())
-    }
-
-    /// Whether the peer has partially received the next update.
-    fn has_partial(&self) -> bool {
-        let next = self.updates.first().map(|entry| entry.version);
-        self.partial.is_some_and(|(version, _)| next == Some(version))
-    }
-
-    /// Appends a participant delta with as many updates as fit, and deducts it from `space`.
-    fn put(&self, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
-        self.put_with(self.keep_list(space.bytes), out, space)
-    }
-
-    /// Like [`put`](Missing::put), with a precomputed keep list. If `keep` is `None`, a required
-    /// list did not fit, and nothing is appended.
-    fn put_with(&self, keep: Option<EncodedKeepList>, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
-        let start = out.len();
-        let written = keep.and_then(|keep| self.try_put(out, *space, &keep));
-        let (fit, entries) = written.unwrap_or((Fit::Nothing, 0));
-        if fit == Fit::Nothing {
-            out.truncate(start);
-        }
-        space.bytes -= out.len() - start;
-        space.entries -= entries;
-        fit
-    }
-
-    /// Appends the participant delta, and returns its [`Fit`] and its number of entries. Returns
-    /// `None` if nothing useful fits. The caller must then remove the partial output.
-    fn try_put(
-        &self,
-        out: &mut Vec<u8>,
-        space: Quota,
-        keep: &EncodedKeepList,
-    ) -> Option<(Fit, usize)> {
-        let start = out.len();
-        let copy = self.copy;
-        let from = match self.payload {
-            Payload::HeaderOnly(to) => {
-                put_header(out, &copy.id, copy.generation, 0);
-                varint::put(out, 0);
-                Trailer::bare(to).put(out);
-                return (out.len() - start <= space.bytes).then_some((Fit::All, 0));
-            }
-            Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
-        };
-        put_header(out, &copy.id, copy.generation, from);
-        let all = copy.max_version.max(from);
-        let horizon = copy.horizon.max(all);
-        let keep_list = &keep.list;
-        let trailer = |to| Trailer {
-            to,
-            gc_version: copy.gc_version,
-            horizon,
-            keep: keep_list,
-            fragment: None,
-            is_shared: copy.is_shared,
-        };
-
-        // Measure the trailer first, to know the space for updates. Allow for the horizon, which is
-        // written if any updates are omitted.
-        let header_end = out.len();
-        trailer(all).put(out);
-        let used = out.len() - start + varint::len(horizon);
-        out.truncate(header_end);
-        let bytes = space.bytes.checked_sub(used).and_then(varint::max_body_len)?;
-        let prefix = self.updates.prefix(Quota { bytes, ..space });
-
-        let to = if prefix.next_len.is_none() { all } else { prefix.last.max(from) };
-        if to == from && keep_list.is_empty() {
-            return None;
-        }
-        varint::put(out, prefix.len as u64);
-        self.updates.copy(prefix.len, out);
-        trailer(to).put(out);
-        let is_all = prefix.next_len.is_none() && keep.is_complete;
-        Some((if is_all { Fit::All } else { Fit::Part }, prefix.count))
-    }
-
-    /// Encodes the keep list for a participant delta of at most `space` bytes. The list uses at
-    /// most half of the space if the next update fits next to it. Returns `None` if a required
-    /// list, or the header itself, does not fit.
-    fn keep_list(&self, space: usize) -> Option<EncodedKeepList> {
-        let Payload::WithKeepList { catch_up, is_required, .. } = self.payload else {
-            return Some(EncodedKeepList { list: Vec::new(), is_complete: true });
-        };
-        let free = space.checked_sub(self.head_len())?;
-        let next = self.updates.first().map(|entry| entry.bytes.len());
-        let beside = next.map_or(free, |next| free.saturating_sub(next).min(free / 2));
-        let list = |space| {
-            let held = self.copy.sendable_after(catch_up.checked_to).map(|entry| entry.version);
-            let (list, end) = keep::list(catch_up, held, space)?;
-            let is_complete = end == catch_up.check_until;
-            (is_required || end > catch_up.checked_to)
-                .then_some(EncodedKeepList { list, is_complete })
-        };
-        let list = list(beside).or_else(|| list(free));
-        if is_required { list } else { Some(list.unwrap_or_default()) }
-    }
-
-    /// Appends a fragment of the next update, in at most `space` bytes. The fragment starts after
-    /// the bytes that the peer already has.
-    fn put_next_fragment(&self, out: &mut Vec<u8>, space: usize) {
-        let Some(entry) = self.updates.first() else {
-            return;
-        };
-        let held = self.partial.filter(|(version, _)| *version == entry.version);
-        let offset = held.map_or(0, |(_, len)| len.min(entry.bytes.len() as u64 - 1)) as usize;
-        let start = out.len();
-        self.put_fragment(out, &entry, offset, 1);
-        let head = out.len() - start - 1;
-        out.truncate(start);
-        // `head` was measured with a one-byte fragment. The real length prefix can be up to three
-        // bytes longer.
-        let len = space.saturating_sub(head + 3).min(entry.bytes.len() - offset);
-        if len > 0 {
-            self.put_fragment(out, &entry, offset, len);
-        }
-    }
-
-    fn put_fragment(&self, out: &mut Vec<u8>, entry: &Entry<'a>, offset: usize, len: usize) {
-        let copy = self.copy;
-        let (from, keep) = match self.payload {
-            // The peer requires a keep list, but an empty one is enough.
-            Payload::WithKeepList { from, catch_up, is_required: true } => {
-                (from, keep::empty(catch_up))
-            }
-            Payload::WithKeepList { from, .. } | Payload::Updates(from) => (from, Vec::new()),
-            Payload::HeaderOnly(_) => return,
-        };
-        let fragment = Fragment {
-            version: entry.version,
-            total: entry.bytes.len() as u64,
-            offset: offset as u64,
-            bytes: &entry.bytes[offset..offset + len],
-        };
-        put_header(out, &copy.id, copy.generation, from);
-        varint::put(out, 0);
-        let horizon = copy.horizon.max(copy.max_version);
-        let trailer = Trailer {
-            to: from,
-            gc_version: copy.gc_version,
-            horizon,
-            keep: &keep,
-            fragment: Some(fragment),
-            is_shared: copy.is_shared,
-        };
-        trailer.put(out);
     }
 }

@@ -40,6 +40,8 @@ pub struct StreamTerms {
     pub(crate) expected: Kind,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
+    /// The participant at which the previous message of this end became full.
+    pub(crate) truncated: Option<ShortId>,
     /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
     /// The host at the other end, or `None` before its first message.

@@ -33,6 +33,14 @@ impl<'a> After<'a> {
         }
     }
 
+    /// An upper bound for the number of remaining entries, which is quick to compute.
+    pub(crate) fn max_remaining(&self) -> usize {
+        match self.store {
+            EntryStore::Large(index) => index.max_count(self.at),
+            EntryStore::Small(_) => self.remaining(),
+        }
+    }
+
     /// An upper bound for the size of the remaining entries, in bytes. It includes the holes that
     /// removed entries have left.
     pub(crate) fn len(&self) -> usize {

@@ -249,6 +249,12 @@ impl Index {
         rest.iter().filter(|slot| slot.older != HOLE).count()
     }
 
+    /// Returns an upper bound for [`count`](Index::count) in constant time. It is exact at the
+    /// start of the log, and in a log without holes.
+    pub(crate) fn max_count(&self, at: usize) -> usize {
+        (self.slots.len() - at).min(self.entries())
+    }
+
     /// Returns the size in bytes of the entries from position `at` on, with the holes between them.
     pub(crate) fn len_from(&self, at: usize) -> usize {
         self.bytes.len() - self.start(at)

@@ -206,6 +206,11 @@ impl<'a> Sendable<'a> {
         self.after.remaining()
     }
 
+    /// Like [`remaining`](Sendable::remaining), but looser and quicker for a large log.
+    pub(crate) fn max_remaining(&self) -> usize {
+        self.after.max_remaining()
+    }
+
     /// An upper bound for the size of the entries, in bytes.
     pub(crate) fn len(&self) -> usize {
         self.after.len()

@@ -2,6 +2,7 @@
 //! accepted value can be sent.
 
 mod ordering;
+mod streams;
 
 use plasmid_core::wire::{Message, cluster_hash, short_id};
 use plasmid_core::{Config, Error, Host, Limit, Limits, MAX_ID_BYTES, MIN_BUDGET, Process};

@@ -2,6 +2,7 @@
 //! in the same way. With `UPDATE=1`, the tests regenerate `vectors/*.json`, from real hosts and
 //! from hand-written messages. A change of any vector's bytes is a change of the wire format.
 
+mod extensions;
 mod hosts;
 mod json;
 mod lifecycle;
@@ -190,6 +191,11 @@ fn streams_contain_these_bytes() {
 }
 
 #[test]
+fn hosts_tolerate_these_extensions() {
+    extensions::check(&golden("extensions.json", extensions::vectors));
+}
+
+#[test]
 fn an_independent_decoder_agrees() {
     let expected = [
         golden("messages.json", valid::vectors).len(),
@@ -199,6 +205,7 @@ fn an_independent_decoder_agrees() {
         golden("streams.json", streams::vectors).len(),
         golden("sketches.json", sketches::vectors).len(),
         golden("differences.json", sketches::differences).len(),
+        golden("extensions.json", extensions::vectors).len(),
     ];
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
     let output = Command::new("python3").arg(directory().join("decode.py")).output();
