@@ -63,6 +63,9 @@ mod sketch;
 mod stream;
 pub mod wire;
 
+// This module comes last, so that the documentation of each type ends with its methods.
+mod deprecated;
+
 pub use batch::Batch;
 pub use config::{Compression, Config, Digests, Limits, LocalState, Ordering, Process};
 pub use error::{Error, Limit};
@@ -84,3 +87,11 @@ pub use replica::view::View;
 pub use seal::Secret;
 pub use stream::{Exchange, Mode, Rounds, Stream};
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
+
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use deprecated::{
+    changes::ChangeKind,
+    persist::{Checkpoint, Kept, Recovery, Unsaved},
+    turns::Turns,
+};

@@ -49,3 +49,6 @@ pub use shared::SharedValue;
 pub use short::{ShortId, cluster_hash, shared_short_id, short_id};
 pub use sketch::{Cell, Sketch};
 pub use want::{Want, WantLine};
+
+#[allow(deprecated)]
+pub use crate::deprecated::wire::{Clean, CleanLine, Piece, StagedLine};

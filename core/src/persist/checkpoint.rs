@@ -17,7 +17,7 @@ const CHUNK_LEN: usize = 64 << 10;
 /// The complete persistent state of a host at one moment. It replaces all earlier records.
 #[derive(Debug)]
 pub struct Checkpoint {
-    view: View,
+    pub(crate) view: View,
     /// The nonces of the processes that have run the host in this generation.
     nonces: Vec<u64>,
     untimed_above: Option<u64>,

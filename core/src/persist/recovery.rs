@@ -52,7 +52,7 @@ pub struct Recovery {
     has_own: bool,
     /// The durability with which the store was last opened. `None` for a new store.
     last: Option<Durability>,
-    has_ended: bool,
+    pub(crate) has_ended: bool,
     /// The configured `departed` limit, which is lifted during recovery and restored by `finish`.
     departed: u64,
     untimed_above: Option<u64>,

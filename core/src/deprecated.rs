@@ -1,0 +1,12 @@
+//! The names of release a18b765, as aliases and thin wrappers over the current interface.
+//!
+//! `docs/upgrading.md` lists them, and the changes that no alias can save a program.
+
+#![allow(deprecated)]
+
+pub(crate) mod changes;
+mod errors;
+pub(crate) mod persist;
+mod read;
+pub(crate) mod turns;
+pub(crate) mod wire;
