@@ -44,7 +44,7 @@ impl DurableState {
         DurableState::at(Location::Disk(Box::new(disk)))
     }
 
-    const fn at(location: Location) -> Self {
+    pub(crate) const fn at(location: Location) -> Self {
         DurableState { location, durability: Durability::Full, process: None, keeps_id: false }
     }
 

@@ -111,7 +111,7 @@ impl Host {
         Ok(plasmid_core::Host::restore(snapshot, new_process()?, config)?.into())
     }
 
-    fn from_parts(host: Lock, committer: Option<Committer>, is_relaxed: bool) -> Self {
+    pub(crate) fn from_parts(host: Lock, committer: Option<Committer>, is_relaxed: bool) -> Self {
         let inner = Inner {
             host,
             committer,

@@ -70,6 +70,9 @@ mod store;
 mod waiters;
 mod waker;
 
+#[doc(hidden)]
+pub mod deprecated;
+
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, Limit, Limits,
     LocalState, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET, MemberState, Mode, Ordering, Origin,
@@ -91,3 +94,7 @@ pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
 pub use crate::stream::{Exchange, Stream};
 pub use crate::wait_seen::WaitSeen;
+
+#[doc(hidden)]
+#[allow(deprecated)]
+pub use crate::deprecated::{ChangeKind, Checkpoint, Kept, Recovery, Turns, Unsaved, wire};
