@@ -2342,7 +2342,7 @@ PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, si
 /** The major version of this header. */
 #define PLASMID_VERSION_MAJOR 0
 
-/** The minor version of this header. Before 1.0, a new minor version can change the ABI. */
+/** The minor version of this header. */
 #define PLASMID_VERSION_MINOR 1
 
 /** The patch version of this header. */
@@ -2368,6 +2368,182 @@ PLASMID_API const char *plasmid_version(void);
  * that the program was compiled against.
  */
 PLASMID_API uint32_t plasmid_abi_version(void);
+
+/*
+ * ---- Deprecated names ---------------------------------------------------------------------------
+ *
+ * These names of release a18b765 keep working. New programs do not need them.
+ *
+ * They cause no warnings by default, so that builds with -Werror keep working too. To get a warning
+ * that names the replacement for each use, compile with -DPLASMID_WARN_DEPRECATED.
+ */
+
+#if defined(PLASMID_WARN_DEPRECATED) && defined(__GNUC__)
+/** Marks a deprecated name. */
+#define PLASMID_DEPRECATED(advice) __attribute__((deprecated(advice)))
+#elif defined(PLASMID_WARN_DEPRECATED) && defined(_MSC_VER)
+/** Marks a deprecated name. */
+#define PLASMID_DEPRECATED(advice) __declspec(deprecated(advice))
+#else
+/** Marks a deprecated name, without a warning. */
+#define PLASMID_DEPRECATED(advice)
+#endif
+
+/**
+ * Deprecated: no function of this header returns this status. A reader with an unusable cursor
+ * returns `PLASMID_CHANGE_RESET` instead. In release a18b765 the number was 12, which is now
+ * `PLASMID_CLOSED`.
+ */
+#define PLASMID_CURSOR 1012
+
+#if defined(PLASMID_WARN_DEPRECATED) && defined(__GNUC__)
+/* A macro cannot be marked as deprecated, but an enumerator can. */
+enum { PLASMID_OLD_CURSOR PLASMID_DEPRECATED("handle PLASMID_CHANGE_RESET") = PLASMID_CURSOR };
+#undef PLASMID_CURSOR
+/** The same number, with a warning. */
+#define PLASMID_CURSOR PLASMID_OLD_CURSOR
+#endif
+
+/** Deprecated: use `plasmid_config_set_compression`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_compression")
+plasmid_status plasmid_config_set_compress(plasmid_config *config,
+                                           uint32_t compress);
+
+/** Deprecated: use `plasmid_config_set_max_key_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_key_bytes")
+plasmid_status plasmid_config_set_key_bytes(plasmid_config *config,
+                                            uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_value_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_value_bytes")
+plasmid_status plasmid_config_set_value_bytes(plasmid_config *config,
+                                              uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_message_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_message_bytes")
+plasmid_status plasmid_config_set_message_bytes(plasmid_config *config,
+                                                uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_participants`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_participants")
+plasmid_status plasmid_config_set_participants(plasmid_config *config,
+                                               uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_keys_per_participant`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_keys_per_participant")
+plasmid_status plasmid_config_set_keys_per_participant(plasmid_config *config,
+                                                       uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_participant_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_participant_bytes")
+plasmid_status plasmid_config_set_participant_bytes(plasmid_config *config,
+                                                    uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_state_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_state_bytes")
+plasmid_status plasmid_config_set_state_bytes(plasmid_config *config,
+                                              uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_departed`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_departed")
+plasmid_status plasmid_config_set_departed(plasmid_config *config,
+                                           uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_fragment_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_fragment_bytes")
+plasmid_status plasmid_config_set_fragment_bytes(plasmid_config *config,
+                                                 uint64_t limit);
+
+/** Deprecated: use `plasmid_config_set_max_change_records`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_config_set_max_change_records")
+plasmid_status plasmid_config_set_change_records(plasmid_config *config,
+                                                 uint64_t limit);
+
+/**
+ * Deprecated: this has no effect, because a host does not remember deletions after compacting
+ * them. A reader that missed such a deletion gets `PLASMID_CHANGE_REPLACE`.
+ */
+PLASMID_API
+PLASMID_DEPRECATED("remove the call: it has no effect")
+plasmid_status plasmid_config_set_remembered_deletes(plasmid_config *config,
+                                                     uint64_t limit);
+
+/** Deprecated: use `plasmid_host_key_count`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_key_count")
+plasmid_status plasmid_host_len(const plasmid_host *host,
+                                const void *participant,
+                                size_t participant_len,
+                                size_t *len);
+
+/** Deprecated: use `plasmid_host_max_message_bytes`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_max_message_bytes")
+plasmid_status plasmid_host_message_bytes(const plasmid_host *host,
+                                          uint64_t *bytes);
+
+/** Deprecated: use `plasmid_host_presence`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_presence")
+plasmid_status plasmid_host_status(const plasmid_host *host,
+                                   const void *participant,
+                                   size_t participant_len,
+                                   uint32_t *status);
+
+/** Deprecated: use `plasmid_host_compacted_version`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_compacted_version")
+plasmid_status plasmid_host_gc_version(const plasmid_host *host,
+                                       const void *participant,
+                                       size_t participant_len,
+                                       uint64_t *version);
+
+/** Deprecated: use `plasmid_host_participants`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_participants")
+plasmid_status plasmid_participants_new(const plasmid_host *host,
+                                        uint32_t status,
+                                        plasmid_participants **participants);
+
+/** Deprecated: use `plasmid_host_entries`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_entries")
+plasmid_status plasmid_entries_new(const plasmid_host *host,
+                                   const void *participant,
+                                   size_t participant_len,
+                                   uint32_t order,
+                                   plasmid_entries **entries);
+
+/** Deprecated: use `plasmid_host_history`. */
+PLASMID_API
+PLASMID_DEPRECATED("use plasmid_host_history")
+plasmid_status plasmid_history_new(const plasmid_host *host,
+                                   const void *participant,
+                                   size_t participant_len,
+                                   const void *key,
+                                   size_t key_len,
+                                   plasmid_entries **entries);
+
+/**
+ * Deprecated: call `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`.
+ *
+ * Set `*flag` to 1 if the reader has an unread change, and to 0 otherwise.
+ */
+PLASMID_API
+PLASMID_DEPRECATED("call plasmid_changes_next until it returns PLASMID_NOT_FOUND")
+plasmid_status plasmid_changes_more(const plasmid_changes *changes,
+                                    uint32_t *flag);
 
 #ifdef __cplusplus
 } /* extern "C" */

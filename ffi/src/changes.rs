@@ -149,6 +149,12 @@ impl Reader {
         })
     }
 
+    /// Returns whether there is an unread change, without consuming it.
+    pub(crate) fn has_next(&mut self) -> Result<bool, Error> {
+        self.advance()?;
+        Ok(self.page.is_some())
+    }
+
     /// Fetches pages until `page` has an unread change. Sets `page` to `None` at the end of the
     /// feed.
     fn advance(&mut self) -> Result<(), Error> {

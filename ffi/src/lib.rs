@@ -16,6 +16,7 @@ mod batch;
 mod boundary;
 mod changes;
 mod config;
+mod deprecated;
 mod durable;
 mod exchange;
 #[cfg(feature = "forced-panic")]
@@ -45,6 +46,7 @@ mod write;
 pub use batch::*;
 pub use changes::*;
 pub use config::*;
+pub use deprecated::*;
 pub use durable::*;
 pub use exchange::*;
 #[cfg(feature = "forced-panic")]

@@ -84,6 +84,11 @@ pub const PLASMID_TIMED_OUT: plasmid_status = 16;
 /// Nothing has changed.
 pub const PLASMID_ADDRESS: plasmid_status = 17;
 
+/// Deprecated: no function of this header returns this status. A reader with an unusable cursor
+/// returns `PLASMID_CHANGE_RESET` instead. In release a18b765 the number was 12, which is now
+/// `PLASMID_CLOSED`.
+pub const PLASMID_CURSOR: plasmid_status = 1012;
+
 // Never reuse the number of a released status code, even after the code is removed.
 
 /// Return the name of a status, such as `"PLASMID_NOT_FOUND"`, or `"unknown status"`. The string is
@@ -113,6 +118,7 @@ const fn name(status: plasmid_status) -> &'static CStr {
         PLASMID_UNKNOWN_SECRET => c"PLASMID_UNKNOWN_SECRET",
         PLASMID_TIMED_OUT => c"PLASMID_TIMED_OUT",
         PLASMID_ADDRESS => c"PLASMID_ADDRESS",
+        PLASMID_CURSOR => c"PLASMID_CURSOR",
         _ => c"unknown status",
     }
 }

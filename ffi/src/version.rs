@@ -5,7 +5,7 @@ use std::ffi::{CStr, c_char};
 /// The major version of this header.
 pub const PLASMID_VERSION_MAJOR: u32 = 0;
 
-/// The minor version of this header. Before 1.0, a new minor version can change the ABI.
+/// The minor version of this header.
 pub const PLASMID_VERSION_MINOR: u32 = 1;
 
 /// The patch version of this header.

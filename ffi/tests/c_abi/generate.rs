@@ -50,7 +50,7 @@ fn name(declaration: &str) -> &str {
     } else if code.starts_with("typedef ") {
         code.strip_suffix(';')
     } else {
-        code.split_once('(').map(|(before, _)| before)
+        code.rsplit_once('(').map(|(before, _)| before)
     };
     before.and_then(|before| before.rsplit([' ', '*']).next()).unwrap_or_default()
 }

@@ -9,6 +9,7 @@
     allow(dead_code, unused_imports, reason = "the slow tests use more helpers")
 )]
 
+mod deprecated;
 mod generate;
 mod header;
 mod install;

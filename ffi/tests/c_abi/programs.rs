@@ -15,13 +15,15 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 27] = [
+const PROGRAMS: [(&str, Language); 29] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
     ("tests/c/batch.c", C99),
     ("tests/c/budget.c", C99),
     ("tests/c/changes.c", C99),
+    ("tests/c/deprecated.c", C99),
+    ("tests/c/deprecated.cpp", CPP17),
     ("tests/c/durable.c", C11),
     ("tests/c/failed.c", C99),
     ("tests/c/fork.c", C99),
@@ -65,6 +67,8 @@ fn programs_succeed_with_the_static_library() {
         ("tests/c/host.c", C11, Linking::FullyStatic),
         ("tests/c/wrapper.cpp", CPP20, Linking::Static),
         ("tests/c/fork.c", C11, Linking::Static),
+        ("tests/c/deprecated.c", C11, Linking::Static),
+        ("tests/c/deprecated.cpp", CPP20, Linking::Static),
     ];
     for (source, language, linking) in programs {
         run(&mut Command::new(build(source, language, linking, prefix())));

@@ -45,12 +45,12 @@ fn exported_symbols_are_those_of_the_header() {
 #[test]
 fn every_function_is_called_with_wrong_arguments() {
     let mut called = BTreeSet::new();
-    for subject in ["", "_of_nodes", "_of_state"] {
-        let file = &format!("tests/c/arguments{subject}.c");
+    for name in ["arguments", "arguments_of_nodes", "arguments_of_state", "deprecated"] {
+        let file = &format!("tests/c/{name}.c");
         called.extend(functions(&fs::read_to_string(repository().join(file)).expect(file)));
     }
     let missing: Vec<_> = declared().difference(&called).cloned().collect();
-    assert!(missing.is_empty(), "no program in tests/c/arguments* calls {missing:?}");
+    assert!(missing.is_empty(), "no test of invalid arguments calls {missing:?}");
 }
 
 #[test]

@@ -1,0 +1,58 @@
+//! Checks the warnings that `PLASMID_WARN_DEPRECATED` enables. The tests in programs.rs run the
+//! same programs without it, and with warnings as errors.
+
+use crate::toolchain::{Language, compiler_of, is_installed, repository, run};
+
+const C: Language = Language::C("c99");
+const CPP: Language = Language::Cpp("c++17");
+
+/// Compiles `source` with `PLASMID_WARN_DEPRECATED`, and checks that the compiler gives each piece
+/// of `advice` in a warning. Without advice, there must be no warning.
+fn warns(source: &str, language: Language, advice: &[&str]) {
+    for family in ["gcc", "clang"].into_iter().filter(|family| is_installed(family)) {
+        let output = run(compiler_of(family, language)
+            .args(["-DPLASMID_WARN_DEPRECATED", "-Wno-error", "-fsyntax-only", "-Iinclude", source])
+            .current_dir(repository()));
+        let printed = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(printed.is_empty(), advice.is_empty(), "{family} {source}: {printed}");
+        for advice in advice {
+            let warning = format!("is deprecated: {advice} [");
+            assert!(printed.contains(&warning), "{family} {source} does not say {advice:?}");
+        }
+    }
+}
+
+#[test]
+fn current_names_cause_no_warning() {
+    warns("tests/c/arguments.c", C, &[]);
+    warns("tests/c/wrapper.cpp", CPP, &[]);
+}
+
+#[test]
+fn old_c_names_warn_with_their_replacement() {
+    let advice = [
+        "use plasmid_config_set_compression",
+        "use plasmid_config_set_max_key_bytes",
+        "use plasmid_host_key_count",
+        "use plasmid_host_entries",
+        "remove the call: it has no effect",
+        "call plasmid_changes_next until it returns PLASMID_NOT_FOUND",
+        "handle PLASMID_CHANGE_RESET",
+    ];
+    warns("tests/c/deprecated.c", C, &advice);
+}
+
+#[test]
+fn old_cpp_names_warn_with_their_replacement() {
+    let advice = [
+        "use Presence",
+        "use Participant::id",
+        "use Answer::message",
+        "use set_max_key_bytes",
+        "use key_count",
+        "pass a std::chrono duration",
+        "pass {view.data(), view.size()}",
+        "keep the reader from changes(prefix, participant)",
+    ];
+    warns("tests/c/deprecated.cpp", CPP, &advice);
+}
