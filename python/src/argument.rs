@@ -216,6 +216,18 @@ impl<'py> FromPyObject<'_, 'py> for Omittable<'py> {
     }
 }
 
+/// A `bool` argument, or `None` if the caller has omitted it.
+#[derive(Clone, Copy)]
+pub(crate) struct Flag(pub(crate) Option<bool>);
+
+impl FromPyObject<'_, '_> for Flag {
+    type Error = PyErr;
+
+    fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        Ok(Flag(Some(object.extract()?)))
+    }
+}
+
 /// A non-empty file path, from a `str` or an `os.PathLike[str]`.
 pub(crate) struct FilePath(pub(crate) OsString);
 
@@ -256,4 +268,11 @@ fn type_error_with_hint(object: &Bound<'_, PyAny>, expected: &str, hint: &str) -
 /// Returns the Python spelling of a `bool`.
 pub(crate) const fn repr(value: bool) -> &'static str {
     if value { "True" } else { "False" }
+}
+
+/// Returns the `TypeError` for a call that passes one option under both of its names.
+pub(crate) fn given_twice(call: &str, name: &str, other: &str) -> PyErr {
+    PyTypeError::new_err(format!(
+        "{call}() got both '{name}' and '{other}', which are the same option: pass only '{name}'"
+    ))
 }

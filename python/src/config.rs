@@ -6,7 +6,8 @@ use pyo3::prelude::*;
 use pyo3::pybacked::PyBackedStr;
 use pyo3::types::PyDict;
 
-use crate::argument::{Key, Unsigned};
+use crate::argument::{Flag, Key, Unsigned, given_twice};
+use crate::deprecated;
 use crate::error::CallError;
 use crate::secrets::Secrets;
 use crate::state::State;
@@ -47,7 +48,12 @@ impl Options {
                     let hint = ": pass state=LocalState(history=...) or DurableState(path, ...)";
                     return Err(unknown_option(call, &name, hint));
                 }
-                _ => set(call, &mut options, &mut output, &name, &value)?,
+                _ => {
+                    let old = deprecated::set_option(call, arguments, &mut options, &name, &value);
+                    if !old.map_err(note)? {
+                        set(call, &mut options, &mut output, &name, &value)?;
+                    }
+                }
             }
         }
         options.config.state = state.local();
@@ -117,8 +123,13 @@ pub(crate) fn mode(name: &str) -> PyResult<Mode> {
     Ok(modes[position("mode", &["pull", "push-pull"], name)?])
 }
 
-pub(crate) const fn rounds(one_round: bool) -> Rounds {
-    if one_round { Rounds::One } else { Rounds::Many }
+/// Parses the argument `one_round` of the Python function named `call`. Its other name is `end`.
+pub(crate) fn rounds(call: &str, one_round: Flag, end: Flag) -> PyResult<Rounds> {
+    match (one_round.0, end.0) {
+        (Some(_), Some(_)) => Err(given_twice(call, "one_round", "end")),
+        (Some(false), _) | (_, Some(false)) => Ok(Rounds::Many),
+        _ => Ok(Rounds::One),
+    }
 }
 
 /// Parses the argument `status`. `None` selects every status.

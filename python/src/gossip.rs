@@ -4,7 +4,7 @@ use pyo3::prelude::*;
 use pyo3::types::{IntoPyDict, PyDict};
 
 use crate::answer::answer;
-use crate::argument::{Bytes, Unsigned};
+use crate::argument::{Bytes, Flag, Unsigned};
 use crate::config;
 use crate::error::CallError;
 use crate::host::Host;
@@ -114,12 +114,20 @@ impl Host {
     ///
     /// With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
     /// do.
-    #[pyo3(signature = (one_round=true, mode="pull"))]
-    fn create_stream(&self, py: Python<'_>, one_round: bool, mode: &str) -> PyResult<Stream> {
+    ///
+    /// `end` is another name for `one_round`. Pass only one of them.
+    #[pyo3(signature = (one_round=Flag(None), mode="pull", *, end=Flag(None)))]
+    #[pyo3(text_signature = "($self, one_round=True, mode='pull', *, end=True)")]
+    fn create_stream(
+        &self,
+        py: Python<'_>,
+        one_round: Flag,
+        mode: &str,
+        end: Flag,
+    ) -> PyResult<Stream> {
+        let rounds = config::rounds("Host.create_stream", one_round, end)?;
         let mode = config::mode(mode)?;
-        let stream = self
-            .host
-            .detached(py, |host| Ok(host.create_stream(config::rounds(one_round), mode)?))?;
+        let stream = self.host.detached(py, |host| Ok(host.create_stream(rounds, mode)?))?;
         Ok(Stream { host: self.host.clone(), stream: Locked::new(stream) })
     }
 
@@ -127,10 +135,13 @@ impl Host {
     ///
     /// With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
     /// connection ends.
-    #[pyo3(signature = (one_round=true))]
-    fn exchange(&self, py: Python<'_>, one_round: bool) -> Result<Exchange, CallError> {
-        let exchange =
-            self.host.detached(py, |host| Ok(host.exchange(config::rounds(one_round))?))?;
+    ///
+    /// `end` is another name for `one_round`. Pass only one of them.
+    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None)))]
+    #[pyo3(text_signature = "($self, one_round=True, *, end=True)")]
+    fn exchange(&self, py: Python<'_>, one_round: Flag, end: Flag) -> PyResult<Exchange> {
+        let rounds = config::rounds("Host.exchange", one_round, end)?;
+        let exchange = self.host.detached(py, |host| Ok(host.exchange(rounds)?))?;
         Ok(Exchange { host: self.host.clone(), exchange: Locked::new(exchange) })
     }
 }

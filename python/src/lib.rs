@@ -10,6 +10,7 @@ mod argument;
 mod batch;
 mod change;
 mod config;
+mod deprecated;
 mod error;
 mod gossip;
 mod host;

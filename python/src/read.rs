@@ -5,11 +5,12 @@ use std::time::Duration;
 use plasmid::{Filter, Participant, Update, core};
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
-use pyo3::types::{PyDict, PyIterator, PyList};
+use pyo3::types::{PyDict, PyIterator, PyList, PyTuple};
 
 use crate::argument::{Bytes, Key, Unsigned};
 use crate::change;
 use crate::config;
+use crate::deprecated;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
@@ -61,17 +62,20 @@ impl Host {
     ///
     /// A host without history forwards only the newest value. So the history of another participant
     /// can be incomplete.
-    #[pyo3(signature = (key, *, participant=None))]
+    #[pyo3(signature = (key, *rest, participant=None))]
+    #[pyo3(text_signature = "($self, key, participant=None)")]
     fn history(
         &self,
         py: Python<'_>,
         key: Key,
+        rest: &Bound<'_, PyTuple>,
         participant: Option<Key>,
-    ) -> Result<Vec<HistoryTuple>, CallError> {
-        self.scan_participant(py, participant, |one| {
+    ) -> PyResult<Vec<HistoryTuple>> {
+        let participant = deprecated::history_participant(rest, participant)?;
+        Ok(self.scan_participant(py, participant, |one| {
             let history = one.history(&key);
             history.iter().map(|update| (update.version, self.value(update))).collect()
-        })
+        })?)
     }
 
     /// Return the sorted ids of all participants with this status, including the host's own.

@@ -40,8 +40,8 @@ Warnings go to the logger `plasmid` of the module `logging`.
 # There is no `__all__`, so that help() shows only `Node` in full.
 import typing as _typing
 
+from . import _deprecated
 from ._answer import Answer as Answer
-from ._change import Change as Change
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange
 from ._change import SetChange as SetChange
@@ -80,7 +80,10 @@ from .errors import UnsealedError as UnsealedError
 if _typing.TYPE_CHECKING:
     from . import aio as aio
     from . import errors as errors
+    from ._change import Change as Change
+    from .errors import CursorError as CursorError
 else:
+    Change = _deprecated.Change
 
     def __getattr__(name: str) -> object:
         # Load `aio` lazily: importing asyncio is slow, and many programs do not need it.
@@ -88,7 +91,7 @@ else:
             import importlib
 
             return importlib.import_module(".aio", __name__)
-        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return _deprecated.attribute(__name__, name)
 
 
 def __dir__() -> list[str]:

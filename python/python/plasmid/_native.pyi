@@ -6,7 +6,7 @@ from types import GenericAlias, TracebackType
 from typing import Any, Generic, Literal, NoReturn, TypeAlias, TypedDict, final, overload
 
 from _typeshed import SupportsKeysAndGetItem
-from typing_extensions import Buffer, TypeVar, Unpack
+from typing_extensions import Buffer, TypeVar, Unpack, deprecated
 
 from ._answer import Answer
 from ._change import Change, T
@@ -73,6 +73,11 @@ class _Options(_CommonOptions, total=False):
     seed: int | None
     nonce: int | None
     generation: int | None
+
+class _DeprecatedOptions(_Options, total=False):
+    compress: bool
+    compaction: Literal["auto", "manual"]
+    remembered_deletes: int
 
 @final
 class Node(Generic[T]):
@@ -446,6 +451,28 @@ class Host(Generic[T]):
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
     @overload
+    @deprecated("use compression and auto_compact, and remove remembered_deletes")
+    def __new__(
+        cls,
+        id: _Key,
+        *,
+        text: Literal[True] = True,
+        cluster: _Key | None = "",
+        state: LocalState | DurableState | None = None,
+        **options: Unpack[_DeprecatedOptions],
+    ) -> Host[str]: ...
+    @overload
+    @deprecated("use compression and auto_compact, and remove remembered_deletes")
+    def __new__(
+        cls,
+        id: _Key,
+        *,
+        text: Literal[False],
+        cluster: _Key | None = "",
+        state: LocalState | DurableState | None = None,
+        **options: Unpack[_DeprecatedOptions],
+    ) -> Host[bytes]: ...
+    @overload
     @staticmethod
     def restore(
         data: Buffer,
@@ -485,6 +512,28 @@ class Host(Generic[T]):
         state: LocalState | None = None,
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
+    @overload
+    @staticmethod
+    @deprecated("use compression and auto_compact, and remove remembered_deletes")
+    def restore(
+        data: Buffer,
+        *,
+        text: Literal[True] = True,
+        cluster: _Key | None = "",
+        state: LocalState | None = None,
+        **options: Unpack[_DeprecatedOptions],
+    ) -> Host[str]: ...
+    @overload
+    @staticmethod
+    @deprecated("use compression and auto_compact, and remove remembered_deletes")
+    def restore(
+        data: Buffer,
+        *,
+        text: Literal[False],
+        cluster: _Key | None = "",
+        state: LocalState | None = None,
+        **options: Unpack[_DeprecatedOptions],
+    ) -> Host[bytes]: ...
     @property
     def id(self) -> T:
         """The id of the host's own participant."""
@@ -622,6 +671,7 @@ class Host(Generic[T]):
         """Return a `dict` from participant id to the newest value of `key`, for all participants
         that have this key.
         """
+    @overload
     def history(self, key: _Key, *, participant: _Key | None = None) -> list[tuple[int, T | None]]:
         """Return the stored values of a key of `participant` (by default, this host) as `(version,
         value)`, newest first. For a deletion, the value is None.
@@ -629,6 +679,9 @@ class Host(Generic[T]):
         A host without history forwards only the newest value. So the history of another participant
         can be incomplete.
         """
+    @overload
+    @deprecated("use history(key, participant=id)")
+    def history(self, key: _Key, participant: _Key | None) -> list[tuple[int, T | None]]: ...
     def participants(self, status: _Status | None = "present") -> list[T]:
         """Return the sorted ids of all participants with this status, including the host's own.
         `status` is `"present"`, `"left"`, `"evicted"`, or None for all.
@@ -794,7 +847,11 @@ class Host(Generic[T]):
         (from another cluster), `"too_large"`, `"unsealed"` and `"unknown_secret"`.
         """
     def create_stream(
-        self, one_round: bool = True, mode: Literal["pull", "push-pull"] = "pull"
+        self,
+        one_round: bool = True,
+        mode: Literal["pull", "push-pull"] = "pull",
+        *,
+        end: bool = True,
     ) -> Stream:
         """Create the initiator's end of a byte stream, such as a TCP connection.
 
@@ -803,12 +860,16 @@ class Host(Generic[T]):
 
         With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
         do.
+
+        `end` is another name for `one_round`. Pass only one of them.
         """
-    def exchange(self, one_round: bool = True) -> Exchange:
+    def exchange(self, one_round: bool = True, *, end: bool = True) -> Exchange:
         """Create the responder's end of a byte stream, such as a TCP connection.
 
         With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
         connection ends.
+
+        `end` is another name for `one_round`. Pass only one of them.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...

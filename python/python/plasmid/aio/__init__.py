@@ -18,5 +18,8 @@ every write can wait for the disk. So call them in a thread: `await asyncio.to_t
 """
 
 from ._connection import Traffic, pull, serve
+from ._deprecated import Changes as Changes
+from ._deprecated import DatagramGossip, Gossip
 
-__all__ = ["Traffic", "pull", "serve"]
+# Without `Changes`, so that `import *` does not replace `plasmid.Changes`.
+__all__ = ["DatagramGossip", "Gossip", "Traffic", "pull", "serve"]
