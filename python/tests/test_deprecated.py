@@ -149,6 +149,10 @@ def test_change_creates_the_changes_of_a_host_with_bytes() -> None:
         Change("gone", "a", None, None, 1, 1)
     with pytest.raises(TypeError, match="expected str, bytes or int, not bool"):
         Change("set", "a", True, "v", 1, 1)
+    with pytest.raises(TypeError, match="version: expected int, not str"):
+        Change("set", "a", "k", "v", "1", 1)
+    with pytest.raises(ValueError, match="generation: expected an int from 0"):
+        Change("set", "a", "k", "v", 1, -1)
 
 
 def test_a_pickled_change_of_release_a18b765_loads() -> None:

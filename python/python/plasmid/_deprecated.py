@@ -102,6 +102,11 @@ class _ChangeType(type):
     ) -> Any:
         if kind not in ("set", "delete", *_OTHER_KINDS):
             raise ValueError(f"{kind!r} is no kind of change")
+        for name, number in (("version", version), ("generation", generation)):
+            if isinstance(number, bool) or not isinstance(number, int):
+                raise TypeError(f"{name}: expected int, not {type(number).__name__}")
+            if not 0 <= number < 2**64:
+                raise ValueError(f"{name}: expected an int from 0 to 2**64 - 1")
         classes: dict[str, Any] = {"set": _change.SetChange, "delete": _change.DeleteChange}
         make = classes.get(kind, _change.ParticipantChange)
         key, value = (None if word is None else as_bytes(word) for word in (key, value))
