@@ -138,7 +138,7 @@ async def test_datagrams_fit_the_mtu() -> None:
             while not in_sync([host, peer]):
                 message, sender = await loop.sock_recvfrom(udp, 65536)
                 assert len(message) <= 600
-                udp.sendto(peer.receive(message, 600), sender)
+                udp.sendto(peer.receive(message, 9000), sender)
 
 
 @drivers
