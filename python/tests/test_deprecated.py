@@ -149,9 +149,9 @@ def test_change_creates_the_changes_of_a_host_with_bytes() -> None:
         Change("gone", "a", None, None, 1, 1)
     with pytest.raises(TypeError, match="expected str, bytes or int, not bool"):
         Change("set", "a", True, "v", 1, 1)
-    with pytest.raises(TypeError, match="version: expected int, not str"):
+    with pytest.raises(TypeError, match="not str\nwhile processing 'version'"):
         Change("set", "a", "k", "v", "1", 1)
-    with pytest.raises(ValueError, match="generation: expected an int from 0"):
+    with pytest.raises(ValueError, match="while processing 'generation'"):
         Change("set", "a", "k", "v", 1, -1)
 
 

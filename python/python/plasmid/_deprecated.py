@@ -88,6 +88,17 @@ _CLASSES = (_change.SetChange, _change.DeleteChange, _change.ParticipantChange)
 _OTHER_KINDS = get_args(_change.ParticipantChange.__annotations__["kind"])
 
 
+def _check_number(name: str, number: object) -> None:
+    try:
+        if isinstance(number, bool) or not isinstance(number, int):
+            raise TypeError(f"expected int, not {type(number).__name__}")
+        if not 0 <= number < 2**64:
+            raise ValueError("expected an int from 0 to 2**64 - 1")
+    except (TypeError, ValueError) as error:
+        error.add_note(f"while processing '{name}'")
+        raise
+
+
 class _ChangeType(type):
     """Adds the uses of a class to the union `Change`: calls, `isinstance` and class patterns."""
 
@@ -102,11 +113,8 @@ class _ChangeType(type):
     ) -> Any:
         if kind not in ("set", "delete", *_OTHER_KINDS):
             raise ValueError(f"{kind!r} is no kind of change")
-        for name, number in (("version", version), ("generation", generation)):
-            if isinstance(number, bool) or not isinstance(number, int):
-                raise TypeError(f"{name}: expected int, not {type(number).__name__}")
-            if not 0 <= number < 2**64:
-                raise ValueError(f"{name}: expected an int from 0 to 2**64 - 1")
+        _check_number("version", version)
+        _check_number("generation", generation)
         classes: dict[str, Any] = {"set": _change.SetChange, "delete": _change.DeleteChange}
         make = classes.get(kind, _change.ParticipantChange)
         key, value = (None if word is None else as_bytes(word) for word in (key, value))
