@@ -2,10 +2,8 @@
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    // Before 1.0, every minor version can change the ABI, so the SONAME includes the minor version.
-    let major = std::env::var("CARGO_PKG_VERSION_MAJOR").unwrap_or_default();
-    let minor = std::env::var("CARGO_PKG_VERSION_MINOR").unwrap_or_default();
+    // The SONAME does not follow the version, because compiled programs must keep loading.
     if std::env::var("CARGO_CFG_TARGET_OS").as_deref() == Ok("linux") {
-        println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,libplasmid.so.{major}.{minor}");
+        println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,libplasmid.so.0.1");
     }
 }

@@ -21,8 +21,8 @@ PLASMID_BUILD ?= $(or $(CARGO_TARGET_DIR),target)/$(addsuffix /,$(TARGET))releas
 
 plasmid_make := $(MAKE) --no-print-directory -f ffi/install.mk
 plasmid_version := $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)
-# ffi/build.rs sets the same SONAME. Before 1.0, every minor version can change the ABI.
-plasmid_abi := $(shell echo $(plasmid_version) | cut -d . -f 1,2)
+# ffi/build.rs sets the same SONAME. It does not follow the version, because the ABI only grows.
+plasmid_abi := 0.1
 plasmid_soname := libplasmid.so.$(plasmid_abi)
 
 .PHONY: library archive install deb packages

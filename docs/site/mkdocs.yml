@@ -35,6 +35,7 @@ nav:
       - docs/secrets.md
       - docs/limits.md
       - docs/operating.md
+      - docs/upgrading.md
       - docs/own-transport.md
   - Coming from:
       - memberlist or Serf: docs/from-memberlist.md
@@ -53,5 +54,6 @@ nav:
       - docs/decisions.md
       - Contributing: CONTRIBUTING.md
       - Tests: tests/README.md
+      - Compatibility tests: tests/compat/README.md
       - Benchmarks: benches/README.md
       - Changelog: CHANGELOG.md

@@ -166,7 +166,7 @@ INVALID_FILES: list[tuple[Callable[[bytes], bytes], type[plasmid.Error], str]] =
     (
         lambda _: b"",
         plasmid.DamagedError,
-        "is damaged at byte 0: replace it with an older copy, or delete it",
+        "is damaged at byte 0: keep a copy of it, and then restore a backup",
     ),
     (flipped, plasmid.DamagedError, "is damaged at byte"),
     (

@@ -160,7 +160,7 @@ class InUseError(StoreError):
 class DamagedError(StoreError, ValueError):
     """The host cannot read the file, and has not changed it.
 
-    - If the file is damaged, replace it with an older copy, or delete it.
+    - If the file is damaged, keep a copy of it. Then restore a backup, or choose another path.
     - If it is not a plasmid file, choose another path.
     - If a newer version of plasmid has written it, use that version.
     """
