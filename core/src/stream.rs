@@ -12,7 +12,7 @@ use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::exchange::answer::Answer;
-use crate::exchange::resume::Position;
+use crate::exchange::resume::{Position, Progress};
 use crate::exchange::terms::StreamTerms;
 use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::host::Host;
@@ -94,8 +94,8 @@ struct Endpoint {
     first_kind: Option<Kind>,
     /// The position from which this end last requested the remaining updates.
     asked: Option<Position>,
-    /// The participant at which the previous message of this end became full.
-    truncated: Option<ShortId>,
+    /// The state of the round, if the previous message of this end omitted updates.
+    progress: Option<Progress>,
     completed_rounds: u64,
     error: Option<Error>,
 }
@@ -113,7 +113,7 @@ impl Endpoint {
             expected: first_kind,
             first_kind,
             asked: None,
-            truncated: None,
+            progress: None,
             completed_rounds: 0,
             error: None,
         }
@@ -123,7 +123,7 @@ impl Endpoint {
         StreamTerms {
             expected,
             asked: self.asked,
-            truncated: self.truncated,
+            progress: self.progress,
             is_pull: self.is_pull,
             peer: self.peer,
             accepts_compressed: self.accepts_compressed == Some(true),
@@ -191,7 +191,7 @@ impl Endpoint {
         };
         let answer = respond(frame, self.terms(expected))?;
         self.asked = answer.asked;
-        self.truncated = answer.truncated;
+        self.progress = answer.progress;
         self.peer = Some(answer.peer);
         match answer.message {
             Some(message) => self.push(message),

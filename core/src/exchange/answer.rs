@@ -79,8 +79,8 @@ pub struct Answer {
     pub(crate) peer: ShortId,
     /// On a stream, the position from which `message` requests the remaining updates.
     pub(crate) asked: Option<Position>,
-    /// On a stream, the participant at which `message` became full.
-    pub(crate) truncated: Option<ShortId>,
+    /// On a stream, the state of the round if `message` omits updates.
+    pub(crate) progress: Option<Progress>,
     pub(crate) learned: Learned,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
@@ -152,7 +152,9 @@ impl AnswerBuilder<'_, '_> {
         // would fill every message, and the peer would never receive anything else.
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
         let shared_first = !is_refused;
-        let progress = terms.stream.map(|stream| Progress::after(message, stream.truncated));
+        let in_sync = if until.is_none() { view.total().saturating_sub(missing.len()) } else { 0 };
+        let progress =
+            terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
         let contents = Draft { kind, peer, missing, shared_first, until, progress, request };
         let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
             write(view, contents, applied.seed, terms);
@@ -166,7 +168,7 @@ impl AnswerBuilder<'_, '_> {
             asks: is_request || more.is_some_and(|more| more.from.is_some()),
             peer: message.sender.short,
             asked,
-            truncated,
+            progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
             learned: Learned { sent, room_needed, ..learned },
             is_for_twin: false,
         }

@@ -12,9 +12,12 @@ use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::{STEP, ShortId};
 
-/// The largest digest, in bytes, that the sender answers in an order of its choice. The digest
-/// must list every copy that was sent ahead of its turn, and it is repeated after each message.
-const MAX_REPEATED_DIGEST_LEN: usize = 4 << 10;
+/// The number of bytes by which the peer's digest may grow while the sender chooses the order. That
+/// digest is repeated after each message, and lists every copy that was sent ahead of its turn.
+const MAX_DIGEST_GROWTH: usize = 4 << 10;
+
+/// A generous estimate of the size of a line in a digest, in bytes.
+const LINE_LEN: usize = 24;
 
 /// The state of a round on a stream, as the sender of updates sees it.
 #[derive(Clone, Copy, Debug, Default)]
@@ -23,17 +26,25 @@ pub(crate) struct Progress {
     asked: ShortId,
     /// The size of the digest in that request, in bytes.
     digest_len: usize,
+    /// The number of copies that were already in sync at the start of the round.
+    in_sync: usize,
     /// The participant at which the previous message became full.
     pub(crate) truncated: Option<ShortId>,
 }
 
 impl Progress {
-    /// Returns the progress after the peer's `message`.
-    pub(crate) fn after(message: &Message<'_>, truncated: Option<ShortId>) -> Self {
+    /// Returns the progress after the peer's `message`, by which `in_sync` copies are in sync.
+    /// `before` is the progress after the previous message of the round, if that omitted updates.
+    pub(crate) fn after(message: &Message<'_>, before: Option<Self>, in_sync: usize) -> Self {
         let digest = message.digest.filter(|_| message.kind != Kind::Syn);
         let (asked, digest_len) =
             digest.map_or((0, 0), |digest| (digest.range.first, digest.len()));
-        Progress { asked, digest_len, truncated }
+        Progress { asked, digest_len, ..before.unwrap_or(Progress { in_sync, ..Self::default() }) }
+    }
+
+    /// Returns the progress after a message that became full at the participant `truncated`.
+    pub(crate) const fn truncated_at(self, truncated: Option<ShortId>) -> Self {
+        Progress { truncated, ..self }
     }
 
     /// Returns how far the reported position must stay below the first omitted participant, if the
@@ -47,7 +58,7 @@ impl Progress {
     /// updates, or if their owner writes faster than the stream transmits.
     pub(crate) fn lead(&self, missing: &[Missing<'_>]) -> Option<u64> {
         let room = missing.first()?.short.checked_sub(self.asked)?;
-        if room == 0 || self.digest_len > MAX_REPEATED_DIGEST_LEN {
+        if room == 0 || self.digest_len > self.in_sync * LINE_LEN + MAX_DIGEST_GROWTH {
             return None;
         }
         let backlog = missing.iter().map(|missing| {

@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use crate::config::Config;
 use crate::error::Error;
 use crate::exchange::compare::{Coverage, Summary};
-use crate::exchange::resume::Position;
+use crate::exchange::resume::{Position, Progress};
 use crate::frame::MAX_STREAM_MESSAGE;
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
@@ -40,8 +40,8 @@ pub struct StreamTerms {
     pub(crate) expected: Kind,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
-    /// The participant at which the previous message of this end became full.
-    pub(crate) truncated: Option<ShortId>,
+    /// The state of the round, if the previous message of this end omitted updates.
+    pub(crate) progress: Option<Progress>,
     /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
     /// The host at the other end, or `None` before its first message.

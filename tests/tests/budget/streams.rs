@@ -117,6 +117,23 @@ fn breadth_advances_all_maps_evenly() {
 }
 
 #[test]
+fn copies_that_are_in_sync_do_not_affect_the_order() {
+    let mut hub = hub(Ordering::Depth, (0..1000).map(|n| owner(&format!("p{n}"), 1, 1)));
+    for key in 0..5000_u32 {
+        hub.set_shared(&key.to_be_bytes(), b"on", None).expect("within the limits");
+    }
+    let mut reader = plain("r");
+    round(&mut reader, &mut hub, Mode::Pull, |_, _| {});
+    for mut owner in owners() {
+        round(&mut hub, &mut owner, Mode::Pull, |_, _| {});
+    }
+    let [_, messages] = round(&mut reader, &mut hub, Mode::Pull, |_, _| {});
+    let mut ids: Vec<&str> = messages.iter().flatten().map(|(id, _)| &**id).collect();
+    ids.dedup();
+    assert_eq!(ids, ["b", "c", "d", "a"]);
+}
+
+#[test]
 fn shared_keys_go_first() {
     for ordering in ORDERINGS {
         let mut hub = hub(ordering, owners());
