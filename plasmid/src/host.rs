@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use plasmid_core::persist;
 use plasmid_core::{Batch, Config, View};
@@ -12,7 +12,7 @@ use crate::committer::Committer;
 use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::process::{forks, new_process};
+use crate::process::{forks, new_process, wall_clock};
 use crate::store::Store;
 use crate::waiters::Waiters;
 
@@ -217,7 +217,7 @@ impl Host {
     ///
     /// Same as [`set`](Host::set). The clock is set even if [`Error::File`] is returned.
     pub fn tick(&self) -> Result<(), Error> {
-        self.tick_at(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default())
+        self.tick_at(wall_clock())
     }
 
     /// Like [`tick`](Host::tick), but uses `now`, the time since the Unix epoch.

@@ -1,24 +1,14 @@
 //! The node: a host that discovers its cluster and gossips over TCP in a background thread.
 
-mod address_book;
-mod address_file;
 mod card;
-pub(crate) mod close_on_fork;
-mod connection;
 mod control;
-mod driver;
+mod engine;
 mod events;
-mod failure_detector;
-mod listen;
-mod maintenance;
-mod members;
+pub(crate) mod net;
 mod options;
-mod own_addresses;
-mod pacer;
-mod peers;
+mod own_card;
 mod refusal_log;
 mod report;
-mod resolver;
 mod seeds;
 #[cfg(test)]
 mod simulation;
@@ -38,15 +28,15 @@ use plasmid_core::{MemberState, Status};
 use crate::durable_state::Location;
 use crate::error::Error;
 use crate::host::Host;
+use crate::news::News;
 use crate::node::card::Card;
 use crate::node::control::Control;
-use crate::node::driver::Driver;
-use crate::node::maintenance::Maintenance;
-use crate::node::own_addresses::OwnAddresses;
-use crate::node::peers::Peers;
-use crate::node::resolver::Resolver;
-use crate::node::seeds::Seed;
-use crate::process::new_process;
+use crate::node::engine::io::Now;
+use crate::node::engine::own_addresses::OwnAddresses;
+use crate::node::engine::{Engine, Setup};
+use crate::node::net::{Driver, address_file, disk_thread, listen};
+use crate::node::seeds::{Seed, local_ports};
+use crate::process::{new_process, wall_clock};
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
@@ -84,6 +74,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub struct Node {
     host: Host,
     control: Arc<Control>,
+    /// Wakes the event loop.
+    news: Arc<News>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     has_file: bool,
     /// Whether seeds may be on other machines. This requires the `listen` option, or a secret
@@ -139,42 +131,26 @@ impl Node {
             (None, None) => Host::new(default_id, config)?,
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
-        // Set the clock now. Without it, the first shared write would lose to older writes.
-        host.tick()?;
-        // Rejoin if the file is from a node that left the cluster.
-        let status =
-            host.read(|host| host.view().participant(host.id()).map(|own| own.status()))?;
-        if status != Some(Status::Present) {
-            host.renew()?;
-        }
-        let control = Arc::new(Control::new(host.own_news()?));
-        control.own_card.update(&host, own_addresses.addresses(), Vec::new(), true)?;
-
-        let mut peers = Peers::new(Rng::with_seed(new_process()?.seed));
-        let local_ports = listen::local_ports().filter(|address| Some(address.port()) != port);
-        peers.book.local_ports = local_ports.collect();
-        if let Some(path) = &path {
-            peers.book.add_former(address_file::read(path));
-        }
-        let mut resolver = Resolver::default();
-        resolver.add(seeds);
-        let maintenance = Maintenance::new(
-            host.clone(),
-            control.clone(),
-            resolver,
+        let setup = Setup {
             own_addresses,
+            seeds,
+            local_ports: local_ports().filter(|address| Some(address.port()) != port).collect(),
+            former: path.as_deref().map(address_file::read).unwrap_or_default(),
             has_file,
             generated_id,
-        );
-        let driver = Driver::new(maintenance, peers, listener).map_err(|_| Error::Descriptors)?;
+            rng: Rng::with_seed(new_process()?.seed),
+        };
+        let (control, news) = (Arc::new(Control::default()), Arc::new(host.own_news()?));
+        let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
+        let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
+        let driver = Driver::new(engine, control.clone(), news.clone(), listener);
+        let driver = driver.map_err(|_| Error::Descriptors)?;
 
-        let node = Node { host, control, threads: Mutex::default(), has_file, allows_remote };
+        let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
         node.spawn("plasmid", move || driver.run())?;
         if has_file {
             let (host, control) = (node.host.clone(), node.control.clone());
-            node.spawn("plasmid-disk", move || {
-                maintenance::run_disk_thread(&host, &control, path.as_deref())
-            })?;
+            node.spawn("plasmid-disk", move || disk_thread::run(&host, &control, path.as_deref()))?;
         }
         Ok(node)
     }
@@ -189,7 +165,7 @@ impl Node {
         let run = move || {
             let result = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked));
             if let Err(error) = result {
-                control.fail(error);
+                control.fail(error, wall_clock());
             }
         };
         // Block all signals while spawning, because the thread inherits the mask. The program's
@@ -227,14 +203,15 @@ impl Node {
     ///
     /// Same as [`Host::get`].
     pub fn members(&self) -> Result<Vec<Member>, Error> {
-        let view = self.host.view()?;
-        let infos = members::member_infos(&view);
-        let members = infos.into_iter().map(|member| Member {
-            id: member.id.to_vec(),
-            state: member.state,
-            addresses: member.card.into_owned().addresses,
-        });
-        Ok(members.collect())
+        self.host.read(|host| {
+            let all = host.view().participants().into_iter();
+            let members = all.filter(|one| one.status() == Status::Present).map(|member| Member {
+                id: member.id().to_vec(),
+                state: member.member_state(),
+                addresses: Card::parse(member.card().unwrap_or_default()).addresses,
+            });
+            members.collect()
+        })
     }
 
     /// Adds seeds, in the format of [`NodeOptions::seeds`]. Returns without waiting for a
@@ -246,6 +223,7 @@ impl Node {
     pub fn join(&self, addresses: &[impl AsRef<str>]) -> Result<(), Error> {
         self.host.check_open()?;
         self.control.add_seeds(parse_seeds(addresses, self.allows_remote)?);
+        self.news.wake();
         Ok(())
     }
 
@@ -280,16 +258,6 @@ impl Node {
         Stats { refused, ..self.control.stats() }
     }
 
-    /// Returns a diagnostic report as JSON: the node's id, addresses, statistics, members, current
-    /// problems and recent events.
-    ///
-    /// # Errors
-    ///
-    /// Same as [`Host::get`].
-    pub fn report(&self) -> Result<String, Error> {
-        report::report(self)
-    }
-
     /// Closes the node. It first waits up to two seconds until three other hosts have received its
     /// state, or all of them if there are fewer.
     ///
@@ -303,12 +271,7 @@ impl Node {
         if self.is_forked() {
             return Ok(());
         }
-        // Ignore errors: the node may already be closed, or its file may have failed.
-        if self.has_file {
-            let _ = self.control.own_card.stop(&self.host);
-        } else {
-            let _ = self.host.leave();
-        }
+        self.control.announce_close(&self.host, self.has_file);
         let _ = self.hand_over(CLOSE_TIMEOUT);
         self.stop()
     }
@@ -356,6 +319,7 @@ impl Node {
     /// Stops the background threads, and closes the host.
     fn stop(&self) -> Result<(), Error> {
         self.control.close();
+        self.news.wake();
         let threads =
             std::mem::take(&mut *self.threads.lock().unwrap_or_else(PoisonError::into_inner));
         for thread in threads {

@@ -1,7 +1,7 @@
 //! Process identity and fork detection.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use plasmid_core::Process;
 
@@ -20,10 +20,14 @@ use crate::error::Error;
 pub fn new_process() -> Result<Process, Error> {
     let random = || getrandom::u64().map_err(|_| Error::Entropy);
     // If the clock is before 1970, only the random bits are left.
-    let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-    let millis = u64::try_from(since_1970.as_millis()).unwrap_or(0);
+    let millis = u64::try_from(wall_clock().as_millis()).unwrap_or(0);
     let generation = (millis << 16 | random()? & 0xffff) & (u64::MAX >> 1);
     Ok(Process { generation, nonce: random()?, seed: random()? })
+}
+
+/// The time since the Unix epoch, by the machine's clock.
+pub(crate) fn wall_clock() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 /// A counter that is incremented in the child of each fork. Comparing it detects a fork much faster
@@ -40,7 +44,7 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
     #[cfg(all(feature = "node", unix))]
-    crate::node::close_on_fork::close_all();
+    crate::node::net::close_on_fork::close_all();
 }
 
 /// The number of forks so far. It differs between a process and its child.

@@ -6,18 +6,29 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
-use crate::news::News;
+use crate::host::Host;
+use crate::node::engine::io::Now;
 use crate::node::events::{Event, Events};
-use crate::node::members::OwnCard;
+use crate::node::own_card::OwnCard;
 use crate::node::refusal_log::RefusalLog;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
+/// The interval between two ticks of a node's host.
+pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
+/// The node must keep running, so that peers receive the host's last changes.
+pub(crate) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
+    match result {
+        Err(Error::Host(_) | Error::File { .. }) => Ok(()),
+        result => result,
+    }
+}
+
 /// The state through which the program's threads control and observe a node's background threads.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Control {
-    /// Wakes the event loop.
-    pub(crate) news: News,
     pub(crate) own_card: OwnCard,
     state: Mutex<ControlState>,
     changed: Condvar,
@@ -26,8 +37,8 @@ pub(crate) struct Control {
 #[derive(Debug, Default)]
 struct ControlState {
     is_closing: bool,
-    /// Whether any round with another host has completed.
-    has_joined: bool,
+    /// Whether the disk thread must tick the host without delay.
+    must_store: bool,
     /// Whether the node has tried all its initial addresses.
     is_discovery_done: bool,
     /// The error that stopped a background thread.
@@ -51,42 +62,47 @@ impl ControlState {
 }
 
 impl Control {
-    pub(crate) fn new(news: News) -> Self {
-        Control {
-            news,
-            own_card: OwnCard::default(),
-            state: Mutex::default(),
-            changed: Condvar::new(),
-        }
-    }
-
     fn state(&self) -> MutexGuard<'_, ControlState> {
         // Poisoning is harmless, because no panic can leave the state partly updated.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Tells the cluster that the node is about to close. A node with a file remains a member, and
+    /// any other node leaves.
+    pub(crate) fn announce_close(&self, host: &Host, has_file: bool) {
+        // Ignore errors: the node may already be closed, or its file may have failed.
+        let _ = if has_file { self.own_card.stop(host) } else { host.leave().map(drop) };
     }
 
     /// Asks the background threads to exit.
     pub(crate) fn close(&self) {
         self.state().is_closing = true;
         self.changed.notify_all();
-        self.news.wake();
     }
 
     pub(crate) fn is_closing(&self) -> bool {
         self.state().is_closing
     }
 
-    /// Sleeps for `time`, or until the node is closing. Returns whether it is closing.
-    pub(crate) fn sleep(&self, time: Duration) -> bool {
-        let state = self.state();
-        let wait = self.changed.wait_timeout_while(state, time, |state| !state.is_closing);
-        wait.map_or(true, |(state, _)| state.is_closing)
+    /// Lets the disk thread sleep until its next tick is due. Returns whether the node is closing.
+    pub(crate) fn wait_for_tick(&self) -> bool {
+        let is_idle = |state: &mut ControlState| !state.is_closing && !state.must_store;
+        let wait = self.changed.wait_timeout_while(self.state(), TICK_INTERVAL, is_idle);
+        let mut state = wait.unwrap_or_else(PoisonError::into_inner).0;
+        state.must_store = false;
+        state.is_closing
+    }
+
+    /// Makes the next tick of the disk thread due now.
+    pub(crate) fn wake_disk_thread(&self) {
+        self.state().must_store = true;
+        self.changed.notify_all();
     }
 
     /// Records the error that stopped a background thread.
-    pub(crate) fn fail(&self, error: Error) {
+    pub(crate) fn fail(&self, error: Error, at: Duration) {
         let mut state = self.state();
-        state.events.add(format!("the node has stopped: {error}"));
+        state.events.add(format!("the node has stopped: {error}"), at);
         state.failure = Some(error);
         drop(state);
         self.changed.notify_all();
@@ -95,7 +111,6 @@ impl Control {
     /// Passes new seeds to the event loop.
     pub(crate) fn add_seeds(&self, seeds: Vec<Seed>) {
         self.state().new_seeds.extend(seeds);
-        self.news.wake();
     }
 
     /// Takes the seeds that were added since the last call.
@@ -103,25 +118,12 @@ impl Control {
         std::mem::take(&mut self.state().new_seeds)
     }
 
-    /// Counts a completed round. The first one wakes the callers of `wait_joined`.
-    pub(crate) fn note_round(&self) {
-        let mut state = self.state();
-        state.stats.rounds += 1;
-        if !std::mem::replace(&mut state.has_joined, true) {
-            drop(state);
+    /// Publishes the statistics. The first completed round wakes the callers of `wait_joined`.
+    pub(crate) fn set_stats(&self, stats: Stats) {
+        let before = std::mem::replace(&mut self.state().stats, stats);
+        if before.rounds == 0 && stats.rounds > 0 {
             self.changed.notify_all();
         }
-    }
-
-    /// Adds the growth of a connection's `(received, sent)` byte counts to the statistics.
-    pub(crate) fn add_traffic(&self, before: (u64, u64), after: (u64, u64)) {
-        let stats = &mut self.state().stats;
-        stats.bytes_in += after.0 - before.0;
-        stats.bytes_out += after.1 - before.1;
-    }
-
-    pub(crate) fn set_peers(&self, peers: usize) {
-        self.state().stats.peers = peers as u64;
     }
 
     pub(crate) fn stats(&self) -> Stats {
@@ -141,7 +143,7 @@ impl Control {
     pub(crate) fn wait_discovery(&self, timeout: Duration) {
         let is_looking = |state: &mut ControlState| {
             !state.is_discovery_done
-                && !state.has_joined
+                && state.stats.rounds == 0
                 && !state.is_closing
                 && state.failure.is_none()
         };
@@ -159,7 +161,7 @@ impl Control {
             if state.is_closing {
                 return Err(Error::Closed);
             }
-            if state.has_joined {
+            if state.stats.rounds > 0 {
                 return Ok(());
             }
             let rest = deadline.map_or(Duration::MAX, |end| end - Instant::now().min(end));
@@ -179,32 +181,30 @@ impl Control {
         }
     }
 
-    /// Sets and logs the error message of a seed, or clears it if `problem` is `None`.
-    pub(crate) fn note_problem(&self, seed: &str, problem: Option<String>) {
-        let mut state = self.state();
-        match problem {
-            Some(text) => {
-                state.events.add(text.clone());
-                state.problems.insert(seed.to_owned(), text);
-                self.changed.notify_all();
-            }
-            None => {
-                state.problems.remove(seed);
-            }
-        }
+    /// Sets and logs the error message of a seed. `at` is the wall-clock time.
+    pub(crate) fn note_problem(&self, seed: &str, text: String, at: Duration) {
+        self.state().problems.insert(seed.to_owned(), text.clone());
+        self.add_event(text, at);
+    }
+
+    pub(crate) fn clear_problem(&self, seed: &str) {
+        self.state().problems.remove(seed);
     }
 
     /// Logs the refusal of an inbound connection, subject to a rate limit.
-    pub(crate) fn note_refusal(&self, reason: plasmid_core::Error, text: String) {
-        let mut state = self.state();
-        if let Some(text) = state.refusals.record(reason, text) {
-            state.events.add(text);
-            self.changed.notify_all();
+    pub(crate) fn note_refusal(&self, reason: plasmid_core::Error, text: String, now: Now) {
+        let text = self.state().refusals.record(reason, text, now.uptime);
+        if let Some(text) = text {
+            self.add_event(text, now.wall);
         }
     }
 
-    pub(crate) fn add_event(&self, text: String) {
-        self.state().events.add(text);
+    pub(crate) fn expire_refusals(&self, now: Now) {
+        self.state().refusals.expire(now.uptime);
+    }
+
+    pub(crate) fn add_event(&self, text: String, at: Duration) {
+        self.state().events.add(text, at);
         self.changed.notify_all();
     }
 

@@ -1,7 +1,7 @@
 //! The log of a node's recent events.
 
 use std::collections::VecDeque;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 /// The maximum number of events that are kept.
 const MAX_EVENTS: usize = 256;
@@ -29,8 +29,7 @@ pub(crate) struct Events {
 
 impl Events {
     /// Records an event, unless the same text was recorded within `REPEAT_AFTER`.
-    pub(crate) fn add(&mut self, text: String) {
-        let at = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    pub(crate) fn add(&mut self, text: String, at: Duration) {
         let is_recent = |event: &Event| at.saturating_sub(event.at) < REPEAT_AFTER;
         if self.events.iter().any(|event| event.text == text && is_recent(event)) {
             return;

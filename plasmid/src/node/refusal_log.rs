@@ -5,11 +5,11 @@
 //! message per minute for each reason.
 
 use std::net::{IpAddr, SocketAddr};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plasmid_core::Error;
 
-use crate::node::listen;
+use crate::node::seeds::local_ports;
 
 /// The minimum interval between two messages with the same reason.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
@@ -21,25 +21,29 @@ const EXPIRE_AFTER: Duration = Duration::from_secs(120);
 /// The most recently logged refusal for each reason, with its time and message.
 #[derive(Debug, Default)]
 pub(crate) struct RefusalLog {
-    refused: Vec<(Error, Instant, String)>,
+    refused: Vec<(Error, Duration, String)>,
 }
 
 impl RefusalLog {
     /// Records a refusal. Returns `text` for logging, or `None` if the rate limit suppresses it.
-    pub(crate) fn record(&mut self, reason: Error, text: String) -> Option<String> {
-        let is_recent = |at: &Instant| at.elapsed() < REPEAT_AFTER;
+    pub(crate) fn record(&mut self, reason: Error, text: String, now: Duration) -> Option<String> {
+        let is_recent = |at: &Duration| now < *at + REPEAT_AFTER;
         if self.refused.iter().any(|(known, at, _)| *known == reason && is_recent(at)) {
             return None;
         }
         self.refused.retain(|(known, ..)| *known != reason);
-        self.refused.push((reason, Instant::now(), text.clone()));
+        self.refused.push((reason, now, text.clone()));
         Some(text)
+    }
+
+    /// Forgets the refusals that no longer count as current problems.
+    pub(crate) fn expire(&mut self, now: Duration) {
+        self.refused.retain(|(_, at, _)| now < *at + EXPIRE_AFTER);
     }
 
     /// Returns the messages that have not expired.
     pub(crate) fn problems(&self) -> impl Iterator<Item = &str> {
-        let present = self.refused.iter().filter(|(_, at, _)| at.elapsed() < EXPIRE_AFTER);
-        present.map(|(.., text)| text.as_str())
+        self.refused.iter().map(|(.., text)| text.as_str())
     }
 }
 
@@ -47,7 +51,7 @@ impl RefusalLog {
 /// `None` if the client is not a node, or is only scanning the local ports.
 pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Option<String> {
     // Nodes of all clusters on this machine scan these ports, so refusals there are normal.
-    if listen::local_ports().any(|port| port == local) {
+    if local_ports().any(|port| port == local) {
         return None;
     }
     let location = location(remote);
@@ -88,11 +92,14 @@ mod tests {
     fn strangers_cannot_fill_the_log() {
         let mut log = RefusalLog::default();
         let logged = |log: &mut RefusalLog, reason| {
-            (0..100).filter_map(|_| log.record(reason, "text".into())).count()
+            (0..100).filter_map(|_| log.record(reason, "text".into(), Duration::ZERO)).count()
         };
         assert_eq!(logged(&mut log, Error::Foreign), 1);
         assert_eq!(logged(&mut log, Error::Unsealed), 1);
+        log.expire(REPEAT_AFTER);
         assert_eq!(log.problems().count(), 2);
+        log.expire(EXPIRE_AFTER);
+        assert_eq!(log.problems().count(), 0);
     }
 
     #[test]

@@ -7,27 +7,35 @@ use crate::error::Error;
 use crate::node::Node;
 use crate::node::stats::Stats;
 
-pub(super) fn report(node: &Node) -> Result<String, Error> {
-    let id = node.host.read(|host| host.id().to_vec())?;
-    let members = node.members()?.into_iter().map(|member| {
-        let addresses = list(member.addresses.iter().map(|address| text(&address.to_string())));
-        let (id, state) = (bytes(&member.id), member.state.name());
-        format!("{{\"id\":{id},\"state\":\"{state}\",\"addresses\":{addresses}}}")
-    });
-    let events = node.events(0, Duration::ZERO).into_iter().map(|event| {
-        let (at, text) = (event.at.as_millis(), text(&event.text));
-        format!("{{\"number\":{},\"at_ms\":{at},\"text\":{text}}}", event.number)
-    });
-    let problems = if node.is_forked() { Vec::new() } else { node.control.problems() };
-    Ok(format!(
-        "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\"problems\":{},\"events\":{}}}",
-        bytes(&id),
-        list(node.addresses().iter().map(|address| text(&address.to_string()))),
-        stats(&node.stats()),
-        list(members),
-        list(problems.iter().map(|problem| text(problem))),
-        list(events),
-    ))
+impl Node {
+    /// Returns a diagnostic report as JSON: the node's id, addresses, statistics, members, current
+    /// problems and recent events.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`](crate::Host::get).
+    pub fn report(&self) -> Result<String, Error> {
+        let id = self.host.read(|host| host.id().to_vec())?;
+        let members = self.members()?.into_iter().map(|member| {
+            let addresses = list(member.addresses.iter().map(|address| text(&address.to_string())));
+            let (id, state) = (bytes(&member.id), member.state.name());
+            format!("{{\"id\":{id},\"state\":\"{state}\",\"addresses\":{addresses}}}")
+        });
+        let events = self.events(0, Duration::ZERO).into_iter().map(|event| {
+            let (at, text) = (event.at.as_millis(), text(&event.text));
+            format!("{{\"number\":{},\"at_ms\":{at},\"text\":{text}}}", event.number)
+        });
+        let problems = if self.is_forked() { Vec::new() } else { self.control.problems() };
+        Ok(format!(
+            "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\"problems\":{},\"events\":{}}}",
+            bytes(&id),
+            list(self.addresses().iter().map(|address| text(&address.to_string()))),
+            stats(&self.stats()),
+            list(members),
+            list(problems.iter().map(|problem| text(problem))),
+            list(events),
+        ))
+    }
 }
 
 fn stats(stats: &Stats) -> String {

@@ -1,13 +1,24 @@
 //! Seeds: the configured addresses, DNS names and files through which a node finds its cluster.
 
 use std::fmt;
-use std::fs;
-use std::io;
-use std::net::{IpAddr, Ipv6Addr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::PathBuf;
 
 /// The default port, and the start of the local discovery range. It spells PLAS on a phone keypad.
 pub(crate) const FIRST_PORT: u16 = 7527;
+
+/// The size of the port range that nodes scan to discover each other on one machine.
+const PORTS: u16 = 256;
+
+/// The port range for local discovery.
+pub(crate) fn ports() -> impl Iterator<Item = u16> {
+    FIRST_PORT..FIRST_PORT + PORTS
+}
+
+/// The loopback addresses that nodes scan to discover each other on one machine.
+pub(crate) fn local_ports() -> impl Iterator<Item = SocketAddr> {
+    ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
+}
 
 /// A configured source of addresses through which a node finds its cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,41 +69,9 @@ impl Seed {
         }
     }
 
-    /// Resolves the seed to its addresses. This can block on DNS or the disk.
-    ///
-    /// # Errors
-    ///
-    /// If no address is found, returns a message with the reason and a suggested fix.
-    pub(crate) fn look_up(&self) -> Result<Vec<SocketAddr>, String> {
-        match (self, self.find()) {
-            (_, Ok(found)) if !found.is_empty() => Ok(found),
-            (Seed::File(path), Ok(_)) => {
-                Err(format!("no address was found in {}: write one on each line", path.display()))
-            }
-            (Seed::File(path), Err(error)) => {
-                Err(format!("the file {} cannot be read: {error}", path.display()))
-            }
-            _ => Err(format!(
-                "the name of the seed {self} was not found: correct it, or check the DNS of this \
-                 machine"
-            )),
-        }
-    }
-
-    fn find(&self) -> io::Result<Vec<SocketAddr>> {
-        match self {
-            Seed::Address(address) => Ok(vec![*address]),
-            Seed::Name(name, port) => Ok((name.as_str(), *port).to_socket_addrs()?.collect()),
-            Seed::File(path) => {
-                let text = fs::read_to_string(path)?;
-                let lines = text.lines().map(str::trim);
-                let lines = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
-                let seeds = lines.filter_map(Seed::parse);
-                let seeds = seeds.filter(|seed| !matches!(seed, Seed::File(_)));
-                // Skip names that do not resolve.
-                Ok(seeds.filter_map(|seed| seed.find().ok()).flatten().collect())
-            }
-        }
+    /// The seed's address, if it needs no lookup.
+    pub(crate) const fn address(&self) -> Option<SocketAddr> {
+        if let Seed::Address(address) = self { Some(*address) } else { None }
     }
 }
 

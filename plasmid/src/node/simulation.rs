@@ -1,15 +1,17 @@
 //! A deterministic simulation of many nodes and their network, in virtual time.
 //!
-//! Each node runs the real peer selection and failure detector
-//! ([`Peers`](crate::node::peers::Peers)). The protocol is simplified: a host's state is a version
-//! vector, and a round merges two vectors. The same random seed always gives the same run.
+//! Each node is a real [`Engine`](crate::node::engine::Engine) with a real host, and the nodes
+//! exchange real bytes. The simulation replaces only the driver: sockets, DNS, disks and clocks.
+//! The same random seed always gives the same run.
 
 mod basic_tests;
+mod checks;
 mod cluster;
-mod connections;
+mod disk;
+mod driver;
 mod fault_tests;
 mod faults;
-mod members;
+mod layout_tests;
 mod network;
 mod process;
-mod state;
+mod tcp;

@@ -4,36 +4,17 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::simulation::cluster::{Cluster, Event};
-use crate::node::simulation::process::RunState;
-
-const SECOND: Duration = Duration::from_secs(1);
-
-/// Starts `count` nodes, and runs them until they have converged and settled.
-pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
-    let mut cluster = Cluster::new(count, seed);
-    cluster.advance(SECOND);
-    let has_converged = cluster.run_until(10 * SECOND, |cluster| cluster.problem().is_none());
-    assert!(has_converged, "{count} nodes have not found each other: {:?}", cluster.problem());
-    cluster.advance(10 * SECOND);
-    cluster
-}
-
-fn has_converged(cluster: &Cluster) -> bool {
-    cluster.problem().is_none()
-}
-
-fn rounds(cluster: &Cluster) -> u64 {
-    cluster.nodes.iter().map(|node| node.rounds).sum()
-}
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::cluster::Task;
+use crate::node::simulation::tcp::Cluster;
 
 #[test]
 fn idle_nodes_start_about_one_round_per_second() {
     for count in [2, 10, 100] {
         let mut cluster = converged_cluster(count, 1);
-        let before = rounds(&cluster);
+        let before = cluster.rounds();
         cluster.advance(60 * SECOND);
-        let rounds = (rounds(&cluster) - before) as f64 / 60.0 / count as f64;
+        let rounds = (cluster.rounds() - before) as f64 / 60.0 / count as f64;
         assert!((0.7..1.3).contains(&rounds), "{count} nodes: {rounds} rounds a second");
     }
 }
@@ -58,17 +39,19 @@ fn a_change_is_known_everywhere_within_two_seconds() {
 #[test]
 fn changes_spread_fast_despite_the_rate_limit() {
     let mut cluster = converged_cluster(50, 3);
+    cluster.follow();
     for at in 0..50 {
         let start = Duration::from_millis(cluster.rng.u64(..1000));
-        cluster.schedule(start, at, Event::Write);
+        for second in 0..6 {
+            cluster.schedule_task(start + second * SECOND, at, Task::Write { is_shared: false });
+        }
     }
     cluster.advance(2 * SECOND);
-    let before = rounds(&cluster);
+    let before = cluster.rounds();
     cluster.advance(4 * SECOND);
-    let rounds = (rounds(&cluster) - before) as f64 / 4.0 / 50.0;
+    let rounds = (cluster.rounds() - before) as f64 / 4.0 / 50.0;
     assert!(rounds < 51.0, "{rounds} rounds a second");
-    cluster.medians.sort_unstable();
-    let median = cluster.medians[cluster.medians.len() / 2];
+    let median = cluster.latency(50);
     assert!(median < Duration::from_millis(50), "{median:?}");
 }
 
@@ -87,9 +70,10 @@ fn lost_packets_only_delay_changes() {
 fn all_nodes_detect_a_crash_within_a_second() {
     for (count, seed) in (0..20).map(|seed| (12, seed)).chain([(50, 1), (100, 1)]) {
         let mut cluster = converged_cluster(count, seed);
-        cluster.end(count - 1, RunState::Exited);
-        let has_failed =
-            |cluster: &Cluster, at| cluster.member_state(at, count - 1) == MemberState::Failed;
+        cluster.exit(count - 1);
+        let has_failed = |cluster: &Cluster, at| {
+            cluster.member_state(at, count - 1) == Some(MemberState::Failed)
+        };
         let is_known =
             cluster.run_until(SECOND, |cluster| (0..count - 1).all(|at| has_failed(cluster, at)));
         assert!(is_known, "{count} nodes, seed {seed}");
@@ -108,4 +92,17 @@ fn most_changes_reach_all_nodes_within_200_ms() {
         }
         assert!(late < 25, "{count} nodes: {late} of 50 changes were late");
     }
+}
+
+#[test]
+fn all_sent_bytes_are_counted() {
+    let mut cluster = converged_cluster(2, 1);
+    for _ in 0..20 {
+        cluster.write(0);
+        cluster.advance(SECOND / 10);
+    }
+    let stats = |at: usize| cluster.nodes[at].process.as_ref().expect("running").control.stats();
+    let [sent, received] =
+        [stats(0).bytes_out + stats(1).bytes_out, stats(0).bytes_in + stats(1).bytes_in];
+    assert!(sent > 0 && sent == received, "{sent} bytes were sent, and {received} received");
 }

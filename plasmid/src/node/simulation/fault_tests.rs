@@ -2,22 +2,21 @@
 
 use std::time::Duration;
 
-use crate::node::simulation::basic_tests::converged_cluster;
-
-const SECOND: Duration = Duration::from_secs(1);
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::tcp::Cluster;
 
 /// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
 /// `SIMULATION_SCALE` multiplies `count`.
-fn with_seeds(count: u64, test: impl Fn(u64)) {
+fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let first: u64 = number("SEED");
-    (first..first + count * number("SIMULATION_SCALE")).for_each(test);
+    (first..first + count * number("SIMULATION_SCALE")).map(test).for_each(drop);
 }
 
-/// Injects `faults` random faults into `count` nodes, each affecting at most `max_nodes`.
+/// Injects `faults` random faults into a cluster, each affecting at most `max_nodes` nodes.
 /// Afterwards, every node must see all running nodes as alive, and the rest as failed or stopped.
-fn survive(count: usize, max_nodes: usize, faults: usize, seed: u64) {
-    let mut cluster = converged_cluster(count, seed);
+fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> Cluster {
+    let count = cluster.nodes.len();
     for _ in 0..faults {
         cluster.inject_fault(max_nodes);
         let time = Duration::from_millis(cluster.rng.u64(..30_000));
@@ -31,37 +30,50 @@ fn survive(count: usize, max_nodes: usize, faults: usize, seed: u64) {
     cluster.advance(12 * SECOND);
     // Allow for the slowest case: a silent member fails after a minute plus a second per member.
     let time = Duration::from_secs(90 + count as u64);
-    let has_converged = cluster.run_until(time, |cluster| cluster.problem().is_none());
-    assert!(has_converged, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
+    let is_done = cluster.run_until(time, has_converged);
+    assert!(is_done, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
     for _ in 0..10 {
         cluster.advance(SECOND);
         assert_eq!(cluster.problem(), None, "{count} nodes, SEED={seed}");
     }
+    cluster
 }
 
 #[test]
 fn ten_nodes_survive_all_faults() {
-    with_seeds(30, |seed| survive(10, 5, 10, seed));
+    with_seeds(30, |seed| survive(converged_cluster(10, seed), 5, 10, seed));
 }
 
 #[test]
 fn thirty_nodes_survive_all_faults() {
-    with_seeds(6, |seed| survive(30, 15, 10, seed));
+    with_seeds(6, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
 }
 
 #[test]
 fn a_hundred_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(100, 50, 5, seed));
+    with_seeds(1, |seed| survive(converged_cluster(100, seed), 50, 5, seed));
 }
 
 #[test]
 fn three_hundred_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(300, 5, 2, seed));
+    with_seeds(1, |seed| survive(converged_cluster(300, seed), 5, 2, seed));
 }
 
 #[test]
 fn a_thousand_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(1000, 3, 1, seed));
+    with_seeds(1, |seed| survive(converged_cluster(1000, seed), 3, 1, seed));
+}
+
+#[test]
+fn nodes_that_share_machines_survive_all_faults() {
+    with_seeds(5, |seed| survive(Cluster::new(12, 3, seed).settle(), 6, 10, seed));
+}
+
+#[test]
+fn a_seed_reproduces_a_run() {
+    let run = |seed| survive(converged_cluster(12, seed), 6, 5, seed).record.fingerprint;
+    assert_eq!(run(1), run(1));
+    assert_ne!(run(1), run(2));
 }
 
 #[test]
@@ -69,18 +81,19 @@ fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
     with_seeds(5, |seed| {
         let mut cluster = converged_cluster(30, seed);
         let sick = 20..30;
-        cluster.failed.clear();
+        cluster.follow();
         for _ in 0..10 {
             for at in 0..30 {
-                cluster.network.lags[at] = Duration::from_millis(cluster.rng.u64(..400));
+                cluster.network.machines[at].lag = Duration::from_millis(cluster.rng.u64(..400));
             }
             // All connection attempts of this node time out, so it suspects every other node.
-            cluster.network.lags[29] = 4 * SECOND;
+            cluster.network.machines[29].lag = 4 * SECOND;
             let victims: Vec<usize> = sick.clone().filter(|_| cluster.rng.bool()).collect();
             cluster.pause_each(&victims);
             cluster.advance(10 * SECOND);
         }
-        let healthy: Vec<&usize> = cluster.failed.iter().filter(|at| !sick.contains(at)).collect();
+        let has_failed = |at: &usize| cluster.record.failed.contains(&cluster.nodes[*at].id);
+        let healthy: Vec<usize> = (0..sick.start).filter(has_failed).collect();
         assert!(healthy.is_empty(), "SEED={seed}: {healthy:?}");
     });
 }

@@ -1,89 +1,122 @@
-//! The network between the simulated nodes, and its faults.
+//! The simulated machines, the network between them, and its faults.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The one-way latency without faults.
-const DELAY: Duration = Duration::from_micros(200);
-
 /// The maximum number of partitions.
 pub(super) const PARTITIONS: usize = 3;
 
-/// All nodes listen on this port.
-pub(super) const PORT: u16 = 7527;
+/// The address of every machine behind NAT, in its own private network.
+const PRIVATE_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 168, 0, 2));
 
-/// The addresses of the simulated nodes, and the current network faults.
+/// One machine, which runs one or more nodes.
+#[derive(Clone, Debug)]
+pub(super) struct Machine {
+    /// The address that other machines see.
+    pub(super) ip: IpAddr,
+    pub(super) partition: usize,
+    /// Whether new inbound connections are blocked. Established ones still work.
+    pub(super) has_firewall: bool,
+    /// Whether the machine knows only its private address, and cannot be connected to.
+    pub(super) is_behind_nat: bool,
+    /// The extra latency of packets from or to the machine.
+    pub(super) lag: Duration,
+    /// The error of the machine's clock, in seconds.
+    pub(super) clock_error: i64,
+}
+
+/// The machines, and the current faults of the network.
 pub(super) struct Network {
-    /// The partition of each node.
-    pub(super) partitions: Vec<usize>,
+    pub(super) machines: Vec<Machine>,
     /// `is_blocked[from][to]` is true if packets from partition `from` to partition `to` are
     /// dropped.
     pub(super) is_blocked: [[bool; PARTITIONS]; PARTITIONS],
-    /// For each node, whether new inbound connections are blocked. Established ones still work.
-    pub(super) has_firewall: Vec<bool>,
-    /// For each node, the extra latency of packets from or to it.
-    pub(super) lags: Vec<Duration>,
     /// The packet loss, in percent.
     pub(super) loss: u8,
-    ips: Vec<IpAddr>,
-    nodes: BTreeMap<IpAddr, usize>,
+    /// The one-way latency without faults.
+    pub(super) delay: Duration,
+    /// The bytes per second that each direction of a connection carries.
+    pub(super) bandwidth: u32,
+    /// The time that a DNS lookup takes.
+    pub(super) lookup_time: Duration,
+    by_ip: BTreeMap<IpAddr, usize>,
     next_ip: u32,
 }
 
+const BANDWIDTH: u32 = 100_000_000;
+const LOOKUP_TIME: Duration = Duration::from_millis(1);
+
 impl Network {
     pub(super) fn new(count: usize) -> Self {
+        let machine = Machine {
+            ip: Ipv4Addr::UNSPECIFIED.into(),
+            partition: 0,
+            has_firewall: false,
+            is_behind_nat: false,
+            lag: Duration::ZERO,
+            clock_error: 0,
+        };
         let mut network = Network {
-            partitions: vec![0; count],
+            machines: vec![machine; count],
             is_blocked: Default::default(),
-            has_firewall: vec![false; count],
-            lags: vec![Duration::ZERO; count],
             loss: 0,
-            ips: vec![Ipv4Addr::UNSPECIFIED.into(); count],
-            nodes: BTreeMap::new(),
+            delay: Duration::from_micros(200),
+            bandwidth: BANDWIDTH,
+            lookup_time: LOOKUP_TIME,
+            by_ip: BTreeMap::new(),
             next_ip: Ipv4Addr::new(10, 0, 0, 1).into(),
         };
-        (0..count).for_each(|node| network.move_node(node));
+        (0..count).for_each(|machine| network.renumber(machine));
         network
     }
 
-    /// Assigns a new IP address to a node.
-    pub(super) fn move_node(&mut self, node: usize) {
+    /// Assigns a new IP address to a machine.
+    pub(super) fn renumber(&mut self, machine: usize) {
         let ip = Ipv4Addr::from(self.next_ip).into();
         self.next_ip += 1;
-        self.nodes.remove(&self.ips[node]);
-        self.nodes.insert(ip, node);
-        self.ips[node] = ip;
+        self.by_ip.remove(&self.machines[machine].ip);
+        self.by_ip.insert(ip, machine);
+        self.machines[machine].ip = ip;
     }
 
-    /// Swaps the IP addresses of two nodes.
+    /// Gives each of two machines the IP address of the other.
     pub(super) fn swap(&mut self, a: usize, b: usize) {
-        self.ips.swap(a, b);
-        self.nodes.extend([a, b].map(|node| (self.ips[node], node)));
+        let ips = [b, a].map(|machine| self.machines[machine].ip);
+        for (machine, ip) in [a, b].into_iter().zip(ips) {
+            self.machines[machine].ip = ip;
+            self.by_ip.insert(ip, machine);
+        }
     }
 
-    pub(super) fn ip(&self, node: usize) -> IpAddr {
-        self.ips[node]
+    /// The address that a machine sees at its own end of a connection to `remote`.
+    pub(super) fn local_ip(&self, machine: usize, remote: IpAddr) -> IpAddr {
+        match &self.machines[machine] {
+            _ if remote.is_loopback() => remote,
+            machine if machine.is_behind_nat => PRIVATE_IP,
+            machine => machine.ip,
+        }
     }
 
-    pub(super) fn address(&self, node: usize) -> SocketAddr {
-        (self.ips[node], PORT).into()
+    /// Returns the machine that answers if the machine `from` connects to `ip`.
+    pub(super) fn route(&self, from: usize, ip: IpAddr) -> Option<usize> {
+        if self.local_ip(from, ip) == ip {
+            return Some(from);
+        }
+        let to = *self.by_ip.get(&ip)?;
+        let is_open = !self.machines[to].has_firewall && !self.machines[to].is_behind_nat;
+        (is_open && self.can_reach(from, to) && self.can_reach(to, from)).then_some(to)
     }
 
-    /// The node that has this address now.
-    pub(super) fn node_at(&self, address: SocketAddr) -> Option<usize> {
-        self.nodes.get(&address.ip()).copied()
+    pub(super) fn latency(&self, from: usize, to: usize) -> Duration {
+        self.delay + self.machines[from].lag + self.machines[to].lag
     }
 
-    pub(super) fn delay(&self, from: usize, to: usize) -> Duration {
-        DELAY + self.lags[from] + self.lags[to]
-    }
-
-    /// Whether packets from one node can reach another.
+    /// Whether packets from one machine can reach another.
     pub(super) fn can_reach(&self, from: usize, to: usize) -> bool {
-        !self.is_blocked[self.partitions[from]][self.partitions[to]]
+        !self.is_blocked[self.machines[from].partition][self.machines[to].partition]
     }
 
     /// Decides at random whether a packet is lost.
@@ -91,11 +124,12 @@ impl Network {
         self.loss > 0 && rng.u8(..100) < self.loss
     }
 
-    /// Removes all network faults. The nodes keep their current addresses.
+    /// Removes all faults of the network. The machines keep their addresses and their clocks.
     pub(super) fn heal(&mut self) {
         self.is_blocked = Default::default();
-        self.has_firewall.fill(false);
-        self.lags.fill(Duration::ZERO);
-        self.loss = 0;
+        (self.loss, self.bandwidth, self.lookup_time) = (0, BANDWIDTH, LOOKUP_TIME);
+        for machine in &mut self.machines {
+            (machine.has_firewall, machine.lag) = (false, Duration::ZERO);
+        }
     }
 }

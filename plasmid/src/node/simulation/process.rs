@@ -1,109 +1,111 @@
-//! The process of one simulated node.
+//! One simulated node, and the process that currently runs it.
 
 use std::collections::BTreeMap;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::MemberState;
 
-use crate::node::card::Card;
-use crate::node::own_addresses::OwnAddresses;
-use crate::node::peers::{ConnectionId, Peers};
-use crate::node::simulation::network::PORT;
-use crate::node::simulation::state::State;
+use crate::durable_state::DurableState;
+use crate::host::Host;
+use crate::node::control::Control;
+use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::own_addresses::OwnAddresses;
+use crate::node::engine::{Engine, Setup};
+use crate::node::options::NodeOptions;
+use crate::node::seeds::{FIRST_PORT, Seed};
+use crate::node::simulation::disk::MemoryDisk;
+use crate::wait_seen::WaitSeen;
 
-/// A connection between two nodes.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Connection {
-    pub(super) id: ConnectionId,
-    pub(super) client: usize,
-    pub(super) server: usize,
-    /// The number of the server's process, which changes when the server restarts.
-    pub(super) process: u64,
-    /// The IP addresses of the client and the server when the connection was opened.
-    pub(super) ips: [IpAddr; 2],
+/// The parts of a node that outlive its processes.
+pub(super) struct Node {
+    pub(super) id: Vec<u8>,
+    pub(super) machine: usize,
+    /// The port on which the node listens, if it does.
+    pub(super) port: Option<u16>,
+    /// The disk with the node's file, if it has one.
+    pub(super) disk: Option<MemoryDisk>,
+    /// The contents of its address file.
+    pub(super) former: Vec<SocketAddr>,
+    /// Whether the node's machine is off, so that connections time out instead of being refused.
+    pub(super) is_powered_off: bool,
+    pub(super) process: Option<Process>,
 }
 
-/// The client's state of a connection.
-#[derive(Debug)]
-pub(super) struct OpenConnection {
-    pub(super) connection: Connection,
-    pub(super) deadline: Duration,
-    pub(super) has_answered: bool,
-}
+/// One end of a connection: the number of the connection, and 0 for its client or 1 for its server.
+pub(super) type Socket = (u64, usize);
 
-/// Whether a node's process and machine are running.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RunState {
-    Running,
-    /// The process has exited, so its machine refuses connections.
-    Exited,
-    /// The machine is off, so connections time out.
-    PoweredOff,
-}
-
-/// The process of one node.
+/// A running node.
 pub(super) struct Process {
     /// A number that is unique across all nodes and restarts.
     pub(super) number: u64,
     pub(super) started_at: Duration,
-    pub(super) run_state: RunState,
     /// The process does nothing before this time.
     pub(super) paused_until: Duration,
-    pub(super) peers: Peers,
-    pub(super) own_addresses: OwnAddresses,
-    /// Whether the node was closed gracefully.
-    pub(super) is_stopped: bool,
-    /// The card that the node has published.
-    pub(super) card: Card,
-    pub(super) state: State,
-    /// For each member, the generation that was last assessed and the resulting state.
-    pub(super) member_states: Vec<(u64, MemberState)>,
-    /// For each member, the last time it was known to be alive, in milliseconds, or 0 for never.
-    pub(super) heard_at: Vec<u32>,
-    pub(super) connections: BTreeMap<ConnectionId, OpenConnection>,
+    /// The time for which the engine's next deadline is scheduled.
     pub(super) wakes_at: Duration,
-    pub(super) rounds: u64,
+    pub(super) host: Host,
+    pub(super) control: Arc<Control>,
+    pub(super) engine: Engine,
+    /// The open connections, and with `None` the attempts to open one.
+    pub(super) sockets: BTreeMap<LinkId, Option<Socket>>,
+    /// The host's counts of changes and of local writes, when they were last looked at.
+    pub(super) counts: (u64, u64),
+    /// The cursor of the program that follows the host's changes.
+    pub(super) cursor: Option<Vec<u8>>,
+    /// The wait of a closing node for its peers.
+    pub(super) hand_over: Option<WaitSeen>,
 }
 
-impl Process {
-    pub(super) fn new(
-        number: u64,
-        state: State,
-        seeds: Vec<SocketAddr>,
-        now: Duration,
-        rng: Rng,
-    ) -> Self {
-        let mut peers = Peers::new(rng);
-        peers.book.seeds = seeds;
-        let count = state.len();
-        Process {
+impl Node {
+    /// Starts a process at the time `started_at`. `ports` is the number of local ports to scan.
+    pub(super) fn start(&mut self, number: u64, started_at: Duration, wall: Duration, ports: u16) {
+        let mut rng = Rng::with_seed(number);
+        let generation = (wall.as_millis() as u64) << 16 | u64::from(rng.u16(..));
+        let process = plasmid_core::Process { generation, nonce: rng.u64(..), seed: rng.u64(..) };
+        let config = NodeOptions::default().config;
+        let host = match &self.disk {
+            Some(disk) => {
+                let state = DurableState::on(disk.clone()).with_process(process);
+                Host::open(&self.id, config, state).expect("the file opens")
+            }
+            None => plasmid_core::Host::new(&self.id, process, config).expect("an id").into(),
+        };
+        let others = (FIRST_PORT..FIRST_PORT + ports).filter(|port| Some(*port) != self.port);
+        let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
+        let setup = Setup {
+            own_addresses: OwnAddresses::new(listens_on, None),
+            seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
+            local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
+            former: self.former.clone(),
+            has_file: self.disk.is_some(),
+            generated_id: None,
+            rng,
+        };
+        let (control, now) = (Arc::new(Control::default()), Now { uptime: Duration::ZERO, wall });
+        let engine = Engine::new(host.clone(), control.clone(), setup, now).expect("an open host");
+        self.is_powered_off = false;
+        self.process = Some(Process {
             number,
-            started_at: now,
-            run_state: RunState::Running,
+            started_at,
             paused_until: Duration::ZERO,
-            peers,
-            own_addresses: OwnAddresses::new(Some((Ipv4Addr::UNSPECIFIED, PORT).into()), None),
-            is_stopped: false,
-            card: Card::default(),
-            state,
-            member_states: vec![(0, MemberState::Alive); count],
-            heard_at: vec![0; count],
-            connections: BTreeMap::new(),
             wakes_at: Duration::MAX,
-            rounds: 0,
-        }
+            host,
+            control,
+            engine,
+            sockets: BTreeMap::new(),
+            counts: (0, 0),
+            cursor: None,
+            hand_over: None,
+        });
     }
 
-    pub(super) fn is_running(&self) -> bool {
-        self.run_state == RunState::Running
-    }
-
-    /// Records the local IP address of a connection as an address of this node.
-    pub(super) fn learn_address(&mut self, ip: IpAddr, now: Duration) {
-        if self.own_addresses.learn(ip) {
-            self.peers.schedule_scan(now);
-        }
+    /// Kills the process, and returns it. It writes nothing more to its file.
+    pub(super) fn kill(&mut self) -> Option<Process> {
+        let process = self.process.take()?;
+        self.disk = self.disk.as_ref().map(MemoryDisk::detach);
+        self.former = process.control.member_addresses();
+        Some(process)
     }
 }

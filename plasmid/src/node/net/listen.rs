@@ -4,20 +4,7 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
 
 use crate::error::Error;
-use crate::node::seeds::FIRST_PORT;
-
-/// The size of the port range that nodes scan to discover each other on one machine.
-const PORTS: u16 = 256;
-
-/// The port range for local discovery.
-fn ports() -> impl Iterator<Item = u16> {
-    FIRST_PORT..FIRST_PORT + PORTS
-}
-
-/// The loopback addresses that nodes scan to discover each other on one machine.
-pub(crate) fn local_ports() -> impl Iterator<Item = SocketAddr> {
-    ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
-}
+use crate::node::seeds::{FIRST_PORT, ports};
 
 /// Opens the node's listening socket.
 ///

@@ -1,8 +1,7 @@
 //! Peer selection: decides which connections a node keeps, and on which it starts rounds.
 //!
-//! This module does no I/O, so tests can run many nodes on a simulated network. The
-//! [`driver`](super::driver) performs each [`Action`] and reports the result to an `on_*` method.
-//! The results also feed the failure detector.
+//! The engine takes each [`Step`], and reports the result to an `on_*` method. The results also
+//! feed the failure detector.
 
 pub(crate) mod scan;
 
@@ -13,10 +12,11 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::address_book::{AddressBook, Contact};
 use crate::node::card::LostMember;
-use crate::node::failure_detector::FailureDetector;
-use crate::node::pacer::Pacer;
+use crate::node::engine::address_book::{AddressBook, Contact};
+use crate::node::engine::failure_detector::FailureDetector;
+use crate::node::engine::io::LinkId;
+use crate::node::engine::pacer::Pacer;
 
 /// The number of outbound connections that a node keeps open. A cluster of up to 11 nodes is fully
 /// connected, so a change needs only one hop.
@@ -51,18 +51,15 @@ const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The interval at which a node without peers checks for addresses whose backoff has expired.
 const DISCOVERY_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Identifies an outbound connection.
-pub(crate) type ConnectionId = usize;
-
-/// An action for the driver to perform.
+/// The next thing to do about a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Action {
+pub(crate) enum Step {
     /// Open a connection to this address.
     Connect(SocketAddr),
     /// Start a round on this connection.
-    StartRound(ConnectionId),
+    StartRound(LinkId),
     /// Close this connection.
-    Close(ConnectionId),
+    Close(LinkId),
 }
 
 /// The scheduling state of a connection that this node has opened.
@@ -87,7 +84,7 @@ struct OutboundState {
 #[derive(Debug)]
 pub(crate) struct Peers {
     pub(crate) book: AddressBook,
-    connections: BTreeMap<ConnectionId, OutboundState>,
+    connections: BTreeMap<LinkId, OutboundState>,
     connecting: BTreeSet<SocketAddr>,
     /// Scheduled connection attempts that test whether a member is alive, each with its earliest
     /// time.
@@ -134,13 +131,13 @@ impl Peers {
         }
     }
 
-    /// Returns the next action that is due. Call this until it returns `None`, and then again at
+    /// Returns the next step that is due. Call this until it returns `None`, and then again at
     /// [`next_at`](Peers::next_at) or after any event.
-    pub(crate) fn next_action(&mut self, now: Duration) -> Option<Action> {
+    pub(crate) fn next_step(&mut self, now: Duration) -> Option<Step> {
         self.connect(now).or_else(|| self.close()).or_else(|| self.start_round(now))
     }
 
-    /// The time at which the next action is due, unless an event occurs first.
+    /// The time at which the next step is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
         let can_connect = self.connecting.len() < MAX_CONNECTING;
         let connect_at = if can_connect { self.connect_at } else { Duration::MAX };
@@ -157,13 +154,13 @@ impl Peers {
         self.last_contact_at.is_none_or(|at| now > at + ALONE_AFTER)
     }
 
-    /// Makes the next call of `next_action` consider opening connections, without waiting for a
+    /// Makes the next call of `next_step` consider opening connections, without waiting for a
     /// timer.
     pub(crate) fn reconsider(&mut self) {
         self.connect_at = Duration::ZERO;
     }
 
-    fn connect(&mut self, now: Duration) -> Option<Action> {
+    fn connect(&mut self, now: Duration) -> Option<Step> {
         if self.connect_at > now || self.connecting.len() >= MAX_CONNECTING {
             return None;
         }
@@ -179,7 +176,7 @@ impl Peers {
                 self.connect_at = self.probes.iter().fold(next, |next, (at, _)| next.min(*at));
             }
         }
-        address.map(Action::Connect)
+        address.map(Step::Connect)
     }
 
     /// Chooses the next address to connect to. Due probes come first. A node that is alone then
@@ -234,7 +231,7 @@ impl Peers {
     }
 
     /// Chooses a surplus connection to close.
-    fn close(&mut self) -> Option<Action> {
+    fn close(&mut self) -> Option<Step> {
         // Choose only after all new connections have answered, so that each is equally likely to
         // stay. Otherwise most nodes would keep the same peers, and some members would get no
         // connections.
@@ -257,11 +254,11 @@ impl Peers {
             .find(|(_, connection)| is_over(connection))
             .map(|(id, _)| *id)?;
         self.connections.remove(&id);
-        Some(Action::Close(id))
+        Some(Step::Close(id))
     }
 
     /// Chooses the connection for the next round, if one is due.
-    fn start_round(&mut self, now: Duration) -> Option<Action> {
+    fn start_round(&mut self, now: Duration) -> Option<Step> {
         let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
         let idle = self.connections.iter_mut().filter(|(_, connection)| !connection.is_busy);
         let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
@@ -270,7 +267,7 @@ impl Peers {
         (connection.needs_round, connection.is_busy, connection.last_round_at) =
             (false, true, Some(now));
         self.pacer.on_round_started(now, &mut self.rng);
-        Some(Action::StartRound(*id))
+        Some(Step::StartRound(*id))
     }
 
     /// Schedules a round on every connection, to spread a local write.
@@ -296,7 +293,7 @@ impl Peers {
     }
 
     /// Registers a newly established outbound connection.
-    pub(crate) fn on_connected(&mut self, id: ConnectionId, address: SocketAddr, now: Duration) {
+    pub(crate) fn on_connected(&mut self, id: LinkId, address: SocketAddr, now: Duration) {
         self.connecting.remove(&address);
         let connection = OutboundState {
             address,
@@ -338,7 +335,7 @@ impl Peers {
     /// this node's own writes. Returns the peer's address if this was the connection's first round.
     pub(crate) fn on_round_completed(
         &mut self,
-        id: ConnectionId,
+        id: LinkId,
         peer: &[u8],
         was_in_sync: bool,
         now: Duration,
@@ -376,7 +373,7 @@ impl Peers {
     /// whether it had completed a round.
     pub(crate) fn on_closed(
         &mut self,
-        id: ConnectionId,
+        id: LinkId,
         timed_out: bool,
         has_answered: bool,
         now: Duration,
@@ -420,7 +417,7 @@ impl Peers {
 
     /// Records that a connection led back to this node. This counts as a failed attempt for any
     /// member that publishes the address, since some networks give every machine the same one.
-    pub(crate) fn on_self_connection(&mut self, id: ConnectionId, now: Duration) {
+    pub(crate) fn on_self_connection(&mut self, id: LinkId, now: Duration) {
         if let Some(connection) = self.connections.remove(&id) {
             self.book.mark_own(connection.address);
             self.on_missed(connection.address, false, now);

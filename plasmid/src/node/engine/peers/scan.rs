@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::address_book::Contact;
 use crate::node::card::LostMember;
-use crate::node::failure_detector::{MemberInfo, count_witnesses, member_states};
-use crate::node::peers::{Peers, TARGET_CONNECTIONS};
+use crate::node::engine::address_book::Contact;
+use crate::node::engine::failure_detector::{MemberInfo, count_witnesses, member_states};
+use crate::node::engine::peers::{Peers, TARGET_CONNECTIONS};
 
 /// The maximum interval between two scans of the members' cards.
 const SCAN_INTERVAL: Duration = Duration::from_secs(5);

@@ -1,0 +1,76 @@
+//! Explains failed and refused connections in the node's log.
+
+use std::io::{self, ErrorKind};
+use std::net::{IpAddr, SocketAddr};
+
+use crate::node::engine::Engine;
+use crate::node::engine::io::{Ends, Now};
+use crate::node::engine::link::CloseReason;
+use crate::node::refusal_log;
+
+impl Engine {
+    /// Logs why this node refused an inbound connection.
+    pub(super) fn report_refusal(&self, reason: plasmid_core::Error, ends: Ends, now: Now) {
+        let (remote, local) = (ends.remote.ip(), ends.local);
+        if reason == plasmid_core::Error::Conflict {
+            self.report_duplicate_id(Some(remote), now);
+        } else if let Some(text) = refusal_log::explain(reason, remote, local) {
+            self.control.note_refusal(reason, text, now);
+        }
+    }
+
+    /// Logs that another process uses this node's id, unless this node can still change its id.
+    pub(super) fn report_duplicate_id(&self, other: Option<IpAddr>, now: Now) {
+        if self.generated_id.is_none()
+            && let Ok(text) =
+                self.host.read(|host| refusal_log::explain_duplicate_id(host.id(), other))
+        {
+            self.control.note_refusal(plasmid_core::Error::Conflict, text, now);
+        }
+    }
+
+    /// Whether `address` is a seed other than this node. Nodes often share one list of seeds, so a
+    /// node can be its own seed.
+    fn is_seed(&self, address: SocketAddr) -> bool {
+        self.peers.book.seeds.contains(&address)
+            && !self.own_addresses.addresses().contains(&address)
+    }
+
+    /// Logs that a connection closed before completing a round, if `address` is a seed.
+    pub(super) fn report_failed_round(&self, address: SocketAddr, reason: CloseReason, now: Now) {
+        if !self.is_seed(address) {
+            return;
+        }
+        let text = match reason {
+            CloseReason::Disconnected => format!(
+                "{address} has closed the connection: give both nodes the same cluster name and \
+                 the same secrets, but different ids"
+            ),
+            CloseReason::TimedOut => {
+                format!("{address} does not answer: check that a node runs there")
+            }
+            CloseReason::Refused(plasmid_core::Error::Malformed(_)) => {
+                format!("{address} does not answer like a node: check the port")
+            }
+            CloseReason::Refused(error) => format!("{address} has answered, but {error}"),
+        };
+        self.control.note_problem(&address.to_string(), text, now.wall);
+    }
+
+    /// Logs a failed connection attempt, if `address` is a seed.
+    pub(super) fn report_unreachable(&self, address: SocketAddr, error: &io::Error, now: Now) {
+        if !self.is_seed(address) {
+            return;
+        }
+        let text = match error.kind() {
+            ErrorKind::ConnectionRefused => {
+                format!("{address} refuses connections: check that a node listens there")
+            }
+            ErrorKind::TimedOut => {
+                format!("{address} cannot be reached: check that no firewall blocks the port")
+            }
+            _ => format!("{address} cannot be reached: {error}"),
+        };
+        self.control.note_problem(&address.to_string(), text, now.wall);
+    }
+}

@@ -1,0 +1,66 @@
+//! The interface between the engine and its driver: the time, events and actions.
+
+use std::io;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use crate::node::seeds::Seed;
+
+/// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
+pub(crate) type LinkId = usize;
+
+/// The addresses of each seed, or the reason why it has none.
+pub(crate) type LookupResults = Vec<(Seed, Result<Vec<SocketAddr>, String>)>;
+
+/// The current time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Now {
+    /// The monotonic time since the start of the node.
+    pub(crate) uptime: Duration,
+    /// The time since the Unix epoch, by the machine's clock. It can be wrong, and can jump.
+    pub(crate) wall: Duration,
+}
+
+/// The addresses of the two ends of a connection.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Ends {
+    pub(crate) local: SocketAddr,
+    pub(crate) remote: SocketAddr,
+}
+
+/// Something that has happened outside of the engine.
+#[derive(Debug)]
+pub(crate) enum Event<'a> {
+    /// The program has written to the host, or has called `wait_seen`.
+    Woken,
+    Received(LinkId, &'a [u8]),
+    /// The socket has not taken all bytes of the last [`Action::Send`]. The driver keeps the rest.
+    Blocked(LinkId),
+    /// The socket has taken the rest.
+    Unblocked(LinkId),
+    /// An [`Action::Connect`] has succeeded.
+    Connected(LinkId, Ends),
+    ConnectFailed(LinkId, io::Error),
+    /// Another process has connected. The id comes from `Engine::new_id`.
+    Accepted(LinkId, Ends),
+    /// The peer has closed the connection, or the network has failed.
+    Closed(LinkId),
+    /// The program has added seeds.
+    Seeds(Vec<Seed>),
+    /// An [`Action::LookUp`] has finished.
+    LookedUp(LookupResults),
+}
+
+/// Something that the driver must do.
+#[derive(Debug)]
+pub(crate) enum Action {
+    /// Write these bytes, which are whole frames.
+    Send(LinkId, Vec<u8>),
+    Connect(LinkId, SocketAddr),
+    /// Close a connection, or abandon an attempt. The driver reports no more events about it.
+    Close(LinkId),
+    /// Tick the host, which has a file, without blocking. This stores its new card.
+    Store,
+    /// Find the addresses of these seeds, without blocking.
+    LookUp(Vec<Seed>),
+}

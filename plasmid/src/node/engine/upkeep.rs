@@ -1,0 +1,126 @@
+//! The periodic tasks of the engine: seed lookups, member scans, ticks and id conflicts.
+
+use std::borrow::Cow;
+
+use plasmid_core::{Status, View};
+
+use crate::error::Error;
+use crate::node::card::Card;
+use crate::node::control::{TICK_INTERVAL, ignore_nonfatal};
+use crate::node::engine::Engine;
+use crate::node::engine::failure_detector::MemberInfo;
+use crate::node::engine::io::{Action, LookupResults, Now};
+use crate::node::engine::lookups::Resolution;
+use crate::node::engine::peers::scan::ScanResult;
+use crate::node::seeds::Seed;
+
+impl Engine {
+    pub(super) fn on_seeds(&mut self, seeds: Vec<Seed>) {
+        self.lookups.add(seeds);
+        self.must_plan = true;
+    }
+
+    /// Starts a lookup of the seeds if one is due.
+    pub(super) fn look_up_seeds(&mut self, now: Now) {
+        let Some(seeds) = self.lookups.start(self.peers.is_alone(now.uptime), now.uptime) else {
+            return;
+        };
+        let known = |seed: &Seed| Some((seed.clone(), Ok(vec![seed.address()?])));
+        match seeds.iter().map(known).collect() {
+            Some(results) => self.on_looked_up(results, now),
+            None => self.actions.push_back(Action::LookUp(seeds)),
+        }
+    }
+
+    pub(super) fn on_looked_up(&mut self, results: LookupResults, now: Now) {
+        let Resolution { seeds, missing } = self.lookups.finish(results);
+        let present = seeds.iter().map(ToString::to_string);
+        let names = missing.iter().map(|(seed, _)| seed.to_string());
+        self.control.retain_problems(&present.chain(names).collect::<Vec<_>>());
+        for (seed, reason) in missing {
+            self.control.note_problem(&seed.to_string(), reason, now.wall);
+        }
+        if self.peers.book.seeds != seeds {
+            self.peers.book.seeds = seeds;
+            self.peers.reconsider();
+        }
+        self.must_plan = true;
+    }
+
+    /// Runs the failure detector on the cards of all members, if that is due. Records their new
+    /// states in the host, and updates this node's card.
+    pub(super) fn scan_members(&mut self, now: Now) -> Result<(), Error> {
+        if now.uptime < self.peers.scan_at() {
+            return Ok(());
+        }
+        let Engine { host, peers, control, .. } = self;
+        // Scan under the lock. While a view exists, a write would copy the host's whole map.
+        let ScanResult { states, lost, must_refute } =
+            host.read(|host| peers.scan_members(member_infos(host.view()), host.id(), now.uptime))?;
+        if !states.is_empty() {
+            host.lock()
+                .write(|host| states.iter().for_each(|(id, state)| host.mark(id, *state)))?;
+        }
+        let addresses = self.own_addresses.addresses();
+        let is_written = control.own_card.update(host, addresses, lost, must_refute);
+        if self.has_file {
+            control.set_member_addresses(peers.book.member_addresses());
+            // Peers see the new card only once it is stored.
+            self.actions.extend((is_written == Ok(true)).then_some(Action::Store));
+        }
+        ignore_nonfatal(is_written.map(drop))
+    }
+
+    /// Sets the host's clock once a second, and looks after id conflicts.
+    pub(super) fn tick(&mut self, now: Now) -> Result<(), Error> {
+        if now.uptime < self.tick_at {
+            return Ok(());
+        }
+        self.tick_at = now.uptime + TICK_INTERVAL;
+        if !self.has_file {
+            self.host.tick_at(now.wall)?;
+        }
+        self.control.expire_refusals(now);
+        ignore_nonfatal(self.resolve_id_conflict(now))
+    }
+
+    /// Handles a conflict with another process that uses this node's id. A generated id gets a
+    /// random suffix. For an id that the program chose, the conflict is only reported.
+    fn resolve_id_conflict(&mut self, now: Now) -> Result<(), Error> {
+        let (should_rename, conflicts) =
+            self.host.read(|host| (host.should_rename(), host.conflicts()))?;
+        // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
+        // other node also acts if the conflict persists.
+        let is_stuck = self.conflict_timer.update(conflicts, now.uptime);
+        if !should_rename && !is_stuck {
+            return Ok(());
+        }
+        let Some(id) = self.generated_id.take() else {
+            if is_stuck {
+                self.report_duplicate_id(None, now);
+            }
+            return Ok(());
+        };
+        let number = self.rng.u16(..);
+        let new = [&id, format!("-{number:04x}").as_bytes()].concat();
+        self.host.change(|host| host.rename(&new))??;
+        let (id, new) = (id.escape_ascii(), new.escape_ascii());
+        let text = format!("another node has the id {id}: this one is {new} from now on");
+        self.control.add_event(text, now.wall);
+        Ok(())
+    }
+}
+
+/// Collects the failure detector's input for each member that has not left or been evicted.
+fn member_infos(view: &View) -> Vec<MemberInfo<'_>> {
+    let all = view.participants().into_iter();
+    let present = all.filter(|one| one.status() == Status::Present);
+    let infos = present.map(|one| MemberInfo {
+        id: one.id(),
+        card: Cow::Owned(Card::parse(one.card().unwrap_or_default())),
+        last: (one.generation(), one.max_version()),
+        silent_for: one.last_heard(),
+        state: one.member_state(),
+    });
+    infos.collect()
+}

@@ -1,0 +1,265 @@
+//! The driver of a real node: an event loop that connects the engine with sockets and the clock.
+//! It makes no decisions.
+
+pub(crate) mod address_file;
+pub(crate) mod close_on_fork;
+pub(crate) mod disk_thread;
+pub(crate) mod listen;
+mod look_up;
+mod socket;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::{self, ErrorKind};
+use std::os::fd::AsRawFd as _;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, channel};
+use std::time::{Duration, Instant};
+
+use mio::net::{TcpListener, TcpStream};
+use mio::unix::SourceFd;
+use mio::{Events, Interest, Poll, Token};
+
+use crate::error::Error;
+use crate::news::News;
+use crate::node::control::Control;
+use crate::node::engine::Engine;
+use crate::node::engine::io::{Action, Event, LinkId, LookupResults, Now};
+use crate::node::net::close_on_fork::CloseOnFork;
+use crate::node::net::socket::Socket;
+use crate::process::wall_clock;
+
+/// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
+const MAX_READS: usize = 16;
+
+/// The maximum number of connections accepted per iteration, so that open ones are not starved.
+const MAX_ACCEPTED: usize = 16;
+
+/// The tokens that are not the ids of connections.
+const LISTENER: Token = Token(0);
+const NEWS: Token = Token(usize::MAX - 1);
+
+/// The event loop of a node, which owns all its sockets.
+pub(crate) struct Driver {
+    engine: Engine,
+    control: Arc<Control>,
+    /// Wakes the loop after local writes, and when other threads have something for it.
+    news: Arc<News>,
+    poll: Poll,
+    listener: Option<CloseOnFork<TcpListener>>,
+    started: Instant,
+    sockets: BTreeMap<LinkId, Socket>,
+    lookups: (Sender<LookupResults>, Receiver<LookupResults>),
+    /// Whether the listener may have more connections to accept.
+    has_backlog: bool,
+    /// Whether the last `accept` failed, for example because too many files are open.
+    must_retry_accept: bool,
+    /// The connections that reached their read limit, and may have more data.
+    unread: BTreeSet<LinkId>,
+}
+
+impl Driver {
+    /// Creates the event loop, for an engine whose uptime starts now. Fails if the process has too
+    /// many open files.
+    pub(crate) fn new(
+        engine: Engine,
+        control: Arc<Control>,
+        news: Arc<News>,
+        listener: Option<std::net::TcpListener>,
+    ) -> io::Result<Self> {
+        let mut listener = listener.map(TcpListener::from_std);
+        let poll = Poll::new()?;
+        if let Some(listener) = &mut listener {
+            poll.registry().register(listener, LISTENER, Interest::READABLE)?;
+        }
+        poll.registry().register(&mut SourceFd(&news.as_raw_fd()), NEWS, Interest::READABLE)?;
+        Ok(Driver {
+            engine,
+            control,
+            news,
+            poll,
+            listener: listener.map(CloseOnFork::new),
+            started: Instant::now(),
+            sockets: BTreeMap::new(),
+            lookups: channel(),
+            has_backlog: false,
+            must_retry_accept: false,
+            unread: BTreeSet::new(),
+        })
+    }
+
+    /// Runs the event loop until the node is closed.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the host is closed or has panicked.
+    pub(crate) fn run(mut self) -> Result<(), Error> {
+        let (mut events, mut buffer) = (Events::with_capacity(256), vec![0; 64 << 10]);
+        while !self.control.is_closing() {
+            self.accept()?;
+            let now = self.now();
+            self.perform_actions(now)?;
+            let is_busy = self.has_backlog || !self.unread.is_empty();
+            let until = if is_busy { Duration::ZERO } else { self.engine.next_at() };
+            // Any error except an interruption by a signal is a bug. Sleep to avoid a busy loop.
+            if let Err(error) = self.poll.poll(&mut events, Some(until.saturating_sub(now.uptime)))
+                && error.kind() != ErrorKind::Interrupted
+            {
+                std::thread::sleep(Duration::from_millis(100));
+            }
+            for id in std::mem::take(&mut self.unread) {
+                self.read(id, &mut buffer, true)?;
+            }
+            for event in &events {
+                match event.token() {
+                    LISTENER => self.has_backlog = true,
+                    NEWS => self.on_news()?,
+                    Token(id) => self.on_ready(id, event, &mut buffer)?,
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn now(&self) -> Now {
+        Now { uptime: self.started.elapsed(), wall: wall_clock() }
+    }
+
+    /// Passes an event to the engine, and performs the resulting actions.
+    fn report(&mut self, event: Event<'_>) -> Result<(), Error> {
+        let now = self.now();
+        self.engine.handle(event, now)?;
+        self.perform_actions(now)
+    }
+
+    fn perform_actions(&mut self, now: Now) -> Result<(), Error> {
+        while let Some(action) = self.engine.next_action(now)? {
+            if let Some(event) = self.perform(action) {
+                self.engine.handle(event, now)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Performs an action. Returns an event if the action fails or blocks at once.
+    fn perform(&mut self, action: Action) -> Option<Event<'static>> {
+        match action {
+            Action::Send(id, bytes) => match self.sockets.get_mut(&id)?.send(bytes) {
+                Ok(true) => None,
+                Ok(false) => Some(Event::Blocked(id)),
+                Err(_) => Some(Event::Closed(id)),
+            },
+            Action::Connect(id, address) => {
+                let added = TcpStream::connect(address).and_then(|tcp| self.add(id, tcp, true));
+                added.err().map(|error| Event::ConnectFailed(id, error))
+            }
+            Action::Close(id) => {
+                self.sockets.remove(&id);
+                None
+            }
+            Action::Store => {
+                self.control.wake_disk_thread();
+                None
+            }
+            Action::LookUp(seeds) => {
+                let (results, news) = (self.lookups.0.clone(), self.news.clone());
+                let started = look_up::start(seeds, move |found| {
+                    // The receiver is gone if the node has been closed.
+                    let _ = results.send(found);
+                    news.wake();
+                });
+                started.err().map(|_| Event::LookedUp(Vec::new()))
+            }
+        }
+    }
+
+    fn add(&mut self, id: LinkId, tcp: TcpStream, is_connecting: bool) -> io::Result<()> {
+        let socket = Socket::new(tcp, self.poll.registry(), Token(id), is_connecting)?;
+        self.sockets.insert(id, socket);
+        Ok(())
+    }
+
+    /// Handles a wakeup from another thread.
+    fn on_news(&mut self) -> Result<(), Error> {
+        self.news.rearm()?;
+        self.report(Event::Woken)?;
+        let seeds = self.control.take_new_seeds();
+        if !seeds.is_empty() {
+            self.report(Event::Seeds(seeds))?;
+        }
+        while let Ok(results) = self.lookups.1.try_recv() {
+            self.report(Event::LookedUp(results))?;
+        }
+        Ok(())
+    }
+
+    /// Handles a socket that has become readable or writable.
+    fn on_ready(
+        &mut self,
+        id: LinkId,
+        ready: &mio::event::Event,
+        buffer: &mut [u8],
+    ) -> Result<(), Error> {
+        let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
+        if socket.is_connecting() {
+            match socket.finish_connect() {
+                Ok(None) => return Ok(()),
+                Ok(Some(ends)) => self.report(Event::Connected(id, ends))?,
+                Err(error) => {
+                    self.sockets.remove(&id);
+                    return self.report(Event::ConnectFailed(id, error));
+                }
+            }
+        } else if socket.is_blocked() {
+            match socket.flush() {
+                Ok(true) => self.report(Event::Unblocked(id))?,
+                Ok(false) => {}
+                Err(_) => return self.report(Event::Closed(id)),
+            }
+        }
+        self.read(id, buffer, ready.is_read_closed() || ready.is_error())
+    }
+
+    /// Reads up to `MAX_READS` times. A read that does not fill the buffer has emptied the socket.
+    /// Only if the connection `may_have_ended` is another read needed to find that out.
+    fn read(&mut self, id: LinkId, buffer: &mut [u8], may_have_ended: bool) -> Result<(), Error> {
+        for _ in 0..MAX_READS {
+            let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
+            match socket.read(buffer) {
+                Ok(Some(len)) => {
+                    self.report(Event::Received(id, &buffer[..len]))?;
+                    if len < buffer.len() && !may_have_ended {
+                        return Ok(());
+                    }
+                }
+                Ok(None) => return Ok(()),
+                Err(_) => return self.report(Event::Closed(id)),
+            }
+        }
+        self.unread.insert(id);
+        Ok(())
+    }
+
+    /// Accepts up to `MAX_ACCEPTED` waiting connections.
+    fn accept(&mut self) -> Result<(), Error> {
+        self.has_backlog |= std::mem::take(&mut self.must_retry_accept);
+        for _ in 0..MAX_ACCEPTED {
+            let Some(listener) = self.listener.as_ref().filter(|_| self.has_backlog) else { break };
+            match listener.accept() {
+                Ok((tcp, _)) => {
+                    let id = self.engine.new_id();
+                    if let Ok(ends) = socket::ends(&tcp)
+                        && self.add(id, tcp, false).is_ok()
+                    {
+                        self.report(Event::Accepted(id, ends))?;
+                    }
+                }
+                Err(error) => {
+                    // After a failure, retry at the next wakeup. Retrying at once could spin.
+                    self.must_retry_accept = error.kind() != ErrorKind::WouldBlock;
+                    self.has_backlog = false;
+                }
+            }
+        }
+        Ok(())
+    }
+}

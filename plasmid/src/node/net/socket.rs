@@ -1,0 +1,111 @@
+//! A non-blocking TCP socket, with the bytes that it has yet to take.
+
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::net::SocketAddr;
+
+use mio::net::TcpStream;
+use mio::{Interest, Registry, Token};
+
+use crate::node::engine::io::Ends;
+use crate::node::net::close_on_fork::CloseOnFork;
+
+#[derive(Debug)]
+pub(super) struct Socket {
+    tcp: CloseOnFork<TcpStream>,
+    /// Whether the TCP handshake is in progress.
+    is_connecting: bool,
+    /// The bytes to write, and the number of them that are written.
+    unsent: (Vec<u8>, usize),
+}
+
+/// Returns the addresses of an open connection.
+pub(super) fn ends(tcp: &TcpStream) -> io::Result<Ends> {
+    // A dual-stack socket reports IPv4 addresses as IPv4-mapped IPv6 addresses.
+    let plain = |address: SocketAddr| (address.ip().to_canonical(), address.port()).into();
+    Ok(Ends { remote: plain(tcp.peer_addr()?), local: plain(tcp.local_addr()?) })
+}
+
+impl Socket {
+    /// Registers the socket with the event loop.
+    pub(super) fn new(
+        tcp: TcpStream,
+        registry: &Registry,
+        token: Token,
+        is_connecting: bool,
+    ) -> io::Result<Self> {
+        let mut tcp = CloseOnFork::new(tcp);
+        registry.register(&mut *tcp, token, Interest::READABLE | Interest::WRITABLE)?;
+        let socket = Socket { tcp, is_connecting, unsent: (Vec::new(), 0) };
+        if !is_connecting {
+            socket.set_options();
+        }
+        Ok(socket)
+    }
+
+    /// The options only affect speed, so errors are ignored.
+    fn set_options(&self) {
+        // Disable Nagle's algorithm, which would delay small messages.
+        let _ = self.tcp.set_nodelay(true);
+    }
+
+    pub(super) const fn is_connecting(&self) -> bool {
+        self.is_connecting
+    }
+
+    /// Returns the addresses once the handshake has succeeded, and `None` while it is in progress.
+    pub(super) fn finish_connect(&mut self) -> io::Result<Option<Ends>> {
+        self.tcp.take_error()?.map_or(Ok(()), Err)?;
+        let ends = match ends(&self.tcp) {
+            Err(error) if error.kind() == ErrorKind::NotConnected => return Ok(None),
+            ends => ends?,
+        };
+        self.is_connecting = false;
+        self.set_options();
+        Ok(Some(ends))
+    }
+
+    /// Whether some bytes wait until the socket is writable.
+    pub(super) const fn is_blocked(&self) -> bool {
+        !self.unsent.0.is_empty()
+    }
+
+    /// Writes `bytes`, and keeps those that the socket does not take. Returns whether it took all.
+    pub(super) fn send(&mut self, bytes: Vec<u8>) -> io::Result<bool> {
+        if self.is_blocked() {
+            // Leave the writing to the next readiness event, which also reports its success.
+            self.unsent.0.extend(bytes);
+            return Ok(false);
+        }
+        self.unsent = (bytes, 0);
+        self.flush()
+    }
+
+    /// Writes the waiting bytes. Returns whether the socket took all of them.
+    pub(super) fn flush(&mut self) -> io::Result<bool> {
+        let (bytes, written) = &mut self.unsent;
+        while *written < bytes.len() {
+            match self.tcp.write(&bytes[*written..]) {
+                Ok(len) => *written += len,
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(false),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+        self.unsent = (Vec::new(), 0);
+        Ok(true)
+    }
+
+    /// Reads into `buffer`. Returns `None` if nothing has arrived, and an error at the end of the
+    /// stream.
+    pub(super) fn read(&mut self, buffer: &mut [u8]) -> io::Result<Option<usize>> {
+        loop {
+            match self.tcp.read(buffer) {
+                Ok(0) => return Err(ErrorKind::UnexpectedEof.into()),
+                Ok(len) => return Ok(Some(len)),
+                Err(error) if error.kind() == ErrorKind::WouldBlock => return Ok(None),
+                Err(error) if error.kind() == ErrorKind::Interrupted => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}

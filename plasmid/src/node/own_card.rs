@@ -1,0 +1,67 @@
+//! Publishes the card of this node.
+
+use std::net::SocketAddr;
+use std::sync::{Mutex, PoisonError};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::card::{Card, LostMember};
+
+/// The card that this node has published.
+#[derive(Debug, Default)]
+pub(crate) struct OwnCard {
+    card: Mutex<Card>,
+}
+
+impl OwnCard {
+    /// Publishes the card with these addresses and reports, if it has changed or `force` is set.
+    /// Returns whether it did.
+    pub(crate) fn update(
+        &self,
+        host: &Host,
+        addresses: Vec<SocketAddr>,
+        lost: Vec<LostMember>,
+        force: bool,
+    ) -> Result<bool, Error> {
+        // Bypass `Host::change`, because the event loop must not block on the disk. The next tick
+        // stores the card.
+        let write = |card: &[u8]| {
+            host.check_open()?;
+            host.lock().write(|host| host.set_card(card))
+        };
+        self.change(force, |card| (card.addresses, card.lost) = (addresses, lost), write)
+    }
+
+    /// Publishes that the node has stopped and may resume later.
+    pub(crate) fn stop(&self, host: &Host) -> Result<(), Error> {
+        self.change(
+            false,
+            |card| card.is_stopped = true,
+            |card| host.change(|host| host.set_card(card)),
+        )
+        .map(drop)
+    }
+
+    pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
+        self.card.lock().unwrap_or_else(PoisonError::into_inner).addresses.clone()
+    }
+
+    fn change(
+        &self,
+        force: bool,
+        change: impl FnOnce(&mut Card),
+        write: impl FnOnce(&[u8]) -> Result<Result<u64, plasmid_core::Error>, Error>,
+    ) -> Result<bool, Error> {
+        // Hold the mutex while writing: the event loop and a closing thread can both change the
+        // card.
+        let mut card = self.card.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut new = card.clone();
+        change(&mut new);
+        let is_due = new != *card || force;
+        if is_due {
+            write(&new.encode())??;
+            *card = new;
+        }
+        Ok(is_due)
+    }
+}

@@ -1,0 +1,95 @@
+//! The calls with which tests set up a cluster, write to it, and look at it.
+
+use std::time::Duration;
+
+use plasmid_core::{MemberState, Status, View};
+
+use crate::node::simulation::cluster::{Record, Task};
+use crate::node::simulation::tcp::Cluster;
+
+pub(super) const SECOND: Duration = Duration::from_secs(1);
+
+/// Starts `count` nodes on as many machines, and runs them until they have converged and settled.
+pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
+    Cluster::new(count, 1, seed).settle()
+}
+
+pub(super) fn has_converged(cluster: &Cluster) -> bool {
+    cluster.problem().is_none()
+}
+
+impl Cluster {
+    /// Runs a new cluster until it has converged and settled.
+    pub(super) fn settle(mut self) -> Self {
+        self.advance(SECOND);
+        // A node that first meets a node on its own machine tries its seeds only every 30 seconds.
+        let time = if self.per_machine == 1 { 10 * SECOND } else { 100 * SECOND };
+        let is_done = self.run_until(time, has_converged);
+        assert!(is_done, "{} nodes have not met: {:?}", self.nodes.len(), self.problem());
+        self.advance(10 * SECOND);
+        self
+    }
+
+    /// Clears the record, and lets every node's program follow the changes from now on.
+    pub(super) fn follow(&mut self) {
+        (0..self.nodes.len()).for_each(|at| self.read_changes(at));
+        self.record = Record { is_following: true, ..Record::default() };
+    }
+
+    /// Lets a node write one of its own keys now.
+    pub(super) fn write(&mut self, at: usize) {
+        self.schedule_task(Duration::ZERO, at, Task::Write { is_shared: false });
+        self.advance(Duration::ZERO);
+    }
+
+    /// Returns the latency that the given percentage of the recorded deliveries did not exceed.
+    pub(super) fn latency(&mut self, percent: usize) -> Duration {
+        let latencies = &mut self.record.latencies;
+        latencies.sort_unstable();
+        latencies[(latencies.len() - 1) * percent / 100]
+    }
+
+    /// The number of rounds that the running nodes have started. Each is counted at both ends.
+    pub(super) fn rounds(&self) -> u64 {
+        let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
+        processes.map(|process| process.control.stats().rounds).sum::<u64>() / 2
+    }
+
+    /// Returns the state of `member` as seen by the node `at`.
+    pub(super) fn member_state(&self, at: usize, member: usize) -> Option<MemberState> {
+        let view = self.host(at)?.view().expect("an open host");
+        view.participant(&self.nodes[member].id).map(|member| member.member_state())
+    }
+
+    /// Describes the first running node whose view of a member, or of the shared keys, is wrong or
+    /// stale. Returns `None` if the cluster has converged.
+    pub(super) fn problem(&self) -> Option<String> {
+        let view = |at| self.host(at).map(|host| host.view().expect("an open host"));
+        let views: Vec<Option<View>> = (0..self.nodes.len()).map(view).collect();
+        let reached = |view: &View, id: &[u8]| {
+            view.participant(id).map(|copy| (copy.generation(), copy.max_version()))
+        };
+        let newest = |own: &Option<View>| own.as_ref().and_then(|own| reached(own, own.id()));
+        let newest: Vec<Option<(u64, u64)>> = views.iter().map(newest).collect();
+        let look = |view: &View, member: usize| {
+            let (id, newest) = (&self.nodes[member].id, newest[member]);
+            let copy = view.participant(id).filter(|copy| copy.status() == Status::Present);
+            let state = copy.map(|copy| copy.member_state());
+            let knows = copy.map(|copy| (copy.generation(), copy.max_version()));
+            let is_right = match state {
+                Some(MemberState::Alive) => knows == newest,
+                Some(MemberState::Suspect) => false,
+                Some(MemberState::Failed | MemberState::Stopped) | None => newest.is_none(),
+            };
+            (!is_right).then(|| format!("sees {member} as {state:?}, at {knows:?} of {newest:?}"))
+        };
+        let shared = views.iter().flatten().next()?.shared_entries();
+        views.iter().enumerate().find_map(|(at, view)| {
+            let view = view.as_ref()?;
+            let problem = (0..views.len()).find_map(|member| look(view, member));
+            let differs =
+                || (view.shared_entries() != shared).then(|| "has other shared keys".into());
+            problem.or_else(differs).map(|problem| format!("node {at} {problem}"))
+        })
+    }
+}

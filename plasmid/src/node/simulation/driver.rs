@@ -1,0 +1,242 @@
+//! The driver of the simulated nodes. It passes events to their engines, and performs the actions.
+
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::io::ErrorKind;
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use plasmid_core::{Change, Filter};
+
+use crate::node::control::TICK_INTERVAL;
+use crate::node::engine::io::{Action, Event, Now};
+use crate::node::simulation::cluster::{Happening, SEEDS, Task};
+use crate::node::simulation::process::{Process, Socket};
+use crate::node::simulation::tcp::{Cluster, Segment};
+
+/// The start of every value that a simulated program writes. The time of the write follows.
+const MARKER: &[u8] = b"written at ";
+
+/// The time that a disk takes to store a change.
+const SYNC_TIME: Duration = Duration::from_millis(5);
+
+impl Cluster {
+    /// Runs the simulation for `time`.
+    pub(super) fn advance(&mut self, time: Duration) {
+        let end = self.now + time;
+        while let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) {
+            let ((now, _), (at, happening)) = next.remove_entry();
+            self.now = now;
+            match happening {
+                Happening::Start => self.start(at),
+                Happening::End => self.exit(at),
+                Happening::Deliver(socket) => self.receive(socket),
+                Happening::In(number, task) => match &self.nodes[at].process {
+                    Some(process) if process.number != number => {}
+                    Some(process) if process.paused_until > now => {
+                        self.schedule_task(process.paused_until - now, at, task);
+                    }
+                    Some(_) => self.run(at, task),
+                    None => {}
+                },
+            }
+        }
+        self.now = end;
+    }
+
+    /// Runs the simulation until `is_over` returns `true`. Returns `false` if `time` passes first.
+    pub(super) fn run_until(&mut self, time: Duration, is_over: impl Fn(&Cluster) -> bool) -> bool {
+        let end = self.now + time;
+        while !is_over(self) {
+            if self.now >= end {
+                return false;
+            }
+            self.advance(Duration::from_millis(100));
+        }
+        true
+    }
+
+    /// Starts or restarts the process of a node.
+    fn start(&mut self, at: usize) {
+        self.exit(at);
+        let (number, wall) = (self.next_number(), self.wall_clock(at));
+        self.nodes[at].start(number, self.now, wall, self.per_machine as u16);
+        if self.nodes[at].disk.is_some() {
+            self.schedule_task(TICK_INTERVAL, at, Task::Tick { repeats: true });
+        }
+        self.perform_actions(at);
+    }
+
+    /// Ends the process of a node. The operating system closes its connections.
+    pub(super) fn exit(&mut self, at: usize) {
+        let sockets = self.nodes[at].kill().map(|process| process.sockets).unwrap_or_default();
+        sockets.into_values().flatten().for_each(|socket| self.close(socket));
+    }
+
+    /// Switches off the machine of a node, which therefore closes no connections.
+    pub(super) fn power_off(&mut self, at: usize) {
+        let sockets = self.nodes[at].kill().map(|process| process.sockets).unwrap_or_default();
+        self.nodes[at].is_powered_off = true;
+        for (number, side) in sockets.into_values().flatten() {
+            self.connections.entry(number).and_modify(|connection| connection[side].id = None);
+        }
+    }
+
+    fn process(&mut self, at: usize) -> &mut Process {
+        self.nodes[at].process.as_mut().expect("a running node")
+    }
+
+    fn run(&mut self, at: usize, task: Task) {
+        let (now, wall) = (self.now, self.wall_clock(at));
+        let process = self.process(at);
+        match task {
+            Task::Wake if process.wakes_at > now => return,
+            Task::Wake => process.wakes_at = Duration::MAX,
+            Task::Tick { repeats } => {
+                process.host.tick_at(wall).expect("a working disk");
+                if repeats {
+                    self.schedule_task(TICK_INTERVAL, at, task);
+                }
+            }
+            Task::Write { is_shared } => {
+                let nanos = (now.as_nanos() as u64).to_be_bytes();
+                let (host, key, value) = (&process.host, nanos, [MARKER, &nanos].concat());
+                // A node that has left refuses own writes.
+                let _ =
+                    if is_shared { host.shared().set(key, value) } else { host.set(key, value) };
+            }
+            Task::Connected(id, ends, server) if process.sockets.contains_key(&id) => {
+                let client = (at, process.number);
+                let socket = self.open(id, ends, [client, server]);
+                self.process(at).sockets.insert(id, Some(socket));
+                self.handle(at, Event::Connected(id, ends));
+            }
+            Task::Connected(..) => {}
+            Task::Refused(id) => {
+                process.sockets.remove(&id);
+                self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));
+            }
+            Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
+            Task::LookedUp(seeds) => {
+                let found = seeds.into_iter().map(|seed| (seed, Ok(self.seed_addresses())));
+                self.handle(at, Event::LookedUp(found.collect()));
+            }
+        }
+        self.perform_actions(at);
+    }
+
+    fn seed_addresses(&self) -> Vec<SocketAddr> {
+        let seeds = self.nodes.iter().take(SEEDS);
+        seeds
+            .filter_map(|seed| Some((self.network.machines[seed.machine].ip, seed.port?).into()))
+            .collect()
+    }
+
+    fn receive(&mut self, socket: Socket) {
+        let Some((segment, at, id)) = self.deliver(socket) else { return };
+        match (segment, id) {
+            (Segment::Open(ends), _) => {
+                let id = self.process(at).engine.new_id();
+                self.process(at).sockets.insert(id, Some((socket.0, 1)));
+                self.connections.entry(socket.0).and_modify(|sides| sides[1].id = Some(id));
+                self.handle(at, Event::Accepted(id, ends));
+            }
+            (Segment::Data(bytes), Some(id)) => self.handle(at, Event::Received(id, &bytes)),
+            (Segment::Close, Some(id)) => self.handle(at, Event::Closed(id)),
+            (_, None) => {}
+        }
+        self.perform_actions(at);
+    }
+
+    fn time(&mut self, at: usize) -> Now {
+        Now { uptime: self.now - self.process(at).started_at, wall: self.wall_clock(at) }
+    }
+
+    pub(super) fn handle(&mut self, at: usize, event: Event<'_>) {
+        let now = self.time(at);
+        self.process(at).engine.handle(event, now).expect("an open host");
+    }
+
+    /// Performs the engine's actions, wakes it after local writes, and schedules its next deadline.
+    pub(super) fn perform_actions(&mut self, at: usize) {
+        let now = self.time(at);
+        loop {
+            while let Some(action) = self.process(at).engine.next_action(now).expect("an open host")
+            {
+                self.perform(at, action);
+            }
+            let process = self.process(at);
+            let counts = process.host.read(|host| (host.change_count(), host.written_count()));
+            let counts = counts.expect("an open host");
+            let before = std::mem::replace(&mut process.counts, counts);
+            if counts.0 != before.0 && self.record.is_following {
+                self.read_changes(at);
+            }
+            if counts.1 == before.1 {
+                break;
+            }
+            self.handle(at, Event::Woken);
+        }
+        let (earliest, process) = (self.now + Duration::from_micros(1), self.process(at));
+        let next = (process.started_at + process.engine.next_at()).max(earliest);
+        if next < process.wakes_at {
+            process.wakes_at = next;
+            self.schedule_task(next - self.now, at, Task::Wake);
+        }
+    }
+
+    fn perform(&mut self, at: usize, action: Action) {
+        match action {
+            Action::Send(id, bytes) => {
+                self.observe(&bytes);
+                if let Some(&Some(socket)) = self.process(at).sockets.get(&id)
+                    && self.send(socket, Segment::Data(bytes))
+                {
+                    self.handle(at, Event::Blocked(id));
+                }
+            }
+            Action::Connect(id, address) => {
+                self.process(at).sockets.insert(id, None);
+                self.connect(at, id, address);
+            }
+            Action::Close(id) => {
+                if let Some(Some(socket)) = self.process(at).sockets.remove(&id) {
+                    self.close(socket);
+                }
+            }
+            Action::Store => self.schedule_task(SYNC_TIME, at, Task::Tick { repeats: false }),
+            Action::LookUp(seeds) => {
+                self.schedule_task(self.network.lookup_time, at, Task::LookedUp(seeds));
+            }
+        }
+    }
+
+    /// Records the bytes that a node sends.
+    fn observe(&mut self, bytes: &[u8]) {
+        let mut hasher = DefaultHasher::new();
+        (self.record.fingerprint, self.now, bytes.len(), bytes.last_chunk::<4>()).hash(&mut hasher);
+        self.record.fingerprint = hasher.finish();
+        if self.record.is_following {
+            self.record.copies +=
+                bytes.windows(MARKER.len()).filter(|part| *part == MARKER).count();
+        }
+    }
+
+    /// Reads the new changes of a node, as its program would.
+    pub(super) fn read_changes(&mut self, at: usize) {
+        let node = &mut self.nodes[at];
+        let Some(process) = &mut node.process else { return };
+        let page = process.host.changes(process.cursor.as_deref(), usize::MAX, Filter::default());
+        let page = page.expect("an open host");
+        for change in page.iter().filter(|_| process.cursor.is_some()) {
+            match change {
+                Change::Fail(origin) => drop(self.record.failed.insert(origin.participant.into())),
+                Change::Set { origin, value, .. } if origin.participant != node.id => {
+                    let nanos = value.last_chunk().map_or(0, |nanos| u64::from_be_bytes(*nanos));
+                    self.record.latencies.push(self.now - Duration::from_nanos(nanos));
+                }
+                _ => {}
+            }
+        }
+        process.cursor = Some(page.cursor);
+    }
+}

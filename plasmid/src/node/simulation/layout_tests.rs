@@ -1,0 +1,87 @@
+//! Tests of clusters whose nodes are not all alike: behind NAT, on shared machines, or with slow
+//! DNS and wrong clocks.
+
+use plasmid_core::MemberState;
+
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::cluster::{Happening, SEEDS};
+use crate::node::simulation::tcp::Cluster;
+
+/// Lets each node write, and checks that all nodes get all writes and stay alive.
+fn check_healthy(cluster: &mut Cluster) {
+    cluster.follow();
+    for at in 0..cluster.nodes.len() {
+        cluster.write(at);
+        cluster.advance(SECOND);
+    }
+    assert!(cluster.run_until(5 * SECOND, has_converged), "{:?}", cluster.problem());
+    assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);
+}
+
+#[test]
+fn nodes_behind_nat_are_full_members() {
+    for count in [6, 40] {
+        let mut cluster = Cluster::new(count, 1, 1);
+        for at in (SEEDS..count).step_by(2) {
+            cluster.network.machines[at].is_behind_nat = true;
+        }
+        check_healthy(&mut cluster.settle());
+    }
+}
+
+#[test]
+fn nodes_that_do_not_listen_are_full_members() {
+    for count in [6, 40] {
+        let mut cluster = Cluster::new(count, 1, 1);
+        cluster.nodes[1..].iter_mut().for_each(|node| node.port = None);
+        check_healthy(&mut cluster.settle());
+    }
+}
+
+#[test]
+fn nodes_that_share_machines_form_one_cluster() {
+    for per_machine in [2, 5, 20] {
+        check_healthy(&mut Cluster::new(20, per_machine, 1).settle());
+    }
+}
+
+#[test]
+fn slow_dns_only_delays_the_start() {
+    let mut cluster = Cluster::new(10, 1, 1);
+    cluster.network.lookup_time = 20 * SECOND;
+    cluster.advance(19 * SECOND);
+    assert_eq!(cluster.rounds(), 0);
+    check_healthy(&mut cluster.settle());
+}
+
+#[test]
+fn a_clock_that_jumps_makes_no_member_fail() {
+    let mut cluster = converged_cluster(10, 1);
+    for error in [600, -600, 0] {
+        cluster.network.machines[4].clock_error = error;
+        cluster.network.machines[5].clock_error = -error;
+        check_healthy(&mut cluster);
+    }
+}
+
+#[test]
+fn a_node_that_has_left_keeps_running_without_a_new_card() {
+    let mut cluster = converged_cluster(4, 1);
+    cluster.host(0).expect("a running node").leave().expect("an open host");
+    // The node learns a new address, which it cannot publish any more.
+    cluster.network.renumber(0);
+    cluster.advance(30 * SECOND);
+    let view = cluster.host(2).expect("a running node").view().expect("an open host");
+    assert_eq!(view.participant(b"node-0").map(|node| node.status().name()), Some("left"));
+}
+
+#[test]
+fn a_closed_node_with_a_file_is_stopped_until_it_returns() {
+    let mut cluster = converged_cluster(4, 1);
+    cluster.stop(3);
+    cluster.advance(10 * SECOND);
+    assert_eq!(cluster.member_state(0, 3), Some(MemberState::Stopped));
+    cluster.schedule(SECOND, 3, Happening::Start);
+    cluster.advance(5 * SECOND);
+    assert_eq!(cluster.member_state(0, 3), Some(MemberState::Alive));
+}
