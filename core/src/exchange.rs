@@ -15,7 +15,7 @@ mod decide;
 pub(crate) mod describe;
 mod fragment;
 mod packing;
-mod put;
+pub(crate) mod put;
 pub(crate) mod resume;
 pub(crate) mod sample;
 pub(crate) mod select;

@@ -34,11 +34,12 @@ use fastrand::Rng;
 use crate::config::{Config, Process};
 use crate::error::{Error, Limit};
 use crate::exchange::describe::Opening;
-use crate::exchange::terms::Terms;
+use crate::exchange::terms::{Pushes, Terms};
 use crate::host::durable::Durable;
 use crate::host::peers::PeerRecords;
 use crate::host::refused::RefusedMessages;
 use crate::host::sent::SentVersions;
+use crate::push::outbox::Outbox;
 use crate::replica::copy::Replica;
 use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
@@ -65,6 +66,7 @@ pub struct Host {
     /// The value of [`Host::learned_count`].
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
+    pub(crate) outbox: Outbox,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
     /// The changes on their way to the store. `None` if the host has no file.
@@ -157,6 +159,7 @@ impl Host {
             skipped: 0,
             learned: 0,
             refused: RefusedMessages::default(),
+            outbox: Outbox::default(),
             scratch: Vec::new(),
             durable: None,
         };
@@ -261,6 +264,12 @@ impl Host {
         self.identity.conflicts
     }
 
+    /// Sets whether the changes that this host receives can be pushed on to other peers.
+    #[doc(hidden)]
+    pub const fn set_relaying(&mut self, is_relaying: bool) {
+        self.outbox.is_relaying = is_relaying;
+    }
+
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
     /// whether to include the host's own new updates.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
@@ -268,7 +277,10 @@ impl Host {
         if request.needs_full_sketch(&self.state) {
             self.state.track_full_sketch();
         }
-        let peer = terms.stream.filter(|stream| !stream.is_pull).and_then(|stream| stream.peer);
+        // On a stream with pushes, the peer already has the host's new updates.
+        let stream =
+            terms.stream.filter(|stream| !stream.is_pull && stream.pushes != Pushes::Agreed);
+        let peer = stream.and_then(|stream| stream.peer);
         let held = peer.and_then(|peer| self.held_by(peer));
         let held = held.filter(|held| self.view().own_updates(*held).is_some());
         if held.is_some() {

@@ -55,6 +55,7 @@ mod log;
 #[doc(hidden)]
 pub mod persist;
 mod protocol;
+mod push;
 mod read_count;
 mod record;
 mod replica;
@@ -79,6 +80,8 @@ pub use host::changes::Changes;
 pub use host::cursor::MAX_CURSOR_BYTES;
 pub use host::refused::RefusedMessages;
 pub use log::subject::Update;
+#[doc(hidden)]
+pub use push::pusher::Pusher;
 pub use replica::member_state::MemberState;
 pub use replica::participant::Participant;
 pub use replica::refusal::Refusal;

@@ -10,6 +10,8 @@
 //! A host handles every message in four steps: **decode, apply, answer, learn**. Only apply and
 //! learn change the host, so only they need a lock if threads share it. The answer can be built
 //! from a clone of the [`View`].
+//!
+//! On a stream, a host can also [push](crate::push) changes between the messages of its rounds.
 
 use alloc::vec::Vec;
 
@@ -21,6 +23,8 @@ use crate::exchange::describe::Request;
 use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::host::Host;
+use crate::push::outbox::Item;
+use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
@@ -103,15 +107,44 @@ impl Host {
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let before = self.change_count();
-        let is_complete = apply::apply(&mut self.state, updates, applied);
+        let is_complete = if self.outbox.is_relaying {
+            self.apply_and_record(updates, applied)
+        } else {
+            apply::apply(&mut self.state, updates, applied)
+        };
+        applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
         self.learned += self.change_count() - before;
+    }
+
+    /// Applies the updates of one participant, and lists them in the outbox if they are new.
+    fn apply_and_record(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) -> bool {
+        let short = updates.short(self.state.cluster);
+        let before = self.state.at(short).map(Replica::reached);
+        let is_complete = apply::apply(&mut self.state, updates, applied);
+        if let Some(copy) = self.state.at(short).filter(|copy| Some(copy.reached()) != before) {
+            let held = before.filter(|before| before.0 == copy.generation).map_or(0, |held| held.1);
+            self.outbox.add(match copy.shared() {
+                Some(shared) => Item {
+                    short,
+                    origin: self.state.short(shared.writer),
+                    version: copy.max_version,
+                },
+                None => Item { short, origin: short, version: held },
+            });
+        }
+        is_complete
     }
 }
 
 impl View {
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
+        if let Ok(Some(mut push)) = terms.push_in(message) {
+            // A push is not answered. If it could not be applied, a round must repair that.
+            push.asks_for_round |= applied.has_skipped;
+            return Answer { push: Some(push), ..Answer::default() };
+        }
         if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
             let is_for_twin = message.sender.nonce != self.nonce;

@@ -7,19 +7,21 @@
 //! Neither end owns or borrows the host. The program passes the host to each call, so one host can
 //! serve many connections.
 
+mod endpoint;
+
 use alloc::vec::Vec;
 use core::convert::Infallible;
 
 use crate::error::Error;
 use crate::exchange::answer::Answer;
-use crate::exchange::resume::Position;
 use crate::exchange::terms::StreamTerms;
-use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::host::Host;
+use crate::push::pusher::Pusher;
+use crate::stream::endpoint::Endpoint;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 
-const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
+pub use crate::stream::endpoint::Rounds;
 
 /// The direction in which updates flow on a stream.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -29,16 +31,6 @@ pub enum Mode {
     Pull,
     /// Both hosts receive updates.
     PushPull,
-}
-
-/// The number of rounds on a stream.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Rounds {
-    /// One round. Then the stream is finished.
-    #[default]
-    One,
-    /// Any number of rounds, until the connection closes. [`Stream::gossip`] starts each one.
-    Many,
 }
 
 impl Host {
@@ -74,143 +66,6 @@ impl Host {
     }
 }
 
-/// The state machine for one end of a connection, used by both [`Stream`] and [`Exchange`].
-#[derive(Debug)]
-struct Endpoint {
-    inbound: Inbound,
-    outbound: Outbound,
-    /// The hello byte to send before the first message, or `None` once it is queued.
-    hello: Option<u8>,
-    /// Whether the other end accepts compressed messages, or `None` before its hello arrives.
-    accepts_compressed: Option<bool>,
-    rounds: Rounds,
-    /// Whether this end only receives updates.
-    is_pull: bool,
-    /// The host at the other end, or `None` before its first message.
-    peer: Option<ShortId>,
-    /// The kind of message that must arrive next, or `None` if no message is expected.
-    expected: Option<Kind>,
-    /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
-    first_kind: Option<Kind>,
-    /// The position from which this end last requested the remaining updates.
-    asked: Option<Position>,
-    /// The participant at which the previous message of this end became full.
-    truncated: Option<ShortId>,
-    completed_rounds: u64,
-    error: Option<Error>,
-}
-
-impl Endpoint {
-    fn new(host: &Host, rounds: Rounds, is_pull: bool, first_kind: Option<Kind>) -> Self {
-        Endpoint {
-            inbound: Inbound::default(),
-            outbound: Outbound::default(),
-            hello: Some(if host.config().compression.is_some() { HELLO_COMPRESSED } else { 0 }),
-            accepts_compressed: None,
-            rounds,
-            is_pull,
-            peer: None,
-            expected: first_kind,
-            first_kind,
-            asked: None,
-            truncated: None,
-            completed_rounds: 0,
-            error: None,
-        }
-    }
-
-    fn terms(&self, expected: Kind) -> StreamTerms {
-        StreamTerms {
-            expected,
-            asked: self.asked,
-            truncated: self.truncated,
-            is_pull: self.is_pull,
-            peer: self.peer,
-            accepts_compressed: self.accepts_compressed == Some(true),
-        }
-    }
-
-    fn is_finished(&self) -> bool {
-        let is_over = self.completed_rounds > 0 && self.outbound.is_empty() && self.error.is_none();
-        self.rounds == Rounds::One && is_over
-    }
-
-    /// Queues a message.
-    fn push(&mut self, message: Vec<u8>) {
-        if let Some(hello) = self.hello.take() {
-            self.outbound.push(Vec::from([hello]));
-        }
-        self.outbound.push(message);
-    }
-
-    /// Passes each complete message to `respond` and queues the answer. After an error, every later
-    /// call returns the same error.
-    fn receive(
-        &mut self,
-        mut bytes: &[u8],
-        mut respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
-        if let Some(error) = self.error {
-            return Err(error);
-        }
-        let mut receive_all = || {
-            while let Some(frame) = self.inbound.take(&mut bytes)? {
-                self.receive_frame(&frame, &mut respond)?;
-            }
-            // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
-            // such as a browser may wait for a response instead of completing the frame.
-            if self.accepts_compressed.is_none() && self.inbound.is_within_frame() {
-                return Err(NO_HELLO);
-            }
-            Ok(())
-        };
-        let result = receive_all();
-        if let Err(error) = result {
-            self.error = Some(error);
-            self.outbound = Outbound::default();
-        }
-        result
-    }
-
-    fn receive_frame(
-        &mut self,
-        frame: &[u8],
-        respond: &mut impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
-    ) -> Result<(), Error> {
-        if self.accepts_compressed.is_none() {
-            let [hello] = frame else {
-                return Err(NO_HELLO);
-            };
-            self.accepts_compressed = Some(hello & HELLO_COMPRESSED > 0);
-            return Ok(());
-        }
-        // Accept a message only after the previous answer was transmitted. Otherwise a peer that
-        // never reads could make the outbound queue grow without bound.
-        let Some(expected) = self.expected.filter(|_| self.outbound.is_empty()) else {
-            return Err(Error::Malformed("a message arrived out of turn"));
-        };
-        let answer = respond(frame, self.terms(expected))?;
-        self.asked = answer.asked;
-        self.truncated = answer.truncated;
-        self.peer = Some(answer.peer);
-        match answer.message {
-            Some(message) => self.push(message),
-            // Every Syn is answered, unless its sender has the id of this host.
-            None if expected == Kind::Syn => {
-                return Err(Error::Malformed("the peer has the same id as this host"));
-            }
-            None => {}
-        }
-        if answer.asks {
-            self.expected = Some(Kind::Ack);
-        } else {
-            self.completed_rounds += 1;
-            self.expected = self.first_kind.filter(|_| self.rounds == Rounds::Many);
-        }
-        Ok(())
-    }
-}
-
 /// The initiator's end of a connection, created by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
@@ -225,6 +80,63 @@ impl Stream {
     /// starts automatically.
     pub fn gossip(&mut self) {
         self.is_round_requested |= self.end.rounds == Rounds::Many;
+    }
+
+    /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
+    /// round. Pushes start after the next complete round, if the other end has enabled them too.
+    /// With [`Rounds::One`], this has no effect.
+    ///
+    /// Call [`push`](Stream::push) before each [`transmit`](Stream::transmit), and call both after
+    /// each write. Keep starting a round now and then, because only rounds carry the changes of
+    /// other participants.
+    ///
+    /// ```
+    /// # use plasmid_core::{Config, Host, Mode, Process, Rounds};
+    /// # fn main() -> Result<(), plasmid_core::Error> {
+    /// let process = |nonce| Process { generation: 1, nonce, seed: nonce };
+    /// let mut a = Host::new(b"a", process(1), Config::default())?;
+    /// let mut b = Host::new(b"b", process(2), Config::default())?;
+    /// let mut stream = a.create_stream(Rounds::Many, Mode::PushPull);
+    /// let mut exchange = b.exchange(Rounds::Many);
+    /// stream.enable_push(&mut a);
+    /// exchange.enable_push(&mut b);
+    /// stream.gossip();
+    /// exchange.receive(&mut b, &stream.transmit(&mut a, 1000))?;
+    /// stream.receive(&mut a, &exchange.transmit(1000))?;
+    ///
+    /// b.set(b"shape", b"round")?;
+    /// exchange.push(&mut b);
+    /// stream.receive(&mut a, &exchange.transmit(1000))?;
+    /// assert_eq!(a.participant(b"b").and_then(|b| b.get(b"shape")), Some(&b"round"[..]));
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn enable_push(&mut self, host: &mut Host) {
+        self.end.enable_push(host);
+    }
+
+    /// Queues one push with the host's new own and shared writes, unless earlier bytes still wait
+    /// to be transmitted. So a slow connection gets fewer and larger pushes, and needs no more
+    /// memory. With [`Mode::Pull`], the initiator pushes nothing.
+    ///
+    /// If a push has failed in either direction, this requests a round that repairs it.
+    pub fn push(&mut self, host: &mut Host) {
+        let own = host.view().own_short();
+        self.end.push(host, |origin| origin == own);
+        self.is_round_requested |= self.pusher().is_some_and(Pusher::take_need_for_round);
+    }
+
+    /// Like `push`, but pushes the changes of exactly those participants whose short ids `wants`
+    /// accepts. It leaves any need for a round in the [`Pusher`].
+    #[doc(hidden)]
+    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.end.push(host, wants);
+    }
+
+    /// The state of the pushes, if they are enabled.
+    #[doc(hidden)]
+    pub fn pusher(&mut self) -> Option<&mut Pusher> {
+        self.end.pusher.as_mut()
     }
 
     /// Processes bytes read from the connection. They need not end at a message boundary.
@@ -277,13 +189,10 @@ impl Stream {
         begin: impl FnOnce(StreamTerms) -> Result<Vec<u8>, E>,
     ) -> Result<Vec<u8>, E> {
         let end = &mut self.end;
-        let is_idle = end.expected.is_none() && end.outbound.is_empty() && end.error.is_none();
-        if self.is_round_requested && is_idle && max > 0 {
-            end.asked = None;
-            let syn = begin(end.terms(Kind::SynAck))?;
+        if self.is_round_requested && end.can_start_round() && max > 0 {
+            let syn = begin(end.terms(Some(Kind::SynAck)))?;
             self.is_round_requested = false;
-            end.expected = Some(Kind::SynAck);
-            end.push(syn);
+            end.start_round(syn);
         }
         Ok(end.outbound.take(max))
     }
@@ -306,6 +215,30 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Lets this end send and receive pushes, like [`Stream::enable_push`].
+    pub fn enable_push(&mut self, host: &mut Host) {
+        self.end.enable_push(host);
+    }
+
+    /// Queues one push with the host's new own and shared writes, like [`Stream::push`].
+    pub fn push(&mut self, host: &mut Host) {
+        let own = host.view().own_short();
+        self.end.push(host, |origin| origin == own);
+    }
+
+    /// Like `push`, but pushes the changes of exactly those participants whose short ids `wants`
+    /// accepts. It leaves any need for a round in the [`Pusher`].
+    #[doc(hidden)]
+    pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.end.push(host, wants);
+    }
+
+    /// The state of the pushes, if they are enabled.
+    #[doc(hidden)]
+    pub fn pusher(&mut self) -> Option<&mut Pusher> {
+        self.end.pusher.as_mut()
+    }
+
     /// Processes bytes read from the connection. They need not end at a message boundary.
     ///
     /// # Errors

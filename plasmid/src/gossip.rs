@@ -1,9 +1,10 @@
 //! Message handling for the thread-safe host.
 //!
 //! Each message goes through the core's four steps: decode, apply, answer, learn. Only apply and
-//! learn hold the write lock, so building an answer blocks no other thread.
+//! learn hold the write lock. A message that takes long to build is built from a view, which blocks
+//! no other thread.
 
-use plasmid_core::{Answer, Terms};
+use plasmid_core::{Answer, Terms, View};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -14,6 +15,10 @@ const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 
 /// The maximum number of participants for the fast path. Comparing this many takes microseconds.
 const FEW_PARTICIPANTS: usize = 64;
+
+/// The largest own map, in bytes, for which messages are built from a view. A write copies the map
+/// while a view exists, and for a larger map that takes longer than waiting for the message.
+const MAX_SHARED_OWN_BYTES: usize = 256 << 10;
 
 impl Host {
     /// Starts a round. Returns a message of at most `budget` bytes to send to a random peer.
@@ -66,10 +71,16 @@ impl Host {
         self.lock().write(|host| (host.view().total() <= FEW_PARTICIPANTS).then(|| work(host)))
     }
 
-    /// Starts a round and returns its Syn, which is encoded outside the lock.
+    /// Starts a round and returns its Syn.
     pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
-        let (opening, view) = self.lock().write(|host| (host.begin(terms), host.view().clone()))?;
-        Ok(view.syn(&opening, terms))
+        let syn = self.lock().write(|host| {
+            let opening = host.begin(terms);
+            match view_for_message(host) {
+                Some(view) => Err((view, opening)),
+                None => Ok(host.view().syn(&opening, terms)),
+            }
+        })?;
+        Ok(syn.unwrap_or_else(|(view, opening)| view.syn(&opening, terms)))
     }
 
     /// Handles a message, and counts it if it is refused. Calls `on_sender` with the sender's id.
@@ -97,6 +108,14 @@ impl Host {
         let bytes = terms.unpack(bytes)?;
         let message = terms.decode(&bytes)?;
         on_sender(message.sender.id);
+        if bytes.len() <= SMALL_MESSAGE_BYTES && terms.is_push(&message) {
+            return lock.write(|host| {
+                let applied = host.apply(&message);
+                let answer = host.view().answer(&message, applied, &terms);
+                host.learn(&message, &answer);
+                answer
+            });
+        }
         let mut applied = lock.write(|host| host.prepare(&message))?;
         let mut updates = message.updates().peekable();
         while updates.peek().is_some() {
@@ -112,13 +131,23 @@ impl Host {
                 }
             })?;
         }
-        let view = lock.read(|host| host.view().clone())?;
+        let answer_from = |view: &View| view.answer(&message, applied, &terms);
+        let view = lock.read(|host| view_for_message(host).filter(|_| !terms.is_push(&message)))?;
         lock.yield_if_contended();
-        let answer = view.answer(&message, applied, &terms);
-        drop(view);
+        let answer = match view {
+            Some(view) => answer_from(&view),
+            None => lock.read(|host| answer_from(host.view()))?,
+        };
         lock.write(|host| host.learn(&message, &answer))?;
         self.waiters().wake();
         lock.yield_if_contended();
         Ok(answer)
     }
+}
+
+/// Returns a view from which to build a message without the lock. Returns `None` if building it
+/// under the lock delays the writers less.
+fn view_for_message(host: &plasmid_core::Host) -> Option<View> {
+    let view = host.view();
+    (view.own_bytes() <= MAX_SHARED_OWN_BYTES).then(|| view.clone())
 }

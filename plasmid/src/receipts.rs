@@ -45,10 +45,10 @@ impl Receipts {
         self.peer.get_or_insert_with(|| id.to_vec());
     }
 
-    /// Records the start of a round, unless one is in progress. Call this before reading the host's
-    /// state for the round.
-    pub(crate) fn start_round(&mut self, host: &Host) {
-        self.current.get_or_insert_with(|| host.waiters().started());
+    /// Records the start of a round, unless one is in progress. `waiters` is the number of
+    /// `wait_seen` calls that had started before the host's state was read for the round.
+    pub(crate) fn start_round(&mut self, waiters: u64) {
+        self.current.get_or_insert(waiters);
     }
 
     /// Records a message from the peer, given this host's answer to it. If the message confirms a

@@ -49,6 +49,12 @@ impl Host {
         Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(true) })
     }
 
+    /// Runs `work` under the write lock, without waiting for the disk. It must change no map.
+    fn write_if_open(&self, work: impl FnOnce(&mut plasmid_core::Host)) -> Result<(), Error> {
+        self.check_open()?;
+        self.lock().write(work)
+    }
+
     /// Runs `receive`, which feeds bytes to a core stream or exchange. Passes it a callback that
     /// handles each complete message with this host.
     fn receive_on_stream(
@@ -62,10 +68,14 @@ impl Host {
         self.terms(|_| ())?;
         let mut failure = None;
         let mut respond = |message: &[u8], terms: StreamTerms| {
-            receipts.start_round(self);
+            let waiters = self.waiters().started();
             let answer = self.terms(|view| view.stream_terms(terms)).and_then(|terms| {
                 let answer = self.respond(message, terms, |id| receipts.set_peer(id))?;
-                receipts.on_message(self, &answer)?;
+                // A push confirms nothing, because the peer sends it without waiting for its turn.
+                if !answer.is_for_push() {
+                    receipts.start_round(waiters);
+                    receipts.on_message(self, &answer)?;
+                }
                 Ok(answer)
             });
             answer.map_err(|error| match error {
@@ -101,6 +111,40 @@ impl Stream {
         self.stream.gossip();
     }
 
+    /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
+    /// round. Pushes start after the next complete round, if the other end has enabled them too.
+    /// With [`Rounds::One`], this has no effect.
+    ///
+    /// [`transmit`](Stream::transmit) then also returns the host's new own and shared writes, so
+    /// call it after each write, or when [`News`](crate::News) is signalled. Keep starting a round
+    /// now and then, because only rounds carry the changes of other participants.
+    ///
+    /// ```
+    /// # use plasmid::{Config, Host, Mode, Rounds};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let (a, b) = (Host::new("a", Config::default())?, Host::new("b", Config::default())?);
+    /// let mut stream = a.create_stream(Rounds::Many, Mode::PushPull)?;
+    /// let mut exchange = b.exchange(Rounds::Many)?;
+    /// stream.enable_push()?;
+    /// exchange.enable_push()?;
+    /// stream.gossip();
+    /// exchange.receive(&stream.transmit(1000)?)?;
+    /// stream.receive(&exchange.transmit(1000)?)?;
+    ///
+    /// b.set("shape", "round")?;
+    /// stream.receive(&exchange.transmit(1000)?)?;
+    /// assert_eq!(a.get_from("b", "shape")?, Some(b"round".to_vec()));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    pub fn enable_push(&mut self) -> Result<(), Error> {
+        self.host.write_if_open(|host| self.stream.enable_push(host))
+    }
+
     /// Handles bytes from the connection. They can be split anywhere.
     ///
     /// # Errors
@@ -120,10 +164,18 @@ impl Stream {
     ///
     /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn transmit(&mut self, max: usize) -> Result<Vec<u8>, Error> {
+        if self.stream.pusher().is_some() {
+            self.host.write_if_open(|host| self.stream.push(host))?;
+        }
+        self.transmit_queued(max)
+    }
+
+    /// Like [`transmit`](Stream::transmit), but builds no push.
+    pub(crate) fn transmit_queued(&mut self, max: usize) -> Result<Vec<u8>, Error> {
         let Stream { host, stream, receipts } = self;
         let host = &*host;
         stream.transmit_with(max, |terms| {
-            receipts.start_round(host);
+            receipts.start_round(host.waiters().started());
             let terms = host.terms(|view| view.stream_terms(terms))?;
             host.build_syn(&terms)
         })
@@ -154,6 +206,15 @@ pub struct Exchange {
 }
 
 impl Exchange {
+    /// Lets this end send and receive pushes, like [`Stream::enable_push`].
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Stream::enable_push`].
+    pub fn enable_push(&mut self) -> Result<(), Error> {
+        self.host.write_if_open(|host| self.exchange.enable_push(host))
+    }
+
     /// Handles bytes from the connection. They can be split anywhere.
     ///
     /// # Errors
@@ -173,6 +234,9 @@ impl Exchange {
     /// Same as [`Stream::transmit`].
     pub fn transmit(&mut self, max: usize) -> Result<Vec<u8>, Error> {
         self.host.check_open()?;
+        if self.exchange.pusher().is_some() {
+            self.host.write_if_open(|host| self.exchange.push(host))?;
+        }
         Ok(self.exchange.transmit(max))
     }
 

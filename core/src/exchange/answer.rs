@@ -11,8 +11,9 @@ use crate::exchange::decide::Payload;
 use crate::exchange::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Opening, Request, describe};
 use crate::exchange::resume::{Position, Progress};
 use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
-use crate::exchange::terms::{StreamTerms, Terms};
+use crate::exchange::terms::{Pushes, StreamTerms, Terms};
 use crate::log::checksum::Checksum;
+use crate::push::section::{self, FEATURES_LEN, Push};
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message, More, Writer, tag};
@@ -43,6 +44,7 @@ impl View {
             missing: missing.into_iter().collect(),
             shared_first: true,
             until: None,
+            announces: terms.stream.is_some_and(|stream| stream.pushes == Pushes::Offered),
             progress: terms.stream.map(|_| Progress::default()),
             request,
         };
@@ -84,6 +86,10 @@ pub struct Answer {
     pub(crate) learned: Learned,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
+    /// Whether the sender of the received message has announced that it accepts pushes.
+    pub(crate) accepts_pushes: bool,
+    /// Set if the received message was a push.
+    pub(crate) push: Option<Push>,
 }
 
 impl Answer {
@@ -91,6 +97,11 @@ impl Answer {
     /// message is not answered.
     pub const fn is_for_twin(&self) -> bool {
         self.is_for_twin
+    }
+
+    /// Whether the received message was a push, which is not part of any round.
+    pub const fn is_for_push(&self) -> bool {
+        self.push.is_some()
     }
 
     /// Whether the peer will reply to this answer. If not, the round is complete.
@@ -137,8 +148,12 @@ impl AnswerBuilder<'_, '_> {
             self.missing.clear();
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
+        let accepts_pushes = terms.stream.is_some_and(|stream| stream.pushes != Pushes::Off)
+            && self.message.kind != Kind::Ack
+            && section::is_announced(self.message);
         if !self.needs_answer(terms) {
-            return Answer { again, peer: self.applied.peer, learned, ..Answer::default() };
+            let peer = self.applied.peer;
+            return Answer { again, peer, learned, accepts_pushes, ..Answer::default() };
         }
         let AnswerBuilder { message, applied, summary, missing, request } = self;
         let kind = if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack };
@@ -153,7 +168,9 @@ impl AnswerBuilder<'_, '_> {
         let is_refused = message.refused.is_some_and(|refused| *refused.writer == *view.id());
         let shared_first = !is_refused;
         let progress = terms.stream.map(|stream| Progress::after(message, stream.truncated));
-        let contents = Draft { kind, peer, missing, shared_first, until, progress, request };
+        let announces = accepts_pushes && kind == Kind::SynAck;
+        let contents =
+            Draft { kind, peer, missing, shared_first, until, announces, progress, request };
         let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
             write(view, contents, applied.seed, terms);
         let own = view.own();
@@ -168,7 +185,8 @@ impl AnswerBuilder<'_, '_> {
             asked,
             truncated,
             learned: Learned { sent, room_needed, ..learned },
-            is_for_twin: false,
+            accepts_pushes,
+            ..Answer::default()
         }
     }
 
@@ -234,6 +252,8 @@ struct Draft<'a> {
     shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
     until: Option<ShortId>,
+    /// Whether to announce that this host accepts pushes.
+    announces: bool,
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
     request: Request<'a>,
@@ -254,14 +274,14 @@ struct EncodedMessage {
 
 /// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, progress, request } = contents;
+    let Draft { kind, peer, missing, shared_first, until, announces, progress, request } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
         out.flag(tag::PULL);
     }
-    let space = out.remaining() - MORE_LEN;
+    let space = out.remaining() - MORE_LEN - if announces { FEATURES_LEN } else { 0 };
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
     let max_delta = space - reserved;
@@ -290,6 +310,9 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
         terms.pad(&mut out, request.expects_in_sync());
+    }
+    if announces {
+        section::announce(&mut out);
     }
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;

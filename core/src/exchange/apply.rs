@@ -28,6 +28,8 @@ use crate::wire::short::ShortId;
 pub struct Applied {
     /// Whether the message advanced any copy.
     pub(crate) is_news: bool,
+    /// Whether some updates were new, but could not be applied.
+    pub(crate) has_skipped: bool,
     /// The number of attempts to discard a partially received update, to free memory for the
     /// fragments in this message.
     pub(crate) discarded_partials: usize,

@@ -73,6 +73,15 @@ pub(crate) struct Missing<'a> {
     pub(crate) partial: Option<(u64, u64)>,
 }
 
+impl<'a> Missing<'a> {
+    /// Returns what a peer lacks if it has `copy` up to version `held`, in the same generation.
+    pub(crate) fn after(short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
+        let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
+        let payload = decide(copy, &theirs)?;
+        Some(Missing { short, copy, payload, updates: copy.sendable_after(held), partial: None })
+    }
+}
+
 /// A participant whose updates this host lacks.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wanted<'a> {

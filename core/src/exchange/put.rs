@@ -25,9 +25,12 @@ pub(super) struct EncodedKeepList {
 
 /// The share of a participant's missing updates that fit into the message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fit {
+pub(crate) enum Fit {
     All,
-    Part,
+    /// The updates up to version `to` fit.
+    Part {
+        to: u64,
+    },
     Nothing,
 }
 
@@ -77,7 +80,7 @@ impl<'a> Missing<'a> {
     }
 
     /// Appends a participant delta with as many updates as fit, and deducts it from `space`.
-    pub(super) fn put(&self, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
+    pub(crate) fn put(&self, out: &mut Vec<u8>, space: &mut Quota) -> Fit {
         self.put_with(self.keep_list(space.bytes), out, space)
     }
 
@@ -149,7 +152,7 @@ impl<'a> Missing<'a> {
         self.updates.copy(prefix.len, out);
         trailer(to).put(out);
         let is_all = prefix.next_len.is_none() && keep.is_complete;
-        Some((if is_all { Fit::All } else { Fit::Part }, prefix.count))
+        Some((if is_all { Fit::All } else { Fit::Part { to } }, prefix.count))
     }
 
     /// Encodes the keep list for a participant delta of at most `space` bytes. The list uses at

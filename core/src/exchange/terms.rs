@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::exchange::compare::{Coverage, Summary};
 use crate::exchange::resume::Position;
 use crate::frame::MAX_STREAM_MESSAGE;
+use crate::push::section::Push;
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message};
@@ -36,8 +37,9 @@ pub struct Terms {
 /// [`Exchange`](crate::Exchange) provides it, and [`View::stream_terms`] turns it into [`Terms`].
 #[derive(Clone, Copy, Debug)]
 pub struct StreamTerms {
-    /// The kind of message that must come next.
-    pub(crate) expected: Kind,
+    /// The kind of message that must come next in a round, or `None` if only a push can come.
+    pub(crate) expected: Option<Kind>,
+    pub(crate) pushes: Pushes,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The participant at which the previous message of this end became full.
@@ -49,6 +51,17 @@ pub struct StreamTerms {
     /// Whether the other end accepts compressed messages.
     pub(crate) accepts_compressed: bool,
 }
+
+/// Whether a stream carries pushes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Pushes {
+    Off,
+    /// This end accepts pushes, but the other end has not announced that it does.
+    Offered,
+    Agreed,
+}
+
+pub(crate) const OUT_OF_TURN: Error = Error::Malformed("a message arrived out of turn");
 
 impl View {
     /// Returns the terms for receiving a datagram and answering it in at most `budget` bytes. A
@@ -112,10 +125,25 @@ impl Terms {
         if message.cluster != self.cluster {
             return Err(Error::Foreign);
         }
-        if self.stream.is_some_and(|stream| stream.expected != message.kind) {
+        if let Some(stream) = self.stream
+            && self.push_in(&message)?.is_none()
+            && stream.expected.ok_or(OUT_OF_TURN)? != message.kind
+        {
             return Err(Error::Malformed("another kind of message was expected"));
         }
         Ok(message)
+    }
+
+    /// Returns the section `push` of a message, if the stream carries pushes and this is one.
+    pub(crate) fn push_in(&self, message: &Message<'_>) -> Result<Option<Push>, Error> {
+        let is_agreed = self.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
+        if is_agreed { Push::of(message) } else { Ok(None) }
+    }
+
+    /// Whether a [decoded](Terms::decode) message is a push. It needs no answer.
+    #[doc(hidden)]
+    pub fn is_push(&self, message: &Message<'_>) -> bool {
+        matches!(self.push_in(message), Ok(Some(_)))
     }
 
     /// Whether the comparison found enough of the differences to continue the round. In a datagram,

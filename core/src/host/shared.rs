@@ -6,6 +6,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
+use crate::push::outbox::Item;
 use crate::record::put_copy;
 use crate::replica::copy::Replica;
 use crate::replica::refusal::Refusal;
@@ -134,7 +135,7 @@ impl Host {
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
         let entry = Entry::stored(&bytes, 0);
         self.state.check_shared_limits(shown, key, &entry)?;
-        let Host { state, durable, .. } = self;
+        let Host { state, durable, outbox, .. } = self;
         if let Some(durable) = durable {
             let mut copy = Replica::new_shared(key);
             copy.set_shared_entry(&entry, &state.hasher);
@@ -145,6 +146,7 @@ impl Host {
             }
         }
         state.put_shared(short, key, &entry);
+        outbox.add(Item { short, origin: state.own_short(), version });
         Ok(version)
     }
 }

@@ -3,6 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::host::Host;
+use crate::push::outbox::Item;
 use crate::record::Record;
 use crate::replica::change::OwnChange;
 use crate::replica::copy::Replica;
@@ -38,7 +39,7 @@ pub fn unsaved(host: &mut Host) -> Option<Unsaved> {
 
 /// Reports that the records are stored, which makes their changes visible to readers and peers.
 pub fn saved(host: &mut Host, unsaved: Unsaved) {
-    let Host { state, durable: Some(durable), .. } = host else {
+    let Host { state, durable: Some(durable), outbox, .. } = host else {
         return;
     };
     durable.is_storing = false;
@@ -60,6 +61,8 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                     durable.shared.remove(&*copy.id);
                 }
                 state.adopt_shared(&copy);
+                let (short, version) = (state.short_of(&copy), copy.max_version);
+                outbox.add(Item { short, origin: state.own_short(), version });
             }
             _ => {}
         }

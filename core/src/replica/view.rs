@@ -228,6 +228,12 @@ impl View {
         self.count() + self.shared.len()
     }
 
+    /// The size of the entries of the host's own map, in bytes.
+    #[doc(hidden)]
+    pub fn own_bytes(&self) -> usize {
+        self.own.log.len()
+    }
+
     /// Returns the short id of a random participant or shared key.
     pub(crate) fn random(&self, rng: &mut Rng) -> ShortId {
         let at = rng.usize(..self.total());

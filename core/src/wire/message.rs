@@ -33,6 +33,9 @@ pub(crate) mod tag {
     pub(crate) const REFUSED: u64 = 20;
     /// The decoder has no case for padding: it skips the section like any unknown even tag.
     pub(crate) const PADDING: u64 = 22;
+    /// The decoder skips these two as well. Only a stream that accepts pushes reads them.
+    pub(crate) const FEATURES: u64 = 24;
+    pub(crate) const PUSH: u64 = 26;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -1,0 +1,11 @@
+//! Pushes: messages on a stream that deliver changes at once, outside of any round.
+//!
+//! A push is only a shortcut. If one is lost or cannot be applied, a round delivers its updates.
+//!
+//! 1. [`outbox`] records which shared keys and copies have changed.
+//! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
+//! 3. [`section`] encodes the sections that announce the feature and mark a push.
+
+pub(crate) mod outbox;
+pub(crate) mod pusher;
+pub(crate) mod section;

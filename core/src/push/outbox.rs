@@ -1,0 +1,57 @@
+//! The order in which a host's shared keys and copies have changed, for its pushes.
+//!
+//! The outbox holds no values, and all streams of a host share it. A slow stream therefore needs no
+//! memory. The host's own map is not listed, because its versions already give the order.
+
+use alloc::collections::VecDeque;
+
+use crate::wire::short::ShortId;
+
+/// The maximum number of items. A stream that falls further behind continues with a round.
+const MAX_ITEMS: usize = 1 << 16;
+
+/// One change of a shared key, or of the copy of another participant.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Item {
+    pub(crate) short: ShortId,
+    /// The participant that made the change.
+    pub(crate) origin: ShortId,
+    /// For a shared key, the version of the write. For a copy, its version before the change.
+    pub(crate) version: u64,
+}
+
+/// The most recent changes. Each has a position, which counts from 0.
+#[derive(Debug, Default)]
+pub(crate) struct Outbox {
+    items: VecDeque<Item>,
+    /// The position of the oldest item.
+    first: u64,
+    /// Whether any stream of the host pushes. Otherwise nothing is recorded.
+    pub(crate) is_used: bool,
+    /// Whether changes that arrive from peers are recorded too.
+    pub(crate) is_relaying: bool,
+}
+
+impl Outbox {
+    pub(crate) fn add(&mut self, item: Item) {
+        if !self.is_used {
+            return;
+        }
+        if self.items.len() == MAX_ITEMS {
+            self.items.pop_front();
+            self.first += 1;
+        }
+        self.items.push_back(item);
+    }
+
+    /// The position of the next item.
+    pub(crate) fn end(&self) -> u64 {
+        self.first + self.items.len() as u64
+    }
+
+    /// Returns the items from `position` on, or `None` if some of them were dropped.
+    pub(crate) fn since(&self, position: u64) -> Option<impl Iterator<Item = Item>> {
+        let skip = usize::try_from(position.checked_sub(self.first)?).ok()?;
+        (skip <= self.items.len()).then(|| self.items.range(skip..).copied())
+    }
+}

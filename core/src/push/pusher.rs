@@ -1,0 +1,214 @@
+//! The pushes of one end of a stream.
+//!
+//! A complete round shows that the peer has everything up to a [`Mark`]. Each push carries the
+//! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
+//! and pushes nothing until that round has given it a new mark.
+
+use alloc::collections::BTreeSet;
+use alloc::vec::Vec;
+use core::mem;
+
+use crate::exchange::compare::Missing;
+use crate::exchange::put::Fit;
+use crate::exchange::terms::StreamTerms;
+use crate::host::Host;
+use crate::log::scan::Quota;
+use crate::push::outbox::{Item, Outbox};
+use crate::push::section::{MAX_DIRECT, Push, Relay};
+use crate::replica::view::View;
+use crate::wire::message::{Kind, Writer, tag};
+use crate::wire::short::ShortId;
+
+/// The space in a push for the host's own map, and again for all other changes. Two of these and
+/// the longest section `push` fit into a message on a stream.
+const SHARE: Quota = Quota { bytes: 120 << 10, entries: 2048 };
+
+/// A point in the changes of a host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Mark {
+    /// The generation and version of the host's own map.
+    own: (u64, u64),
+    /// The position in the host's outbox.
+    outbox: u64,
+}
+
+impl Mark {
+    /// The end of the changes that are visible now. A durable write is visible once it is stored.
+    fn of(host: &Host) -> Self {
+        Mark { own: host.state.own().reached(), outbox: host.outbox.end() }
+    }
+}
+
+/// Some changes cannot be pushed, because they are too large or are no longer listed.
+struct NeedsRound;
+
+/// The pushes of one end of a stream.
+#[doc(hidden)]
+#[derive(Debug)]
+pub struct Pusher {
+    /// Whether both ends have announced that they accept pushes.
+    pub(crate) is_agreed: bool,
+    /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
+    sent: Option<Mark>,
+    /// A mark that is not later than the start of the current or the next round.
+    round_start: Mark,
+    /// Whether a push has failed, in either direction, and only a round can repair that.
+    needs_round: bool,
+    /// This end's request to relay changes, and whether it has yet to be sent.
+    relay: (Relay, bool),
+    /// The peer's request to relay changes.
+    peer_relay: Relay,
+}
+
+impl Pusher {
+    pub(crate) fn new(host: &mut Host) -> Self {
+        host.outbox.is_used = true;
+        Pusher {
+            is_agreed: false,
+            sent: None,
+            round_start: Mark::of(host),
+            needs_round: false,
+            relay: (None, false),
+            peer_relay: None,
+        }
+    }
+
+    /// Whether both ends have announced that they accept pushes.
+    pub const fn is_agreed(&self) -> bool {
+        self.is_agreed
+    }
+
+    /// Returns whether a round is needed to repair a push, and clears that need.
+    pub fn take_need_for_round(&mut self) -> bool {
+        mem::take(&mut self.needs_round)
+    }
+
+    /// Asks the peer to relay changes between this host and all hosts other than `direct`. `None`
+    /// withdraws the request.
+    pub fn set_relay(&mut self, mut direct: Option<Vec<ShortId>>) {
+        if let Some(direct) = &mut direct {
+            direct.sort_unstable();
+            direct.dedup();
+            direct.truncate(MAX_DIRECT);
+        }
+        if self.relay.0 != direct {
+            self.relay = (direct, true);
+        }
+    }
+
+    /// The ascending short ids of the peer's direct peers, if it has asked this host to relay.
+    pub fn peer_relay(&self) -> Option<&[ShortId]> {
+        self.peer_relay.as_deref()
+    }
+
+    /// Records that no round is in progress, so the next one covers the host's current state.
+    pub(crate) fn on_idle(&mut self, host: &Host) {
+        self.round_start = Mark::of(host);
+    }
+
+    pub(crate) fn on_round_completed(&mut self) {
+        let Mark { own, outbox } = self.round_start;
+        let sent = self.sent.unwrap_or(self.round_start);
+        let sent = Mark { own: sent.own.max(own), outbox: sent.outbox.max(outbox) };
+        self.sent = self.is_agreed.then_some(sent);
+    }
+
+    /// Handles the section of a received push.
+    pub(crate) fn on_push(&mut self, push: Push) {
+        self.needs_round |= push.asks_for_round;
+        if let Some(relay) = push.relay {
+            self.peer_relay = relay;
+        }
+    }
+
+    /// Builds the next push, if there is anything to send. It has the changes of the participants
+    /// that `wants` accepts. Only the responder asks for rounds, because the initiator starts them.
+    pub(crate) fn next(
+        &mut self,
+        host: &mut Host,
+        stream: StreamTerms,
+        is_responder: bool,
+        wants: impl Fn(ShortId) -> bool,
+    ) -> Option<Vec<u8>> {
+        let has_changes = self.sent.is_some_and(|sent| sent != Mark::of(host)) && !stream.is_pull;
+        let has_requests = self.relay.1 || self.needs_round && is_responder;
+        if !self.is_agreed || !has_changes && !has_requests {
+            return None;
+        }
+        let (view, outbox) = (host.view(), &host.outbox);
+        let terms = view.stream_terms(stream);
+        let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
+        let start = out.len();
+        if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
+            let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
+                if wants(view.own_short()) {
+                    put_own(out, view, &mut sent.own)?;
+                }
+                put_outbox(out, view, outbox, &mut sent.outbox, wants)
+            });
+            if result.is_err() {
+                (self.sent, self.needs_round) = (None, true);
+            }
+        }
+        let has_updates = out.len() > start;
+        let push = Push {
+            asks_for_round: is_responder && self.take_need_for_round(),
+            relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
+        };
+        if !has_updates && push == Push::default() {
+            return None;
+        }
+        push.put(&mut out);
+        let own = host.state.own();
+        host.identity.sent.add(own.max_version, own.log.checksum());
+        Some(terms.pack(out.finish(), has_updates, host.rng.u64(..)))
+    }
+}
+
+/// Appends the updates of the host's own map after `sent`, and advances `sent`.
+fn put_own(out: &mut Vec<u8>, view: &View, sent: &mut (u64, u64)) -> Result<(), NeedsRound> {
+    let own = view.own();
+    if sent.0 != own.generation {
+        return Err(NeedsRound);
+    }
+    let Some(missing) = Missing::after(view.own_short(), own, sent.1) else {
+        return Ok(());
+    };
+    *sent = match missing.put(out, &mut { SHARE }) {
+        Fit::All => own.reached(),
+        // After a missed compaction, only the peer can tell how much of the keep list it needs.
+        Fit::Part { to } if sent.1 >= own.gc_version => (own.generation, to),
+        Fit::Part { .. } | Fit::Nothing => return Err(NeedsRound),
+    };
+    Ok(())
+}
+
+/// Appends the current state of the items from `position` on, and advances `position`.
+fn put_outbox(
+    out: &mut Vec<u8>,
+    view: &View,
+    outbox: &Outbox,
+    position: &mut u64,
+    wants: impl Fn(ShortId) -> bool,
+) -> Result<(), NeedsRound> {
+    let (start, mut free, mut written) = (out.len(), SHARE, BTreeSet::new());
+    for Item { short, origin, version } in outbox.since(*position).ok_or(NeedsRound)? {
+        let missing = wants(origin).then(|| view.at(short)).flatten().and_then(|copy| match copy {
+            // If the key was written again, a later item stands for it.
+            _ if copy.is_shared => {
+                Missing::after(short, copy, 0).filter(|_| copy.max_version == version)
+            }
+            _ => written.insert(short).then(|| Missing::after(short, copy, version))?,
+        });
+        let is_first = out.len() == start;
+        let before = out.len();
+        match missing.map(|missing| missing.put(out, &mut free)) {
+            None | Some(Fit::All) => *position += 1,
+            Some(_) => {
+                out.truncate(before);
+                return if is_first { Err(NeedsRound) } else { Ok(()) };
+            }
+        }
+    }
+    Ok(())
+}

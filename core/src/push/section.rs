@@ -1,0 +1,97 @@
+//! The two sections that belong to pushes. Their tags are even, so other hosts skip them.
+//!
+//! ```text
+//! features := <flags (Varint)> <any bytes>
+//! push     := <flags (Byte)> <ShortId>*
+//! ```
+
+use alloc::vec::Vec;
+
+use crate::error::Error;
+use crate::wire::message::{Kind, Message, Writer, tag};
+use crate::wire::reader::Reader;
+use crate::wire::short::ShortId;
+
+/// The flag in `features` by which a host announces that it accepts pushes on this stream.
+const ACCEPTS_PUSHES: u8 = 1;
+
+/// The size of the section `features`, in bytes.
+pub(crate) const FEATURES_LEN: usize = 3;
+
+/// The flags in the section `push`.
+const ASKS_FOR_ROUND: u8 = 1;
+const STARTS_RELAY: u8 = 2;
+const ENDS_RELAY: u8 = 4;
+
+/// The maximum number of short ids in the section `push`.
+pub(crate) const MAX_DIRECT: usize = 1024;
+
+/// A request to relay changes: `Some` with the ascending short ids of the sender's direct peers, or
+/// `None` to end the relaying.
+pub(crate) type Relay = Option<Vec<ShortId>>;
+
+/// The section `push`, which makes an Ack a push.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Push {
+    /// Whether the sender asks the initiator to start a round.
+    pub(crate) asks_for_round: bool,
+    /// The sender's new request to relay changes, if it has changed.
+    pub(crate) relay: Option<Relay>,
+}
+
+fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
+    message.skipped.iter().find(|section| section.0 == tag).map(|section| section.1)
+}
+
+/// Whether the sender of `message` announces that it accepts pushes.
+pub(crate) fn is_announced(message: &Message<'_>) -> bool {
+    let flags = body(message, tag::FEATURES).and_then(|body| Reader::new(body).varint().ok());
+    flags.is_some_and(|flags| flags & u64::from(ACCEPTS_PUSHES) > 0)
+}
+
+/// Appends the section that announces that this host accepts pushes.
+pub(crate) fn announce(out: &mut Writer) {
+    out.section(tag::FEATURES, FEATURES_LEN, 1, |out, _| out.push(ACCEPTS_PUSHES));
+}
+
+impl Push {
+    /// Reads the section of a message. Returns `None` if the message is not a push.
+    pub(crate) fn of(message: &Message<'_>) -> Result<Option<Self>, Error> {
+        let Some(body) = body(message, tag::PUSH) else {
+            return Ok(None);
+        };
+        if message.kind != Kind::Ack || message.asks() {
+            return Err(Error::Malformed("a push is not an Ack, or asks for an answer"));
+        }
+        let mut reader = Reader::new(body);
+        let flags = reader.byte()?;
+        let mut direct: Vec<ShortId> = Vec::new();
+        while !reader.is_empty() {
+            let short = reader.u64()?;
+            if direct.len() == MAX_DIRECT || direct.last().is_some_and(|last| *last >= short) {
+                return Err(Error::Malformed("a push lists too many peers, or not in order"));
+            }
+            direct.push(short);
+        }
+        let relay = match flags & (STARTS_RELAY | ENDS_RELAY) {
+            STARTS_RELAY => Some(Some(direct)),
+            ENDS_RELAY if direct.is_empty() => Some(None),
+            0 if direct.is_empty() => None,
+            _ => return Err(Error::Malformed("a push has a contradictory request to relay")),
+        };
+        Ok(Some(Push { asks_for_round: flags & ASKS_FOR_ROUND > 0, relay }))
+    }
+
+    /// Appends the section to a message.
+    pub(crate) fn put(&self, out: &mut Writer) {
+        let (relay_flag, direct) = match &self.relay {
+            None => (0, &[][..]),
+            Some(None) => (ENDS_RELAY, &[][..]),
+            Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
+        };
+        out.section(tag::PUSH, usize::MAX, 1 + 8 * direct.len(), |out, _| {
+            out.push(relay_flag | if self.asks_for_round { ASKS_FOR_ROUND } else { 0 });
+            out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
+        });
+    }
+}

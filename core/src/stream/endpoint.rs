@@ -1,0 +1,228 @@
+//! The state machine that both ends of a stream share: whose turn it is, and what to transmit.
+
+use alloc::vec::Vec;
+
+use crate::error::Error;
+use crate::exchange::answer::Answer;
+use crate::exchange::resume::Position;
+use crate::exchange::terms::{OUT_OF_TURN, Pushes, StreamTerms};
+use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
+use crate::host::Host;
+use crate::push::pusher::Pusher;
+use crate::wire::message::Kind;
+use crate::wire::short::ShortId;
+
+const NO_HELLO: Error = Error::Malformed("the stream does not start with a hello");
+
+/// The number of rounds on a stream.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Rounds {
+    /// One round. Then the stream is finished.
+    #[default]
+    One,
+    /// Any number of rounds, until the connection closes. [`Stream::gossip`](crate::Stream::gossip)
+    /// starts each one.
+    Many,
+}
+
+/// The state machine for one end of a connection, of the initiator or of the responder.
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    inbound: Inbound,
+    pub(super) outbound: Outbound,
+    /// The hello byte to send before the first message, or `None` once it is queued.
+    hello: Option<u8>,
+    /// Whether the other end accepts compressed messages, or `None` before its hello arrives.
+    accepts_compressed: Option<bool>,
+    pub(super) rounds: Rounds,
+    /// Whether this end only receives updates.
+    is_pull: bool,
+    /// The host at the other end, or `None` before its first message.
+    peer: Option<ShortId>,
+    /// The kind of message that must arrive next, or `None` if no message is expected.
+    expected: Option<Kind>,
+    /// The value of `expected` between rounds: `Syn` for the responder, `None` for the initiator.
+    first_kind: Option<Kind>,
+    /// The position from which this end last requested the remaining updates.
+    asked: Option<Position>,
+    /// The participant at which the previous message of this end became full.
+    truncated: Option<ShortId>,
+    pub(super) completed_rounds: u64,
+    /// `None` unless pushes are enabled.
+    pub(super) pusher: Option<Pusher>,
+    /// Whether the last queued message is a push.
+    has_pushed_last: bool,
+    error: Option<Error>,
+}
+
+impl Endpoint {
+    pub(super) fn new(
+        host: &Host,
+        rounds: Rounds,
+        is_pull: bool,
+        first_kind: Option<Kind>,
+    ) -> Self {
+        Endpoint {
+            inbound: Inbound::default(),
+            outbound: Outbound::default(),
+            hello: Some(if host.config().compression.is_some() { HELLO_COMPRESSED } else { 0 }),
+            accepts_compressed: None,
+            rounds,
+            is_pull,
+            peer: None,
+            expected: first_kind,
+            first_kind,
+            asked: None,
+            truncated: None,
+            completed_rounds: 0,
+            pusher: None,
+            has_pushed_last: false,
+            error: None,
+        }
+    }
+
+    pub(super) fn terms(&self, expected: Option<Kind>) -> StreamTerms {
+        StreamTerms {
+            expected,
+            pushes: match &self.pusher {
+                None => Pushes::Off,
+                Some(pusher) if pusher.is_agreed => Pushes::Agreed,
+                Some(_) => Pushes::Offered,
+            },
+            asked: self.asked,
+            truncated: self.truncated,
+            is_pull: self.is_pull,
+            peer: self.peer,
+            accepts_compressed: self.accepts_compressed == Some(true),
+        }
+    }
+
+    pub(super) fn is_finished(&self) -> bool {
+        let is_over = self.completed_rounds > 0 && self.outbound.is_empty() && self.error.is_none();
+        self.rounds == Rounds::One && is_over
+    }
+
+    /// Whether all messages of rounds have been transmitted.
+    fn has_answered(&self) -> bool {
+        self.outbound.is_empty() || self.has_pushed_last
+    }
+
+    pub(super) fn can_start_round(&self) -> bool {
+        self.expected.is_none() && self.has_answered() && self.error.is_none()
+    }
+
+    pub(super) fn start_round(&mut self, syn: Vec<u8>) {
+        (self.asked, self.expected) = (None, Some(Kind::SynAck));
+        self.queue(syn);
+    }
+
+    pub(super) fn enable_push(&mut self, host: &mut Host) {
+        if self.rounds == Rounds::Many && self.pusher.is_none() {
+            self.pusher = Some(Pusher::new(host));
+        }
+    }
+
+    /// Queues a push with the changes of the participants that `wants` accepts, if the queue is
+    /// empty.
+    pub(super) fn push(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
+        let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
+            return;
+        };
+        if self.expected == self.first_kind {
+            pusher.on_idle(host);
+        }
+        if self.outbound.is_empty()
+            && let Some(push) = pusher.next(host, terms, is_responder, wants)
+        {
+            self.outbound.push(push);
+            self.has_pushed_last = true;
+        }
+    }
+
+    /// Queues a message of a round.
+    fn queue(&mut self, message: Vec<u8>) {
+        self.has_pushed_last = false;
+        if let Some(hello) = self.hello.take() {
+            self.outbound.push(Vec::from([hello]));
+        }
+        self.outbound.push(message);
+    }
+
+    /// Passes each complete message to `respond` and queues the answer. After an error, every later
+    /// call returns the same error.
+    pub(super) fn receive(
+        &mut self,
+        mut bytes: &[u8],
+        mut respond: impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
+    ) -> Result<(), Error> {
+        if let Some(error) = self.error {
+            return Err(error);
+        }
+        let mut receive_all = || {
+            while let Some(frame) = self.inbound.take(&mut bytes)? {
+                self.receive_frame(&frame, &mut respond)?;
+            }
+            // A hello has one byte, so a longer first frame is invalid. Fail now, because a client
+            // such as a browser may wait for a response instead of completing the frame.
+            if self.accepts_compressed.is_none() && self.inbound.is_within_frame() {
+                return Err(NO_HELLO);
+            }
+            Ok(())
+        };
+        let result = receive_all();
+        if let Err(error) = result {
+            self.error = Some(error);
+            self.outbound = Outbound::default();
+        }
+        result
+    }
+
+    fn receive_frame(
+        &mut self,
+        frame: &[u8],
+        respond: &mut impl FnMut(&[u8], StreamTerms) -> Result<Answer, Error>,
+    ) -> Result<(), Error> {
+        if self.accepts_compressed.is_none() {
+            let [hello] = frame else {
+                return Err(NO_HELLO);
+            };
+            self.accepts_compressed = Some(hello & HELLO_COMPRESSED > 0);
+            return Ok(());
+        }
+        // Accept a message only after the previous answer was transmitted. Otherwise a peer that
+        // never reads could make the outbound queue grow without bound.
+        let expected = self.expected.filter(|_| self.has_answered());
+        let terms = self.terms(expected);
+        if expected.is_none() && terms.pushes != Pushes::Agreed {
+            return Err(OUT_OF_TURN);
+        }
+        let answer = respond(frame, terms)?;
+        if let Some(pusher) = &mut self.pusher {
+            if let Some(push) = answer.push {
+                pusher.on_push(push);
+                return Ok(());
+            }
+            pusher.is_agreed |= answer.accepts_pushes;
+        }
+        self.asked = answer.asked;
+        self.truncated = answer.truncated;
+        self.peer = Some(answer.peer);
+        match answer.message {
+            Some(message) => self.queue(message),
+            // Every Syn is answered, unless its sender has the id of this host.
+            None if expected == Some(Kind::Syn) => {
+                return Err(Error::Malformed("the peer has the same id as this host"));
+            }
+            None => {}
+        }
+        if answer.asks {
+            self.expected = Some(Kind::Ack);
+        } else {
+            self.completed_rounds += 1;
+            self.pusher.iter_mut().for_each(Pusher::on_round_completed);
+            self.expected = self.first_kind.filter(|_| self.rounds == Rounds::Many);
+        }
+        Ok(())
+    }
+}
