@@ -143,7 +143,7 @@ impl View {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
-            return Answer { push: Some(push), ..Answer::default() };
+            return Answer { push: Some(push), is_news: applied.is_news, ..Answer::default() };
         }
         if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
@@ -165,6 +165,8 @@ impl View {
             // An Ack never leads to a new want.
             Kind::Ack => Request::Nothing,
         };
-        AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)
+        let answer =
+            AnswerBuilder { message, applied, summary, missing, request }.write(self, terms);
+        Answer { is_news: applied.is_news, ..answer }
     }
 }

@@ -13,31 +13,47 @@ use crate::host::Host;
 ///
 /// A round can satisfy only the calls of [`Host::wait_seen`] that started before it. Each round is
 /// therefore recorded as the number of calls that had started by then.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
     /// Whether the peer is another process with this host's id.
-    has_same_id: bool,
+    pub(crate) has_same_id: bool,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     sends: bool,
     /// The round in progress, as the number of `wait_seen` calls that started before it.
     current: Option<u64>,
     /// The complete round whose last message the peer has not confirmed yet.
     unconfirmed: Option<u64>,
+    pub(crate) arrivals: Arrivals,
+}
+
+/// What the messages on a stream have brought since the node last looked.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Arrivals {
+    pub(crate) has_round_message: bool,
+    pub(crate) has_round_news: bool,
+    pub(crate) has_push_news: bool,
+    /// Whether a push has brought nothing new.
+    pub(crate) has_stale_push: bool,
+}
+
+impl Arrivals {
+    pub(crate) const fn add(&mut self, answer: &Answer) {
+        let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
+        self.has_round_message |= !is_push;
+        self.has_round_news |= !is_push && is_news;
+        self.has_push_news |= is_push && is_news;
+        self.has_stale_push |= is_push && !is_news;
+    }
 }
 
 impl Receipts {
-    pub(crate) const fn new(sends: bool) -> Self {
-        Receipts { peer: None, has_same_id: false, sends, current: None, unconfirmed: None }
+    pub(crate) fn new(sends: bool) -> Self {
+        Receipts { sends, ..Receipts::default() }
     }
 
     pub(crate) fn peer(&self) -> Option<&[u8]> {
         self.peer.as_deref()
-    }
-
-    #[cfg(all(feature = "node", unix))]
-    pub(crate) const fn has_same_id(&self) -> bool {
-        self.has_same_id
     }
 
     /// Records the peer's id. Only the first call has an effect.

@@ -71,6 +71,7 @@ impl Host {
             let waiters = self.waiters().started();
             let answer = self.terms(|view| view.stream_terms(terms)).and_then(|terms| {
                 let answer = self.respond(message, terms, |id| receipts.set_peer(id))?;
+                receipts.arrivals.add(&answer);
                 // A push confirms nothing, because the peer sends it without waiting for its turn.
                 if !answer.is_for_push() {
                     receipts.start_round(waiters);
@@ -99,9 +100,9 @@ impl Host {
 /// The initiator's end of a connection, returned by [`Host::create_stream`].
 #[derive(Debug)]
 pub struct Stream {
-    host: Host,
-    stream: plasmid_core::Stream,
-    receipts: Receipts,
+    pub(crate) host: Host,
+    pub(crate) stream: plasmid_core::Stream,
+    pub(crate) receipts: Receipts,
 }
 
 impl Stream {
@@ -200,9 +201,9 @@ impl Stream {
 /// The responder's end of a connection, returned by [`Host::exchange`].
 #[derive(Debug)]
 pub struct Exchange {
-    host: Host,
-    exchange: plasmid_core::Exchange,
-    receipts: Receipts,
+    pub(crate) host: Host,
+    pub(crate) exchange: plasmid_core::Exchange,
+    pub(crate) receipts: Receipts,
 }
 
 impl Exchange {
@@ -248,12 +249,6 @@ impl Exchange {
     /// The number of complete rounds.
     pub const fn rounds(&self) -> u64 {
         self.exchange.rounds()
-    }
-
-    /// Whether the peer is another process with this host's id.
-    #[cfg(all(feature = "node", unix))]
-    pub(crate) const fn has_same_id(&self) -> bool {
-        self.receipts.has_same_id()
     }
 
     /// The peer's id, or `None` before its first message.

@@ -88,6 +88,8 @@ pub struct Answer {
     pub(crate) is_for_twin: bool,
     /// Whether the sender of the received message has announced that it accepts pushes.
     pub(crate) accepts_pushes: bool,
+    /// Whether the received message advanced any copy.
+    pub(crate) is_news: bool,
     /// Set if the received message was a push.
     pub(crate) push: Option<Push>,
 }
@@ -102,6 +104,11 @@ impl Answer {
     /// Whether the received message was a push, which is not part of any round.
     pub const fn is_for_push(&self) -> bool {
         self.push.is_some()
+    }
+
+    /// Whether the received message contained updates that were new to this host.
+    pub const fn is_for_news(&self) -> bool {
+        self.is_news
     }
 
     /// Whether the peer will reply to this answer. If not, the round is complete.

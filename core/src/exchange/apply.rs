@@ -129,12 +129,13 @@ fn try_apply(
     if is_new {
         state.insert(short, Replica::new(updates.id, updates.generation));
     }
-    let mut evicted = Vec::new();
+    let (mut evicted, mut has_card) = (Vec::new(), false);
     let outcome = state.change(short, |copy, settings, others| {
-        let mut target =
-            Target { copy, before: max_version, settings, others, evicted: &mut evicted };
+        let (evicted, has_card) = (&mut evicted, &mut has_card);
+        let mut target = Target { copy, before: max_version, settings, others, evicted, has_card };
         target.apply(updates, catch_up)
     });
+    state.member_changes += u64::from(has_card);
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
     let outcome = outcome.unwrap_or(Outcome::Skipped);
     if is_new && state.at(short).is_some_and(is_empty) {
@@ -232,6 +233,8 @@ struct Target<'a> {
     others: &'a OtherUsage,
     /// The participants that the updates evict, and their generations.
     evicted: &'a mut Vec<(Box<[u8]>, u64)>,
+    /// Set if the updates contain a card.
+    has_card: &'a mut bool,
 }
 
 impl Target<'_> {
@@ -301,14 +304,15 @@ impl Target<'_> {
         if entry.ops().any(|op| limits.check_op(op).is_err()) || !self.make_space(entry) {
             return false;
         }
-        let Target { copy, settings, evicted, .. } = self;
+        let Target { copy, settings, evicted, has_card, .. } = self;
         match entry.body {
             Body::Leave => copy.depart(Status::Left),
             Body::Evict { participant, generation } => {
                 evicted.push((participant.into(), generation));
             }
             Body::Compact { up_to } => copy.schedule_compaction(up_to),
-            Body::One(_) | Body::Batch(_) | Body::Card(_) => {}
+            Body::Card(_) => **has_card = true,
+            Body::One(_) | Body::Batch(_) => {}
         }
         copy.log.append(entry, settings.config.state.history, settings.hasher);
         copy.advance_to(entry.version);

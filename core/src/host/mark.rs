@@ -5,6 +5,12 @@ use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
 
 impl Host {
+    /// A number that grows with every change that concerns a failure detector: another participant
+    /// joins, restarts, departs or writes its card, or one that is not marked as alive writes.
+    pub const fn member_change_count(&self) -> u64 {
+        self.state.member_changes
+    }
+
     /// Sets the member state of another participant. It appears in
     /// [`Participant::member_state`](crate::Participant::member_state) and in the change feed. It
     /// is local to this host: it is neither gossiped nor stored.

@@ -78,6 +78,21 @@ impl Pusher {
         self.is_agreed
     }
 
+    /// Records that only a round can show what the peer has.
+    pub const fn ask_for_round(&mut self) {
+        self.needs_round = true;
+    }
+
+    /// Whether some changes of the host have been neither pushed nor skipped.
+    pub fn has_changes(&self, host: &Host) -> bool {
+        self.sent.is_some_and(|sent| sent != Mark::of(host))
+    }
+
+    /// Whether a round is needed to repair a push.
+    pub const fn needs_round(&self) -> bool {
+        self.needs_round
+    }
+
     /// Returns whether a round is needed to repair a push, and clears that need.
     pub fn take_need_for_round(&mut self) -> bool {
         mem::take(&mut self.needs_round)
@@ -130,7 +145,7 @@ impl Pusher {
         is_responder: bool,
         wants: impl Fn(ShortId) -> bool,
     ) -> Option<Vec<u8>> {
-        let has_changes = self.sent.is_some_and(|sent| sent != Mark::of(host)) && !stream.is_pull;
+        let has_changes = self.has_changes(host) && !stream.is_pull;
         let has_requests = self.relay.1 || self.needs_round && is_responder;
         if !self.is_agreed || !has_changes && !has_requests {
             return None;

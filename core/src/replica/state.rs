@@ -12,6 +12,7 @@ use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
 use crate::replica::evidence::Evidence;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
+use crate::replica::member_state::MemberState;
 use crate::replica::refusal::Refusals;
 use crate::replica::remembered::{Remembered, Retention};
 use crate::replica::status::Status;
@@ -63,6 +64,8 @@ pub(crate) struct State {
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
     pub(crate) journal: Journal,
+    /// The value of `Host::member_change_count`.
+    pub(crate) member_changes: u64,
     /// The generation of a received eviction of this host, until `Host::learn` handles it.
     pub(crate) own_evicted: Option<u64>,
 }
@@ -100,6 +103,7 @@ impl State {
             departed: BTreeSet::new(),
             remembered: Remembered::default(),
             journal,
+            member_changes: 0,
             own_evicted: None,
         }
     }
@@ -222,7 +226,10 @@ impl State {
         {
             Arc::make_mut(full_sketch).change(short, numbers_before, copy.numbers());
         }
+        let is_doubted = is_reported && copy.extras.member_state != MemberState::Alive;
+        self.member_changes += u64::from(is_doubted);
         if (copy.status, copy.generation) != (status, generation) {
+            self.member_changes += 1;
             self.departed.remove(&(generation, short));
             if copy.status != Status::Present {
                 self.departed.insert((copy.generation, short));
@@ -239,6 +246,7 @@ impl State {
         let changed_at = self.journal.note(short, 0, CopyState::UNKNOWN);
         let copy = Replica { changed_at, ..empty };
         self.others_cost += copy.cost();
+        self.member_changes += u64::from(!copy.is_shared);
         let View { others, shared, .. } = &mut self.view;
         if copy.is_shared { shared } else { others }.insert(short, copy);
     }

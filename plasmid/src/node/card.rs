@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
+//! push                           the node accepts pushes, and serves as a relay
 //! stopped                        the node was closed, and keeps its state in a file
 //! lost 7765622d31 1766558400 17  the node cannot reach the member `web-1`, whose last known update
 //!                                has this generation and version
@@ -24,6 +25,8 @@ const MAX_BYTES: usize = 4096;
 pub(crate) struct Card {
     /// The addresses at which the node accepts connections, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
+    /// Whether the node accepts pushes. Those of release 737c5e8 do not.
+    pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
     /// The members that the node cannot reach.
@@ -49,6 +52,7 @@ impl Card {
                 ["at", address] if card.addresses.len() < MAX_ADDRESSES => {
                     card.addresses.extend(address.parse::<SocketAddr>());
                 }
+                ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
                 ["lost", id, generation, version] => {
                     let last = generation.parse().ok().zip(version.parse().ok());
@@ -66,6 +70,9 @@ impl Card {
         // Writing to a string cannot fail.
         for address in &self.addresses {
             let _ = writeln!(text, "at {address}");
+        }
+        if self.accepts_pushes {
+            text.push_str("push\n");
         }
         if self.is_stopped {
             text.push_str("stopped\n");
@@ -97,7 +104,8 @@ mod tests {
     fn a_card_round_trips() {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
         let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
-        let card = Card { addresses: addresses.to_vec(), is_stopped: true, lost };
+        let card =
+            Card { addresses: addresses.to_vec(), accepts_pushes: true, is_stopped: true, lost };
         assert_eq!(Card::parse(&card.encode()), card);
         assert_eq!(Card::parse(b""), Card::default());
     }

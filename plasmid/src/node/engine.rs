@@ -20,9 +20,11 @@ pub(crate) mod io;
 mod link;
 mod links;
 mod lookups;
+mod overlay;
 pub(crate) mod own_addresses;
 mod pacer;
 mod peers;
+mod pushes;
 mod upkeep;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -42,6 +44,7 @@ use crate::node::engine::link::{CloseReason, Link};
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::peers::{Peers, Step};
+use crate::node::engine::pushes::Routes;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
@@ -67,6 +70,7 @@ pub(crate) struct Engine {
     host: Host,
     control: Arc<Control>,
     peers: Peers,
+    routes: Routes,
     lookups: Lookups,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
@@ -78,6 +82,8 @@ pub(crate) struct Engine {
     stats: Stats,
     /// The host's count of local writes when it was last checked.
     written: u64,
+    /// Likewise, its count of changes that concern the failure detector.
+    member_changes: u64,
     /// The time at which [`plan`](Engine::plan) is next due.
     plan_at: Duration,
     /// Whether an event has made it due earlier.
@@ -120,6 +126,7 @@ impl Engine {
             host,
             control,
             peers,
+            routes: Routes::default(),
             lookups,
             own_addresses,
             links: BTreeMap::new(),
@@ -128,6 +135,7 @@ impl Engine {
             actions: VecDeque::new(),
             stats: Stats::default(),
             written: 0,
+            member_changes: 0,
             plan_at: now.uptime,
             must_plan: false,
             tick_at: now.uptime,
@@ -146,11 +154,11 @@ impl Engine {
     /// Fails if the host is closed or has panicked. The node then stops.
     pub(crate) fn handle(&mut self, event: Event<'_>, now: Now) -> Result<(), Error> {
         match event {
-            // The program has written, or waits until its peers have its writes.
-            Event::Woken => self.on_woken()?,
-            // Bytes go through the host, and its answer is sent back.
-            Event::Received(id, bytes) => self.on_received(id, bytes, now),
-            // Nothing is queued for a socket that is full.
+            // A local write is pushed to all peers at once.
+            Event::Woken => self.on_woken(now)?,
+            // Bytes go through the host. Its answer is sent back, and a relay pushes news on.
+            Event::Received(id, bytes) => self.on_received(id, bytes, now)?,
+            // While a socket is full, the changes for it wait in the host's state.
             Event::Blocked(id) => self.on_blocked(id),
             Event::Unblocked(id) => self.on_unblocked(id, now),
             // Connections open and close. The failure detector learns from those that fail.
@@ -172,6 +180,9 @@ impl Engine {
     ///
     /// Same as [`handle`](Engine::handle).
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
+        if self.actions.is_empty() {
+            self.push_backlog(now);
+        }
         if self.actions.is_empty() && (self.must_plan || self.plan_at <= now.uptime) {
             self.plan(now)?;
         }
@@ -182,8 +193,8 @@ impl Engine {
     }
 
     /// The uptime at which the next action is due, unless an event occurs first.
-    pub(crate) const fn next_at(&self) -> Duration {
-        if self.must_plan { Duration::ZERO } else { self.plan_at }
+    pub(crate) fn next_at(&self) -> Duration {
+        if self.must_plan || self.routes.has_backlog() { Duration::ZERO } else { self.plan_at }
     }
 
     /// Returns an id for a connection that the driver has accepted.
@@ -207,6 +218,7 @@ impl Engine {
                 Step::Close(id) => drop(self.remove(id)),
             }
         }
+        self.update_routes(now)?;
         if self.lookups.has_resolved() && self.peers.is_discovery_done() {
             self.control.note_discovery_done();
         }
@@ -216,16 +228,19 @@ impl Engine {
         Ok(())
     }
 
-    /// Schedules rounds for local writes and for `wait_seen`.
-    fn on_woken(&mut self) -> Result<(), Error> {
+    /// Pushes local writes. Schedules rounds for the peers that accept no pushes, and for
+    /// `wait_seen`, which only rounds can satisfy.
+    fn on_woken(&mut self, now: Now) -> Result<(), Error> {
         let written = self.host.read(|host| host.written_count())?;
         if std::mem::replace(&mut self.written, written) != written {
-            self.peers.on_local_write();
+            self.push_writes(now);
+            self.must_plan |= self.peers.on_local_write();
+            self.check_members(false, now)?;
         }
         if self.host.has_waiters() {
             self.peers.hand_over();
+            self.must_plan = true;
         }
-        self.must_plan = true;
         Ok(())
     }
 }

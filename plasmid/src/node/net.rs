@@ -96,12 +96,12 @@ impl Driver {
         let (mut events, mut buffer) = (Events::with_capacity(256), vec![0; 64 << 10]);
         while !self.control.is_closing() {
             self.accept()?;
-            let now = self.now();
-            self.perform_actions(now)?;
+            self.perform_actions(self.now())?;
             let is_busy = self.has_backlog || !self.unread.is_empty();
             let until = if is_busy { Duration::ZERO } else { self.engine.next_at() };
+            let timeout = until.saturating_sub(self.started.elapsed());
             // Any error except an interruption by a signal is a bug. Sleep to avoid a busy loop.
-            if let Err(error) = self.poll.poll(&mut events, Some(until.saturating_sub(now.uptime)))
+            if let Err(error) = self.poll.poll(&mut events, Some(timeout))
                 && error.kind() != ErrorKind::Interrupted
             {
                 std::thread::sleep(Duration::from_millis(100));

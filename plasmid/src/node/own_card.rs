@@ -29,7 +29,10 @@ impl OwnCard {
             host.check_open()?;
             host.lock().write(|host| host.set_card(card))
         };
-        self.change(force, |card| (card.addresses, card.lost) = (addresses, lost), write)
+        let change = |card: &mut Card| {
+            (card.addresses, card.accepts_pushes, card.lost) = (addresses, true, lost);
+        };
+        self.change(force, change, write)
     }
 
     /// Publishes that the node has stopped and may resume later.

@@ -14,4 +14,5 @@ mod faults;
 mod layout_tests;
 mod network;
 mod process;
+mod push_tests;
 mod tcp;

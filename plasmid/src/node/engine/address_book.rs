@@ -191,6 +191,13 @@ impl AddressBook {
         all.copied().filter(move |at| self.attempts(at).is_none_or(|attempts| attempts.is_due(now)))
     }
 
+    /// Returns the first address of a member at which the last attempt, if any, did not fail.
+    pub(crate) fn healthy_address<'a>(&self, member: &'a Contact) -> Option<&'a SocketAddr> {
+        member.addresses.iter().find(|at| {
+            self.attempts(at).is_none_or(|attempts| attempts.failures == 0 && !attempts.is_own)
+        })
+    }
+
     /// Returns the address of the least recently tried member. Skips members that `is_free`
     /// rejects, and addresses whose last attempt failed. Over time, this rotates through all
     /// members.
@@ -200,11 +207,7 @@ impl AddressBook {
         rng: &mut Rng,
     ) -> Option<SocketAddr> {
         let all = self.members.iter().filter(|member| is_free(member));
-        let all = all.filter_map(|member| {
-            member.addresses.iter().find(|at| {
-                self.attempts(at).is_none_or(|attempts| attempts.failures == 0 && !attempts.is_own)
-            })
-        });
+        let all = all.filter_map(|member| self.healthy_address(member));
         let tried_at = |at: &SocketAddr| self.attempts(at).map(|attempts| attempts.last_at);
         let mut all: Vec<&SocketAddr> = all.collect();
         let longest_ago = all.iter().map(|at| tried_at(at)).min()?;

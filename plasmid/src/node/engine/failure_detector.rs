@@ -71,6 +71,15 @@ pub(crate) fn count_witnesses<'a>(members: &[MemberInfo<'a>]) -> BTreeMap<&'a [u
     members.iter().filter_map(count).collect()
 }
 
+/// Whether any member is reported as lost at a version that this host has not received yet.
+/// `members` is sorted by id.
+pub(crate) fn has_early_report(members: &[MemberInfo<'_>]) -> bool {
+    members.iter().flat_map(|witness| &witness.card.lost).any(|lost| {
+        let found = members.binary_search_by_key(&&*lost.id, |member| member.id);
+        found.is_ok_and(|at| members[at].last < lost.last)
+    })
+}
+
 /// Returns the state of each member, in the order of `members`. `witnesses` is the result of
 /// [`count_witnesses`], and `own` is this node's id.
 pub(crate) fn member_states(

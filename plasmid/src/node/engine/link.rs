@@ -2,8 +2,12 @@
 
 use std::time::Duration;
 
+use plasmid_core::Pusher;
+use plasmid_core::wire::ShortId;
+
 use crate::error::Error;
 use crate::node::engine::io::Ends;
+use crate::receipts::Arrivals;
 use crate::stream::{Exchange, Stream};
 
 /// The protocol state of this node's end of a connection.
@@ -48,11 +52,16 @@ pub(super) struct Link {
     pub(super) is_blocked: bool,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
+    /// The peer's short id, once the connection is ready for pushes.
+    pub(super) push_peer: Option<ShortId>,
+    /// The peer's direct peers, if it has asked this node to be its relay.
+    pub(super) client_peers: Option<Vec<ShortId>>,
 }
 
 impl Link {
     pub(super) const fn new(endpoint: Endpoint, ends: Ends, deadline: Duration) -> Self {
-        Link { endpoint, ends, deadline, is_blocked: false, has_differed: false }
+        let (is_blocked, has_differed, push_peer, client_peers) = (false, false, None, None);
+        Link { endpoint, ends, deadline, is_blocked, has_differed, push_peer, client_peers }
     }
 
     /// Whether this node has opened the connection.
@@ -81,7 +90,7 @@ impl Link {
         match &mut self.endpoint {
             Endpoint::Initiator(stream) => Ok(stream.receive(bytes)?),
             Endpoint::Responder(exchange) => match exchange.receive(bytes) {
-                Err(_) if exchange.has_same_id() => {
+                Err(_) if exchange.receipts.has_same_id => {
                     Err(CloseReason::Refused(plasmid_core::Error::Conflict))
                 }
                 result => Ok(result?),
@@ -93,8 +102,79 @@ impl Link {
     pub(super) fn transmit(&mut self) -> Result<Vec<u8>, CloseReason> {
         match &mut self.endpoint {
             _ if self.is_blocked => Ok(Vec::new()),
-            Endpoint::Initiator(stream) => Ok(stream.transmit(usize::MAX)?),
-            Endpoint::Responder(exchange) => Ok(exchange.transmit(usize::MAX)?),
+            Endpoint::Initiator(stream) => Ok(stream.transmit_queued(usize::MAX)?),
+            Endpoint::Responder(exchange) => Ok(exchange.exchange.transmit(usize::MAX)),
         }
+    }
+
+    /// Returns what the received messages have brought since the last call.
+    pub(super) fn take_arrivals(&mut self) -> Arrivals {
+        std::mem::take(match &mut self.endpoint {
+            Endpoint::Initiator(stream) => &mut stream.receipts.arrivals,
+            Endpoint::Responder(exchange) => &mut exchange.receipts.arrivals,
+        })
+    }
+
+    fn pusher(&mut self) -> Option<&mut Pusher> {
+        match &mut self.endpoint {
+            Endpoint::Initiator(stream) => stream.stream.pusher(),
+            Endpoint::Responder(exchange) => exchange.exchange.pusher(),
+        }
+    }
+
+    /// Whether the peer accepts pushes, and a round is complete.
+    pub(super) fn can_push(&mut self) -> bool {
+        self.rounds() > 0 && self.pusher().is_some_and(|pusher| pusher.is_agreed())
+    }
+
+    /// Queues a push with the changes of the participants that `wants` accepts. Returns whether
+    /// changes remain.
+    pub(super) fn push(&mut self, wants: impl Fn(ShortId) -> bool) -> bool {
+        let has_changes = |pusher: Option<&mut Pusher>, host: &_| {
+            pusher.is_some_and(|pusher| pusher.has_changes(host))
+        };
+        let has_more = match &mut self.endpoint {
+            Endpoint::Initiator(Stream { host, stream, .. }) => host.lock().write(|host| {
+                stream.push_from(host, wants);
+                has_changes(stream.pusher(), host)
+            }),
+            Endpoint::Responder(Exchange { host, exchange, .. }) => host.lock().write(|host| {
+                exchange.push_from(host, wants);
+                has_changes(exchange.pusher(), host)
+            }),
+        };
+        // After a panic, the engine stops at its next use of the host.
+        has_more.unwrap_or(false)
+    }
+
+    /// Makes the initiator of this connection start a round soon.
+    pub(super) fn ask_for_round(&mut self) {
+        self.pusher().into_iter().for_each(Pusher::ask_for_round);
+    }
+
+    /// Whether a push has failed, so that a round must repair it.
+    pub(super) fn needs_round(&mut self) -> bool {
+        self.pusher().is_some_and(|pusher| pusher.needs_round())
+    }
+
+    /// Returns whether this node must start a round to repair a push, and clears that need.
+    pub(super) fn take_need_for_round(&mut self) -> bool {
+        self.is_outbound() && self.pusher().is_some_and(Pusher::take_need_for_round)
+    }
+
+    /// Asks the peer to be this node's relay, or with `None` to stop that.
+    pub(super) fn set_relay(&mut self, direct: Option<Vec<ShortId>>) {
+        if let Some(pusher) = self.pusher() {
+            pusher.set_relay(direct);
+        }
+    }
+
+    /// Updates `client_peers` from the peer's requests. Returns whether it has changed.
+    pub(super) fn update_client(&mut self) -> bool {
+        let before = self.client_peers.take();
+        let now = self.pusher().and_then(|pusher| pusher.peer_relay());
+        let has_changed = now != before.as_deref();
+        self.client_peers = if has_changed { now.map(<[_]>::to_vec) } else { before };
+        has_changed
     }
 }

@@ -10,6 +10,7 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Link};
+use crate::receipts::Arrivals;
 
 /// The time limit for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -43,7 +44,8 @@ impl Engine {
     pub(super) fn on_connected(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
         let Some((address, _)) = self.attempts.remove(&id) else { return Ok(()) };
         self.learn_address(ends.local.ip(), now);
-        let stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
+        let mut stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
+        stream.enable_push()?;
         self.add(id, Endpoint::Initiator(stream), ends, now);
         self.peers.on_connected(id, address, now.uptime);
         Ok(())
@@ -65,7 +67,8 @@ impl Engine {
         if let Some((&oldest, _)) = unverified().chain(inbound()).next().filter(|_| is_full) {
             self.remove(oldest);
         }
-        let exchange = self.host.exchange(Rounds::Many)?;
+        let mut exchange = self.host.exchange(Rounds::Many)?;
+        exchange.enable_push()?;
         self.add(id, Endpoint::Responder(exchange), ends, now);
         Ok(())
     }
@@ -84,40 +87,56 @@ impl Engine {
         self.transmit(id, now);
     }
 
-    /// Passes received bytes to the host, sends its answer, and reports the results to `Peers`.
-    pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
+    /// Passes received bytes to the host, sends its answer, and passes new changes on.
+    pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
+        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
-        let learned = || self.host.read(plasmid_core::Host::learned_count);
-        let (rounds, before) = (link.rounds(), learned());
+        let rounds = link.rounds();
         let received = link.receive(bytes);
-        let has_changed = learned() != before;
-        if has_changed {
-            self.peers.on_remote_change(now.uptime);
-        }
+        let arrivals = link.take_arrivals();
         if let Err(reason) = received {
-            return self.close(id, reason, now);
+            self.close(id, reason, now);
+        } else {
+            self.after_messages(id, rounds, arrivals, now);
         }
-        let has_answered = self.transmit(id, now);
+        self.update_routes(now)?;
+        if arrivals.has_round_news || arrivals.has_push_news {
+            self.push_for_clients(now);
+            self.check_members(true, now)?;
+        }
+        self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);
+        Ok(())
+    }
+
+    /// Handles the valid messages on a connection that had completed `rounds` rounds before them.
+    fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
+        let has_answered = arrivals.has_round_message && self.transmit(id, now);
         let Some(link) = self.links.get_mut(&id) else { return };
-        link.has_differed |= has_changed || has_answered;
+        link.has_differed |= arrivals.has_round_news || has_answered;
         // Extend the deadline only after a valid message, so that a stranger cannot hold the
         // connection open by trickling bytes.
         if link.peer().is_some() {
             link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
         }
-        if link.rounds() > rounds {
+        self.routes.is_outdated |= link.update_client();
+        let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
+        if is_complete {
             self.on_round_completed(id, now);
         }
-        self.must_plan = true;
+        if is_complete || needs_round {
+            self.push_on(id, now);
+        }
     }
 
     fn on_round_completed(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
         link.deadline = if link.is_outbound() { Duration::MAX } else { now.uptime + IDLE_TIMEOUT };
+        let can_push = link.can_push();
+        self.routes.is_outdated |= can_push && link.push_peer.is_none();
         let Some(peer) = link.peer() else { return };
         if link.is_outbound() {
-            let first = self.peers.on_round_completed(id, peer, !link.has_differed, now.uptime);
+            let first =
+                self.peers.on_round_completed(id, peer, !link.has_differed, can_push, now.uptime);
             if let Some(address) = first {
                 self.control.clear_problem(&address.to_string());
             }
@@ -131,13 +150,14 @@ impl Engine {
             }
         }
         self.stats.rounds += 1;
+        self.must_plan = true;
         if self.host.has_waiters() {
             self.peers.hand_over();
         }
     }
 
     /// Sends the messages that wait on a connection. Returns whether there were any.
-    fn transmit(&mut self, id: LinkId, now: Now) -> bool {
+    pub(super) fn transmit(&mut self, id: LinkId, now: Now) -> bool {
         match self.links.get_mut(&id).map(Link::transmit) {
             Some(Ok(bytes)) if !bytes.is_empty() => {
                 self.stats.bytes_out += bytes.len() as u64;
@@ -162,6 +182,7 @@ impl Engine {
         // The peer reads, so the connection is only slow.
         link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
         self.transmit(id, now);
+        self.push_on(id, now);
     }
 
     /// Records the local IP address of a connection as an address of this node.
@@ -215,6 +236,7 @@ impl Engine {
     /// Closes a connection without reporting it anywhere.
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
+        self.routes.is_outdated |= link.push_peer.is_some();
         self.actions.push_back(Action::Close(id));
         Some(link)
     }

@@ -1,8 +1,8 @@
 //! Decides when a node starts rounds.
 //!
-//! An idle node starts one round per second. After a change, it starts extra rounds to spread the
-//! change quickly. A token bucket limits them, so the rate of rounds is bounded however often
-//! programs write. Tokens are measured in time: the bucket refills by one second per second.
+//! A node starts one round per second. It starts extra rounds for changes that pushes have not
+//! delivered, and for peers that accept no pushes. A token bucket limits the rate of these rounds.
+//! Tokens are measured in time: the bucket refills by one second per second.
 
 use std::time::Duration;
 
@@ -54,6 +54,11 @@ impl Pacer {
         self.in_sync_streak = 0;
         let next = now + FORWARD_INTERVAL.mul_f64(rng.f64());
         self.forward_at = Some(self.forward_at.map_or(next, |at| at.min(next)));
+    }
+
+    /// Cancels the rounds that would forward received changes.
+    pub(crate) const fn stop_forwarding(&mut self) {
+        self.forward_at = None;
     }
 
     /// Records a completed round. Stops forwarding once enough peers in a row were already in sync.

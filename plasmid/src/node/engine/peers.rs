@@ -3,6 +3,7 @@
 //! The engine takes each [`Step`], and reports the result to an `on_*` method. The results also
 //! feed the failure detector.
 
+mod choice;
 pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,13 +14,14 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::LostMember;
-use crate::node::engine::address_book::{AddressBook, Contact};
+use crate::node::engine::address_book::AddressBook;
 use crate::node::engine::failure_detector::FailureDetector;
 use crate::node::engine::io::LinkId;
+use crate::node::engine::overlay::Overlay;
 use crate::node::engine::pacer::Pacer;
+use crate::receipts::Arrivals;
 
-/// The number of outbound connections that a node keeps open. A cluster of up to 11 nodes is fully
-/// connected, so a change needs only one hop.
+/// The number of outbound connections that a node keeps open, unless the overlay needs more.
 pub(crate) const TARGET_CONNECTIONS: usize = 10;
 
 /// The maximum number of concurrent connection attempts.
@@ -48,9 +50,6 @@ const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_RETRIES: u32 = 3;
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
-/// The interval at which a node without peers checks for addresses whose backoff has expired.
-const DISCOVERY_INTERVAL: Duration = Duration::from_millis(250);
-
 /// The next thing to do about a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Step {
@@ -77,6 +76,8 @@ struct OutboundState {
     /// Whether to close the connection after its round, because it is a duplicate or there are too
     /// many.
     is_surplus: bool,
+    /// Whether the peer accepts pushes, and so needs no round for a change.
+    can_push: bool,
 }
 
 /// The state machine that manages a node's outbound connections. Times are relative to the start of
@@ -89,6 +90,11 @@ pub(crate) struct Peers {
     /// Scheduled connection attempts that test whether a member is alive, each with its earliest
     /// time.
     probes: Vec<(Duration, SocketAddr)>,
+    overlay: Overlay,
+    /// The members to which the overlay needs a connection.
+    kept: BTreeSet<Vec<u8>>,
+    /// The value of [`awaits_updates`](Peers::awaits_updates).
+    awaits_updates: bool,
     pacer: Pacer,
     detector: FailureDetector,
     /// The members that this node currently reports as unreachable.
@@ -116,6 +122,9 @@ impl Peers {
             connections: BTreeMap::new(),
             connecting: BTreeSet::new(),
             probes: Vec::new(),
+            overlay: Overlay::default(),
+            kept: BTreeSet::new(),
+            awaits_updates: false,
             pacer: Pacer::new(),
             detector: FailureDetector::default(),
             lost: Vec::new(),
@@ -160,103 +169,6 @@ impl Peers {
         self.connect_at = Duration::ZERO;
     }
 
-    fn connect(&mut self, now: Duration) -> Option<Step> {
-        if self.connect_at > now || self.connecting.len() >= MAX_CONNECTING {
-            return None;
-        }
-        let address = self.choose(now);
-        match address {
-            Some(address) => {
-                self.connecting.insert(address);
-                self.book.on_attempt(address, now);
-            }
-            None => {
-                let next = self.replace_at.min(self.try_lost_at).min(self.try_seed_at);
-                let next = if self.is_alone(now) { now + DISCOVERY_INTERVAL } else { next };
-                self.connect_at = self.probes.iter().fold(next, |next, (at, _)| next.min(*at));
-            }
-        }
-        address.map(Step::Connect)
-    }
-
-    /// Chooses the next address to connect to. Due probes come first. A node that is alone then
-    /// tries all known addresses. Any other node fills up its connections, and periodically tries
-    /// another member, a lost member and a seed.
-    fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
-        let is_alone = self.is_alone(now);
-        let Peers { book, connections, connecting, .. } = self;
-        let is_free = |at: &SocketAddr| {
-            !connecting.contains(at)
-                && connections.values().all(|connection| connection.address != *at)
-        };
-        let is_new = |member: &Contact| {
-            member.addresses.iter().all(is_free)
-                && connections
-                    .values()
-                    .all(|connection| connection.peer.as_ref() != Some(&member.id))
-        };
-        while let Some(at) = self.probes.iter().position(|(at, _)| *at <= now) {
-            let (_, address) = self.probes.swap_remove(at);
-            if is_free(&address) {
-                return Some(address);
-            }
-        }
-        let is_full = connections.len() >= TARGET_CONNECTIONS;
-        if is_alone {
-            return if is_full { None } else { book.due_addresses(now).find(is_free) };
-        }
-        if connections.len() + connecting.len() < TARGET_CONNECTIONS
-            && let Some(address) = book.next_healthy(is_new, &mut self.rng)
-        {
-            return Some(address);
-        }
-        if self.replace_at <= now {
-            self.replace_at = now + REPLACE_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            if let Some(address) = book.next_healthy(is_new, &mut self.rng).filter(|_| is_full) {
-                return Some(address);
-            }
-        }
-        if self.try_lost_at <= now {
-            self.try_lost_at = now + LOST_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            if let Some(address) = book.next_lost(is_new, &mut self.rng) {
-                return Some(address);
-            }
-        }
-        if self.try_seed_at <= now {
-            self.try_seed_at = now + SEED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            let seed = book.next_seed().or_else(|| book.next_local_port());
-            return seed.filter(is_free);
-        }
-        None
-    }
-
-    /// Chooses a surplus connection to close.
-    fn close(&mut self) -> Option<Step> {
-        // Choose only after all new connections have answered, so that each is equally likely to
-        // stay. Otherwise most nodes would keep the same peers, and some members would get no
-        // connections.
-        let has_all = self.connecting.is_empty()
-            && self.connections.values().all(|connection| connection.peer.is_some());
-        if has_all && self.connections.len() > TARGET_CONNECTIONS {
-            let kept = self.connections.values_mut().filter(|connection| !connection.is_surplus);
-            let mut kept: Vec<&mut OutboundState> = kept.collect();
-            self.rng.shuffle(&mut kept);
-            kept.into_iter()
-                .skip(TARGET_CONNECTIONS)
-                .for_each(|connection| connection.is_surplus = true);
-        }
-        let is_over = |connection: &OutboundState| {
-            connection.is_surplus && !connection.is_busy && connection.last_round_at.is_some()
-        };
-        let id = self
-            .connections
-            .iter()
-            .find(|(_, connection)| is_over(connection))
-            .map(|(id, _)| *id)?;
-        self.connections.remove(&id);
-        Some(Step::Close(id))
-    }
-
     /// Chooses the connection for the next round, if one is due.
     fn start_round(&mut self, now: Duration) -> Option<Step> {
         let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
@@ -270,26 +182,45 @@ impl Peers {
         Some(Step::StartRound(*id))
     }
 
-    /// Schedules a round on every connection, to spread a local write.
-    pub(crate) fn on_local_write(&mut self) {
-        self.connections.values_mut().for_each(|connection| connection.needs_round = true);
+    pub(super) const fn overlay(&self) -> &Overlay {
+        &self.overlay
+    }
+
+    /// Schedules a round on every connection that carries no pushes. Returns whether any of them
+    /// had none scheduled.
+    pub(crate) fn on_local_write(&mut self) -> bool {
+        let others = self.connections.values_mut().filter(|connection| !connection.can_push);
+        others.fold(false, |any, one| !std::mem::replace(&mut one.needs_round, true) || any)
+    }
+
+    /// Schedules a round on one connection.
+    pub(crate) fn request_round(&mut self, id: LinkId) {
+        self.connections.entry(id).and_modify(|connection| connection.needs_round = true);
     }
 
     /// Speeds up replication for a pending `wait_seen`: schedules a round on every connection, and
     /// connects to one more member. Repeated calls reach all members.
     pub(crate) fn hand_over(&mut self) {
-        self.on_local_write();
+        self.connections.values_mut().for_each(|connection| connection.needs_round = true);
         self.replace_at = Duration::ZERO;
         self.reconsider();
     }
 
-    /// Handles changes received from a peer. They are forwarded only in a large cluster, because in
-    /// a small one the writer is connected to every member.
-    pub(crate) fn on_remote_change(&mut self, now: Duration) {
-        self.schedule_scan(now);
-        if self.book.members().len() > TARGET_CONNECTIONS {
+    /// Schedules rounds that forward received changes, and returns whether it did. A small cluster
+    /// needs none, because the writer is connected to every member.
+    pub(crate) fn on_arrivals(&mut self, arrivals: Arrivals, now: Duration) -> bool {
+        if self.book.members().len() <= TARGET_CONNECTIONS {
+            return false;
+        }
+        if arrivals.has_stale_push {
+            // A round has only overtaken this push, so the pushes work.
+            self.pacer.stop_forwarding();
+        }
+        if arrivals.has_round_news {
+            // No push has brought this change, so other nodes probably lack it too.
             self.pacer.on_remote_change(now, &mut self.rng);
         }
+        arrivals.has_push_news && self.on_local_write() || arrivals.has_round_news
     }
 
     /// Registers a newly established outbound connection.
@@ -303,6 +234,7 @@ impl Peers {
             is_busy: false,
             needs_round: true,
             is_surplus: false,
+            can_push: false,
         };
         self.connections.insert(id, connection);
     }
@@ -338,6 +270,7 @@ impl Peers {
         id: LinkId,
         peer: &[u8],
         was_in_sync: bool,
+        can_push: bool,
         now: Duration,
     ) -> Option<SocketAddr> {
         self.detector.on_answered(peer);
@@ -349,7 +282,7 @@ impl Peers {
             .filter(|(other, connection)| **other != id && !connection.is_surplus);
         let is_duplicate = others.any(|(_, connection)| connection.peer.as_deref() == Some(peer));
         let connection = self.connections.get_mut(&id)?;
-        connection.is_busy = false;
+        (connection.is_busy, connection.can_push) = (false, can_push);
         connection.is_surplus |= is_duplicate;
         if connection.peer.is_some() {
             return None;

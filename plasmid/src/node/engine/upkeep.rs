@@ -47,6 +47,16 @@ impl Engine {
         self.must_plan = true;
     }
 
+    /// Schedules a scan if a change of the host concerns the failure detector. Most writes do not.
+    pub(super) fn check_members(&mut self, is_remote: bool, now: Now) -> Result<(), Error> {
+        let count = self.host.read(plasmid_core::Host::member_change_count)?;
+        let has_changed = std::mem::replace(&mut self.member_changes, count) != count;
+        if has_changed || is_remote && self.peers.awaits_updates() {
+            self.must_plan |= self.peers.schedule_scan(now.uptime);
+        }
+        Ok(())
+    }
+
     /// Runs the failure detector on the cards of all members, if that is due. Records their new
     /// states in the host, and updates this node's card.
     pub(super) fn scan_members(&mut self, now: Now) -> Result<(), Error> {
@@ -55,8 +65,9 @@ impl Engine {
         }
         let Engine { host, peers, control, .. } = self;
         // Scan under the lock. While a view exists, a write would copy the host's whole map.
-        let ScanResult { states, lost, must_refute } =
+        let ScanResult { states, lost, must_refute, has_new_overlay } =
             host.read(|host| peers.scan_members(member_infos(host.view()), host.id(), now.uptime))?;
+        self.routes.is_outdated |= has_new_overlay;
         if !states.is_empty() {
             host.lock()
                 .write(|host| states.iter().for_each(|(id, state)| host.mark(id, *state)))?;
@@ -104,6 +115,7 @@ impl Engine {
         let number = self.rng.u16(..);
         let new = [&id, format!("-{number:04x}").as_bytes()].concat();
         self.host.change(|host| host.rename(&new))??;
+        self.routes.is_outdated = true;
         let (id, new) = (id.escape_ascii(), new.escape_ascii());
         let text = format!("another node has the id {id}: this one is {new} from now on");
         self.control.add_event(text, now.wall);

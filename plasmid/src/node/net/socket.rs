@@ -5,9 +5,14 @@ use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
+use nix::sys::socket::{setsockopt, sockopt};
 
 use crate::node::engine::io::Ends;
 use crate::node::net::close_on_fork::CloseOnFork;
+
+/// The size of the kernel's buffers for each direction, in bytes. Changes in a buffer only grow
+/// old. Those that wait in the host's state are replaced by newer ones, and are sent together.
+const BUFFER_BYTES: usize = 128 << 10;
 
 #[derive(Debug)]
 pub(super) struct Socket {
@@ -46,6 +51,8 @@ impl Socket {
     fn set_options(&self) {
         // Disable Nagle's algorithm, which would delay small messages.
         let _ = self.tcp.set_nodelay(true);
+        let _ = setsockopt(&*self.tcp, sockopt::SndBuf, &BUFFER_BYTES);
+        let _ = setsockopt(&*self.tcp, sockopt::RcvBuf, &BUFFER_BYTES);
     }
 
     pub(super) const fn is_connecting(&self) -> bool {

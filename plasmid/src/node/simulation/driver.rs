@@ -5,6 +5,7 @@ use std::io::ErrorKind;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::wire::Message;
 use plasmid_core::{Change, Filter};
 
 use crate::node::control::TICK_INTERVAL;
@@ -187,6 +188,7 @@ impl Cluster {
     fn perform(&mut self, at: usize, action: Action) {
         match action {
             Action::Send(id, bytes) => {
+                let bytes = if self.network.drops_pushes { without_pushes(&bytes) } else { bytes };
                 self.observe(&bytes);
                 if let Some(&Some(socket)) = self.process(at).sockets.get(&id)
                     && self.send(socket, Segment::Data(bytes))
@@ -239,4 +241,20 @@ impl Cluster {
         }
         process.cursor = Some(page.cursor);
     }
+}
+
+/// Returns the frames in `bytes` that are not pushes.
+fn without_pushes(mut bytes: &[u8]) -> Vec<u8> {
+    const PUSH_TAG: u64 = 26;
+    let mut kept = Vec::new();
+    while let Some(last) = bytes.iter().position(|byte| *byte < 0x80) {
+        let len = bytes[..=last].iter().rfold(0, |len, byte| len << 7 | usize::from(byte & 0x7f));
+        let (frame, rest) = bytes.split_at(last + 1 + len);
+        let sections = Message::decode(&frame[last + 1..]).map(|message| message.skipped);
+        if !sections.is_ok_and(|sections| sections.iter().any(|(tag, _)| *tag == PUSH_TAG)) {
+            kept.extend_from_slice(frame);
+        }
+        bytes = rest;
+    }
+    kept
 }

@@ -70,6 +70,17 @@ fn nodes_that_share_machines_survive_all_faults() {
 }
 
 #[test]
+fn nodes_survive_all_faults_without_pushes() {
+    for (count, seeds) in [(10, 10), (40, 2)] {
+        with_seeds(seeds, |seed| {
+            let mut cluster = Cluster::new(count, 1, seed);
+            cluster.network.drops_pushes = true;
+            survive(cluster.settle(), count / 2, 10, seed)
+        });
+    }
+}
+
+#[test]
 fn a_seed_reproduces_a_run() {
     let run = |seed| survive(converged_cluster(12, seed), 6, 5, seed).record.fingerprint;
     assert_eq!(run(1), run(1));

@@ -8,7 +8,10 @@ use plasmid_core::MemberState;
 
 use crate::node::card::LostMember;
 use crate::node::engine::address_book::Contact;
-use crate::node::engine::failure_detector::{MemberInfo, count_witnesses, member_states};
+use crate::node::engine::failure_detector::{
+    MemberInfo, count_witnesses, has_early_report, member_states,
+};
+use crate::node::engine::overlay::Overlay;
 use crate::node::engine::peers::{Peers, TARGET_CONNECTIONS};
 
 /// The maximum interval between two scans of the members' cards.
@@ -28,6 +31,8 @@ pub(crate) struct ScanResult {
     pub(crate) lost: Vec<LostMember>,
     /// Whether a peer reports this node as lost. Republishing its card refutes the report.
     pub(crate) must_refute: bool,
+    /// Whether the layout of the pushes has changed.
+    pub(crate) has_new_overlay: bool,
 }
 
 impl Peers {
@@ -36,10 +41,19 @@ impl Peers {
         self.detector.next_at().map_or(self.scan_at, |at| at.min(self.scan_at))
     }
 
-    /// Schedules a scan soon, after the host's state or this node's addresses have changed.
-    pub(crate) fn schedule_scan(&mut self, now: Duration) {
+    /// Schedules a scan soon, after the host's state or this node's addresses have changed. Returns
+    /// whether that is earlier than planned.
+    pub(crate) fn schedule_scan(&mut self, now: Duration) -> bool {
         let pause = SCAN_DELAY + SCAN_DELAY_PER_MEMBER * self.book.members().len() as u32;
+        let is_earlier = now + pause < self.scan_at;
         self.scan_at = self.scan_at.min(now + pause);
+        is_earlier
+    }
+
+    /// Whether a report on some card concerns an update that this host does not have yet. The
+    /// report counts once that update arrives.
+    pub(crate) const fn awaits_updates(&self) -> bool {
+        self.awaits_updates
     }
 
     /// Records that the process has resumed from a pause. The silence of members counts from now.
@@ -65,13 +79,21 @@ impl Peers {
             self.lost.clone_from(&lost);
             self.schedule_scan(now);
         }
-        let states = members.iter().zip(member_states(&members, &witnesses, own));
+        self.awaits_updates = has_early_report(&members);
+        let states = member_states(&members, &witnesses, own);
+        let overlay = Overlay::new(&members, &states, own);
+        let has_new_overlay = overlay != self.overlay;
+        if has_new_overlay {
+            self.overlay = overlay;
+            self.reconsider();
+        }
+        let states = members.iter().zip(states);
         let new = states.filter(|(member, state)| member.id != own && member.state != *state);
         let states: Vec<_> = new.map(|(member, state)| (member.id.to_vec(), state)).collect();
         for (id, _) in states.iter().filter(|(_, state)| *state == MemberState::Suspect) {
             self.probe(id);
         }
-        ScanResult { states, lost, must_refute: witnesses.contains_key(own) }
+        ScanResult { states, lost, must_refute: witnesses.contains_key(own), has_new_overlay }
     }
 
     /// Sets each member's `silent_for`, capped at the time since this process last resumed.

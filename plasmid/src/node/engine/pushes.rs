@@ -1,0 +1,150 @@
+//! Decides which changes the engine pushes on which connection, and sends them.
+//!
+//! A node pushes its own writes to every peer. It pushes the changes of others only for its
+//! *clients*: the peers that use it as their relay in the [overlay](super::overlay).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use plasmid_core::wire::{ShortId, cluster_hash, short_id};
+
+use crate::error::Error;
+use crate::node::engine::Engine;
+use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::overlay::Role;
+
+/// The routes of pushes. Peers are identified by their short ids.
+#[derive(Debug, Default)]
+pub(super) struct Routes {
+    own: ShortId,
+    /// The connection that carries the pushes to each peer. Two nodes can have several.
+    links: BTreeMap<ShortId, LinkId>,
+    mesh: BTreeSet<ShortId>,
+    /// The direct peers of each client, in ascending order.
+    clients: BTreeMap<ShortId, Vec<ShortId>>,
+    /// The connection to this node's relay.
+    relay: Option<LinkId>,
+    /// The peers for which one push could not carry all changes, and the time of that push.
+    backlog: (Vec<ShortId>, Duration),
+    /// Whether the connections, the clients or the overlay have changed.
+    pub(super) is_outdated: bool,
+}
+
+impl Routes {
+    /// Whether the changes of the participant `origin` are pushed to `peer`.
+    fn carries(&self, origin: ShortId, peer: ShortId) -> bool {
+        let needs_relay = |client, other| {
+            self.clients.get(&client).is_some_and(|direct| direct.binary_search(&other).is_err())
+        };
+        let is_relayed =
+            || needs_relay(peer, origin) || needs_relay(origin, peer) && self.mesh.contains(&peer);
+        origin == self.own || origin != peer && is_relayed()
+    }
+
+    pub(super) fn has_backlog(&self) -> bool {
+        !self.backlog.0.is_empty()
+    }
+}
+
+impl Engine {
+    /// Pushes the host's own and shared writes to all peers.
+    pub(super) fn push_writes(&mut self, now: Now) {
+        let peers: Vec<ShortId> = self.routes.links.keys().copied().collect();
+        peers.into_iter().for_each(|peer| self.push_to(peer, now));
+    }
+
+    /// Pushes received changes on, if this node is a relay.
+    pub(super) fn push_for_clients(&mut self, now: Now) {
+        if !self.routes.clients.is_empty() {
+            self.push_writes(now);
+        }
+    }
+
+    /// Continues the pushes that were too long for one message. This waits for a later `now`, so
+    /// that a busy writer cannot keep the driver from its other work.
+    pub(super) fn push_backlog(&mut self, now: Now) {
+        if self.routes.has_backlog() && self.routes.backlog.1 < now.uptime {
+            std::mem::take(&mut self.routes.backlog.0)
+                .into_iter()
+                .for_each(|peer| self.push_to(peer, now));
+        }
+    }
+
+    fn push_to(&mut self, peer: ShortId, now: Now) {
+        if let Some(&id) = self.routes.links.get(&peer) {
+            self.push_on(id, now);
+        }
+    }
+
+    /// Sends the next push on a connection, unless its socket is full. A connection that is not the
+    /// route to its peer skips all changes, and carries only requests.
+    pub(super) fn push_on(&mut self, id: LinkId, now: Now) {
+        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_blocked) else { return };
+        let (Some(peer), routes) = (link.push_peer, &mut self.routes) else { return };
+        let is_route = routes.links.get(&peer) == Some(&id);
+        let has_more = link.push(|origin| is_route && routes.carries(origin, peer));
+        if has_more && is_route && !routes.backlog.0.contains(&peer) {
+            routes.backlog.0.push(peer);
+            routes.backlog.1 = now.uptime;
+        }
+        if link.take_need_for_round() {
+            self.peers.request_round(id);
+            self.must_plan = true;
+        }
+        self.transmit(id, now);
+    }
+
+    /// Recomputes the routes if they are outdated, and tells this node's relay what it needs.
+    pub(super) fn update_routes(&mut self, now: Now) -> Result<(), Error> {
+        if !std::mem::take(&mut self.routes.is_outdated) {
+            return Ok(());
+        }
+        let (cluster, own) = self.host.read(|host| {
+            let cluster = cluster_hash(&host.config().cluster);
+            (cluster, short_id(cluster, host.id()))
+        })?;
+        // The newest connection to a peer is the least likely to lead to a process that is gone.
+        let (mut links, mut outbound, mut clients) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
+        for (id, link) in &mut self.links {
+            if link.push_peer.is_none() && link.can_push() {
+                link.push_peer = link.peer().map(|peer| short_id(cluster, peer));
+            }
+            let Some(peer) = link.push_peer else { continue };
+            links.insert(peer, *id);
+            outbound.extend(link.is_outbound().then_some((peer, *id)));
+            clients.extend(link.client_peers.clone().map(|direct| (peer, direct)));
+        }
+        let overlay = self.peers.overlay();
+        let mesh: BTreeSet<ShortId> = overlay.mesh.iter().map(|id| short_id(cluster, id)).collect();
+        let direct: Vec<ShortId> =
+            mesh.iter().copied().filter(|peer| links.contains_key(peer)).collect();
+        let needs_relay = match overlay.role {
+            Role::Equal => direct.len() < mesh.len(),
+            Role::Hub => false,
+            Role::Leaf => true,
+        };
+        // A hub that this node could connect to can probably be reached by the others too.
+        let mut hubs = overlay.hubs.iter().filter(|_| needs_relay);
+        let relay = hubs.find_map(|id| outbound.get(&short_id(cluster, id)).copied());
+
+        for (id, link) in &mut self.links {
+            let (Some(peer), before) = (link.push_peer, &self.routes) else { continue };
+            // The last pushes on a closed route may be lost, and a new relay may have missed some.
+            let is_closed = before.links.get(&peer).is_some_and(|route| route > id);
+            let takes_over = is_closed && links.get(&peer) == Some(id);
+            let is_relay = relay == Some(*id);
+            link.set_relay(is_relay.then(|| direct.clone()));
+            if takes_over || is_relay && before.relay != relay {
+                link.ask_for_round();
+            }
+        }
+        let is_relaying = !clients.is_empty();
+        self.host.lock().write(|host| host.set_relaying(is_relaying))?;
+        let backlog = std::mem::take(&mut self.routes.backlog);
+        self.routes = Routes { own, links, mesh, clients, relay, backlog, is_outdated: false };
+        let ids: Vec<LinkId> = self.links.keys().copied().collect();
+        ids.into_iter().for_each(|id| self.push_on(id, now));
+        Ok(())
+    }
+}
