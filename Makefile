@@ -1,6 +1,7 @@
 #   make demo        runs a cluster in five languages
 #   make quick       runs the fastest checks, for use after each edit
 #   make test        runs all tests and linters; `make test-deep` and `make fuzz` search longer
+#   make test-compat checks that the programs, nodes and files of earlier releases still work
 #   make docs        builds the guide into a website
 #   make             builds the C library, which `make install` installs (ffi/install.mk)
 #
@@ -79,6 +80,7 @@ include js/build.mk
 include examples/demo/build.mk
 include ffi/install.mk
 include benches/build.mk
+include tests/compat/compat.mk
 
 clean:
 	rm -rf target $(VENV)

@@ -1,0 +1,47 @@
+"""The tests and names of the releases that are not checked, each with its reason.
+
+Every other test of a release must pass unedited. Add an entry only if a test checks something that
+no user can rely on. An entry is a file, or `FILE::TEST`. It applies to every release that has it.
+"""
+
+REPOSITORY = "checks the repository, not the interface"
+PRIVATE = "uses a private name"
+BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
+ADDITIONS = "fails if a name is added"
+
+# In python/tests. A test with parameters can be named by the start of its id.
+PYTHON = {
+    "test_stubs.py": REPOSITORY,
+    "test_package.py::test_the_package_has_the_version_of_the_repository": REPOSITORY,
+    "test_package.py::test_pip_finds_the_package_in_the_root_of_the_repository": REPOSITORY,
+    "test_package.py::test_the_package_contains_the_licences_of_its_parts": REPOSITORY,
+    "test_package.py::test_asyncio_is_loaded_only_when_it_is_used": PRIVATE,
+    "test_log.py::test_a_warning_is_repeated_after_a_minute": PRIVATE,
+    "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
+    "test_vectors.py::test_hosts_produce_these_messages": BYTES,
+    "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
+    "test_durable.py::test_a_wrong_file_is_refused_and_not_changed[<lambda>-DamagedError-is dam": (
+        "pins the advice to delete a damaged file, which destroys data"
+    ),
+}
+
+# In js/test.
+JAVASCRIPT = {
+    "recordings.test.js": BYTES,
+    "package.test.js::publint and attw find nothing": REPOSITORY,
+    "host.test.js::the addon never gets memory that another thread can change": PRIVATE,
+    "process.test.js::errors are converted in a separate VM context, as under Jest": PRIVATE,
+}
+
+# The classes whose constructors only the npm package itself calls. Their arguments are private.
+PRIVATE_CONSTRUCTORS = ["Batch", "Changes", "Exchange", "GossipStream", "PlasmidError", "SharedMap"]
+
+# In tests/c.
+C = {
+    "replay.c": BYTES,
+    "panic.c": "needs a build of the library that only tests use",
+    "neighbours.c": "checks how the static library is packaged",
+}
+
+# The constants of plasmid.h that change with every version.
+VERSION_CONSTANTS = "PLASMID_VERSION_"

@@ -1,0 +1,73 @@
+"""Copies the tests and examples of a release to a tree in which they find today's packages.
+
+The tree has none of the release's own packages, so no test can use them by mistake. Python needs no
+setup, because `.venv` contains today's package.
+"""
+
+import shutil
+import tomllib
+from pathlib import Path
+
+from commands import ROOT
+from releases import Release
+
+FROM_THE_RELEASE = [
+    "examples",
+    "include",
+    "js/README.md",
+    "js/test",
+    "pyproject.toml",
+    "python/README.md",
+    "python/tests",
+    "tests/transcripts",
+    "tests/vectors",
+]
+NPM_PACKAGE = ["js/LICENSE", "js/lib", "js/package.json", "js/prebuilt", "js/types"]
+
+WORKSPACE = """
+[workspace]
+resolver = "3"
+members = ["examples"]
+
+[workspace.package]
+{package}
+
+[workspace.dependencies]
+plasmid = {{ path = "{root}/plasmid" }}
+plasmid-core = {{ path = "{root}/core" }}
+
+[workspace.lints]
+"""
+
+
+def create(release: Release) -> None:
+    shutil.rmtree(release.mixed, ignore_errors=True)
+    for name in FROM_THE_RELEASE:
+        copy(release.source / name, release.mixed / name)
+    add_rust_workspace(release)
+    if shutil.which("node"):
+        add_npm_package(release)
+
+
+def add_rust_workspace(release: Release) -> None:
+    """Put the examples into a workspace, and add `plasmid/tests` to their package."""
+    workspace = release.mixed / "rust"
+    copy(release.source / "examples", workspace / "examples")
+    copy(release.source / "plasmid/tests", workspace / "examples/tests")
+    copy(ROOT / "Cargo.lock", workspace / "Cargo.lock")
+    manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
+    package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
+    (workspace / "Cargo.toml").write_text(WORKSPACE.format(package="\n".join(package), root=ROOT))
+
+
+def add_npm_package(release: Release) -> None:
+    for name in NPM_PACKAGE:
+        copy(ROOT / name, release.mixed / name)
+    (release.mixed / "js/node_modules").symlink_to(ROOT / "js/node_modules")
+    (release.mixed / "examples/node_modules").mkdir()
+    (release.mixed / "examples/node_modules/plasmid").symlink_to(release.mixed / "js")
+
+
+def copy(source: Path, target: Path) -> None:
+    target.parent.mkdir(parents=True, exist_ok=True)
+    (shutil.copytree if source.is_dir() else shutil.copy2)(source, target)

@@ -1,0 +1,116 @@
+"""Clusters of real processes, each with the package of a release or today's."""
+
+import time
+from collections.abc import Callable
+from typing import Self
+
+from remote import Build, Remote
+
+# Seconds. Only a failing test waits this long.
+TIMEOUT = 60.0
+
+
+def eventually(check: Callable[[], None], abort: Callable[[], None]) -> None:
+    """Repeat the assertions of `check` until they hold. Those of `abort` must always hold."""
+    deadline = time.monotonic() + TIMEOUT
+    while True:
+        abort()
+        try:
+            return check()
+        except AssertionError:
+            if time.monotonic() > deadline:
+                raise
+        time.sleep(0.05)
+
+
+class Cluster:
+    """Nodes, and the keys that they must have.
+
+    The nodes listen on ports that the system chooses. No node scans those, so they find each other
+    only through seeds and files.
+    """
+
+    def __init__(self, name: str, secrets: list[str]) -> None:
+        self.name = name
+        self.secrets = secrets
+        self.running: dict[str, Remote] = {}
+        self.addresses: dict[str, str] = {}
+        # The acknowledged writes of each participant, and those of the shared map.
+        self.expected: dict[str, dict[str, str]] = {"shared": {}}
+
+    def start(self, id: str, build: Build, seeds: list[str], **options: object) -> Remote:
+        """Start a node. `seeds` are ids. A node that ran before gets its address again."""
+        process = self.running[id] = Remote(build)
+        options = {
+            "listen": self.addresses.get(id, "127.0.0.1:0"),
+            "seeds": [self.addresses[seed] for seed in seeds],
+            "secrets": self.secrets,
+            **options,
+        }
+        process.run("from member import Member")
+        process.run("member = Member(name, id, **options)", name=self.name, id=id, options=options)
+        process.run("node = member.node")
+        self.addresses[id] = process.run("node.address")
+        self.expected.setdefault(id, {})
+        return process
+
+    def stop(self, id: str) -> set[str]:
+        """Close a node. Return the members that it has seen fail."""
+        with self.running.pop(id) as process:
+            process.run("node.close()")
+            assert process.run("member.refusals()") == {}, f"{id} has refused messages"
+            return process.run("member.take_failed()")
+
+    def write(self, id: str, key: str, value: str | None, shared: bool = False) -> int:
+        """Set a key, or delete it if the value is None. Return the version."""
+        target = "node.shared" if shared else "node.host"
+        call = "delete(key)" if value is None else "set(key, value)"
+        version = self.running[id].run(f"{target}.{call}", key=key, value=value)
+        expected = self.expected["shared" if shared else id]
+        if value is None:
+            del expected[key]
+        else:
+            expected[key] = value
+        return version
+
+    def take_failed(self) -> set[str]:
+        return {id for one in self.running.values() for id in one.run("member.take_failed()")}
+
+    def check_refusals(self) -> None:
+        for id, process in self.running.items():
+            refusals = process.run("member.refusals()")
+            assert not refusals, f"{id} ({process.build}) has refused messages: {refusals}"
+
+    def wait_for_states(self, **others: str) -> None:
+        """Wait until each node sees all running nodes alive, and the `others` in their states."""
+
+        def check() -> None:
+            expected = dict.fromkeys(self.running, "alive") | others
+            for id, process in self.running.items():
+                states = process.run("member.states()")
+                assert states == expected, f"{id} sees {states}"
+
+        eventually(check, self.check_refusals)
+
+    def wait_for_keys(self) -> None:
+        """Wait until each node has exactly the expected keys."""
+
+        def check() -> None:
+            for id in self.running:
+                self.check_keys(id)
+
+        eventually(check, self.check_refusals)
+
+    def check_keys(self, id: str) -> None:
+        maps = self.running[id].run("member.maps()")
+        for owner, expected in self.expected.items():
+            found = maps.get(owner, {})
+            wrong = sorted(key for key in found | expected if found.get(key) != expected.get(key))
+            assert not wrong, f"{id} has {len(wrong)} wrong keys of {owner}: {wrong[:10]}"
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        for process in self.running.values():
+            process.kill()

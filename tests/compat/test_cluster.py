@@ -1,0 +1,168 @@
+"""Nodes and hosts of each release work together with today's, as real processes."""
+
+import random
+from collections import Counter
+
+import pytest
+from nodes import TIMEOUT, Cluster
+from releases import FULL_RELEASES
+from remote import TODAY, Remote
+
+SECRET = "5e" * 32
+
+pytestmark = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+
+
+@pytest.fixture(params=[[], [SECRET]], ids=["open", "secret"])
+def secrets(request):
+    return request.param
+
+
+@pytest.fixture
+def nodes(cluster, secrets):
+    with Cluster(cluster, secrets) as nodes:
+        yield nodes
+
+
+@pytest.fixture(params=["old calls new", "new calls old"])
+def builds(request, release):
+    """Return the build that opens a connection or a round, and the build that answers."""
+    return (release, TODAY) if request.param == "old calls new" else (TODAY, release)
+
+
+def large(seed, length=300_000):
+    return random.Random(seed).randbytes(length // 2).hex()
+
+
+def write_and_delete(nodes):
+    """Let every node write, and then change and delete keys that all others have."""
+    ids = list(nodes.running)
+    for id in ids:
+        for key, value in [("kept", id), ("changed", "1"), ("deleted", "1"), ("large", large(id))]:
+            nodes.write(id, key, value)
+            nodes.write(id, f"{id}/{key}", value, shared=True)
+    nodes.wait_for_keys()
+    for id, other in zip(ids, reversed(ids), strict=True):
+        for key, value in [("changed", id), ("deleted", None)]:
+            nodes.write(id, key, value)
+            nodes.write(id, f"{other}/{key}", value, shared=True)
+    nodes.wait_for_keys()
+
+
+def wait_seen(nodes):
+    """When `wait_seen` returns, all peers must have the write, without further waiting."""
+    ids = list(nodes.running)
+    for id in ids:
+        for shared in [False, True]:
+            version = nodes.write(id, f"seen {id}", "yes", shared)
+            arguments = (None if shared else version, len(ids) - 1, TIMEOUT)
+            nodes.running[id].run("node.wait_seen(*arguments)", arguments=arguments)
+            for peer in ids:
+                nodes.check_keys(peer)
+
+
+def test_three_old_and_three_new_nodes_form_a_cluster(release, nodes):
+    # Each node has one seed, of the other build.
+    ids = ["old1", "new1", "old2", "new2", "old3", "new3"]
+    for at, id in enumerate(ids):
+        nodes.start(id, release if id.startswith("old") else TODAY, seeds=ids[:at][-1:])
+    nodes.wait_for_states()
+    write_and_delete(nodes)
+    wait_seen(nodes)
+    assert nodes.take_failed() == set()
+
+    # Both builds notice the crash of both. This also shows that `take_failed` can see a failure.
+    for id in ["old2", "new2"]:
+        nodes.running.pop(id).kill()
+    nodes.wait_for_states(old2="failed", new2="failed")
+    assert nodes.take_failed() == {"old2", "new2"}
+
+
+def test_one_connection_carries_everything(builds, nodes):
+    """In a larger cluster, other connections could hide a direction that does not work."""
+    nodes.start("listener", builds[1], seeds=[])
+    nodes.start("caller", builds[0], seeds=["listener"], listen="")
+    nodes.wait_for_states()
+    write_and_delete(nodes)
+    wait_seen(nodes)
+    nodes.check_refusals()
+
+
+class Writer:
+    """Keeps all nodes writing: each has a thread that adds own and shared keys until it stops."""
+
+    def __init__(self, nodes):
+        self.nodes = nodes
+        self.lives = Counter()
+
+    def start(self, id):
+        self.lives[id] += 1
+        self.nodes.running[id].run("member.start_writing(prefix)", prefix=f"{id}/{self.lives[id]}")
+
+    def stop(self, id):
+        written = self.nodes.running[id].run("member.stop_writing()")
+        self.nodes.expected[id] |= written
+        self.nodes.expected["shared"] |= written
+
+
+@pytest.mark.parametrize("has_file", [True, False], ids=["with files", "in memory"])
+def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
+    writer = Writer(nodes)
+
+    def start(id, build):
+        path = str(tmp_path / id) if has_file else None
+        nodes.start(id, build, seeds=list(nodes.running)[-1:], path=path)
+        writer.start(id)
+
+    ids = [f"node{number}" for number in range(6)]
+    for id in ids:
+        start(id, release)
+    nodes.wait_for_states()
+    for id in ids:
+        writer.stop(id)
+        failed = nodes.stop(id)
+        if not has_file:
+            # The node has left, and its own keys are gone with it. Its shared keys must stay.
+            nodes.expected[id] = {}
+        start(id, TODAY)
+        nodes.running[id].run("node.wait_seen(peers=5, timeout=timeout)", timeout=TIMEOUT)
+        nodes.wait_for_states()
+        # Only the restarted node was ever down.
+        assert (failed | nodes.take_failed()) - {id} == set(), f"during the upgrade of {id}"
+    for id in ids:
+        writer.stop(id)
+    nodes.wait_for_keys()
+    assert nodes.take_failed() == set()
+
+
+@pytest.mark.parametrize("transport", ["datagrams", "stream", "compressed stream"])
+@pytest.mark.parametrize("ordering", ["depth", "breadth"])
+def test_hosts_exchange_their_maps(builds, secrets, transport, ordering):
+    """Each side has more than fits into one message, and one value that needs fragments."""
+    options = {"secrets": secrets, "ordering": ordering, "compression": "compressed" in transport}
+    with Remote(builds[0]) as a, Remote(builds[1]) as b:
+        for name, process in [("a", a), ("b", b)]:
+            process.run("from crowd import host_with_copies, contents")
+            process.run("host = host_with_copies(name, **options)", name=name, options=options)
+        expected = a.run("contents(host)"), b.run("contents(host)")
+        expected = [from_a | from_b for from_a, from_b in zip(*expected, strict=True)]
+
+        if transport == "datagrams":
+            for _ in range(100):
+                message = a.run("host.initiate(20_000)")
+                while message:
+                    message = b.run("bytes(host.receive(data, 20_000))", data=message)
+                    message = a.run("bytes(host.receive(data, 20_000))", data=message)
+        else:
+            # One round on a stream is complete.
+            a.run("end = host.create_stream(mode='push-pull')")
+            b.run("end = host.exchange()")
+            for _ in range(1000):
+                b.run("end.receive(data)", data=a.run("end.transmit()"))
+                a.run("end.receive(data)", data=b.run("end.transmit()"))
+                if a.run("end.finished") and b.run("end.finished"):
+                    break
+            else:
+                pytest.fail("the round does not end")
+        for process in [a, b]:
+            assert process.run("contents(host) == expected", expected=expected), process.build

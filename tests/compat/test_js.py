@@ -1,0 +1,80 @@
+"""The JavaScript tests of each release pass with today's package, whose types are no smaller."""
+
+import json
+import re
+import shutil
+
+import left_out
+import pytest
+from commands import HERE, ROOT, run
+from releases import FULL_RELEASES
+
+pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
+each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+
+MODULES = ROOT / "js/node_modules"
+TSC = [MODULES / ".bin/tsc", "--typeRoots", MODULES / "@types"]
+
+TEST_FILES = [
+    pytest.param(release, path.name, id=f"{release}-{path.name}")
+    for release in FULL_RELEASES
+    for path in sorted(release.source.glob("js/test/*.test.js"))
+    if path.name not in left_out.JAVASCRIPT
+]
+
+
+@pytest.mark.parametrize(("release", "name"), TEST_FILES)
+def test_file(release, name):
+    entries = [entry.partition("::") for entry in left_out.JAVASCRIPT]
+    titles = [title for file, _, title in entries if file == name]
+    others = f"--test-name-pattern=^(?!(?:{'|'.join(map(re.escape, titles))})$)"
+    flags = ["--test", "--test-reporter=tap", *([others] if titles else [])]
+    printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js")
+    skipped = re.findall(r"^ *ok \d+ - (.*) # SKIP ?(.*)", printed, re.MULTILINE)
+    if reasons := {reason for title, reason in skipped if title not in titles}:
+        pytest.skip("; ".join(reasons))
+    assert re.search(r"^# pass [1-9]", printed, re.MULTILINE), printed
+
+
+def declare(package, directory):
+    """Write the declarations of a package. Without private members, tsc can compare its classes."""
+    run(*TSC, "--project", package, "--outDir", directory)
+    for path in directory.glob("**/*.d.ts"):
+        path.write_text(re.sub(r"(?m)^ *(#private|private |protected ).*\n", "", path.read_text()))
+    return (directory / "index.d.ts").read_text()
+
+
+@each_release
+def test_exports_methods_and_options_remain(release, tmp_path):
+    index = declare(release.source / "js", tmp_path / "old")
+    declare(ROOT / "js", tmp_path / "new")
+    values = re.findall(r"^export \{ (?:\w+ as )?(\w+) \}", index, re.MULTILINE)
+    types = re.findall(r"^export type (\w+)", index, re.MULTILINE)
+    assert len(values) + len(types) == index.count("\nexport "), "an export was not understood"
+
+    loaded = run("node", "-p", "JSON.stringify(Object.keys(require('.')))", cwd=ROOT / "js")
+    assert set(values) - set(json.loads(loaded)) == set()
+
+    checks = [f"Lost<typeof Old.{name}, typeof New.{name}, '{name}'>" for name in values]
+    checks += [f"Lost<Old.{name}, New.{name}, '{name}'>" for name in types]
+    for name in values:
+        if name[0].isupper() and name not in left_out.PRIVATE_CONSTRUCTORS:
+            old, new = (f"ConstructorParameters<typeof {side}.{name}>" for side in ["Old", "New"])
+            checks.append(f"LostParameters<{old}, {new}, 'new {name}'>")
+    lines = [
+        "import type * as Old from './old/index.js'",
+        "import type * as New from './new/index.js'",
+        "import type { Lost, LostParameters, Nothing } from './lost_types.mjs'",
+        *(f"type Check{number} = Nothing<{check}>" for number, check in enumerate(checks)),
+    ]
+    (tmp_path / "check.mts").write_text("\n".join(lines))
+    shutil.copy(HERE / "programs/lost_types.mts", tmp_path)
+    flags = ["--strict", "--noEmit", "--noErrorTruncation", "--skipLibCheck", "--types", "node"]
+    run(*TSC, *flags, "--module", "nodenext", "check.mts", cwd=tmp_path)
+
+
+def test_only_existing_tests_are_left_out():
+    for entry in left_out.JAVASCRIPT:
+        name, _, title = entry.partition("::")
+        paths = [release.source / "js/test" / name for release in FULL_RELEASES]
+        assert any(path.exists() and title in path.read_text() for path in paths), entry

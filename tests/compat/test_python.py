@@ -1,0 +1,135 @@
+"""The Python tests of each release pass with today's package, whose interface is no smaller."""
+
+import re
+import runpy
+import sys
+
+import left_out
+import pytest
+import python_api
+from commands import ROOT, run
+from releases import FULL_RELEASES
+from remote import Remote
+
+import plasmid
+
+each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
+
+# A command of a transcript that prints the sizes of messages, and its output.
+SIZES = re.compile(
+    r"^([^#>\n]*\b(?:exchange|initiate|receive|transmit|pump|pull|join|room_needed|snapshot)\b.*\n)"
+    r"((?:> .*\n)+)",
+    re.MULTILINE,
+)
+
+TEST_FILES = [
+    pytest.param(release, path.name, id=f"{release}-{path.name}")
+    for release in FULL_RELEASES
+    for path in sorted(release.source.glob("python/tests/test_*.py"))
+    if path.name not in left_out.PYTHON
+]
+
+
+@each_release
+def test_names_and_signatures_remain(release):
+    with Remote(release) as process:
+        process.run("import python_api")
+        old = process.run("python_api.of_modules()")
+    assert old["plasmid.Host.set"]
+    assert old["plasmid.aio.pull"]
+    breaks = python_api.breaks(old, python_api.of_modules())
+    assert not breaks, "\n".join(breaks)
+
+
+@each_release
+def test_the_stubs_allow_every_old_call(release):
+    old = python_api.of_stubs(release.site / "plasmid")
+    assert "value_bytes" in [name for name, _, _ in old["Host.__new__"][0]]
+    breaks = python_api.breaks(old, python_api.of_stubs(ROOT / "python/python/plasmid"))
+    assert not breaks, "\n".join(breaks)
+
+
+@each_release
+def test_the_extension_knows_every_old_keyword(release, cluster):
+    """The extension parses options itself, and some of its signatures are only documentation."""
+
+    def outcome(call, keyword):
+        try:
+            call(**{keyword: object()})
+        except (TypeError, ValueError) as error:
+            return re.sub(rf"(?<=['\"`]){keyword}\b", "", str(error))
+        return "accepted"
+
+    host = plasmid.Host("a")
+    with plasmid.Node(cluster, listen="") as node:
+        objects = [host, node, host.shared, host.batch(), host.create_stream(), host.exchange()]
+        calls = {
+            f"{type(one).__name__}.{name}": getattr(one, name)
+            for one in objects
+            for name in dir(one)
+            if callable(getattr(type(one), name, None))
+        }
+        calls["Host.__new__"] = lambda **options: plasmid.Host("a", **options)
+        calls["Host.restore"] = lambda **options: plasmid.Host.restore(host.snapshot(), **options)
+        calls["Node.__new__"] = lambda **options: plasmid.Node(cluster, **options).close()
+        keywords = {
+            (path, name)
+            for path, overloads in python_api.of_stubs(release.site / "plasmid").items()
+            for signature in overloads
+            for name, kind, _ in signature
+            if path in calls and kind in python_api.NAMED and name not in ("self", "cls")
+            if not path.endswith("__class_getitem__")
+        }
+        assert ("Node.__new__", "relaxed") in keywords
+        # A keyword is unknown if it has the same effect as one that never existed.
+        unknown = [
+            f"{path}: the argument `{name}` is unknown"
+            for path, name in sorted(keywords)
+            if outcome(calls[path], name) == outcome(calls[path], "unheard_of")
+        ]
+    assert not unknown, "\n".join(unknown)
+
+
+@each_release
+def test_typed_programs_still_pass_mypy(release):
+    programs = ["python/tests/typed_usage.py", "examples"]
+    flags = [
+        "--config-file=",
+        "--strict",
+        "--no-warn-unused-ignores",
+        f"--cache-dir={release.home / 'mypy'}",
+    ]
+    path = {"MYPYPATH": str(ROOT / "python/python")}
+    run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.mixed, env=path)
+
+
+@pytest.mark.parametrize(("release", "name"), TEST_FILES)
+def test_file(release, name):
+    flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON]
+    printed = run(
+        sys.executable, "-m", "pytest", "-q", *flags, f"python/tests/{name}", cwd=release.mixed
+    )
+    if reasons := re.findall(r"^SKIPPED (.*)", printed, re.MULTILINE):
+        pytest.skip("; ".join(reasons))
+
+
+@each_release
+def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_factory):
+    def without_sizes(transcript):
+        return SIZES.sub(lambda found: found[1] + re.sub(r"[1-9]\d*", "N", found[2]), transcript)
+
+    play = runpy.run_path(str(release.mixed / "python/tests/transcript.py"))["run"]
+    paths = sorted(release.mixed.glob("tests/transcripts/*.txt"))
+    assert paths
+    for path in paths:
+        script = path.read_text()
+        printed = play(script, tmp_path_factory.mktemp("transcript"), durable=False)
+        assert without_sizes(printed) == without_sizes(script), path.name
+
+
+def test_only_existing_tests_are_left_out():
+    for entry in left_out.PYTHON:
+        name, _, test = entry.partition("::")
+        definition = f"def {test.partition('[')[0]}(" if test else ""
+        paths = [release.source / "python/tests" / name for release in FULL_RELEASES]
+        assert any(path.exists() and definition in path.read_text() for path in paths), entry
