@@ -1,6 +1,7 @@
 """Nodes and hosts of each release work together with today's, as real processes."""
 
 import random
+import time
 from collections import Counter
 
 import pytest
@@ -127,6 +128,8 @@ def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
         start(id, TODAY)
         nodes.running[id].run("node.wait_seen(peers=5, timeout=timeout)", timeout=TIMEOUT)
         nodes.wait_for_states()
+        # Let the mixed cluster work for a while, so that a wrong report has time to appear.
+        time.sleep(0.5)
         # Only the restarted node was ever down.
         assert (failed | nodes.take_failed()) - {id} == set(), f"during the upgrade of {id}"
     for id in ids:

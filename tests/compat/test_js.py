@@ -55,10 +55,11 @@ def test_exports_methods_and_options_remain(release, tmp_path):
     loaded = run("node", "-p", "JSON.stringify(Object.keys(require('.')))", cwd=ROOT / "js")
     assert set(values) - set(json.loads(loaded)) == set()
 
+    classes = [name for name in values if name[0].isupper()]
     checks = [f"Lost<typeof Old.{name}, typeof New.{name}, '{name}'>" for name in values]
-    checks += [f"Lost<Old.{name}, New.{name}, '{name}'>" for name in types]
-    for name in values:
-        if name[0].isupper() and name not in left_out.PRIVATE_CONSTRUCTORS:
+    checks += [f"Lost<Old.{name}, New.{name}, '{name}'>" for name in types + classes]
+    for name in classes:
+        if name not in left_out.PRIVATE_CONSTRUCTORS:
             old, new = (f"ConstructorParameters<typeof {side}.{name}>" for side in ["Old", "New"])
             checks.append(f"LostParameters<{old}, {new}, 'new {name}'>")
     lines = [

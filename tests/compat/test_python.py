@@ -114,10 +114,11 @@ def test_file(release, name):
 
 
 @each_release
-def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_factory):
+def test_transcripts_differ_only_in_the_sizes_of_messages(release, tmp_path_factory, monkeypatch):
     def without_sizes(transcript):
         return SIZES.sub(lambda found: found[1] + re.sub(r"[1-9]\d*", "N", found[2]), transcript)
 
+    monkeypatch.syspath_prepend(release.mixed / "python/tests")
     play = runpy.run_path(str(release.mixed / "python/tests/transcript.py"))["run"]
     paths = sorted(release.mixed.glob("tests/transcripts/*.txt"))
     assert paths

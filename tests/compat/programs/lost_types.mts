@@ -16,7 +16,9 @@ type Inherited<T> = T extends Transform
   ? keyof Transform
   : T extends EventEmitter<any>
     ? keyof EventEmitter
-    : never
+    : T extends { prototype: unknown }
+      ? keyof typeof Transform | keyof ErrorConstructor
+      : never
 
 /** The type of a member, in those alternatives of a union that have it. */
 type Member<T, Name> = T extends unknown ? (Name extends keyof T ? T[Name] : never) : never

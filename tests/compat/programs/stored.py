@@ -14,7 +14,7 @@ import plasmid
 HAS_SHARED_KEYS = hasattr(plasmid.Host, "shared")
 ID = b"self"
 CLUSTER = b"stored"
-KEYS = [b"key %d" % number for number in range(12)] + [b"\xff\x00", b"k" * 1024]
+KEYS = [b"key %d" % number for number in range(12)] + [b"\xff\x00", b"k" * 128]
 
 # The clocks start here, and advance by whole seconds.
 START_MS = 1_700_000_000_000
@@ -68,7 +68,9 @@ class Run:
 
     def value(self):
         # The large values fill the file, so that the host rewrites it as a checkpoint.
-        return self.rng.randbytes(self.rng.choices([0, 8, 200, 20_000], [1, 12, 4, 2])[0])
+        return self.rng.randbytes(
+            self.rng.choices([0, 8, 200, 20_000, 300_000], [10, 120, 40, 20, 1])[0]
+        )
 
     def ttl(self):
         # A short TTL ends during the run.
@@ -126,21 +128,21 @@ class Run:
             host.tick(self.now)
 
     def change_members(self, peer):
-        kind = self.rng.choices(
-            ["leave", "evict", "replace", "renew", "own leave"], [6, 6, 4, 2, 1]
-        )
-        if kind == ["leave"] and peer.status(peer.id) == "present":
-            peer.leave()
-            self.gossip(peer)
-        elif kind == ["evict"] and self.host.status(peer.id) == "present":
-            self.host.evict(peer.id)
-        elif kind == ["replace"]:
+        kinds = {"peer leaves": 6, "evict": 6, "peer restarts": 4, "renew": 2, "leave": 1}
+        (kind,) = self.rng.choices(list(kinds), list(kinds.values()))
+        if kind == "peer leaves":
+            if peer.status(peer.id) == "present":
+                peer.leave()
+                self.gossip(peer)
+        elif kind == "peer restarts":
             self.generation += 1000
             self.peers[self.peers.index(peer)] = self.new_peer(peer.id)
-        elif kind == ["renew"]:
+        elif kind == "renew" or self.host.status(ID) != "present":
             self.host.renew()
-        elif kind == ["own leave"] and self.host.status(ID) == "present":
+        elif kind == "leave":
             self.host.leave()
+        elif self.host.status(peer.id) == "present":
+            self.host.evict(peer.id)
 
     def restart(self, _):
         self.host.close()
