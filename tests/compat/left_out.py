@@ -17,6 +17,9 @@ PYTHON = {
     "test_package.py::test_the_package_contains_the_licences_of_its_parts": REPOSITORY,
     "test_package.py::test_asyncio_is_loaded_only_when_it_is_used": PRIVATE,
     "test_log.py::test_a_warning_is_repeated_after_a_minute": PRIVATE,
+    "test_node.py::test_closed_nodes_leave_no_thread_and_no_descriptor": (
+        "does not wait for the thread of the log, so it sometimes fails with the release itself"
+    ),
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,

@@ -54,6 +54,9 @@ def add_rust_workspace(release: Release) -> None:
     workspace = release.mixed / "rust"
     copy(release.source / "examples", workspace / "examples")
     copy(release.source / "plasmid/tests", workspace / "examples/tests")
+    with (workspace / "examples/Cargo.toml").open("a") as examples:
+        # Some of the tests exist only if their own package has this feature.
+        examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
     copy(ROOT / "Cargo.lock", workspace / "Cargo.lock")
     manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
     package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
