@@ -7,7 +7,6 @@ no user can rely on. An entry is a file, or `FILE::TEST`. It applies to every re
 REPOSITORY = "checks the repository, not the interface"
 PRIVATE = "uses a private name"
 BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
-ADDITIONS = "fails if a name is added"
 
 # In python/tests. A test with parameters can be named by the start of its id.
 PYTHON = {

@@ -55,6 +55,8 @@ def of_class(path: str, cls: type) -> Interface:
 
 
 def signatures(thing: object) -> list[Signature]:
+    if not inspect.isclass(thing) and not inspect.isroutine(thing):
+        return []
     try:
         parameters = inspect.signature(thing).parameters.values()
     except (TypeError, ValueError):

@@ -1,10 +1,10 @@
 """The Rust examples and tests of each release pass with today's crates, whose API is no smaller."""
 
-import json
 import re
 import shutil
 
 import pytest
+import rust_api
 from commands import ROOT, run
 from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, describe_crate
 
@@ -38,15 +38,14 @@ def test_semver_checks_find_no_break(release, description):
 
 @each_release
 def test_reexports_remain(release, description):
-    """cargo-semver-checks does not see the names that one crate re-exports from another."""
-
-    def exports(path):
-        crate = json.loads(path.read_text())
-        root = crate["index"][str(crate["root"])]["inner"]["module"]
-        items = [crate["index"][str(number)] for number in root["items"]]
-        public = [item for item in items if item["visibility"] == "public"]
-        return {item["name"] or item["inner"]["use"]["name"] for item in public}
-
-    old = exports(release.home / description.name)
+    old = rust_api.exports(release.home / description.name)
     assert "Config" in old
-    assert old - exports(description) == set()
+    assert old - rust_api.exports(description) == set()
+
+
+@each_release
+def test_functions_and_fields_keep_their_types(release, description):
+    old = rust_api.types(release.home / description.name)
+    assert "Host::set" in dict(old)
+    changed = sorted(name for name, _ in old - rust_api.types(description))
+    assert not changed, f"gone, or with another type: {', '.join(changed)}"

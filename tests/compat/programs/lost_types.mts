@@ -46,9 +46,8 @@ export type LostParameters<
     }[number]
 
 type LostCall<Old extends Call, New, Path extends string, Depth extends 0[]> = [New] extends [Call]
-  ?
-      | LostParameters<Parameters<Old>, Parameters<New>, Path, Depth>
-      | Lost<Awaited<ReturnType<Old>>, Awaited<ReturnType<New>>, `${Path}()`, [...Depth, 0]>
+  ? | LostParameters<Parameters<Old>, Parameters<New>, Path, Depth>
+    | Lost<Awaited<ReturnType<Old>>, Awaited<ReturnType<New>>, `${Path}()`, [...Depth, 0]>
   : Path
 
 export type Lost<Old, New, Path extends string, Depth extends 0[] = []> = [New] extends [never]
