@@ -52,7 +52,7 @@ pub struct Recovery {
     has_own: bool,
     /// The durability with which the store was last opened. `None` for a new store.
     last: Option<Durability>,
-    has_ended: bool,
+    pub(crate) has_ended: bool,
     /// Whether the record of the host's first tick has been read.
     has_started: bool,
     /// The configured `departed` limit, which is lifted during recovery and restored by `finish`.
