@@ -126,6 +126,8 @@ def test_a_rolling_upgrade_loses_nothing(release, nodes, has_file, tmp_path):
             # The node has left, and its own keys are gone with it. Its shared keys must stay.
             nodes.expected[id] = {}
         start(id, TODAY)
+        nodes.wait_for_states()
+        # The peers must hear from the new process, not only remember the old one as alive.
         nodes.running[id].run("node.wait_seen(peers=5, timeout=timeout)", timeout=TIMEOUT)
         nodes.wait_for_states()
         # Let the mixed cluster work for a while, so that a wrong report has time to appear.
