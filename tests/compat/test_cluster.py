@@ -31,15 +31,16 @@ def builds(request, release):
     return (release, TODAY) if request.param == "old calls new" else (TODAY, release)
 
 
-def large(seed, length=300_000):
+def large(seed, length):
     return random.Random(seed).randbytes(length // 2).hex()
 
 
-def write_and_delete(nodes):
+def write_and_delete(nodes, large_bytes):
     """Let every node write, and then change and delete keys that all others have."""
     ids = list(nodes.running)
     for id in ids:
-        for key, value in [("kept", id), ("changed", "1"), ("deleted", "1"), ("large", large(id))]:
+        values = {"kept": id, "changed": "1", "deleted": "1", "large": large(id, large_bytes)}
+        for key, value in values.items():
             nodes.write(id, key, value)
             nodes.write(id, f"{id}/{key}", value, shared=True)
     nodes.wait_for_keys()
@@ -68,7 +69,8 @@ def test_three_old_and_three_new_nodes_form_a_cluster(release, nodes):
     for at, id in enumerate(ids):
         nodes.start(id, release if id.startswith("old") else TODAY, seeds=ids[:at][-1:])
     nodes.wait_for_states()
-    write_and_delete(nodes)
+    # The old build is unoptimised. With larger values, sealing can stall it on a busy machine.
+    write_and_delete(nodes, large_bytes=10_000)
     wait_seen(nodes)
     assert nodes.take_failed() == set()
 
@@ -84,7 +86,7 @@ def test_one_connection_carries_everything(builds, nodes):
     nodes.start("listener", builds[1], seeds=[])
     nodes.start("caller", builds[0], seeds=["listener"], listen="")
     nodes.wait_for_states()
-    write_and_delete(nodes)
+    write_and_delete(nodes, large_bytes=300_000)
     wait_seen(nodes)
     nodes.check_refusals()
 

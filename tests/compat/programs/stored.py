@@ -135,7 +135,7 @@ class Run:
                 peer.leave()
                 self.gossip(peer)
         elif kind == "peer restarts":
-            self.generation += 1000
+            self.generation = max(self.generation, peer.generation) + 1000
             self.peers[self.peers.index(peer)] = self.new_peer(peer.id)
         elif kind == "renew" or self.host.status(ID) != "present":
             self.host.renew()
