@@ -3,9 +3,11 @@
 # They compare plasmid with libraries in Rust, with npm's plasmid and with pycrdt. They also measure
 # the C library and the Python package. Without node, the rows of npm's plasmid say `skipped`.
 
-.PHONY: bench bench-check bench-peers bench-ours
+.PHONY: bench bench-check bench-peers bench-ours bench-packages bench-clients
 # ONLY="w1 w8" runs only these workloads. ONLY=costs compares single operations with memcpy.
-bench: bench-ours bench-peers
+# ONLY=delivery needs neither the C library nor the other libraries in Rust.
+bench: bench-packages bench-clients \
+		$(if $(filter-out delivery,$(or $(ONLY),all)),bench-ours bench-peers)
 	$(CARGO) run -q --release -p plasmid-benches -- $(ONLY)
 
 # Fails if a workload takes over 5 % more instructions than in benches/instructions.json.
@@ -13,11 +15,16 @@ bench: bench-ours bench-peers
 bench-check:
 	$(CARGO) run -q --release -p plasmid-benches -- check $(if $(UPDATE),update)
 
-bench-ours: target/bench/ours_c $(VENV)/installed $(if $(NODE),js target/bench/addon.node)
+bench-ours: bench-packages target/bench/ours_c $(if $(NODE),target/bench/addon.node)
+
+bench-packages: $(VENV)/installed $(if $(NODE),js)
 	$(BIN)/maturin develop -q --release
 
+# The other libraries in JavaScript and Python.
+bench-clients: target/bench/node/installed $(VENV)/benched
+
 # This option makes SQLite use fdatasync, as the other stores do.
-bench-peers: target/bench/node/installed $(VENV)/benched
+bench-peers: bench-clients
 	LIBSQLITE3_FLAGS=-DHAVE_FDATASYNC \
 		$(CARGO) build -q --release --manifest-path benches/peers/rust/Cargo.toml
 
@@ -43,7 +50,7 @@ target/bench/node/installed: benches/peers/node/package.json
 	@mkdir -p $(@D)
 	cp $< $(@D)
 	(cd $(@D) && npm install --silent --no-audit --no-fund --no-package-lock) && touch $@ \
-		|| echo "SKIPPED: npm plasmid cannot be installed"
+		|| echo "SKIPPED: the npm packages plasmid and redis cannot be installed"
 
 $(VENV)/benched: benches/peers/python/requirements.txt $(VENV)/installed
 	$(BIN)/python -m pip install -q --disable-pip-version-check -r $<

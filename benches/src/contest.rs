@@ -23,7 +23,7 @@ pub(crate) use table::Rows;
 /// A function that runs a workload, and adds its results to the table and the plots.
 type Workload = fn(&mut Rows, &mut Plots) -> Result<(), Box<dyn Error>>;
 
-/// The workloads, by the name used in `make bench ONLY=...`. `w3` also runs W4.
+/// The workloads, by the name used in `make bench ONLY=...`.
 const WORKLOADS: [(&str, Workload); 13] = [
     ("w1", state::writing),
     ("w2", rounds::cold_sync),
@@ -42,6 +42,8 @@ const WORKLOADS: [(&str, Workload); 13] = [
 
 /// Runs the workloads named in `only`, or all if it is empty. Writes the plots to `directory`.
 pub(crate) fn run(only: &[&str], directory: &Path) -> Result<Rows, Box<dyn Error>> {
+    // W3 and W4 share their processes, so either name runs both.
+    let only: Vec<&str> = only.iter().map(|&name| if name == "w4" { "w3" } else { name }).collect();
     if let Some(unknown) = only.iter().find(|only| WORKLOADS.iter().all(|(name, _)| name != *only))
     {
         return Err(format!("unknown workload: {unknown:?}").into());

@@ -14,7 +14,7 @@ mod clock;
 mod cluster;
 mod contest;
 mod costs;
-
+mod delivery;
 mod input;
 mod ours;
 mod requests;
@@ -26,11 +26,16 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match words[..] {
-        // The first four subcommands are for the benchmark's own child processes.
+        // The first six subcommands are for the benchmark's own child processes.
         ["ours"] => ours::serve(),
         ["cluster", system] => cluster::serve(system),
         ["node", id] => cluster::node(id),
         ["subscriber", id] => cluster::subscriber(id),
+        ["delivery-cluster", ref setup @ ..] => delivery::cluster(setup),
+        ["delivery-member", number, ref setup @ ..] => delivery::member(number, setup),
+        ["delivery", systems, ref options @ ..] if delivery::names_systems(systems) => {
+            delivery::one_case(systems, options)
+        }
         ["check"] => check::run(false),
         ["check", "update"] => check::run(true),
         _ => report(&words),
@@ -46,7 +51,8 @@ fn main() -> ExitCode {
 
 /// Runs the workloads in `only`, or all if it is empty, and prints the results.
 fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
-    let workloads: Vec<&str> = only.iter().copied().filter(|only| *only != "costs").collect();
+    let has_own_table = |name: &&str| ["costs", "delivery"].contains(name);
+    let workloads: Vec<&str> = only.iter().copied().filter(|name| !has_own_table(name)).collect();
     let (mut all, before) = (String::new(), load());
     // The file is written after each part, so that an interrupted run loses nothing.
     let mut report = |part: String| {
@@ -56,6 +62,9 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     };
     if only.is_empty() || !workloads.is_empty() {
         report(contest::run(&workloads, &results_dir()?)?.to_string())?;
+    }
+    if only.is_empty() || only.contains(&"delivery") {
+        report(delivery::all_cases(&results_dir()?)?)?;
     }
     if only.is_empty() || only.contains(&"costs") {
         report(costs::run()?)?;

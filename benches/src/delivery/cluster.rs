@@ -1,0 +1,175 @@
+//! `bench delivery-cluster`: starts the server and the members of one cluster, and runs them.
+//!
+//! It prints `"ready"`, and then answers each request with [`Figures`] in JSON:
+//!
+//! * `run START RATE SECONDS`: the writers write in turn, `RATE` times a second in total.
+//! * `frozen START SECONDS`: the writer writes in a tight loop, while the last reader is stopped.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+use serde_json::{from_str, json};
+
+use super::client::Sample;
+use super::clock::{MILLISECOND, SECOND, now, sleep_until};
+use super::figures::{self, Figures};
+use super::member::Written;
+use super::pipe::Pipe;
+use super::setup::Setup;
+use super::{Result, programs};
+use crate::requests;
+
+/// The time after the end of a schedule, in which late writers and readers may finish.
+const GRACE: u64 = 3 * SECOND;
+/// The maximum time for writing and reading all keys before the first run.
+const FILL_TIMEOUT: u64 = 30 * SECOND;
+/// The pause before samples are collected, so that this does not delay the last values.
+const PAUSE: u64 = 30 * MILLISECOND;
+/// The number of periods for which a `frozen` run reports the peak of the resident memory.
+pub(super) const PERIODS: u64 = 6;
+/// The number of times that the memory is read in each period.
+const READINGS: u64 = 20;
+
+pub(crate) fn serve(setup: &[&str]) -> Result<()> {
+    let mut cluster = Cluster::start(Setup::parse(setup)?)?;
+    println!("\"ready\"");
+    requests::answer(|words| match *words {
+        ["run", start, rate, seconds] => {
+            Ok(json!(cluster.run(start.parse()?, rate.parse()?, seconds.parse()?)?))
+        }
+        ["frozen", start, seconds] => Ok(json!(cluster.frozen(start.parse()?, seconds.parse()?)?)),
+        _ => Err(format!("unknown request: {words:?}").into()),
+    })
+}
+
+struct Cluster {
+    setup: Setup,
+    members: Vec<Pipe>,
+}
+
+impl Cluster {
+    fn start(setup: Setup) -> Result<Cluster> {
+        if let Some(mut server) = programs::server(setup.system) {
+            server.spawn()?;
+        }
+        let start = |number| Pipe::start(programs::member(&setup, number)?);
+        let mut members = (0..setup.processes).map(start).collect::<Result<Vec<_>>>()?;
+        for member in &mut members {
+            member.answer()?;
+        }
+        let mut cluster = Cluster { setup, members };
+        if setup.is_filled {
+            let (start, count) = (now(), setup.keys_per_writer() * setup.writers as u64);
+            let written = cluster.write(start, 0, count, start + FILL_TIMEOUT)?;
+            if !cluster.collect(start, &written, start + FILL_TIMEOUT)?.1 || total(&written) < count
+            {
+                return Err("the cluster is too slow to fill its keys".into());
+            }
+        }
+        Ok(cluster)
+    }
+
+    fn run(&mut self, start: u64, rate: f64, seconds: f64) -> Result<Figures> {
+        let (count, period) = ((rate * seconds).ceil() as u64, (SECOND as f64 / rate) as u64);
+        let end = start + count * period;
+        let written = self.write(start, period, count, end + GRACE)?;
+        // Other clusters may still write in the last period.
+        sleep_until(end);
+        let (samples, has_arrived) = self.collect(start, &written, end + GRACE)?;
+        let mut figures = figures::of_run(start, &written, samples);
+        let is_complete = has_arrived && total(&written) == count;
+        figures.insert("complete".into(), f64::from(is_complete));
+        Ok(figures)
+    }
+
+    /// Lets the writers take turns for `count` writes, with one write in each `period`.
+    fn write(&mut self, start: u64, period: u64, count: u64, end: u64) -> Result<Vec<Written>> {
+        let writers = &mut self.members[..self.setup.writers];
+        let turns = writers.len() as u64;
+        for (turn, writer) in (0..).zip(&mut *writers) {
+            let (first, count) =
+                (start + turn * period, count.saturating_sub(turn).div_ceil(turns));
+            writer.send(&format!("write {first} {} {count} {end}", period * turns))?;
+        }
+        writers.iter_mut().map(|writer| Ok(from_str(&writer.answer()?)?)).collect()
+    }
+
+    /// Collects the samples of each member, until all have read what the other writers have written
+    /// since `start`. Also returns whether that has happened before `deadline`.
+    fn collect(
+        &mut self,
+        start: u64,
+        written: &[Written],
+        deadline: u64,
+    ) -> Result<(Vec<Vec<Sample>>, bool)> {
+        let (mut all, keys) = (vec![Vec::new(); self.members.len()], self.setup.keys_per_writer());
+        loop {
+            sleep_until(now() + PAUSE);
+            for (member, samples) in self.members.iter_mut().zip(&mut all) {
+                member.send("take")?;
+                samples.extend(from_str::<Vec<Sample>>(&member.answer()?)?);
+            }
+            let has_arrived = (0..).zip(&all).all(|(reader, samples)| {
+                let mut others = (0..).zip(written).filter(|(writer, _)| *writer != reader);
+                others.all(|(writer, &[count, last, ..])| {
+                    let times = samples.iter().filter(|one| one.0 == writer && one.1 >= start);
+                    let times: BTreeSet<u64> = times.map(|one| one.1).collect();
+                    // A value need not arrive if its key was written again.
+                    count == 0 || times.contains(&last) && times.len() as u64 >= count.min(keys)
+                })
+            });
+            if has_arrived || now() > deadline {
+                return Ok((all, has_arrived));
+            }
+        }
+    }
+
+    fn frozen(&mut self, start: u64, seconds: f64) -> Result<Figures> {
+        let frozen_id = (self.members.len() - 1).to_string();
+        let [writer, readers @ .., frozen] = &mut self.members[..] else {
+            return Err("a frozen reader needs a writer".into());
+        };
+        let length = (seconds * SECOND as f64) as u64;
+        let end = start + length;
+        kill(Pid::from_raw(frozen.id().try_into()?), Signal::SIGSTOP)?;
+        for reader in &mut *readers {
+            reader.send(&format!("watch {start} {end}"))?;
+        }
+        writer.send(&format!("write {start} 0 {} {end}", u64::MAX))?;
+
+        let mut figures = Figures::new();
+        for reading in 0..PERIODS * READINGS {
+            sleep_until(start + length * (reading + 1) / (PERIODS * READINGS));
+            let readers = readers.iter().map(|reader| ("reader", reader));
+            for (role, member) in readers.chain([("writer", &*writer)]) {
+                let peak = figures.entry(format!("{role} {}", reading / READINGS)).or_default();
+                *peak = peak.max(resident(member)?);
+            }
+        }
+        let [count, ..]: Written = from_str(&writer.answer()?)?;
+        let (mut behind, mut failed) = (Vec::new(), BTreeSet::new());
+        for reader in readers {
+            let (times, ids): (Vec<u64>, Vec<String>) = from_str(&reader.answer()?)?;
+            behind.extend(times);
+            failed.extend(ids.into_iter().filter(|id| *id != frozen_id));
+        }
+        figures.extend(figures::distribution(behind));
+        figures.insert("rate".into(), count as f64 / seconds);
+        figures.insert("failed".into(), failed.len() as f64);
+        Ok(figures)
+    }
+}
+
+fn total(written: &[Written]) -> u64 {
+    written.iter().map(|[count, ..]| count).sum()
+}
+
+/// Returns the resident memory of a member, in bytes.
+fn resident(member: &Pipe) -> Result<f64> {
+    let status = fs::read_to_string(format!("/proc/{}/status", member.id()))?;
+    let line = status.lines().find_map(|line| line.strip_prefix("VmRSS:"));
+    let kib = line.and_then(|line| line.trim().strip_suffix(" kB")).ok_or("a member has ended")?;
+    Ok(kib.parse::<f64>()? * 1024.0)
+}

@@ -1,0 +1,114 @@
+//! `bench delivery-member`: one process of a cluster. Its loop is the same for all systems.
+//!
+//! It prints `"ready"`, and then answers each request with a line of JSON:
+//!
+//! * `write START PERIOD COUNT DEADLINE` writes on a schedule, and answers with a [`Written`].
+//! * `take` answers with the samples since the last `take`.
+//! * `watch START END` answers with samples of how far the member is behind the writer, and with
+//!   the members that were reported as failed.
+//!
+//! `peers/python/delivery.py` and `peers/node/delivery.js` answer the first two requests too.
+
+use std::io::{Write as _, stdin};
+use std::mem::take;
+use std::process;
+
+use serde_json::{json, to_string};
+
+use super::client::{Client, Inbox, new_value};
+use super::clock::{MILLISECOND, now, sleep_until};
+use super::mesh::Mesh;
+use super::node::NodeClient;
+use super::setup::{Setup, System};
+use super::{Result, brokers};
+
+/// The time between two samples of `watch`.
+const WATCH_PERIOD: u64 = 10 * MILLISECOND;
+
+/// The number of writes, the time of the last one, the longest delay behind the schedule, and the
+/// total and the longest time in the call that writes.
+pub(super) type Written = [u64; 5];
+
+pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
+    let (number, setup) = (number.parse()?, Setup::parse(setup)?);
+    let inbox = Inbox::new(number);
+    let subscriber = setup.reads(number).then(|| inbox.clone());
+    let client: Box<dyn Client> = match setup.system {
+        System::Plasmid => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
+        System::Redis => Box::new(brokers::redis(subscriber)?),
+        System::Nats => Box::new(brokers::nats(subscriber)?),
+        System::Tcp => Box::new(Mesh::start(&setup, number, inbox.clone())?),
+    };
+    let mut writer = Writer { client, number, keys: setup.keys_per_writer(), writes: 0 };
+    println!("\"ready\"");
+    for line in stdin().lines() {
+        let line = line?;
+        let (request, numbers) = line.split_once(' ').unwrap_or((&line, ""));
+        let numbers = numbers.split_whitespace().map(|number| Ok(number.parse()?));
+        let answer = match (request, &numbers.collect::<Result<Vec<u64>>>()?[..]) {
+            ("write", &[start, period, count, deadline]) => {
+                to_string(&writer.write((0..count).map(|at| start + at * period), deadline)?)?
+            }
+            ("take", []) => {
+                let samples = take(&mut inbox.lock().samples);
+                to_string(&samples)?
+            }
+            ("watch", &[start, end]) => {
+                let behind = watch(&inbox, start, end);
+                json!([behind, inbox.lock().failed]).to_string()
+            }
+            _ => return Err(format!("unknown request: {line:?}").into()),
+        };
+        println!("{answer}");
+    }
+    // Dropping a node would wait for its peers.
+    process::exit(0)
+}
+
+struct Writer {
+    client: Box<dyn Client>,
+    number: usize,
+    keys: u64,
+    /// The number of writes in all runs. It selects the next key.
+    writes: u64,
+}
+
+impl Writer {
+    /// Writes at each time of `schedule`. A writer that is late omits nothing until `deadline`.
+    fn write(&mut self, schedule: impl Iterator<Item = u64>, deadline: u64) -> Result<Written> {
+        let [mut count, mut last, mut late, mut total, mut longest] = Written::default();
+        let mut key = Vec::new();
+        for due in schedule {
+            key.clear();
+            write!(key, "{:03}-{:06}", self.number, self.writes % self.keys)?;
+            let mut time = now();
+            if time < due {
+                self.client.flush()?;
+                sleep_until(due);
+                time = now();
+            }
+            if time > deadline {
+                break;
+            }
+            self.client.write(&key, &new_value(self.number, time))?;
+            let call = now() - time;
+            self.writes += 1;
+            (count, last, late) = (count + 1, time, late.max(time - due));
+            (total, longest) = (total + call, longest.max(call));
+        }
+        self.client.flush()?;
+        Ok([count, last, late, total, longest])
+    }
+}
+
+/// Samples the age of the newest write that this member has read.
+fn watch(inbox: &Inbox, start: u64, end: u64) -> Vec<u64> {
+    inbox.lock().drops_samples = true;
+    let sample = |time| {
+        sleep_until(time);
+        let newest = inbox.lock().newest;
+        // The writer stops at `end`, so a sample that is late must not count the time after it.
+        now().min(end).saturating_sub(newest.max(start))
+    };
+    (start..end).step_by(WATCH_PERIOD as usize).map(sample).collect()
+}

@@ -1,0 +1,74 @@
+//! A member that runs a plasmid node.
+
+use plasmid::{Change, Filter, Host, Node, NodeOptions, Secret};
+
+use super::Result;
+use super::client::{Client, Inbox, Value, retry, spawn};
+use super::setup::Setup;
+
+/// The maximum number of changes in one call of `changes`.
+const PAGE: usize = 1_024;
+/// The cluster has its own network, so its secret can be public.
+const SECRET: &str = "6f1c9a47d2b85e03a9c4f7186be20d5379ae41c8052fd6b3e8974a1c60db3f25";
+
+pub(super) struct NodeClient {
+    node: Node,
+    is_shared: bool,
+}
+
+impl NodeClient {
+    /// Starts a node, and waits until it knows all members.
+    pub(super) fn start(setup: &Setup, member: usize, inbox: Inbox) -> Result<NodeClient> {
+        let mut options = NodeOptions { id: Some(member.to_string().into()), ..Default::default() };
+        if setup.has_secret {
+            options.config.secrets = vec![Secret::new(SECRET)?];
+        }
+        if setup.listeners.is_some_and(|listeners| member >= listeners) {
+            options.listen = Some(String::new());
+        }
+        let limits = &mut options.config.limits;
+        limits.shared_keys = limits.shared_keys.max(setup.size);
+        let node = Node::start("bench", options)?;
+        if setup.reads(member) {
+            let host = node.host().clone();
+            spawn(move || read(&host, &inbox));
+        }
+        retry(|| match node.members()?.len() {
+            known if known == setup.processes => Ok(()),
+            known => Err(format!("node {member} has found only {known} members").into()),
+        })?;
+        Ok(NodeClient { node, is_shared: setup.is_shared })
+    }
+}
+
+impl Client for NodeClient {
+    fn write(&mut self, key: &[u8], value: &Value) -> Result<()> {
+        let host = self.node.host();
+        if self.is_shared { host.shared().set(key, value) } else { host.set(key, value) }?;
+        Ok(())
+    }
+}
+
+fn read(host: &Host, inbox: &Inbox) -> Result<()> {
+    let (news, mut cursor) = (host.news()?, None);
+    while news.wait(None)? {
+        loop {
+            let changes = host.changes(cursor.as_deref(), PAGE, Filter::default())?;
+            for change in changes.iter() {
+                match change {
+                    Change::Set { value, .. } => inbox.put(value),
+                    Change::Fail(origin) => {
+                        let id = String::from_utf8_lossy(origin.participant);
+                        inbox.lock().failed.insert(id.into_owned());
+                    }
+                    _ => {}
+                }
+            }
+            cursor = Some(changes.cursor);
+            if !changes.more {
+                break;
+            }
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,177 @@
+//! The description of a cluster, and its form as words on a command line.
+
+use std::str::FromStr;
+
+use super::Result;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum System {
+    Plasmid,
+    Redis,
+    Nats,
+    Tcp,
+}
+
+impl System {
+    pub(super) const ALL: [System; 4] = [System::Plasmid, System::Redis, System::Nats, System::Tcp];
+
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            System::Plasmid => "plasmid",
+            System::Redis => "Redis",
+            System::Nats => "NATS",
+            System::Tcp => "TCP",
+        }
+    }
+
+    pub(super) fn named(name: &str) -> Result<System> {
+        let found = System::ALL.into_iter().find(|one| one.name().eq_ignore_ascii_case(name));
+        Ok(found.ok_or(format!("unknown system {name:?}: use plasmid, redis, nats or tcp"))?)
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Language {
+    Rust,
+    Python,
+    JavaScript,
+}
+
+impl Language {
+    pub(super) const fn name(self) -> &'static str {
+        match self {
+            Language::Rust => "Rust",
+            Language::Python => "Python",
+            Language::JavaScript => "JavaScript",
+        }
+    }
+
+    fn named(name: &str) -> Result<Language> {
+        let all = [Language::Rust, Language::Python, Language::JavaScript];
+        let found = all.into_iter().find(|one| one.name().eq_ignore_ascii_case(name));
+        Ok(found.ok_or(format!("unknown language {name:?}: use rust, python or javascript"))?)
+    }
+}
+
+/// The number of keys that the writers go through, unless a case says otherwise.
+const SIZE: u64 = 65_536;
+/// A value has room for three digits of the writer's number.
+const MAX_PROCESSES: usize = 1_000;
+
+/// A cluster. Its members are numbered from 0, and the first ones write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Setup {
+    pub(super) system: System,
+    pub(super) language: Language,
+    pub(super) processes: usize,
+    pub(super) writers: usize,
+    /// The number of keys of all writers together.
+    pub(super) size: u64,
+    /// Whether all keys are written before the first run.
+    pub(super) is_filled: bool,
+    pub(super) is_shared: bool,
+    pub(super) has_secret: bool,
+    /// If set, only so many nodes listen, starting with the first.
+    pub(super) listeners: Option<usize>,
+}
+
+impl Setup {
+    pub(super) const DEFAULT: Setup = Setup {
+        system: System::Plasmid,
+        language: Language::Rust,
+        processes: 10,
+        writers: 1,
+        size: SIZE,
+        is_filled: false,
+        is_shared: false,
+        has_secret: false,
+        listeners: None,
+    };
+
+    pub(super) fn parse(words: &[&str]) -> Result<Setup> {
+        let mut setup = Setup::DEFAULT;
+        for &word in words {
+            match word.split_once('=').unwrap_or((word, "")) {
+                ("system", name) => setup.system = System::named(name)?,
+                ("language", name) => setup.language = Language::named(name)?,
+                ("processes", _) => setup.processes = positive(word)?,
+                ("writers", _) => setup.writers = positive(word)?,
+                ("size", _) => setup.size = positive(word)?,
+                ("listeners", _) => setup.listeners = Some(positive(word)?),
+                ("keys", "own") => setup.is_shared = false,
+                ("keys", "shared") => setup.is_shared = true,
+                ("filled", "") => setup.is_filled = true,
+                ("secret", "") => setup.has_secret = true,
+                _ => return Err(format!("unknown option {word:?}: see benches/README.md").into()),
+            }
+        }
+        setup.check()?;
+        Ok(setup)
+    }
+
+    fn check(&self) -> Result<()> {
+        if !(2..=MAX_PROCESSES).contains(&self.processes) {
+            return Err(format!("a cluster needs 2 to {MAX_PROCESSES} processes").into());
+        }
+        if self.writers > self.processes || self.keys_per_writer() == 0 {
+            return Err("there cannot be more writers than processes or keys".into());
+        }
+        let needs_rust = matches!(self.system, System::Nats | System::Tcp)
+            || self.has_secret
+            || self.listeners.is_some()
+            || self.size > SIZE;
+        if needs_rust && self.language != Language::Rust {
+            let what = format!("nats, tcp, secret, listeners and a size above {SIZE}");
+            return Err(format!("{what} need language=rust").into());
+        }
+        Ok(())
+    }
+
+    /// Returns the words that [`Setup::parse`] reads. The members in other languages read them too.
+    pub(super) fn words(&self) -> Vec<String> {
+        let mut words = vec![
+            format!("system={}", self.system.name()),
+            format!("language={}", self.language.name()),
+            format!("processes={}", self.processes),
+            format!("writers={}", self.writers),
+            format!("size={}", self.size),
+            format!("keys={}", self.keys()),
+        ];
+        words.extend(self.is_filled.then(|| "filled".to_owned()));
+        words.extend(self.has_secret.then(|| "secret".to_owned()));
+        words.extend(self.listeners.map(|count| format!("listeners={count}")));
+        words
+    }
+
+    /// Returns the name of the system, with the options of its nodes.
+    pub(super) fn label(&self) -> String {
+        let mut parts = vec![self.system.name().to_owned()];
+        if self.system == System::Plasmid {
+            parts.push(format!("{} keys", self.keys()));
+            parts.extend((self.size != SIZE).then(|| format!("size {}", self.size)));
+            parts.extend(self.has_secret.then(|| "secret".to_owned()));
+            parts.extend(self.listeners.map(|count| format!("only {count} listening")));
+        }
+        parts.join(", ")
+    }
+
+    const fn keys(&self) -> &'static str {
+        if self.is_shared { "shared" } else { "own" }
+    }
+
+    pub(super) const fn keys_per_writer(&self) -> u64 {
+        self.size / self.writers as u64
+    }
+
+    /// Whether a member reads. A single writer has nothing to read.
+    pub(super) const fn reads(&self, member: usize) -> bool {
+        member > 0 || self.writers > 1
+    }
+}
+
+/// Parses the number in an option such as `rate=100`.
+pub(super) fn positive<T: FromStr + PartialOrd + Default>(option: &str) -> Result<T> {
+    let number = option.split_once('=').and_then(|(_, number)| number.parse().ok());
+    let number = number.filter(|number| *number > T::default());
+    Ok(number.ok_or(format!("{option:?} needs a number above 0"))?)
+}
