@@ -65,14 +65,14 @@ def start_redis() -> Write:
     if READS:
         subscription = client.pubsub()
         subscription.subscribe("c")
-        messages = subscription.listen()
+        messages = subscription.listen()  # type: ignore[no-untyped-call]
         next(messages)  # confirms the subscription
         values = (one["data"] for one in messages if one["type"] == "message")
         threading.Thread(target=read, args=(values,)).start()
     # `client.publish` would wait for a reply.
-    connection = client.connection_pool.get_connection()
-    connection.send_command("CLIENT", "REPLY", "OFF")
-    return lambda _key, value: connection.send_command("PUBLISH", "c", value)
+    send: Callable[..., None] = client.connection_pool.get_connection().send_command
+    send("CLIENT", "REPLY", "OFF")
+    return lambda _key, value: send("PUBLISH", "c", value)
 
 
 def follow(write: Write, writes: int, schedule: Iterable[int], deadline: int) -> list[int]:

@@ -78,8 +78,8 @@ fn skip_to(reader: &mut Reader, last: &str) -> Result<()> {
 /// Reads messages, which all have the same header and length. Lines between them are skipped.
 fn read(mut reader: Reader, header: &str, inbox: &Inbox) -> Result<()> {
     let mut message = vec![0; header.len() + VALUE_BYTES + 2];
-    loop {
-        if reader.fill_buf()?.first().is_some_and(|first| *first != header.as_bytes()[0]) {
+    while let Some(&first) = reader.fill_buf()?.first() {
+        if first != header.as_bytes()[0] {
             reader.skip_until(b'\n')?;
             continue;
         }
@@ -87,4 +87,5 @@ fn read(mut reader: Reader, header: &str, inbox: &Inbox) -> Result<()> {
         let value = message.strip_prefix(header.as_bytes());
         inbox.put(value.ok_or("the server has sent an unexpected message")?);
     }
+    Ok(())
 }

@@ -75,10 +75,11 @@ fn send(written: &Receiver<Vec<u8>>, mut streams: Vec<TcpStream>) -> Result<()> 
 /// Hands over all values that have arrived from one writer.
 fn receive(stream: TcpStream, incoming: &Sender<Vec<u8>>) -> Result<()> {
     let mut reader = BufReader::with_capacity(BUFFER_BYTES, stream);
-    loop {
-        let count = (reader.fill_buf()?.len() / VALUE_BYTES).max(1);
+    while !reader.fill_buf()?.is_empty() {
+        let count = (reader.buffer().len() / VALUE_BYTES).max(1);
         let mut values = vec![0; count * VALUE_BYTES];
         reader.read_exact(&mut values)?;
         incoming.send(values)?;
     }
+    Ok(())
 }

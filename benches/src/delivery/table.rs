@@ -113,6 +113,7 @@ impl Tables {
             }
             system => system.name().to_owned(),
         };
+        ratios.extend((!ours.is_skipped && !ours.is_complete()).then(|| "incomplete".to_owned()));
         let met = self.judge(ours.is_skipped || theirs.is_skipped, is_met);
         [ratios.join(", "), format!("<= {} {name}", texts.join(", ")), met]
     }
