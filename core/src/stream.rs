@@ -87,8 +87,8 @@ impl Stream {
     /// With [`Rounds::One`], this has no effect.
     ///
     /// Call [`push`](Stream::push) before each [`transmit`](Stream::transmit), and call both after
-    /// each write. Keep starting a round now and then, because only rounds carry the changes of
-    /// other participants.
+    /// each write, until `transmit` returns nothing. Keep starting a round now and then, because
+    /// only rounds carry the changes of other participants.
     ///
     /// ```
     /// # use plasmid_core::{Config, Host, Mode, Process, Rounds};
@@ -227,7 +227,7 @@ impl Exchange {
     }
 
     /// Like `push`, but pushes the changes of exactly those participants whose short ids `wants`
-    /// accepts. It leaves any need for a round in the [`Pusher`].
+    /// accepts.
     #[doc(hidden)]
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
         self.end.push(host, wants);

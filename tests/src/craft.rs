@@ -30,6 +30,10 @@ pub mod tag {
     pub const ACKED: u64 = 18;
     /// A write of a shared key that the sender has refused.
     pub const REFUSED: u64 = 20;
+    /// The optional features that the sender accepts on a stream.
+    pub const FEATURES: u64 = 24;
+    /// The message is a push.
+    pub const PUSH: u64 = 26;
 }
 
 /// The version that stands for an eviction.
@@ -147,6 +151,11 @@ pub fn more(left: u64, from: Option<u64>) -> Vec<u8> {
 /// Encodes a [`tag::ACKED`] section, which describes the sender's copy of the receiver's map.
 pub fn acked(generation: u64, version: u64, checksum: u32) -> Vec<u8> {
     [varint(generation), varint(version), checksum.to_be_bytes().to_vec()].concat()
+}
+
+/// Encodes a [`tag::PUSH`] section. `direct` has the short ids of the sender's direct peers.
+pub fn push(flags: u8, direct: &[u64]) -> Vec<u8> {
+    [flags].into_iter().chain(direct.iter().flat_map(|short| short.to_be_bytes())).collect()
 }
 
 /// Encodes a sketch.

@@ -4,7 +4,7 @@
 //! changes after the mark, and advances it. If a push cannot carry them, the end asks for a round,
 //! and pushes nothing until that round has given it a new mark.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 
@@ -50,8 +50,12 @@ pub struct Pusher {
     pub(crate) is_agreed: bool,
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
-    /// A mark that is not later than the start of the current or the next round.
+    /// The host's mark at the last attempt to push.
+    latest: Mark,
+    /// A mark that is not later than the start of the current round.
     round_start: Mark,
+    /// Whether the peer's last message of a round was sealed.
+    pub(crate) is_peer_sealing: bool,
     /// Whether a push has failed, in either direction, and only a round can repair that.
     needs_round: bool,
     /// This end's request to relay changes, and whether it has yet to be sent.
@@ -66,7 +70,9 @@ impl Pusher {
         Pusher {
             is_agreed: false,
             sent: None,
+            latest: Mark::of(host),
             round_start: Mark::of(host),
+            is_peer_sealing: true,
             needs_round: false,
             relay: (None, false),
             peer_relay: None,
@@ -101,9 +107,13 @@ impl Pusher {
         self.peer_relay.as_deref()
     }
 
-    /// Records that no round is in progress, so the next one covers the host's current state.
-    pub(crate) fn on_idle(&mut self, host: &Host) {
-        self.round_start = Mark::of(host);
+    /// Records the host's current state. Every round that starts later covers it.
+    pub(crate) fn observe(&mut self, host: &Host) {
+        self.latest = Mark::of(host);
+    }
+
+    pub(crate) fn on_round_started(&mut self) {
+        self.round_start = self.latest;
     }
 
     pub(crate) fn on_round_completed(&mut self) {
@@ -136,7 +146,9 @@ impl Pusher {
             return None;
         }
         let (view, outbox) = (host.view(), &host.outbox);
-        let terms = view.stream_terms(stream);
+        let mut terms = view.stream_terms(stream);
+        // A peer that does not seal may have no secret. Its answers are not sealed either.
+        terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
         let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
         let start = out.len();
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
@@ -159,8 +171,10 @@ impl Pusher {
             return None;
         }
         push.put(&mut out);
-        let own = host.state.own();
-        host.identity.sent.add(own.max_version, own.log.checksum());
+        if has_updates {
+            let own = host.state.own();
+            host.identity.sent.add(own.max_version, own.log.checksum());
+        }
         Some(terms.pack(out.finish(), has_updates, host.rng.u64(..)))
     }
 }
@@ -191,14 +205,21 @@ fn put_outbox(
     position: &mut u64,
     wants: impl Fn(ShortId) -> bool,
 ) -> Result<(), NeedsRound> {
-    let (start, mut free, mut written) = (out.len(), SHARE, BTreeSet::new());
+    let (start, mut free) = (out.len(), SHARE);
+    // For each copy, the lowest version after which this push has its updates.
+    let mut written = BTreeMap::new();
     for Item { short, origin, version } in outbox.since(*position).ok_or(NeedsRound)? {
         let missing = wants(origin).then(|| view.at(short)).flatten().and_then(|copy| match copy {
             // If the key was written again, a later item stands for it.
             _ if copy.is_shared => {
                 Missing::after(short, copy, 0).filter(|_| copy.max_version == version)
             }
-            _ => written.insert(short).then(|| Missing::after(short, copy, version))?,
+            // An earlier item covers this one, unless a new generation has restarted the versions.
+            _ if written.get(&short).is_some_and(|lowest| *lowest <= version) => None,
+            _ => {
+                written.insert(short, version);
+                Missing::after(short, copy, version)
+            }
         });
         let is_first = out.len() == start;
         let before = out.len();

@@ -9,6 +9,7 @@ use crate::exchange::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::host::Host;
 use crate::push::pusher::Pusher;
+use crate::seal::SEALED;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
 
@@ -113,6 +114,7 @@ impl Endpoint {
 
     pub(super) fn start_round(&mut self, syn: Vec<u8>) {
         (self.asked, self.expected) = (None, Some(Kind::SynAck));
+        self.pusher.iter_mut().for_each(Pusher::on_round_started);
         self.queue(syn);
     }
 
@@ -129,9 +131,7 @@ impl Endpoint {
         let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
             return;
         };
-        if self.expected == self.first_kind {
-            pusher.on_idle(host);
-        }
+        pusher.observe(host);
         if self.outbound.is_empty()
             && let Some(push) = pusher.next(host, terms, is_responder, wants)
         {
@@ -204,6 +204,10 @@ impl Endpoint {
                 return Ok(());
             }
             pusher.is_agreed |= answer.accepts_pushes;
+            pusher.is_peer_sealing = frame.first() == Some(&SEALED);
+            if expected == Some(Kind::Syn) {
+                pusher.on_round_started();
+            }
         }
         self.asked = answer.asked;
         self.truncated = answer.truncated;
