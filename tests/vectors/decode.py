@@ -16,6 +16,7 @@ MASK = (1 << 64) - 1
 KINDS = {1: "Syn", 2: "SynAck", 3: "Ack"}
 PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
+FEATURES, PUSH = 24, 26
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -31,6 +32,7 @@ FILES = [
     "sketches",
     "differences",
     "extensions",
+    "pushes",
 ]
 
 
@@ -715,6 +717,88 @@ def check_conversation(vector):
     assert not is_answer_due, vector["name"]
 
 
+def optional_section(message, tag):
+    """Return a reader of a section that only streams with pushes read, or None if it is absent."""
+    bodies = [section["body"] for section in message["skipped"] if section["tag"] == tag]
+    return Reader(bytes.fromhex(bodies[0])) if bodies else None
+
+
+def announces_pushes(message):
+    features = optional_section(message, FEATURES)
+    try:
+        return message["kind"] != "Ack" and features is not None and features.varint() & 1 == 1
+    except Malformed:
+        return False
+
+
+def decode_push(message):
+    """Decode the section `push`. Return None if the message has none."""
+    reader = optional_section(message, PUSH)
+    if reader is None:
+        return None
+    require(message["kind"] == "Ack", "a push is not an Ack")
+    require(not is_answered(message), "a push asks for an answer")
+    flags, direct = reader.byte(), []
+    while reader.rest:
+        direct.append(reader.u64())
+    require(len(direct) <= 1024, "a push has more than 1,024 short ids")
+    require(direct == sorted(set(direct)), "the short ids of a push do not ascend")
+    require(flags & 2 or not direct, "a push has short ids, but does not ask for a relay")
+    require(flags & 6 != 6, "a push asks for a relay, and withdraws that request")
+    relay = [hex64(short) for short in direct] if flags & 2 else None
+    return {"asks_for_round": flags & 1 == 1, "relay": relay}
+
+
+def check_push_input(vector):
+    """Check a hello, a message that completes the first round, and one that should be a push."""
+    _hello, first, last = frames(bytes.fromhex(vector["hex"]))
+    first, last = decode(first), decode(last)
+    try:
+        push = decode_push(last) if announces_pushes(first) else None
+    except Malformed:
+        push = None
+    assert (push is None) == ("error" in vector), vector["name"]
+    if push:
+        starts_round = push["asks_for_round"] and vector["to"] == "initiator"
+        assert vector["starts_round"] == starts_round, vector["name"]
+        assert vector["relay"] == push["relay"], vector["name"]
+
+
+def check_push_conversation(vector):
+    """Check the agreement, and that the messages other than pushes form complete rounds."""
+    name, has_started, rounds = vector["name"], set(), 0
+    is_offered = is_agreed = is_pull = is_round_due = False
+    expected = ("initiator", "Syn")
+    for turn in vector["turns"]:
+        sender, found = turn["from"], frames(bytes.fromhex(turn["hex"]))
+        if sender not in has_started:
+            has_started.add(sender)
+            assert found.pop(0) == b"\0", name
+        messages = [decode(frame) for frame in found]
+        assert messages == turn["messages"], name
+        for message in messages:
+            if push := decode_push(message):
+                assert is_agreed and rounds > 0, name
+                is_barred = (is_pull and message["delta"]) or push["asks_for_round"]
+                assert sender == "responder" or not is_barred, name
+                is_round_due |= push["asks_for_round"]
+                continue
+            assert (sender, message["kind"]) == expected, name
+            if message["kind"] == "Syn":
+                is_offered, is_pull = announces_pushes(message), message["pull"]
+                assert not (is_agreed and (is_offered or message["delta"])), name
+                is_round_due = False
+            elif announces_pushes(message):
+                assert is_offered, name
+                is_agreed = True
+            if is_answered(message):
+                other = "responder" if sender == "initiator" else "initiator"
+                expected = (other, "SynAck" if message["kind"] == "Syn" else "Ack")
+            else:
+                expected, rounds = ("initiator", "Syn"), rounds + 1
+    assert (expected[1], rounds, is_round_due) == ("Syn", vector["rounds"], False), name
+
+
 def check():
     directory = pathlib.Path(__file__).parent
     load = {name: json.loads((directory / f"{name}.json").read_text("utf-8")) for name in FILES}
@@ -743,6 +827,11 @@ def check():
         for field, kind in (("hex", "Syn"), ("answer", "SynAck")):
             hello, message = frames(bytes.fromhex(vector[field]))
             assert (len(hello), decode(message)["kind"]) == (1, kind), vector["name"]
+    for vector in load["pushes"]:
+        if "turns" in vector:
+            check_push_conversation(vector)
+        else:
+            check_push_input(vector)
     print(json.dumps([len(vectors) for vectors in load.values()]))
 
 

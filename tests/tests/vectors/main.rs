@@ -6,6 +6,7 @@ mod extensions;
 mod hosts;
 mod json;
 mod lifecycle;
+mod pushes;
 mod refused;
 mod refused_parts;
 mod refused_requests;
@@ -191,6 +192,11 @@ fn streams_contain_these_bytes() {
 }
 
 #[test]
+fn streams_with_pushes_contain_these_bytes() {
+    golden("pushes.json", pushes::vectors);
+}
+
+#[test]
 fn hosts_tolerate_these_extensions() {
     extensions::check(&golden("extensions.json", extensions::vectors));
 }
@@ -206,6 +212,7 @@ fn an_independent_decoder_agrees() {
         golden("sketches.json", sketches::vectors).len(),
         golden("differences.json", sketches::differences).len(),
         golden("extensions.json", extensions::vectors).len(),
+        golden("pushes.json", pushes::vectors).len(),
     ];
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
     let output = Command::new("python3").arg(directory().join("decode.py")).output();
