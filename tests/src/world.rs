@@ -16,6 +16,7 @@ mod interleave;
 mod machine;
 mod network;
 mod oracle;
+mod pushes;
 mod schedule;
 pub mod steps;
 mod streams;

@@ -9,7 +9,7 @@ use plasmid_core::{MemberState, Mode, Rounds};
 use super::checkers::{Budgets, Refusals};
 use super::host::own;
 use super::workload::flip_bit;
-use super::{Call, Event, Machine, Source, Spec, World, pick, random_config};
+use super::{Call, Event, Machine, Source, Spec, Step, World, pick, random_config};
 use crate::disk::Faults;
 
 // Calls by the program.
@@ -206,13 +206,47 @@ pub fn isolate(world: &mut World, at: usize) {
 
 // Streams.
 
-/// Opens a stream.
+/// Opens a stream. Each end enables pushes half of the time.
 pub fn connect(world: &mut World, at: usize) {
     let to = random_receiver(world, at);
     let rounds = pick(&mut world.rng, &[Rounds::One, Rounds::Many]);
     let mode = pick(&mut world.rng, &[Mode::Pull, Mode::PushPull]);
-    let connection = world.connect(at, to, rounds, mode);
+    let mut connection = world.connect(at, to, rounds, mode);
+    let ends = [world.rng.bool(), world.rng.bool()];
+    world.enable_pushes(&mut connection, ends);
     world.connections.push(connection);
+}
+
+/// Opens a stream in either direction on which both ends enable pushes, and runs its first round.
+/// Closes another stream if there are many.
+pub fn connect_with_pushes(world: &mut World, at: usize) {
+    let mut hosts = [at, world.random_peer(at)];
+    world.rng.shuffle(&mut hosts);
+    let mode = pick(&mut world.rng, &[Mode::Pull, Mode::PushPull, Mode::PushPull]);
+    let mut connection = world.connect(hosts[0], hosts[1], Rounds::Many, mode);
+    world.enable_pushes(&mut connection, [true; 2]);
+    connection.stream.gossip();
+    if world.connections.len() > world.machines.len() {
+        world.connections.remove(0);
+    }
+    if world.drain(&mut connection) {
+        world.connections.push(connection);
+    }
+}
+
+/// Moves bytes on each stream until its ends are silent.
+pub fn drain_streams(world: &mut World, _: usize) {
+    let mut connections = mem::take(&mut world.connections);
+    connections.retain_mut(|connection| world.drain(connection));
+    world.connections = connections;
+}
+
+/// Adds steps for streams with pushes to `weights`. They make up about a third of the result.
+pub fn with_pushes(weights: &[(u32, Step)]) -> Vec<(u32, Step)> {
+    let unit = weights.iter().map(|(weight, _)| weight).sum::<u32>().div_ceil(24);
+    let added: [(u32, Step); 4] =
+        [(2, connect_with_pushes), (1, request_round), (6, transfer), (3, drain_streams)];
+    weights.iter().copied().chain(added.map(|(weight, step)| (weight * unit, step))).collect()
 }
 
 /// Requests another round on a stream.
@@ -227,7 +261,7 @@ pub fn transfer(world: &mut World, _: usize) {
     let mut connection = world.connections.swap_remove(index);
     let max = if world.rng.bool() { world.rng.usize(1..400) } else { 1 << 16 };
     let corrupts = world.rng.u8(..20) == 0;
-    if world.transfer(&mut connection, max, corrupts) {
+    if world.transfer(&mut connection, max, corrupts).is_some() {
         world.connections.push(connection);
     }
 }

@@ -1,8 +1,9 @@
 //! Byte streams between hosts.
 
-use plasmid_core::{Error, Exchange, Mode, Rounds, Stream};
+use plasmid_core::{Answer, Error, Exchange, Host, Mode, Rounds, Stream, StreamTerms};
 
 use super::host::{staged_answer, staged_syn};
+use super::pushes::{Pushes, lose};
 use super::workload::flip_bit;
 use super::{Event, Machine, World};
 
@@ -12,8 +13,9 @@ pub(super) struct Connection {
     /// The initiator and the responder.
     pub(super) hosts: [usize; 2],
     pub(super) stream: Stream,
-    exchange: Exchange,
+    pub(super) exchange: Exchange,
     mode: Mode,
+    pub(super) pushes: Pushes,
 }
 
 impl World {
@@ -25,37 +27,49 @@ impl World {
         if mode == Mode::PushPull {
             self.report(b, Event::Connected(self.serial, a));
         }
-        Connection { number: self.serial, hosts: [a, b], stream, exchange, mode }
+        let pushes = Pushes::default();
+        Connection { number: self.serial, hosts: [a, b], stream, exchange, mode, pushes }
     }
 
     /// Moves up to `max` bytes in each direction. If `corrupts` is set, one bit from the initiator
-    /// is flipped. Returns whether the connection is still usable.
+    /// is flipped. Returns the number of bytes, or `None` if the connection is no longer usable.
     pub(super) fn transfer(
         &mut self,
         connection: &mut Connection,
         max: usize,
         corrupts: bool,
-    ) -> bool {
-        let Connection { number, hosts: [a, b], ref mut stream, ref mut exchange, mode } =
-            *connection;
-        let rounds = [stream.rounds(), exchange.rounds()];
-        let mut request = self.machines[a].transmit(stream, max);
+    ) -> Option<usize> {
+        let Connection { number, hosts: [a, b], mode, pushes, .. } = *connection;
+        let rounds = [connection.stream.rounds(), connection.exchange.rounds()];
+        self.push(connection, 0);
+        let mut request = self.machines[a].transmit(&mut connection.stream, max);
         let is_corrupted = corrupts && !request.is_empty();
         if is_corrupted {
             flip_bit(&mut self.rng, &mut request);
         }
-        let at_responder = self.machines[b].receive_request(exchange, &request);
+        // A push that is queued before the request arrives crosses that request.
+        if connection.exchange.pusher().is_some() && self.rng.bool() {
+            self.push(connection, 1);
+        }
+        let arrivals = &mut Arrivals { loses_pushes: pushes.are_lost(&mut self.rng), pushes: 0 };
+        let exchange = &mut connection.exchange;
+        let at_responder = self.machines[b].receive_request(exchange, &request, arrivals);
+        self.push(connection, 1);
+        let Connection { stream, exchange, .. } = connection;
         let response = exchange.transmit(max);
         if at_responder.is_err() {
-            let again = self.machines[b].receive_request(exchange, b"");
+            let again = self.machines[b].receive_request(exchange, b"", arrivals);
             assert!(again == at_responder && response.is_empty(), "a stream survives an error");
         }
-        let result = at_responder.and(self.machines[a].receive_response(stream, &response));
+        let at_initiator = self.machines[a].receive_response(stream, &response, arrivals);
+        let result = at_responder.and(at_initiator);
+        let situation = if arrivals.loses_pushes { "lost pushes" } else { "staged pushes" };
+        (0..arrivals.pushes).for_each(|_| self.count(situation));
         self.report(a, Event::Streamed(&request, max));
         self.report(b, Event::Streamed(&response, max));
         if result.is_err() || is_corrupted {
             assert!(is_corrupted || a == b || !self.is_same_cluster(a, b), "{result:?}");
-            return false;
+            return None;
         }
         if stream.rounds() > rounds[0] {
             self.report(a, Event::RoundCompleted(number, b));
@@ -63,7 +77,18 @@ impl World {
         if exchange.rounds() > rounds[1] && mode == Mode::PushPull {
             self.report(b, Event::RoundCompleted(number, a));
         }
-        true
+        Some(request.len() + response.len())
+    }
+
+    /// Moves bytes until both ends are silent. Returns whether the connection is still usable.
+    pub(super) fn drain(&mut self, connection: &mut Connection) -> bool {
+        for _ in 0..1_000 {
+            match self.transfer(connection, 1 << 16, false) {
+                Some(1..) => {}
+                end => return end.is_some(),
+            }
+        }
+        panic!("the ends of a stream never fall silent");
     }
 
     /// Runs one round on a new stream, in transfers of at most `chunk` bytes in each direction.
@@ -77,7 +102,7 @@ impl World {
     ) {
         let mut connection = self.connect(a, b, Rounds::One, mode);
         for _ in 1..150 + 1_000_000 / chunk {
-            assert!(self.transfer(&mut connection, chunk, false), "the stream has failed");
+            self.transfer(&mut connection, chunk, false).expect("the stream works");
             between(self);
             let Connection { stream, exchange, .. } = &connection;
             if stream.is_finished() && exchange.is_finished() {
@@ -98,21 +123,52 @@ impl Machine {
         })
     }
 
-    fn receive_request(&mut self, exchange: &mut Exchange, bytes: &[u8]) -> Result<(), Error> {
-        self.host.change(|host| match self.spec.is_staged {
+    fn receive_request(
+        &mut self,
+        exchange: &mut Exchange,
+        bytes: &[u8],
+        arrivals: &mut Arrivals,
+    ) -> Result<(), Error> {
+        self.host.change(|host| match self.spec.is_staged || arrivals.loses_pushes {
             false => exchange.receive(host, bytes),
-            true => exchange.receive_with(bytes, |message, terms| {
-                staged_answer(host.view().stream_terms(terms), host, message)
-            }),
+            true => {
+                exchange.receive_with(bytes, |frame, terms| arrivals.answer(host, frame, terms))
+            }
         })
     }
 
-    fn receive_response(&mut self, stream: &mut Stream, bytes: &[u8]) -> Result<(), Error> {
-        self.host.change(|host| match self.spec.is_staged {
+    fn receive_response(
+        &mut self,
+        stream: &mut Stream,
+        bytes: &[u8],
+        arrivals: &mut Arrivals,
+    ) -> Result<(), Error> {
+        self.host.change(|host| match self.spec.is_staged || arrivals.loses_pushes {
             false => stream.receive(host, bytes),
-            true => stream.receive_with(bytes, |message, terms| {
-                staged_answer(host.view().stream_terms(terms), host, message)
-            }),
+            true => stream.receive_with(bytes, |frame, terms| arrivals.answer(host, frame, terms)),
         })
+    }
+}
+
+/// Handles the messages of one transfer in stages, and counts the pushes among them.
+struct Arrivals {
+    loses_pushes: bool,
+    pushes: u64,
+}
+
+impl Arrivals {
+    fn answer(
+        &mut self,
+        host: &mut Host,
+        frame: &[u8],
+        terms: StreamTerms,
+    ) -> Result<Answer, Error> {
+        let lost = if self.loses_pushes { lose(host, frame, terms)? } else { None };
+        let answer = match lost {
+            Some(answer) => answer,
+            None => staged_answer(host.view().stream_terms(terms), host, frame)?,
+        };
+        self.pushes += u64::from(answer.is_for_push());
+        Ok(answer)
     }
 }

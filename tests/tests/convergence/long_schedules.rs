@@ -9,10 +9,21 @@ use plasmid_tests::world::{AnyHost, Schedule, Spec, Step, Storage, World, random
 
 #[test]
 fn honest_hosts_agree_and_then_send_no_updates() {
-    run_all(2_000, &[], |seed| {
+    run_schedules(2_000, &[], <[_]>::to_vec);
+}
+
+#[test]
+fn pushes_cause_no_conflicts_and_no_endless_traffic() {
+    run_schedules(300, &[("lost pushes", 3.0)], steps::with_pushes);
+}
+
+type Weights = [(u32, Step)];
+
+fn run_schedules(runs: u64, minimums: &[(&str, f64)], extend: fn(&Weights) -> Vec<(u32, Step)>) {
+    run_all(runs, minimums, |seed| {
         let rng = &mut Rng::with_seed(seed).fork();
         let (has_files, restores, evicts) = (rng.u8(..3) == 0, rng.bool(), rng.bool());
-        let weights: &[(u32, Step)] = &[
+        let weights: &Weights = &[
             (40, steps::set),
             (16, steps::delete),
             (8, steps::commit),
@@ -35,7 +46,7 @@ fn honest_hosts_agree_and_then_send_no_updates() {
             (2 * u32::from(has_files), reopen),
             (has_files.into(), steps::wait_and_close),
         ];
-        Schedule::random(seed, 20..330, weights).test(|schedule| {
+        Schedule::random(seed, 20..330, &extend(weights)).test(|schedule| {
             let mut world = World::new(seed);
             world.check(Quiescence).check(ChangeFeed).check(Restarts::default());
             // After a restore, late messages of the previous process look like those of a twin.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use plasmid_core::persist::{self, Durability, Recovery};
 use plasmid_core::{Config, Host, Process};
-use plasmid_tests::seeds::run_all;
+use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::world::checkers::{ChangeFeed, NewestWins};
 use plasmid_tests::world::{
     AnyHost, Schedule, Spec, Step, Storage, World, pick, random_config, steps,
@@ -34,12 +34,21 @@ const STEPS: &[(u32, Step)] = &[
 #[test]
 fn the_newest_write_wins_at_every_host() {
     run_all(1_000, &[("ties between versions", 0.001), ("forgotten writes", 0.001)], |seed| {
-        Schedule::random(seed, 20..425, STEPS).test(|schedule| {
-            let mut world = random_world(seed);
-            schedule.run_with(&mut world, |world| world.now_ms += world.rng.u64(..2000));
-            world.finish()
-        })
+        run(seed, STEPS)
     });
+}
+
+#[test]
+fn the_newest_write_wins_with_pushes() {
+    run_all(150, &[("lost pushes", 5.0)], |seed| run(seed, &steps::with_pushes(STEPS)));
+}
+
+fn run(seed: u64, weights: &[(u32, Step)]) -> Coverage {
+    Schedule::random(seed, 20..425, weights).test(|schedule| {
+        let mut world = random_world(seed);
+        schedule.run_with(&mut world, |world| world.now_ms += world.rng.u64(..2000));
+        world.finish()
+    })
 }
 
 fn random_world(seed: u64) -> World {

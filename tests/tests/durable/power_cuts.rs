@@ -43,17 +43,25 @@ const MINIMUMS: [(&str, f64); 6] = [
 
 #[test]
 fn nothing_acknowledged_is_lost() {
-    run_all(200, &MINIMUMS, |seed| run(seed, Storage::Durable));
+    run_all(200, &MINIMUMS, |seed| run(seed, Storage::Durable, STEPS));
 }
 
 /// A relaxed host can lose its last changes, but it never reuses their versions.
 #[test]
 fn nothing_lost_comes_back_under_the_same_version() {
-    run_all(50, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed));
+    run_all(50, &MINIMUMS[..5], |seed| run(seed, Storage::Relaxed, STEPS));
 }
 
-fn run(seed: u64, storage: Storage) -> Coverage {
-    Schedule::random(seed, 60..=60, STEPS).only_at(OWNER).test(|schedule| {
+#[test]
+fn pushes_reveal_nothing_that_can_be_lost() {
+    run_all(60, &[("lost pushes", 0.1)], |seed| {
+        let storage = if seed.is_multiple_of(3) { Storage::Relaxed } else { Storage::Durable };
+        run(seed, storage, &steps::with_pushes(STEPS))
+    });
+}
+
+fn run(seed: u64, storage: Storage, weights: &[(u32, Step)]) -> Coverage {
+    Schedule::random(seed, 60..=60, weights).only_at(OWNER).test(|schedule| {
         let mut world = new_world(seed, storage, DurableState::on);
         schedule.run(&mut world);
         steps::crash(&mut world, OWNER);
