@@ -5,8 +5,8 @@
 
 use crate::craft::{
     Craft, EVICTED, ParticipantDelta, SHARED_PART, acked, batch, card, catch_up_line, compact,
-    delete, digest, evict, fragment_line, heard_line, keep_list, leave, more, set, shared, sketch,
-    tag, want,
+    delete, digest, evict, fragment_line, heard_line, keep_list, leave, more, push, set, shared,
+    sketch, tag, want,
 };
 use crate::fuzz::choices::Choices;
 use crate::fuzz::{OWN, seeds};
@@ -72,6 +72,38 @@ pub fn message(pick: &mut Choices) -> Vec<u8> {
 
 /// Generates a message of `kind`: 1 is a Syn, 2 is a SynAck and 3 is an Ack.
 pub fn message_of_kind(pick: &mut Choices, kind: u8) -> Vec<u8> {
+    unfinished(pick, kind).finish()
+}
+
+/// Generates a message of `kind` with the section `features`, which usually announces pushes.
+pub fn announcement(pick: &mut Choices, kind: u8) -> Vec<u8> {
+    let features = if pick.u8(..8) == 7 { pick.bytes(4) } else { vec![1] };
+    unfinished(pick, kind).section(tag::FEATURES, &features).finish()
+}
+
+/// Generates a message with the section `push`. Most are valid pushes. The others have the wrong
+/// kind, ask for an answer, or have a broken section.
+pub fn any_push(pick: &mut Choices) -> Vec<u8> {
+    let kind = if pick.u8(..32) == 31 { pick.u8(1..=2) } else { 3 };
+    let message = match pick.u8(..4) {
+        0 => Craft::from(kind, wire::cluster_hash(b""), id(pick), generation(pick), 2),
+        _ => unfinished(pick, kind),
+    };
+    // Bits 1 and 2 start and end a relay. The others are valid in any combination.
+    let flags = pick.u8(..) & !6;
+    let body = match pick.u8(..32) {
+        0..20 => push(flags, &[]),
+        20..25 => push(flags | 2, &short_ids(pick)),
+        25..28 => push(flags | 4, &[]),
+        28 => push(flags | 2, &(0..pick.u64(1023..=1025)).collect::<Vec<_>>()),
+        29 => push(pick.u8(..), &[pick.u64(..3), pick.u64(..3)]),
+        _ => pick.bytes(20),
+    };
+    message.section(tag::PUSH, &body).finish()
+}
+
+/// Generates a message of `kind`, to which sections with higher tags can be appended.
+fn unfinished(pick: &mut Choices, kind: u8) -> Craft {
     let nonce = if pick.u8(..16) == 0 { 1 } else { pick.u64(2..4) };
     let mut message = Craft::from(kind, wire::cluster_hash(b""), id(pick), generation(pick), nonce);
     let request = Request::any(pick, kind);
@@ -120,7 +152,7 @@ pub fn message_of_kind(pick: &mut Choices, kind: u8) -> Vec<u8> {
     if pick.u8(..3) == 0 {
         message = message.section(tag::ACKED, &acked(generation(pick), version(pick), 1));
     }
-    message.finish()
+    message
 }
 
 /// Chooses a sorted subset of the short ids of `IDS` and `SHARED`.

@@ -8,6 +8,7 @@ use crate::dump::Dump;
 use crate::fuzz::choices::Choices;
 use crate::fuzz::{grammar, host};
 use crate::seal::{open, seal};
+use crate::seeds::Coverage;
 
 /// The cluster secret. The hostile peers have it too, so that their messages get past decryption.
 const SECRET: [u8; 32] = [7; 32];
@@ -30,6 +31,22 @@ impl End {
         }
     }
 
+    fn enable_push(&mut self, host: &mut Host) {
+        match self {
+            End::Initiator(stream) => stream.enable_push(host),
+            End::Responder(exchange) => exchange.enable_push(host),
+        }
+    }
+
+    /// Whether both ends have announced pushes.
+    fn is_agreed(&mut self) -> bool {
+        let pusher = match self {
+            End::Initiator(stream) => stream.pusher(),
+            End::Responder(exchange) => exchange.pusher(),
+        };
+        pusher.is_some_and(|pusher| pusher.is_agreed())
+    }
+
     /// Delivers bytes from the peer to the host.
     pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
         match self {
@@ -38,14 +55,18 @@ impl End {
         }
     }
 
-    /// Returns all pending output. An initiator first requests another round.
+    /// Returns all pending output, with any push. An initiator first requests another round.
     pub fn transmit(&mut self, host: &mut Host) -> Vec<u8> {
         match self {
             End::Initiator(stream) => {
                 stream.gossip();
+                stream.push_from(host, |_| true);
                 stream.transmit(host, usize::MAX)
             }
-            End::Responder(exchange) => exchange.transmit(usize::MAX),
+            End::Responder(exchange) => {
+                exchange.push_from(host, |_| true);
+                exchange.transmit(usize::MAX)
+            }
         }
     }
 
@@ -58,35 +79,47 @@ impl End {
     }
 }
 
-/// Connects one host to a series of hostile peers.
+/// Connects one host to a series of hostile peers. The first choice is whether the host enables
+/// pushes. Returns how many pushes it has accepted and refused.
 ///
 /// Asserts that an error changes nothing and ends the stream, that the host's own map is unchanged,
 /// and that the host sends only well-formed messages.
-pub fn run(pick: &mut Choices) {
+pub fn run(pick: &mut Choices) -> Coverage {
+    let (has_pushes, mut coverage) = (pick.bool(), Coverage::new());
     let mut host = host::target(pick);
+    host.set_relaying(has_pushes && pick.bool());
     if pick.bool() {
         let secret = Secret::new(SECRET).expect("32 bytes");
         host.set_secrets(vec![secret]).expect("the limits allow sealed messages");
     }
     let own = host::own_map(&host);
     while !pick.is_exhausted() {
-        connect(pick, &mut host);
+        connect(pick, &mut host, has_pushes, &mut coverage);
         assert_eq!(host::own_map(&host), own, "the own map has changed");
     }
+    coverage
 }
 
 /// Runs one connection until it finishes, fails, or the choices run out.
-fn connect(pick: &mut Choices, host: &mut Host) {
-    let rounds = if pick.bool() { Rounds::One } else { Rounds::Many };
+fn connect(pick: &mut Choices, host: &mut Host, has_pushes: bool, coverage: &mut Coverage) {
+    let rounds = if !has_pushes && pick.bool() { Rounds::One } else { Rounds::Many };
     let mut end = End::new(pick, host, rounds);
-    let mut bytes = prefixed(&[pick.u8(..)]);
+    if has_pushes {
+        end.enable_push(host);
+    }
+    let (mut bytes, mut is_push) = (prefixed(&[pick.u8(..)]), false);
     while !end.is_finished() {
         // Sometimes skip reading, so that the peer's next message arrives out of turn.
         if pick.u8(..8) > 0 {
             let sent = end.transmit(host);
             frames(&sent).into_iter().filter(|frame| frame.len() > 1).for_each(assert_well_formed);
         }
-        if let Err(error) = send(&mut end, host, &bytes) {
+        let result = send(&mut end, host, &bytes);
+        if is_push && end.is_agreed() {
+            let situation = if result.is_ok() { "accepted pushes" } else { "refused pushes" };
+            *coverage.entry(situation).or_default() += 1;
+        }
+        if let Err(error) = result {
             assert_eq!(end.receive(host, b""), Err(error), "a stream error is permanent");
             assert!(end.transmit(host).is_empty(), "a stream that has failed sends nothing");
             return;
@@ -94,7 +127,19 @@ fn connect(pick: &mut Choices, host: &mut Host) {
         if pick.is_exhausted() {
             return;
         }
-        bytes = envelope(pick, !host.config().secrets.is_empty());
+        // Most peers announce pushes first, and then send them.
+        let is_usual = has_pushes && pick.u8(..8) < 7;
+        let is_announcement = has_pushes && is_usual != end.is_agreed();
+        is_push = has_pushes && !is_announcement;
+        let message = match &end {
+            _ if !has_pushes && pick.bool() => grammar::message(pick),
+            _ if !has_pushes => pick.bytes(300),
+            _ if is_push => grammar::any_push(pick),
+            _ if !is_usual && pick.bool() => grammar::message(pick),
+            End::Initiator(_) => grammar::announcement(pick, 2),
+            End::Responder(_) => grammar::announcement(pick, 1),
+        };
+        bytes = envelope(pick, message, !host.config().secrets.is_empty());
     }
 }
 
@@ -115,10 +160,9 @@ fn send(end: &mut End, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
     result
 }
 
-/// Generates a message or garbage, which may be compressed, sealed and length-prefixed. It is
-/// usually sealed if `has_secret`.
-fn envelope(pick: &mut Choices, has_secret: bool) -> Vec<u8> {
-    let mut message = if pick.bool() { grammar::message(pick) } else { pick.bytes(300) };
+/// Gives a message or garbage a valid checksum. It may then be compressed, sealed and
+/// length-prefixed. It is usually sealed if `has_secret`.
+fn envelope(pick: &mut Choices, mut message: Vec<u8>, has_secret: bool) -> Vec<u8> {
     checksum::fix_checksum(&mut message);
     if pick.u8(..4) == 0 {
         message = compress(&message);

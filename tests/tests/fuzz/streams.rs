@@ -7,8 +7,9 @@ use plasmid_core::wire::{Kind, Message};
 use plasmid_core::{Host, Rounds};
 use plasmid_tests::craft::{frames, prefixed};
 use plasmid_tests::fuzz::choices::Choices;
-use plasmid_tests::fuzz::stream::End;
+use plasmid_tests::fuzz::stream::{self, End};
 use plasmid_tests::fuzz::{OWN, grammar, host};
+use plasmid_tests::seeds::run_all;
 
 use crate::scaled;
 
@@ -76,4 +77,14 @@ fn arbitrary_messages_in_the_right_order_do_no_harm() {
         assert_eq!(host::own_map(&host), own, "the own map has changed");
     }
     assert!(long > scaled(ROUNDS) / 20, "only {long} rounds had more than two messages");
+}
+
+#[test]
+fn valid_and_broken_pushes_do_no_harm() {
+    run_all(scaled(500), &[("accepted pushes", 3.0), ("refused pushes", 2.0)], |seed| {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        // The first byte enables pushes.
+        let input: Vec<u8> = [1].into_iter().chain((0..4_000).map(|_| rng.u8(..))).collect();
+        stream::run(&mut Choices::given(&input))
+    });
 }

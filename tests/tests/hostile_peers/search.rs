@@ -5,6 +5,7 @@
 //! `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests --test hostile_peers search`.
 
 mod attacker;
+mod pushes;
 mod recovery;
 mod show;
 
@@ -12,7 +13,7 @@ use fastrand::Rng;
 use plasmid_core::{Config, MIN_BUDGET};
 use plasmid_tests::seeds::{Coverage, catch, run_all};
 use plasmid_tests::world::checkers::OwnMaps;
-use plasmid_tests::world::{Spec, World, pick, random_config};
+use plasmid_tests::world::{Spec, World, pick, random_config, steps};
 
 use attacker::{Forgery, HOSTS, PARTICIPANTS, id};
 use recovery::{Recovery, compare_with_owners, run_period, write, write_shared_and_settle};
@@ -55,6 +56,11 @@ fn only_evicts(seed: u64, world: &World) -> bool {
     seed.is_multiple_of(8) && world[0].view().now().is_some()
 }
 
+/// Whether the attacker sends pushes on streams, instead of datagrams.
+fn has_pushes(seed: u64) -> bool {
+    seed % 4 == 1
+}
+
 /// Runs an attack, and panics if the hosts do not recover. `forge` returns the message of a second.
 fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Forgery>) -> Coverage {
     let mut world = random_world(seed);
@@ -69,12 +75,23 @@ fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Forgery>) -> Co
         write_everywhere(&mut world, 4);
         (0..3).for_each(|_| run_period(&mut world, 1000));
     }
+    if has_pushes(seed) {
+        // The honest hosts push, and some of them relay what the attacker has sent.
+        world.members().into_iter().for_each(|at| steps::connect_with_pushes(&mut world, at));
+    }
     let seconds = if world.rng.bool() { 1 } else { world.rng.usize(1..40) };
     for second in 0..seconds {
         if let Some(forgery) = forge(second, &world) {
             // The host may answer or refuse the message.
-            let _ = world[forgery.to].receive(&forgery.bytes(), 1400);
+            let (host, bytes) = (&mut world[forgery.to], forgery.bytes());
+            if has_pushes(seed) {
+                let is_accepted = pushes::deliver(host, &bytes, second.is_multiple_of(2));
+                world.count(if is_accepted { "accepted pushes" } else { "refused pushes" });
+            } else {
+                let _ = host.receive(&bytes, 1400);
+            }
         }
+        steps::drain_streams(&mut world, 0);
         if only_evicts {
             compare_with_owners(&world).expect("readers do not notice the evictions");
         }
@@ -130,11 +147,12 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
 
 #[test]
 fn no_hostile_message_does_lasting_harm() {
-    run_all(400, &[], |seed| {
+    run_all(520, &[("accepted pushes", 1.0), ("refused pushes", 0.2)], |seed| {
         let (mut rng, mut attack) = (Rng::with_seed(!seed), Attack::new());
         let forge = |second, world: &World| {
             let draw =
                 if only_evicts(seed, world) { attacker::eviction } else { attacker::message };
+            let draw = if has_pushes(seed) { pushes::forge } else { draw };
             let forgery = draw(&mut rng, world);
             attack.push((second, forgery.clone()));
             Some(forgery)

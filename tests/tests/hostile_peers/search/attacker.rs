@@ -48,6 +48,12 @@ impl Forgery {
         all.finish()
     }
 
+    /// Appends a section. Its tag must be the highest.
+    pub(super) fn with(mut self, tag: u64, body: Vec<u8>) -> Forgery {
+        self.sections.push((tag, vec![body]));
+        self
+    }
+
     /// Returns the variants of this message that lack one part. Some of them are malformed.
     pub(super) fn smaller(&self) -> Vec<Forgery> {
         let mut all = Vec::new();
