@@ -778,7 +778,8 @@ def check_push_conversation(vector):
         assert messages == turn["messages"], name
         for message in messages:
             if push := decode_push(message):
-                assert is_agreed and rounds > 0, name
+                assert is_agreed, name
+                assert rounds > 0 or not message["delta"], name
                 is_barred = (is_pull and message["delta"]) or push["asks_for_round"]
                 assert sender == "responder" or not is_barred, name
                 is_round_due |= push["asks_for_round"]

@@ -66,7 +66,7 @@ fn a_backlog_takes_several_pushes_and_splits_no_batch() {
         for n in 0..300 {
             let mut batch = Batch::new();
             for key in ["x", "y", "z"] {
-                batch.set(format!("{key}{n}").as_bytes(), &[0; 500]);
+                batch.set(format!("{key}{n}"), [0; 500]);
             }
             link.hosts[from].commit(&batch).expect("within the limits");
         }
