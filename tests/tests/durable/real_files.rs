@@ -176,7 +176,7 @@ fn an_unknown_format_is_refused_and_not_changed() {
     let intact = fs::read(&path).expect("a file");
     assert_eq!(intact[16..20], 2u32.to_le_bytes());
     for (format, error) in [
-        (1, FileError::Damaged { at: 0 }),
+        (0, FileError::Damaged { at: 0 }),
         (3, FileError::Newer { format: 3 }),
         (u32::MAX, FileError::Newer { format: u32::MAX }),
     ] {
