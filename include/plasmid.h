@@ -1816,6 +1816,25 @@ PLASMID_API plasmid_status plasmid_stream_gossip(plasmid_stream *stream);
 PLASMID_API plasmid_status plasmid_stream_rounds(const plasmid_stream *stream, uint64_t *rounds);
 
 /**
+ * Let this end send and receive pushes: messages that deliver a write at once, without a round.
+ * Pushes start after the next complete round, if the other end has enabled them too. With
+ * `PLASMID_PULL`, the initiator only receives them.
+ *
+ * `plasmid_stream_transmit` then also produces the host's new own and shared writes. So call it
+ * after each write and each `plasmid_host_tick`, or whenever you have read the changes that a
+ * `plasmid_news` announced. While the connection is busy, do not call it, but keep receiving. The
+ * writes then wait in the host's state, and need no extra memory.
+ *
+ * Keep requesting a round now and then, because only rounds carry the changes of other
+ * participants.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: the stream was created with `one_round` 1.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API plasmid_status plasmid_stream_enable_push(plasmid_stream *stream);
+
+/**
  * The responder's end of a connection. The other end is a `plasmid_stream`.
  *
  * Each connection needs its own exchange. Only one thread at a time can use an exchange. A
@@ -1877,6 +1896,9 @@ plasmid_status plasmid_exchange_is_finished(const plasmid_exchange *exchange,
 PLASMID_API
 plasmid_status plasmid_exchange_rounds(const plasmid_exchange *exchange,
                                        uint64_t *rounds);
+
+/** Let this end send and receive pushes. See `plasmid_stream_enable_push`, also for the errors. */
+PLASMID_API plasmid_status plasmid_exchange_enable_push(plasmid_exchange *exchange);
 
 /*
  * ---- Files --------------------------------------------------------------------------------------

@@ -518,6 +518,14 @@ class Stream : public detail::StreamEnd {
   /// Request a round. Only for streams that were created with `one_round` false.
   void gossip() { check(plasmid_stream_gossip(handle())); }
 
+  /// Let this end send and receive pushes, which deliver a write at once. Throws unless the stream
+  /// was created with `one_round` false. Pushes start after the next complete round, if the other
+  /// end has enabled them too. With Mode::pull, this end only receives them.
+  ///
+  /// transmit() then also returns the host's new own and shared writes, so call it after each
+  /// write. Keep requesting a round now and then, for the changes of other participants.
+  void enable_push() { check(plasmid_stream_enable_push(handle())); }
+
  private:
   friend class Host;
   explicit Stream(plasmid_stream* handle) noexcept : End(handle) {}
@@ -525,6 +533,10 @@ class Stream : public detail::StreamEnd {
 
 /// The responder's end of a connection, created by Host::exchange. It can outlive its host.
 class Exchange : public detail::ExchangeEnd {
+ public:
+  /// Let this end send and receive pushes. See Stream::enable_push.
+  void enable_push() { check(plasmid_exchange_enable_push(handle())); }
+
  private:
   friend class Host;
   explicit Exchange(plasmid_exchange* handle) noexcept : End(handle) {}

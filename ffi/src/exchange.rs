@@ -3,22 +3,27 @@
 use std::ffi::c_void;
 use std::sync::Mutex;
 
-use plasmid::Exchange;
+use plasmid::{Exchange, Rounds};
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::plasmid_status;
-use crate::stream::rounds;
+use crate::stream::{check_push, rounds};
 
 /// The responder's end of a connection. The other end is a `plasmid_stream`.
 ///
 /// Each connection needs its own exchange. Only one thread at a time can use an exchange. A
 /// concurrent call returns `PLASMID_BUSY`.
 pub struct plasmid_exchange {
-    inner: Inner<Mutex<Exchange>>,
+    inner: Inner<Mutex<ExchangeState>>,
 }
-impl_handle!(plasmid_exchange, Mutex<Exchange>);
+impl_handle!(plasmid_exchange, Mutex<ExchangeState>);
+
+pub(crate) struct ExchangeState {
+    exchange: Exchange,
+    rounds: Rounds,
+}
 
 /// Create the responder's end of a connection. If `one_round` is 1, the exchange answers a single
 /// round. If it is 0, the exchange answers any number of rounds. The initiator must pass the same
@@ -33,7 +38,10 @@ pub unsafe extern "C" fn plasmid_exchange_new(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, exchange) = unsafe { (Ref::new(host), Out::new("exchange", exchange)) };
-    host.create(exchange, |host| Ok(Mutex::new(host.exchange(rounds(one_round)?)?)))
+    host.create(exchange, |host| {
+        let rounds = rounds(one_round)?;
+        Ok(Mutex::new(ExchangeState { exchange: host.exchange(rounds)?, rounds }))
+    })
 }
 
 /// Free an exchange. NULL is allowed.
@@ -57,6 +65,19 @@ pub unsafe extern "C" fn plasmid_exchange_error(
     exchange.copy_error(status, out)
 }
 
+/// Let this end send and receive pushes. See `plasmid_stream_enable_push`, also for the errors.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_exchange_enable_push(
+    exchange: *mut plasmid_exchange,
+) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let exchange = unsafe { Ref::new(exchange) };
+    exchange.call(|mut state| {
+        check_push(state.rounds)?;
+        Ok(state.exchange.enable_push()?)
+    })
+}
+
 /// Process bytes that were read from the connection. They can arrive in chunks of any size.
 ///
 /// Errors: as for `plasmid_stream_receive`. The call also fails if the initiator is another process
@@ -69,7 +90,7 @@ pub unsafe extern "C" fn plasmid_exchange_receive(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (exchange, data) = unsafe { (Ref::new(exchange), Input::new("data", data, data_len)) };
-    exchange.call(|mut exchange| Ok(exchange.receive(data.bytes()?)?))
+    exchange.call(|mut state| Ok(state.exchange.receive(data.bytes()?)?))
 }
 
 /// Copy pending outgoing bytes to `out`. See `plasmid_stream_transmit`.
@@ -82,9 +103,9 @@ pub unsafe extern "C" fn plasmid_exchange_transmit(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (exchange, out) = unsafe { (Ref::new(exchange), Buffer::new(out, out_cap, out_len)) };
-    exchange.call(|mut exchange| {
+    exchange.call(|mut state| {
         let out = out.check()?;
-        let bytes = exchange.transmit(out.capacity)?;
+        let bytes = state.exchange.transmit(out.capacity)?;
         out.put(&bytes)
     })
 }
@@ -99,8 +120,8 @@ pub unsafe extern "C" fn plasmid_exchange_is_finished(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (exchange, flag) = unsafe { (Ref::new(exchange), Out::new("flag", flag)) };
-    exchange.call(|exchange| {
-        flag.required()?.put(exchange.is_finished().into());
+    exchange.call(|state| {
+        flag.required()?.put(state.exchange.is_finished().into());
         Ok(())
     })
 }
@@ -113,8 +134,8 @@ pub unsafe extern "C" fn plasmid_exchange_rounds(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (exchange, rounds) = unsafe { (Ref::new(exchange), Out::new("rounds", rounds)) };
-    exchange.call(|exchange| {
-        rounds.required()?.put(exchange.rounds());
+    exchange.call(|state| {
+        rounds.required()?.put(state.exchange.rounds());
         Ok(())
     })
 }

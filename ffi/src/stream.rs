@@ -36,6 +36,8 @@ pub(crate) struct StreamState {
     rounds: Rounds,
     /// Whether the stream has been used, after which its mode cannot change.
     is_started: bool,
+    /// Whether pushes are enabled. A change of the mode replaces `stream`, and must keep them.
+    has_push: bool,
 }
 
 /// Converts the C argument `one_round`, which must be 0 or 1.
@@ -44,6 +46,14 @@ pub(crate) fn rounds(one_round: u32) -> Outcome<Rounds> {
         0 => Ok(Rounds::Many),
         1 => Ok(Rounds::One),
         _ => Err(Failure::invalid(format!("one_round is {one_round}, but must be 0 or 1"))),
+    }
+}
+
+/// Refuses pushes on a connection with one round, where they would have no effect.
+pub(crate) fn check_push(rounds: Rounds) -> Outcome<()> {
+    match rounds {
+        Rounds::Many => Ok(()),
+        Rounds::One => Err(Failure::invalid("pushes need many rounds, so one_round must be 0")),
     }
 }
 
@@ -63,7 +73,8 @@ pub unsafe extern "C" fn plasmid_stream_new(
     host.create(stream, |host| {
         let rounds = rounds(one_round)?;
         let stream = host.create_stream(rounds, Mode::Pull)?;
-        Ok(Mutex::new(StreamState { host: host.clone(), stream, rounds, is_started: false }))
+        let host = host.clone();
+        Ok(Mutex::new(StreamState { host, stream, rounds, is_started: false, has_push: false }))
     })
 }
 
@@ -113,7 +124,38 @@ pub unsafe extern "C" fn plasmid_stream_set_mode(
         if state.is_started {
             return Err(Failure::invalid("the stream has started, so its mode cannot change"));
         }
-        state.stream = state.host.create_stream(state.rounds, mode)?;
+        let mut stream = state.host.create_stream(state.rounds, mode)?;
+        if state.has_push {
+            stream.enable_push()?;
+        }
+        state.stream = stream;
+        Ok(())
+    })
+}
+
+/// Let this end send and receive pushes: messages that deliver a write at once, without a round.
+/// Pushes start after the next complete round, if the other end has enabled them too. With
+/// `PLASMID_PULL`, the initiator only receives them.
+///
+/// `plasmid_stream_transmit` then also produces the host's new own and shared writes. So call it
+/// after each write and each `plasmid_host_tick`, or whenever you have read the changes that a
+/// `plasmid_news` announced. While the connection is busy, do not call it, but keep receiving. The
+/// writes then wait in the host's state, and need no extra memory.
+///
+/// Keep requesting a round now and then, because only rounds carry the changes of other
+/// participants.
+///
+/// Errors:
+/// - `PLASMID_INVALID_ARGUMENT`: the stream was created with `one_round` 1.
+/// - `PLASMID_CLOSED`: the host is closed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_stream_enable_push(stream: *mut plasmid_stream) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let stream = unsafe { Ref::new(stream) };
+    stream.call(|mut state| {
+        check_push(state.rounds)?;
+        state.stream.enable_push()?;
+        state.has_push = true;
         Ok(())
     })
 }

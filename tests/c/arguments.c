@@ -275,6 +275,8 @@ static void check_streams(void) {
   INVALID(plasmid_stream_set_mode(NULL, PLASMID_PULL));
   INVALID(plasmid_stream_set_mode(stream, 2));
   INVALID(plasmid_stream_gossip(NULL));
+  INVALID(plasmid_stream_enable_push(NULL));
+  INVALID(plasmid_stream_enable_push(stream));
   INVALID(plasmid_stream_receive(NULL, BYTES("m")));
   INVALID(plasmid_stream_receive(stream, NULL, 1));
   INVALID(plasmid_stream_receive(stream, "m", TOO_LONG));
@@ -293,6 +295,8 @@ static void check_streams(void) {
   FAILS(exchange, plasmid_exchange_new(host, 2, &created));
   INVALID(plasmid_exchange_new(host, 1, NULL));
   plasmid_exchange_free(NULL);
+  INVALID(plasmid_exchange_enable_push(NULL));
+  INVALID(plasmid_exchange_enable_push(exchange));
   INVALID(plasmid_exchange_receive(NULL, BYTES("m")));
   INVALID(plasmid_exchange_receive(exchange, NULL, 1));
   INVALID(plasmid_exchange_receive(exchange, "m", TOO_LONG));

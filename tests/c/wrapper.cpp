@@ -249,6 +249,27 @@ void streams() {
   CHECK(!stream.finished() && !exchange.finished());
 }
 
+void pushes() {
+  plasmid::Host a("a"), b("b");
+  fails_with(PLASMID_INVALID_ARGUMENT, "one_round", [&] { a.create_stream().enable_push(); });
+  fails_with(PLASMID_INVALID_ARGUMENT, "one_round", [&] { b.exchange().enable_push(); });
+  auto stream = a.create_stream(false, plasmid::Mode::push_pull);
+  auto exchange = b.exchange(false);
+  stream.enable_push();
+  exchange.enable_push();
+  stream.gossip();
+  while (stream.rounds() == 0 || exchange.rounds() == 0) {
+    exchange.receive(stream.transmit());
+    stream.receive(exchange.transmit());
+  }
+  a.set("color", "red");
+  b.set("shape", "round");
+  exchange.receive(stream.transmit());
+  stream.receive(exchange.transmit());
+  CHECK(b.get_from("a", "color") == "red" && a.get_from("b", "shape") == "round");
+  CHECK(stream.rounds() == 1);
+}
+
 void moving() {
   plasmid::Host a("a");
   a.set("k", "v");
@@ -292,6 +313,7 @@ int main() {
   options();
   error_texts();
   streams();
+  pushes();
   moving();
   return 0;
 }
