@@ -213,13 +213,19 @@ class Host extends Maps {
    * By default, the stream answers any number of rounds, and ends when its input ends.
    * @param {object} [options]
    * @param {boolean} [options.end] Whether the stream ends after one round. Default: `false`.
+   * @param {boolean} [options.push] Whether writes flow at once, as in `createStream`. Default:
+   *   `false`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
    * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   exchange(options = {}) {
-    const { end = false } = checkOptions(options)
-    const exchange = native.exchange(this.#handle.host, checkType('end', end, 'boolean'))
-    return new Exchange(exchange, this.#handle.news, options)
+    const { end = false, push = false } = checkOptions(options)
+    const exchange = native.exchange(
+      this.#handle.host,
+      checkType('end', end, 'boolean'),
+      checkType('push', push, 'boolean'),
+    )
+    return new Exchange(exchange, this.#handle, options)
   }
 
   /**
@@ -231,18 +237,23 @@ class Host extends Maps {
    *   to `gossip()` starts a round. Default: `true`.
    * @param {'pull' | 'push-pull'} [options.mode] Whether only this host receives updates, or both
    *   hosts. Default: `'pull'`.
+   * @param {boolean} [options.push] Whether own and shared writes flow at once, without a round.
+   *   This needs `end: false`. Pushes start after the first round, if the other end has `push` too.
+   *   With the mode `'pull'`, this end only receives them. Keep calling `gossip()` now and then,
+   *   for the changes of other participants. Default: `false`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
    * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   createStream(options = {}) {
-    const { end = true, mode = 'pull' } = checkOptions(options)
+    const { end = true, mode = 'pull', push = false } = checkOptions(options)
     const isOneRound = checkType('end', end, 'boolean')
     const stream = native.createStream(
       this.#handle.host,
       isOneRound,
       checkType('mode', mode, 'string'),
+      checkType('push', push, 'boolean'),
     )
-    return new GossipStream(stream, this.#handle.news, isOneRound, options)
+    return new GossipStream(stream, this.#handle, isOneRound, options)
   }
 
   /**

@@ -1,10 +1,10 @@
 'use strict'
 
 const { Socket } = require('node:net')
-const { native } = require('./native.js')
+const { native, toBuffer } = require('./native.js')
 
 /**
- * Wakes the readers that wait for the next change of a host.
+ * Wakes the readers and the pushing streams that wait for the next change of a host.
  *
  * A plain host changes only during calls from JavaScript, so those calls wake the readers directly.
  * A node's host also changes in the node's thread, which signals the change through a pipe.
@@ -12,8 +12,15 @@ const { native } = require('./native.js')
 class News {
   /** @type {Set<(value?: unknown) => void>} */
   #readers = new Set()
+  /** @type {Set<() => void>} */
+  #watchers = new Set()
   /** @type {Socket | undefined} */
   #pipe
+  /**
+   * The position up to which `watch` has skipped the change feed.
+   * @type {Buffer | undefined}
+   */
+  #cursor
 
   /**
    * Open the pipe of a node's host. The pipe keeps the process running while a reader waits.
@@ -46,8 +53,29 @@ class News {
     signal?.removeEventListener('abort', wake)
   }
 
-  /** Wake all waiting readers. They resume in a microtask, never during this call. */
+  /**
+   * Call `watcher` once, after the next change of `host`. Unlike `wait`, this does not keep the
+   * process running.
+   * @param {unknown} host
+   * @param {() => void} watcher
+   */
+  watch(host, watcher) {
+    this.#watchers.add(watcher)
+    // A node's thread signals a change only after the change feed was read to its end.
+    if (this.#pipe) this.#cursor = toBuffer(native.latestCursor(host, this.#cursor))
+  }
+
+  /** @param {() => void} watcher */
+  unwatch(watcher) {
+    this.#watchers.delete(watcher)
+  }
+
+  /** Wake all readers and watchers. They run in a microtask, never during this call. */
   wake() {
+    if (this.#watchers.size > 0) {
+      for (const watcher of this.#watchers) queueMicrotask(watcher)
+      this.#watchers.clear()
+    }
     if (this.#readers.size === 0) return
     for (const resolve of this.#readers) resolve()
     this.#readers.clear()

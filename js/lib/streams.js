@@ -13,13 +13,16 @@ const MAX_CHUNK_BYTES = 65_536
  * @typedef {object} StreamOptions
  * @property {AbortSignal} [signal]
  * @property {number} [highWaterMark]
+ * @property {boolean} [push]
  */
 
 /** The base class of both ends of a connection. */
 class End extends Transform {
   /** The addon's handle of this stream. */
   #end
-  #news
+  #handle
+  /** Whether writes to the host produce output. */
+  #hasPush
   /**
    * The last values of `rounds` and `finished`, saved when the handle is freed.
    * @type {{ rounds: number, finished: boolean } | undefined}
@@ -38,13 +41,14 @@ class End extends Transform {
 
   /**
    * @param {unknown} end
-   * @param {import('./news.js').News} news
+   * @param {import('./handle.js').Handle} handle
    * @param {StreamOptions} options
    */
-  constructor(end, news, { highWaterMark, signal }) {
+  constructor(end, handle, { highWaterMark, signal, push = false }) {
     super({ highWaterMark })
     this.#end = end
-    this.#news = news
+    this.#handle = handle
+    this.#hasPush = push
     // Attach the signal last: if it is already aborted, `_destroy` runs immediately and needs
     // `#end`.
     if (signal) addAbortSignal(signal, this)
@@ -78,7 +82,7 @@ class End extends Transform {
    * @param {(error?: any) => void} done With an error, Node.js destroys the stream.
    */
   _write(chunk, _encoding, done) {
-    this.#news.wake()
+    this.#handle.news.wake()
     try {
       native.endReceive(this.#end, checkBytes('chunk', chunk))
     } catch (error) {
@@ -103,8 +107,14 @@ class End extends Transform {
    */
   _destroy(error, done) {
     this.#final = { rounds: this.rounds, finished: this.finished }
+    this.#handle.news.unwatch(this.#onChange)
     native.endFree(this.#end)
     done(error)
+  }
+
+  #onChange = () => {
+    // Closing the host wakes this too. As without pushes, the stream fails only at its next use.
+    if (native.isOpen(this.#handle.host)) this.#send()
   }
 
   #send() {
@@ -123,6 +133,9 @@ class End extends Transform {
     while (this.#wantsOutput && !this.destroyed) {
       let chunk
       try {
+        // Watch first, so that no write of a node's thread is missed. Under backpressure, nothing
+        // watches: writes wait in the host's state until `_read` is called.
+        if (this.#hasPush) this.#handle.news.watch(this.#handle.host, this.#onChange)
         chunk = toBuffer(native.endTransmit(this.#end, MAX_CHUNK_BYTES))
       } catch (error) {
         this.destroy(/** @type {Error} */ (error))
@@ -159,12 +172,12 @@ class GossipStream extends End {
 
   /**
    * @param {unknown} end
-   * @param {import('./news.js').News} news
+   * @param {import('./handle.js').Handle} handle
    * @param {boolean} isOneRound
    * @param {StreamOptions} options
    */
-  constructor(end, news, isOneRound, options) {
-    super(end, news, options)
+  constructor(end, handle, isOneRound, options) {
+    super(end, handle, options)
     this.#isOneRound = isOneRound
   }
 

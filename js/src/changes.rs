@@ -60,11 +60,12 @@ pub fn changes(
 }
 
 /// Returns a cursor at the end of the change feed, from which only future changes are read.
+/// Without an earlier `cursor`, this takes time in proportion to the size of the state.
 #[napi(catch_unwind)]
-pub fn latest_cursor(host: Handle<Host>) -> Result<Raw> {
+pub fn latest_cursor(host: Handle<Host>, cursor: Option<BufferSlice<'_>>) -> Result<Raw> {
     // No participant has an empty id, so this selects nothing.
     let nothing = Filter { participant: Some(&[]), ..Filter::default() };
-    Ok(Raw(read(&host, None, usize::MAX, nothing)?.cursor))
+    Ok(Raw(read(&host, cursor.as_deref(), usize::MAX, nothing)?.cursor))
 }
 
 /// Returns the next non-empty page of changes, or an empty page at the end of the feed. Skips pages

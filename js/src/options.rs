@@ -57,6 +57,14 @@ pub(crate) const fn rounds(one_round: bool) -> Rounds {
     if one_round { Rounds::One } else { Rounds::Many }
 }
 
+/// Refuses pushes on a connection with one round, where they would have no effect.
+pub(crate) fn check_push(push: bool, one_round: bool) -> Result<()> {
+    if push && one_round {
+        return Err(invalid("push: true needs many rounds, so end must be false"));
+    }
+    Ok(())
+}
+
 pub(crate) fn mode(name: &str) -> Result<Mode> {
     Ok([Mode::Pull, Mode::PushPull][position("mode", &["pull", "push-pull"], name)?])
 }

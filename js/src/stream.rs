@@ -7,7 +7,7 @@ use napi_derive::napi;
 use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::options::{mode, rounds};
+use crate::options::{check_push, mode, rounds};
 use crate::slot::Slot;
 use crate::value::{Count, Raw};
 
@@ -22,14 +22,23 @@ pub fn create_stream(
     host: Handle<Host>,
     one_round: bool,
     name: String,
+    push: bool,
 ) -> Result<Handle<Slot<End>>> {
-    let stream = host.host.create_stream(rounds(one_round), mode(&name)?).map_err(js_error)?;
+    check_push(push, one_round)?;
+    let mut stream = host.host.create_stream(rounds(one_round), mode(&name)?).map_err(js_error)?;
+    if push {
+        stream.enable_push().map_err(js_error)?;
+    }
     Ok(Handle::new(Slot::new(End::Initiator(stream))))
 }
 
 #[napi(catch_unwind)]
-pub fn exchange(host: Handle<Host>, one_round: bool) -> Result<Handle<Slot<End>>> {
-    let exchange = host.host.exchange(rounds(one_round)).map_err(js_error)?;
+pub fn exchange(host: Handle<Host>, one_round: bool, push: bool) -> Result<Handle<Slot<End>>> {
+    check_push(push, one_round)?;
+    let mut exchange = host.host.exchange(rounds(one_round)).map_err(js_error)?;
+    if push {
+        exchange.enable_push().map_err(js_error)?;
+    }
     Ok(Handle::new(Slot::new(End::Responder(exchange))))
 }
 

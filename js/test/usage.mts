@@ -57,6 +57,7 @@ async function gossip(signal: AbortSignal): Promise<void> {
   const stream = host.createStream({ mode: 'push-pull', signal })
   await pipeline(socket, stream, socket)
   console.log(stream.rounds, stream.finished)
+  host.createStream({ end: false, push: true }).pipe(host.exchange({ push: true }))
   const answer = host.receive(host.initiate())
   if (answer.again) console.log(answer.length)
   for (const [key, value] of host.entries()) console.log(key.length, value.toString())
