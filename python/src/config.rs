@@ -132,6 +132,14 @@ pub(crate) fn rounds(call: &str, one_round: Flag, end: Flag) -> PyResult<Rounds>
     }
 }
 
+/// Refuses pushes on a connection with one round, where they would have no effect.
+pub(crate) fn check_push(push: bool, rounds: Rounds) -> PyResult<()> {
+    if push && rounds == Rounds::One {
+        return Err(PyValueError::new_err("push=True needs many rounds: pass one_round=False too"));
+    }
+    Ok(())
+}
+
 /// Parses the argument `status`. `None` selects every status.
 pub(crate) fn status(name: Option<&str>) -> PyResult<Option<Status>> {
     let all = [Status::Present, Status::Left, Status::Evicted];

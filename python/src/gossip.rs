@@ -115,19 +115,32 @@ impl Host {
     /// With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
     /// do.
     ///
+    /// With `push`, `Stream.transmit` also returns the host's new own and shared writes, so call it
+    /// after each write. Pushes start after the first round, if the other end has `push` too. With
+    /// the mode `"pull"`, this end only receives them. Keep requesting a round now and then, for
+    /// the changes of other participants. Raises `ValueError` unless `one_round` is false.
+    ///
     /// `end` is another name for `one_round`. Pass only one of them.
-    #[pyo3(signature = (one_round=Flag(None), mode="pull", *, end=Flag(None)))]
-    #[pyo3(text_signature = "($self, one_round=True, mode='pull', *, end=True)")]
+    #[pyo3(signature = (one_round=Flag(None), mode="pull", *, end=Flag(None), push=false))]
+    #[pyo3(text_signature = "($self, one_round=True, mode='pull', *, end=True, push=False)")]
     fn create_stream(
         &self,
         py: Python<'_>,
         one_round: Flag,
         mode: &str,
         end: Flag,
+        push: bool,
     ) -> PyResult<Stream> {
         let rounds = config::rounds("Host.create_stream", one_round, end)?;
         let mode = config::mode(mode)?;
-        let stream = self.host.detached(py, |host| Ok(host.create_stream(rounds, mode)?))?;
+        config::check_push(push, rounds)?;
+        let stream = self.host.detached(py, |host| {
+            let mut stream = host.create_stream(rounds, mode)?;
+            if push {
+                stream.enable_push()?;
+            }
+            Ok(stream)
+        })?;
         Ok(Stream { host: self.host.clone(), stream: Locked::new(stream) })
     }
 
@@ -136,12 +149,28 @@ impl Host {
     /// With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
     /// connection ends.
     ///
+    /// With `push`, this end sends and receives writes without a round, as in `create_stream`.
+    /// Raises `ValueError` unless `one_round` is false.
+    ///
     /// `end` is another name for `one_round`. Pass only one of them.
-    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None)))]
-    #[pyo3(text_signature = "($self, one_round=True, *, end=True)")]
-    fn exchange(&self, py: Python<'_>, one_round: Flag, end: Flag) -> PyResult<Exchange> {
+    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None), push=false))]
+    #[pyo3(text_signature = "($self, one_round=True, *, end=True, push=False)")]
+    fn exchange(
+        &self,
+        py: Python<'_>,
+        one_round: Flag,
+        end: Flag,
+        push: bool,
+    ) -> PyResult<Exchange> {
         let rounds = config::rounds("Host.exchange", one_round, end)?;
-        let exchange = self.host.detached(py, |host| Ok(host.exchange(rounds)?))?;
+        config::check_push(push, rounds)?;
+        let exchange = self.host.detached(py, |host| {
+            let mut exchange = host.exchange(rounds)?;
+            if push {
+                exchange.enable_push()?;
+            }
+            Ok(exchange)
+        })?;
         Ok(Exchange { host: self.host.clone(), exchange: Locked::new(exchange) })
     }
 }

@@ -7,7 +7,7 @@ from typing import Any, Literal, assert_never, assert_type
 
 import plasmid
 import plasmid.aio
-from plasmid.aio import Traffic, pull, serve
+from plasmid.aio import Traffic, pull, serve, sync
 
 
 def a_node() -> None:
@@ -224,7 +224,7 @@ def change_feed(host: plasmid.Host) -> None:
 
 
 def streams(host: plasmid.Host) -> None:
-    stream = host.create_stream(one_round=False, mode="push-pull")
+    stream = host.create_stream(one_round=False, mode="push-pull", push=True)
     responder = host.exchange(one_round=True)
     assert_type(stream, plasmid.Stream)
     assert_type(responder, plasmid.Exchange)
@@ -256,4 +256,6 @@ async def rounds(
     await pull(host, reader, writer, mode="push-pull", traffic=traffic)
     await pull(host, reader, writer, mode="push")  # type: ignore[arg-type]
     await serve(host, reader, writer, round_timeout=1.5)
+    await serve(host, reader, writer, push=True)
+    await sync(host, reader, writer, mode="pull", interval=0.5, round_timeout=5, traffic=traffic)
     assert_type(traffic.bytes_in + traffic.bytes_out, int)

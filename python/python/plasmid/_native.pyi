@@ -852,6 +852,7 @@ class Host(Generic[T]):
         mode: Literal["pull", "push-pull"] = "pull",
         *,
         end: bool = True,
+        push: bool = False,
     ) -> Stream:
         """Create the initiator's end of a byte stream, such as a TCP connection.
 
@@ -861,13 +862,21 @@ class Host(Generic[T]):
         With the mode `"pull"`, only the initiator receives updates. With `"push-pull"`, both hosts
         do.
 
+        With `push`, `Stream.transmit` also returns the host's new own and shared writes, so call it
+        after each write. Pushes start after the first round, if the other end has `push` too. With
+        the mode `"pull"`, this end only receives them. Keep requesting a round now and then, for
+        the changes of other participants. Raises `ValueError` unless `one_round` is false.
+
         `end` is another name for `one_round`. Pass only one of them.
         """
-    def exchange(self, one_round: bool = True, *, end: bool = True) -> Exchange:
+    def exchange(self, one_round: bool = True, *, end: bool = True, push: bool = False) -> Exchange:
         """Create the responder's end of a byte stream, such as a TCP connection.
 
         With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
         connection ends.
+
+        With `push`, this end sends and receives writes without a round, as in `create_stream`.
+        Raises `ValueError` unless `one_round` is false.
 
         `end` is another name for `one_round`. Pass only one of them.
         """

@@ -10,6 +10,8 @@ The peer answers with `serve`:
 
     await asyncio.start_server(answer, port=7946)
 
+To send each write at once, call `sync` instead of `pull`, and pass `push=True` to `serve`.
+
 Messages are handled in the event loop. Applying a message blocks the loop for a few milliseconds
 per megabyte.
 
@@ -17,9 +19,9 @@ Call `host.tick()` about once a second. If the host has a file (`plasmid.Durable
 every write can wait for the disk. So call them in a thread: `await asyncio.to_thread(host.tick)`.
 """
 
-from ._connection import Traffic, pull, serve
+from ._connection import Traffic, pull, serve, sync
 from ._deprecated import Changes as Changes
 from ._deprecated import DatagramGossip, Gossip
 
 # Without `Changes`, so that `import *` does not replace `plasmid.Changes`.
-__all__ = ["DatagramGossip", "Gossip", "Traffic", "pull", "serve"]
+__all__ = ["DatagramGossip", "Gossip", "Traffic", "pull", "serve", "sync"]

@@ -1,15 +1,20 @@
-"""Rounds over an open connection. The caller opens and closes it."""
+"""Rounds and pushes over an open connection. The caller opens and closes it."""
 
 import asyncio
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Coroutine
 from copy import copy
 from typing import Any, Literal, TypeVar
 from weakref import WeakKeyDictionary
 
 from plasmid import Exchange, Host, Stream
+from plasmid._native import _News
 
 # The maximum size of one read or write.
 _CHUNK_BYTES = 65536
+
+_CLOSED_EARLY = (
+    "the peer closed the connection before the round was complete (it may have refused us)"
+)
 
 _R = TypeVar("_R")
 
@@ -21,7 +26,7 @@ _streams: WeakKeyDictionary[asyncio.StreamWriter, tuple[Host[Any], str, Stream]]
 
 
 class Traffic:
-    """Byte counters for `pull` and `serve`. They include the traffic of failed rounds."""
+    """Byte counters for `pull`, `sync` and `serve`. They include the traffic of failed rounds."""
 
     bytes_in: int
     """Bytes received."""
@@ -63,11 +68,47 @@ async def pull(
     await _send(stream, writer, traffic)
     while stream.rounds == rounds:
         if not await _receive(stream, reader, writer, traffic):
-            raise ConnectionError(
-                "the peer closed the connection before the round was complete"
-                " (it may have refused us)"
-            )
+            raise ConnectionError(_CLOSED_EARLY)
         await _send(stream, writer, traffic)
+
+
+async def sync(
+    host: Host[Any],
+    reader: asyncio.StreamReader,
+    writer: asyncio.StreamWriter,
+    *,
+    mode: Literal["pull", "push-pull"] = "push-pull",
+    interval: float = 1.0,
+    round_timeout: float | None = None,
+    traffic: Traffic | None = None,
+) -> None:
+    """Keep the host and its peer in sync, as the initiator, until the peer closes the connection.
+
+    If the peer runs `serve` with `push=True`, each host sends its own and shared writes at once.
+    A round starts now and every `interval` seconds. Rounds carry the changes of other participants,
+    and all changes if the peer has no pushes. With the mode "pull", only this host receives
+    updates. `round_timeout` and `traffic` are as in `serve`.
+
+    Raises `ValueError` if `interval` is not positive, if `round_timeout` does not exceed it, or if
+    `pull` has used the connection. Raises `ConnectionError` if the peer closes the connection
+    during the first round, and the errors of `serve`. The connection cannot be reused afterwards.
+    """
+    if not interval > 0:
+        raise ValueError(f"interval must be positive, not {interval}")
+    if round_timeout is not None and not round_timeout > interval:
+        raise ValueError("round_timeout must exceed interval, because it includes the idle time")
+    if writer in _streams:
+        raise ValueError("sync needs a new connection, but pull has used this one")
+    traffic = traffic or Traffic()
+    stream = host.create_stream(one_round=False, mode=mode, push=True)
+    has_output = asyncio.Event()
+    await _race(
+        _start_rounds(stream, interval, has_output),
+        _keep_receiving(stream, reader, writer, traffic, round_timeout, has_output),
+        _keep_sending(host, stream, writer, traffic, has_output),
+    )
+    if stream.rounds == 0:
+        raise ConnectionError(_CLOSED_EARLY)
 
 
 async def serve(
@@ -77,18 +118,29 @@ async def serve(
     *,
     round_timeout: float | None = None,
     traffic: Traffic | None = None,
+    push: bool = False,
 ) -> None:
     """Answer rounds as the responder until the peer closes the connection.
 
     `round_timeout` limits the seconds per round, including the idle time before the round starts.
     None means no limit. `traffic` counts the bytes.
 
+    With `push`, a peer that runs `sync` gets the host's own and shared writes at once, and sends
+    its own at once. Closing the host then ends this call with `plasmid.ClosedError`.
+
     Raises `TimeoutError`, `plasmid.Error` if the peer violates the protocol, and the errors of the
     reader and the writer. After an error or a cancellation, the connection cannot be reused. The
     host keeps the updates of all complete messages.
     """
     traffic = traffic or Traffic()
-    exchange = host.exchange(one_round=False)
+    exchange = host.exchange(one_round=False, push=push)
+    if push:
+        has_output = asyncio.Event()
+        await _race(
+            _keep_receiving(exchange, reader, writer, traffic, round_timeout, has_output),
+            _keep_sending(host, exchange, writer, traffic, has_output),
+        )
+        return
     while True:
         rounds = exchange.rounds
         async with asyncio.timeout(round_timeout):
@@ -96,6 +148,77 @@ async def serve(
                 if not await _receive(exchange, reader, writer, traffic):
                     return
                 await _send(exchange, writer, traffic)
+
+
+async def _race(*works: Coroutine[Any, Any, None]) -> None:
+    """Run coroutines until one of them ends, and cancel the others. Raise the first error."""
+    tasks = [asyncio.create_task(work) for work in works]
+    try:
+        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.gather(*tasks, return_exceptions=True)
+    for task in tasks:
+        if not task.cancelled():
+            task.result()
+
+
+async def _start_rounds(stream: Stream, interval: float, has_output: asyncio.Event) -> None:
+    """Request a round now, and then every `interval` seconds."""
+    while True:
+        stream.gossip()
+        has_output.set()
+        await asyncio.sleep(interval)
+
+
+async def _keep_receiving(
+    end: Stream | Exchange,
+    reader: asyncio.StreamReader,
+    writer: asyncio.StreamWriter,
+    traffic: Traffic,
+    round_timeout: float | None,
+    has_output: asyncio.Event,
+) -> None:
+    """Receive until the peer closes the connection.
+
+    This never waits for the writer. Otherwise two peers that both push could block each other.
+    """
+    while True:
+        rounds = end.rounds
+        async with asyncio.timeout(round_timeout):
+            while end.rounds == rounds:
+                if not await _receive(end, reader, writer, traffic):
+                    return
+                has_output.set()
+
+
+async def _keep_sending(
+    host: Host[Any],
+    end: Stream | Exchange,
+    writer: asyncio.StreamWriter,
+    traffic: Traffic,
+    has_output: asyncio.Event,
+) -> None:
+    """Send whenever `has_output` is set, or any thread changes the host."""
+    loop, news = asyncio.get_running_loop(), _News(host)
+    cursor = None
+    while True:
+        # Reset both signals before sending, so that no write is missed.
+        has_output.clear()
+        news.wait(0)
+        # The host signals again only after a read of its change feed. No id is empty, so this read
+        # selects nothing. The cursor keeps it from scanning the whole state.
+        _, cursor = host.changes(cursor, participant=b"")
+        if await _send_chunk(end, writer, traffic):
+            # Let other tasks run, because a writing thread can keep the output from ever ending.
+            await asyncio.sleep(0)
+            continue
+        loop.add_reader(news.fileno(), has_output.set)
+        try:
+            await has_output.wait()
+        finally:
+            loop.remove_reader(news.fileno())
 
 
 async def _receive(
@@ -113,10 +236,19 @@ async def _receive(
 
 async def _send(end: Stream | Exchange, writer: asyncio.StreamWriter, traffic: Traffic) -> None:
     """Write everything that the host has to send, as fast as the peer reads."""
-    while data := end.transmit(_CHUNK_BYTES):
+    while await _send_chunk(end, writer, traffic):
+        pass
+
+
+async def _send_chunk(
+    end: Stream | Exchange, writer: asyncio.StreamWriter, traffic: Traffic
+) -> bool:
+    """Write the next bytes, and wait until the writer has room. Return False if there are none."""
+    if data := end.transmit(_CHUNK_BYTES):
         writer.write(data)
         traffic.bytes_out += len(data)
         await _or_abort(writer, writer.drain())
+    return bool(data)
 
 
 async def _or_abort(writer: asyncio.StreamWriter, work: Awaitable[_R]) -> _R:

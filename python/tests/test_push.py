@@ -1,0 +1,230 @@
+"""Pushes on streams, driven by the program and by asyncio."""
+
+import asyncio
+import os
+import socket
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from common import TIMEOUT, open_files, pump, until
+
+import plasmid
+from plasmid import Host
+from plasmid.aio import Traffic, pull, serve, sync
+
+End = tuple[asyncio.StreamReader, asyncio.StreamWriter]
+
+SECRETS = pytest.mark.parametrize("options", [{}, {"secrets": ["07" * 32]}])
+# An interval that ends in no test, so that only the first round starts.
+NEVER = 100 * TIMEOUT
+
+
+def hosts(**options: Any) -> tuple[Host, Host]:
+    return Host("a", **options), Host("b", **options)
+
+
+def ends(
+    a: Host, b: Host, pushes: tuple[bool, bool] = (True, True), mode: Any = "push-pull"
+) -> tuple[plasmid.Stream, plasmid.Exchange]:
+    """Return the ends of a connection that has completed its first round."""
+    stream = a.create_stream(one_round=False, mode=mode, push=pushes[0])
+    exchange = b.exchange(end=False, push=pushes[1])
+    stream.gossip()
+    pump(stream, exchange)
+    return stream, exchange
+
+
+@SECRETS
+def test_own_and_shared_writes_flow_in_both_directions(options: dict[str, Any]) -> None:
+    a, b = hosts(**options)
+    stream, exchange = ends(a, b)
+    a["k"], a.shared["x"] = "of a", "1"
+    exchange.receive(stream.transmit())
+    assert (b.get("k", participant="a"), b.shared["x"]) == ("of a", "1")
+    b["k"], b.shared["y"] = "of b", "2"
+    stream.receive(exchange.transmit())
+    assert (a.get("k", participant="b"), a.shared["y"]) == ("of b", "2")
+    assert (stream.rounds, stream.transmit(), exchange.transmit()) == (1, b"", b"")
+
+
+@pytest.mark.parametrize("pushes", [(True, False), (False, True), (False, False)])
+def test_a_peer_without_push_gets_only_rounds(pushes: tuple[bool, bool]) -> None:
+    a, b = hosts()
+    stream, exchange = ends(a, b, pushes)
+    a["k"], b["k"] = "of a", "of b"
+    assert stream.transmit() == exchange.transmit() == b""
+    stream.gossip()
+    pump(stream, exchange)
+    assert (a.get("k", participant="b"), b.get("k", participant="a")) == ("of b", "of a")
+
+
+def test_an_initiator_that_pulls_only_receives() -> None:
+    a, b = hosts()
+    stream, exchange = ends(a, b, mode="pull")
+    a["k"], b["k"] = "of a", "of b"
+    pump(stream, exchange)
+    assert (a.get("k", participant="b"), b.get("k", participant="a")) == ("of b", None)
+
+
+@pytest.mark.parametrize("method", ["create_stream", "exchange"])
+def test_push_needs_many_rounds_and_a_bool(method: str) -> None:
+    create = getattr(Host("a"), method)
+    for options in ({}, {"one_round": True}, {"end": True}):
+        with pytest.raises(ValueError, match="pass one_round=False"):
+            create(push=True, **options)
+    with pytest.raises(TypeError, match="bool"):
+        create(one_round=False, push="yes")
+
+
+@asynccontextmanager
+async def connection() -> AsyncIterator[tuple[End, End]]:
+    """Yield the readers and writers of both ends of a connection with small buffers."""
+    sockets = socket.socketpair()
+    for one in sockets:
+        one.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)
+    near, far = [await asyncio.open_connection(sock=one) for one in sockets]
+    try:
+        async with asyncio.timeout(TIMEOUT):
+            yield near, far
+    finally:
+        for _, writer in (near, far):
+            writer.transport.abort()
+        await asyncio.sleep(0)
+
+
+@asynccontextmanager
+async def syncing(
+    a: Host, b: Host, push: bool = True, interval: float = NEVER
+) -> AsyncIterator[SimpleNamespace]:
+    """Run `sync` on `a` and `serve` on `b`, and wait for the first round."""
+    a["ready"] = b["ready"] = "yes"
+    traffic = Traffic()
+    async with connection() as (near, far), asyncio.TaskGroup() as group:
+        tasks = [
+            group.create_task(sync(a, *near, interval=interval)),
+            group.create_task(serve(b, *far, push=push, traffic=traffic)),
+        ]
+        await arrives(a, b, "ready", "yes")
+        await arrives(b, a, "ready", "yes")
+        yield SimpleNamespace(transport=near[1].transport, served=traffic)
+        for task in tasks:
+            task.cancel()
+
+
+async def arrives(writer: Host, reader: Host, key: str | int, value: str | None) -> None:
+    await until(lambda: reader.get(key, participant=writer.id) == value)
+
+
+@SECRETS
+async def test_asyncio_sends_every_kind_of_write_at_once(options: dict[str, Any]) -> None:
+    a, b = hosts(**options)
+    async with syncing(a, b):
+        for writer, reader in ((a, b), (b, a)):
+            for value in ("1", "2", os.urandom(200_000).hex(), "3"):
+                writer["k"] = value
+                await arrives(writer, reader, "k", value)
+            del writer["k"]
+            await arrives(writer, reader, "k", None)
+            await asyncio.to_thread(writer.shared.set, "last", writer.id)
+            await until(lambda: a.shared.get("last") == b.shared.get("last"))
+
+
+async def test_asyncio_sends_a_durable_write_of_another_thread(tmp_path: Path) -> None:
+    with Host("a", state=plasmid.DurableState(tmp_path / "a")) as a:
+        b = Host("b")
+        async with syncing(a, b):
+            for value in "123":
+                await asyncio.to_thread(a.set, "k", value)
+                await arrives(a, b, "k", value)
+
+
+async def test_sync_uses_rounds_with_a_peer_without_push() -> None:
+    a, b = hosts()
+    async with syncing(a, b, push=False, interval=0.01):
+        a["k"], b["k"] = "of a", "of b"
+        await arrives(a, b, "k", "of a")
+        await arrives(b, a, "k", "of b")
+
+
+async def test_writes_for_a_peer_that_does_not_read_wait_in_the_state() -> None:
+    a, b = hosts()
+    async with syncing(a, b) as link:
+        link.transport.pause_reading()
+        for _ in range(1000):
+            b["k"] = os.urandom(5000).hex()
+            for _ in range(5):
+                await asyncio.sleep(0)
+        assert 50_000 < link.served.bytes_out < 500_000
+        # The other direction still works.
+        a["k"] = "of a"
+        await arrives(a, b, "k", "of a")
+        link.transport.resume_reading()
+        await arrives(b, a, "k", b["k"])
+        assert link.served.bytes_out < 500_000
+
+
+async def test_two_peers_that_both_fill_the_connection_do_not_block_each_other() -> None:
+    a, b = hosts()
+    async with syncing(a, b):
+        for key in range(200):
+            a[key], b[key] = os.urandom(5000).hex(), os.urandom(5000).hex()
+        await arrives(a, b, 199, a[199])
+        await arrives(b, a, 199, b[199])
+
+
+async def test_cancelling_leaves_no_task_and_no_descriptor() -> None:
+    a, b = hosts()
+    before = open_files(), asyncio.all_tasks()
+    async with syncing(a, b):
+        assert len(open_files()) > len(before[0]) + 2
+    assert (open_files(), asyncio.all_tasks()) == before
+
+
+async def test_both_calls_return_when_the_peer_closes() -> None:
+    a, b = hosts()
+    b["k"] = "v"
+    async with connection() as (near, far):
+        both = asyncio.gather(sync(a, *near, interval=NEVER), serve(b, *far, push=True))
+        await arrives(b, a, "k", "v")
+        near[1].write_eof()
+        far[1].write_eof()
+        assert list(await both) == [None, None]
+
+
+async def test_errors_are_raised_as_they_are() -> None:
+    a, b = hosts()
+    async with connection() as (near, far):
+        far[1].write_eof()
+        with pytest.raises(ConnectionError, match="before the round was complete"):
+            await sync(a, *near)
+    async with connection() as (near, far):
+        with pytest.raises(TimeoutError):
+            await sync(a, *near, interval=0.01, round_timeout=0.02)
+    async with connection() as (near, far):
+        near[1].write(b"GET / HTTP/1.1\r\n")
+        with pytest.raises(plasmid.DecodeError):
+            await serve(b, *far, push=True)
+    async with connection() as (near, far):
+        asyncio.get_running_loop().call_later(0.01, b.close)
+        with pytest.raises(plasmid.ClosedError):
+            await serve(b, *far, push=True)
+
+
+async def test_sync_refuses_bad_arguments() -> None:
+    a, b = hosts()
+    async with connection() as (near, far):
+        for interval in (0, -1, float("nan")):
+            with pytest.raises(ValueError, match="interval must be positive"):
+                await sync(a, *near, interval=interval)
+        with pytest.raises(ValueError, match="round_timeout must exceed interval"):
+            await sync(a, *near, round_timeout=1)
+        served = asyncio.create_task(serve(b, *far, push=True))
+        await pull(a, *near)
+        with pytest.raises(ValueError, match="pull has used this one"):
+            await sync(a, *near)
+        near[1].write_eof()
+        await served
