@@ -19,6 +19,7 @@ mod generation;
 mod learn;
 mod mark;
 mod own;
+mod read_ahead;
 pub(crate) mod peers;
 pub(crate) mod refused;
 mod secrets;
@@ -37,6 +38,7 @@ use crate::exchange::describe::Opening;
 use crate::exchange::terms::{Pushes, Terms};
 use crate::host::durable::Durable;
 use crate::host::peers::PeerRecords;
+use crate::host::read_ahead::ReadAhead;
 use crate::host::refused::RefusedMessages;
 use crate::host::sent::SentVersions;
 use crate::push::outbox::Outbox;
@@ -61,6 +63,7 @@ pub struct Host {
     pub(crate) peers: PeerRecords,
     /// Identifies this `Host` instance in cursors, so that cursors of other instances are detected.
     pub(crate) instance_id: u64,
+    read_ahead: ReadAhead,
     pub(crate) room_needed: usize,
     pub(crate) skipped: u64,
     /// The value of [`Host::learned_count`].
@@ -155,6 +158,7 @@ impl Host {
             upkeep: Upkeep::default(),
             peers: PeerRecords::new(short_id(0, id)),
             instance_id: 0,
+            read_ahead: ReadAhead::default(),
             room_needed: 0,
             skipped: 0,
             learned: 0,

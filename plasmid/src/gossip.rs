@@ -73,14 +73,12 @@ impl Host {
 
     /// Starts a round and returns its Syn.
     pub(crate) fn build_syn(&self, terms: &Terms) -> Result<Vec<u8>, Error> {
-        let syn = self.lock().write(|host| {
-            let opening = host.begin(terms);
-            match view_for_message(host) {
-                Some(view) => Err((view, opening)),
-                None => Ok(host.view().syn(&opening, terms)),
-            }
+        let (opening, view, syn) = self.lock().write(|host| {
+            let (opening, view) = (host.begin(terms), view_for_message(host));
+            let syn = if view.is_none() { host.view().syn(&opening, terms) } else { Vec::new() };
+            (opening, view, syn)
         })?;
-        Ok(syn.unwrap_or_else(|(view, opening)| view.syn(&opening, terms)))
+        Ok(view.map_or(syn, |view| view.syn(&opening, terms)))
     }
 
     /// Handles a message, and counts it if it is refused. Calls `on_sender` with the sender's id.

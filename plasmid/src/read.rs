@@ -48,12 +48,15 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn get_from_all(&self, key: impl AsRef<[u8]>) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
-        let view = self.view()?;
-        let all = view.get_from_all(key.as_ref()).into_iter();
-        Ok(all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect())
+        self.read(|host| {
+            let all = host.view().get_from_all(key.as_ref()).into_iter();
+            all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect()
+        })
     }
 
     /// Returns an immutable view of the host's current state. Later changes do not affect the view.
+    ///
+    /// While a view exists, the first change to each map copies that map. So drop views soon.
     ///
     /// ```
     /// # use plasmid::{Config, Host};

@@ -105,7 +105,7 @@ impl Shared<'_> {
     /// Same as [`Host::get`].
     pub fn len(&self) -> Result<usize, Error> {
         // Count on a view, outside the lock: with very many keys, this takes milliseconds.
-        Ok(self.host.view()?.shared_len())
+        self.host.read(|host| host.view().shared_len())
     }
 
     /// Whether no key has a value.

@@ -116,9 +116,10 @@ impl Stream {
     /// round. Pushes start after the next complete round, if the other end has enabled them too.
     /// With [`Rounds::One`], this has no effect.
     ///
-    /// [`transmit`](Stream::transmit) then also returns the host's new own and shared writes, so
-    /// call it after each write, or when [`News`](crate::News) is signalled. Keep starting a round
-    /// now and then, because only rounds carry the changes of other participants.
+    /// [`transmit`](Stream::transmit) then also returns the host's new own and shared writes. Call
+    /// it until it returns nothing: after each write, and after each [`receive`](Stream::receive).
+    /// To learn of the writes of other threads, read the [change feed](crate::News). Keep starting
+    /// a round now and then, because only rounds carry the changes of other participants.
     ///
     /// ```
     /// # use plasmid::{Config, Host, Mode, Rounds};

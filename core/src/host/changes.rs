@@ -4,11 +4,13 @@
 //! its copies. If they no longer contain what the reader has missed, the reader gets all keys of
 //! that participant again.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::host::Host;
 use crate::host::change::{Change, Filter, Origin};
 use crate::host::cursor::{Cursor, Progress, Start};
+use crate::host::read_ahead::{Position, ReadAhead};
 use crate::log::subject::Subject;
 use crate::replica::copy::Replica;
 use crate::replica::journal::{CopyState, Forgotten, ForgottenKind};
@@ -40,7 +42,7 @@ impl Host {
     /// may have changed. The host keeps no state per reader, so there can be any number of readers.
     /// A reader that falls too far behind gets [`Change::Replace`] and all keys of the participant.
     /// If the cursor is unusable, the reader gets [`Change::Reset`] and the whole state. A change
-    /// made between two pages may be reported twice.
+    /// made between two pages is rarely reported twice.
     ///
     /// A page can be longer than `limit`, because batches are never split.
     ///
@@ -79,9 +81,9 @@ impl Host {
         let is_refused = cursor.is_some() && known.is_none();
         let list = is_refused.then_some(Change::Reset).into_iter().collect();
         let pass = match known {
-            None => Cursor { instance_id, from: Start::Nothing, to: end, progress: None },
+            None => Cursor::new(instance_id, Start::Nothing, end),
             Some(Cursor { from: Start::Position(position), .. }) if !journal.reaches(position) => {
-                Cursor { instance_id, from: Start::Stale(position), to: end, progress: None }
+                Cursor::new(instance_id, Start::Stale(position), end)
             }
             // A new pass goes up to the current end of the journal.
             Some(cursor) if cursor.progress.is_none() => Cursor { to: end, ..cursor },
@@ -89,14 +91,17 @@ impl Host {
         };
         // Later changes must not be merged into journal records that this cursor has passed.
         self.state.journal.issue();
-        let mut page = Page { state: &self.state, pass, filter, limit: limit.max(1), list };
+        let (state, lists, limit) = (&self.state, &mut self.read_ahead, limit.max(1));
+        let read = lists.positions(pass.ahead[0]);
+        let mut page = Page { state, lists, read, pass, filter, limit, list };
         let progress = page.fill();
-        let list = page.list;
+        let Page { list, pass, .. } = page;
         let cursor = match progress {
             Some(progress) => Cursor { progress: Some(progress), ..pass },
-            None => {
-                Cursor { instance_id, from: Start::Position(pass.to), to: pass.to, progress: None }
-            }
+            None => Cursor {
+                ahead: [pass.ahead[1], 0],
+                ..Cursor::new(instance_id, Start::Position(pass.to), pass.to)
+            },
         };
         let more = progress.is_some() || pass.to < end;
         Changes { list, cursor: cursor.encode(), more }
@@ -123,6 +128,9 @@ impl Host {
 /// The builder for one page of changes.
 struct Page<'a, 'f> {
     state: &'a State,
+    lists: &'a mut ReadAhead,
+    /// The maps that the previous pass has read beyond the start of this one.
+    read: BTreeMap<ShortId, Position>,
     pass: Cursor,
     filter: Filter<'f>,
     limit: usize,
@@ -160,7 +168,7 @@ impl<'a> Page<'a, '_> {
         }
         match self.pass.from {
             Start::Position(position) => {
-                let changed = state.journal.since(position);
+                let changed = state.journal.between(position, self.pass.to);
                 let changed = changed.range(self.first()..);
                 let known = changed.filter_map(|(short, before)| {
                     let copy = state.shown(state.at(*short)?);
@@ -283,6 +291,12 @@ impl<'a> Page<'a, '_> {
                 (report, report.after)
             }
         };
+        let start = match self.read.get(&short) {
+            Some(&(read_in, version)) if read_in == generation && !report.is_whole => {
+                start.max(version)
+            }
+            _ => start,
+        };
         let mut at = start;
         for entry in copy.log.after(start) {
             // Add at least one entry even if the event has filled the page, to guarantee progress.
@@ -296,6 +310,9 @@ impl<'a> Page<'a, '_> {
             }
             self.entry(copy, &entry, report.is_whole);
             at = entry.version;
+        }
+        if at > start && self.state.at(short).is_some_and(|copy| copy.changed_at > self.pass.to) {
+            self.pass.ahead[1] = self.lists.add(self.pass.ahead[1], short, (generation, at));
         }
         None
     }

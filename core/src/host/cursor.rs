@@ -1,10 +1,12 @@
 //! Cursors: a reader's position in the change feed, encoded as bytes that the reader keeps.
 //!
 //! `Cursor := <version (Byte = 1)> <instance id (U64)> <from (U64, U64)> <to (U64)> <progress (U64,
-//! U64, U64, U64)> <crc>`. A cursor is valid only for the host that created it.
+//! U64, U64, U64)> <read ahead (U64, U64)> <crc>`. A cursor is valid only for the host that created
+//! it.
 
 use alloc::vec::Vec;
 
+use crate::host::read_ahead::ListId;
 use crate::wire::checksum::crc32c;
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
@@ -50,9 +52,16 @@ pub(crate) struct Cursor {
     pub(crate) to: u64,
     /// The progress of the pass. `None` if the pass is complete, or has not started.
     pub(crate) progress: Option<Progress>,
+    /// How far the previous pass has read beyond `from`, and this pass beyond `to`.
+    pub(crate) ahead: [ListId; 2],
 }
 
 impl Cursor {
+    /// Returns a cursor at the start of a pass.
+    pub(crate) const fn new(instance_id: u64, from: Start, to: u64) -> Self {
+        Cursor { instance_id, from, to, progress: None, ahead: [0; 2] }
+    }
+
     /// Returns whether the cursor refers to a position after `end`, the end of the journal.
     pub(crate) const fn is_beyond(&self, end: u64) -> bool {
         let from = match self.from {
@@ -74,6 +83,7 @@ impl Cursor {
         let progress_tag = u64::from(self.progress.is_some()) + u64::from(is_whole);
         [self.instance_id, kind, position, self.to, progress_tag, short, generation, version]
             .into_iter()
+            .chain(self.ahead)
             .for_each(&mut put);
         let crc = crc32c(&out);
         out.extend_from_slice(&crc.to_le_bytes());
@@ -111,7 +121,8 @@ impl Cursor {
             1 | 2 => Some(progress),
             _ => return None,
         };
-        reader.is_empty().then_some(Cursor { instance_id, from, to, progress })
+        let ahead = [next()?, next()?];
+        reader.is_empty().then_some(Cursor { instance_id, from, to, progress, ahead })
     }
 }
 
@@ -125,7 +136,7 @@ mod tests {
             for progress in
                 [None, Some(Progress { short: 3, generation: 4, version: 9, is_whole: true })]
             {
-                let cursor = Cursor { instance_id: 5, from, to: 8, progress };
+                let cursor = Cursor { instance_id: 5, from, to: 8, progress, ahead: [1, 2] };
                 let bytes = cursor.encode();
                 assert!(bytes.len() <= MAX_CURSOR_BYTES);
                 assert_eq!(Cursor::decode(&bytes), Some(cursor));

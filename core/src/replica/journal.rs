@@ -238,12 +238,15 @@ impl Journal {
         self.first <= position + 1
     }
 
-    /// Returns the copies that changed after `position`, each with the state that it had at
-    /// `position`.
-    pub(crate) fn since(&self, position: u64) -> BTreeMap<ShortId, CopyState> {
+    /// Returns the copies that changed after `position` and up to `to`, each with the state that it
+    /// had at `position`.
+    pub(crate) fn between(&self, position: u64, to: u64) -> BTreeMap<ShortId, CopyState> {
         let skip = usize::try_from((position + 1).saturating_sub(self.first)).unwrap_or(usize::MAX);
         let mut changed = BTreeMap::new();
-        for record in self.records.iter().skip(skip) {
+        for (at, record) in (self.first.max(position + 1)..).zip(self.records.iter().skip(skip)) {
+            if at > to && !changed.contains_key(&record.short) {
+                continue;
+            }
             let before = record.copy_state();
             let first = changed.entry(record.short).or_insert(before);
             // The participant was forgotten and then added again. The reader is sent its removal,
@@ -274,11 +277,11 @@ mod tests {
         }
         assert_eq!((journal.end(), at), (1, 1));
         let cursor = journal.issue();
-        assert!(journal.since(cursor).is_empty());
+        assert!(journal.between(cursor, u64::MAX).is_empty());
         for version in 10..20 {
             at = journal.note(7, at, CopyState { version, ..CopyState::UNKNOWN });
         }
-        let changed = journal.since(cursor);
+        let changed = journal.between(cursor, u64::MAX);
         assert_eq!(changed.get(&7).map(|before| before.version), Some(10));
     }
 
@@ -313,9 +316,9 @@ mod tests {
         for short in 0..3 {
             journal.note(short, 0, CopyState::UNKNOWN);
         }
-        assert!(journal.reaches(cursor) && journal.since(cursor).len() == 3);
+        assert!(journal.reaches(cursor) && journal.between(cursor, u64::MAX).len() == 3);
         journal.note(3, 0, CopyState::UNKNOWN);
         assert!(!journal.reaches(cursor));
-        assert!(journal.reaches(cursor + 1) && journal.since(cursor + 1).len() == 3);
+        assert!(journal.reaches(cursor + 1) && journal.between(cursor + 1, u64::MAX).len() == 3);
     }
 }

@@ -38,6 +38,9 @@ const MAX_GRACE: Duration = Duration::from_secs(64);
 /// one second per member. A live member's signs of life spread faster than that.
 const MAX_SILENCE: Duration = Duration::from_secs(60);
 
+/// A node that gets no answer at all from more members than this is probably cut off itself.
+const MAX_UNANSWERED: usize = 10;
+
 /// The failure detector's input about one member.
 #[derive(Clone, Debug)]
 pub(crate) struct MemberInfo<'a> {
@@ -81,15 +84,17 @@ pub(crate) fn has_early_report(members: &[MemberInfo<'_>]) -> bool {
 }
 
 /// Returns the state of each member, in the order of `members`. `witnesses` is the result of
-/// [`count_witnesses`], and `own` is this node's id.
+/// [`count_witnesses`], and `own` is this node's id. A node that
+/// [`is_cut_off`](FailureDetector::is_cut_off) never fails a member on its own report alone.
 pub(crate) fn member_states(
     members: &[MemberInfo<'_>],
     witnesses: &BTreeMap<&[u8], usize>,
     own: &[u8],
+    is_cut_off: bool,
 ) -> Vec<MemberState> {
     // Expect no reports from members that this node cannot reach.
-    let lost = members.iter().filter(|member| member.id == own).flat_map(|own| &own.card.lost);
-    let lost: BTreeSet<&[u8]> = lost.map(|lost| &*lost.id).collect();
+    let own = members.iter().filter(|member| member.id == own && !is_cut_off);
+    let lost: BTreeSet<&[u8]> = own.flat_map(|own| &own.card.lost).map(|lost| &*lost.id).collect();
     let can_witness = |member: &MemberInfo<'_>| {
         let is_gone = matches!(member.state, MemberState::Failed | MemberState::Stopped);
         !is_gone && !member.card.is_stopped && !lost.contains(member.id)
@@ -121,6 +126,8 @@ pub(crate) struct FailureDetector {
 #[derive(Debug, Default)]
 struct Suspicion {
     misses: u32,
+    /// Whether the last attempt was refused, and not just unanswered.
+    is_refused: bool,
     /// The member's generation and version when the attempts started to fail. A newer update shows
     /// that the member is alive.
     last: Option<(u64, u64)>,
@@ -167,6 +174,7 @@ impl FailureDetector {
         rng: &mut Rng,
     ) -> bool {
         let suspicion = self.suspicions.entry(id.to_vec()).or_default();
+        suspicion.is_refused = is_refused;
         if suspicion.misses == 0 {
             suspicion.report_at = now + MAX_REPORT_DELAY.mul_f64(rng.f64());
         }
@@ -182,6 +190,12 @@ impl FailureDetector {
         if let Some(suspicion) = self.suspicions.get_mut(id) {
             suspicion.grace_until = None;
         }
+    }
+
+    /// Whether so many members do not answer that the fault is probably in this node's network.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        let is_unanswered = |one: &&Suspicion| one.misses > 0 && !one.is_refused;
+        self.suspicions.values().filter(is_unanswered).count() > MAX_UNANSWERED
     }
 
     /// The next time at which a report is due or a grace period ends.
@@ -252,7 +266,7 @@ mod tests {
     }
 
     fn names(members: &[MemberInfo<'_>]) -> Vec<&'static str> {
-        member_states(members, &count_witnesses(members), b"a")
+        member_states(members, &count_witnesses(members), b"a", false)
             .into_iter()
             .map(MemberState::name)
             .collect()

@@ -80,7 +80,7 @@ impl Peers {
             self.schedule_scan(now);
         }
         self.awaits_updates = has_early_report(&members);
-        let states = member_states(&members, &witnesses, own);
+        let states = member_states(&members, &witnesses, own, self.detector.is_cut_off());
         let overlay = Overlay::new(&members, &states, own);
         let has_new_overlay = overlay != self.overlay;
         if has_new_overlay {

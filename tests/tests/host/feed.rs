@@ -1,0 +1,71 @@
+//! Tests the change feed while writes arrive between its pages.
+
+use std::collections::BTreeSet;
+
+use plasmid_core::{Change, Config, Filter, Host, Process};
+
+use crate::gossip;
+
+fn host(nonce: u64) -> Host {
+    let process = Process { generation: 1, nonce, seed: nonce };
+    Host::new(&nonce.to_be_bytes(), process, Config::default()).expect("a valid id")
+}
+
+/// Reads a page, and returns the key and the value of each write in it.
+fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<(Vec<u8>, Vec<u8>)>, bool) {
+    let page = host.changes(Some(cursor), 10, Filter::default());
+    let writes = page.list.iter().filter_map(|change| match change {
+        Change::Set { key, value, .. } => Some((key.to_vec(), value.to_vec())),
+        _ => None,
+    });
+    let writes = writes.collect();
+    *cursor = page.cursor;
+    (writes, page.more)
+}
+
+#[test]
+fn a_slow_reader_gets_each_write_once() {
+    let (mut reader, mut writers) = (host(0), [1, 2, 3, 4].map(host));
+    let mut cursor = reader.changes(None, 10, Filter::default()).cursor;
+    let (mut written, mut seen) = (BTreeSet::new(), Vec::new());
+    for step in 0..200 {
+        // Bursts put the reader several pages behind.
+        for count in 0..if step % 20 == 0 { 12 } else { 1 } {
+            for (at, writer) in writers.iter_mut().enumerate() {
+                let key = format!("{at} {step} {count}").into_bytes();
+                let result = match at {
+                    0 => writer.set_shared(&key, b"v", None).map(drop),
+                    _ => writer.set(&key, b"v").map(drop),
+                };
+                result.expect("a short value");
+                written.insert(key);
+            }
+        }
+        writers.iter_mut().for_each(|writer| gossip(&mut reader, writer, 1 << 20));
+        seen.extend(read(&mut reader, &mut cursor).0);
+    }
+    let mut has_more = true;
+    while has_more {
+        let (writes, more) = read(&mut reader, &mut cursor);
+        seen.extend(writes);
+        has_more = more;
+    }
+    assert_eq!(seen.len(), written.len());
+    assert_eq!(seen.into_iter().map(|(key, _)| key).collect::<BTreeSet<_>>(), written);
+}
+
+#[test]
+fn a_key_that_changes_between_all_pages_is_still_reported() {
+    let mut host = host(0);
+    let mut cursor = host.changes(None, 10, Filter::default()).cursor;
+    for burst in 0..5 {
+        for count in 0..35 {
+            host.set(format!("{burst} {count}").as_bytes(), b"v").expect("a short value");
+        }
+        let mut pages = (0..4).map(|page| {
+            host.set(b"hot", &[burst, page]).expect("a short value");
+            read(&mut host, &mut cursor).0
+        });
+        assert!(pages.any(|writes| writes.iter().any(|(key, _)| key == b"hot")), "{burst}");
+    }
+}
