@@ -58,6 +58,8 @@ static plasmid_host *new_host(unsigned number, int history) {
   plasmid_host *host = NULL;
   must(plasmid_config_new(&config));
   must(plasmid_config_set_history(config, (uint32_t)history));
+  /* The baseline in Rust does not compress either. */
+  must(plasmid_config_set_compression(config, 0));
   const uint64_t at = number + 1, generation = ((1750000000000 + 977 * at) << 16) + at % 65536;
   must(plasmid_config_set_generation(config, generation));
   must(plasmid_config_set_seed(config, number + 1));
@@ -81,6 +83,28 @@ static size_t run_round(plasmid_host *a, plasmid_host *b, size_t budget) {
   return all;
 }
 
+/* Run one round on a stream, with `a` as the initiator. Returns the bytes of both directions. */
+static size_t run_stream(plasmid_host *a, plasmid_host *b) {
+  enum { CHUNK = 64 << 10 }; /* The size of a simulated socket read. */
+  plasmid_stream *stream = NULL;
+  plasmid_exchange *exchange = NULL;
+  must(plasmid_stream_new(a, 1, &stream));
+  must(plasmid_exchange_new(b, 1, &exchange));
+  size_t len = 0, all = 0;
+  for (uint32_t is_finished = 0; !is_finished;) {
+    must(plasmid_stream_transmit(stream, message, CHUNK, &len));
+    must(plasmid_exchange_receive(exchange, message, len));
+    all += len;
+    must(plasmid_exchange_transmit(exchange, message, CHUNK, &len));
+    must(plasmid_stream_receive(stream, message, len));
+    all += len;
+    must(plasmid_stream_is_finished(stream, &is_finished));
+  }
+  plasmid_exchange_free(exchange);
+  plasmid_stream_free(stream);
+  return all;
+}
+
 static void sets(int history) {
   char *keys = memory((size_t)KEYS * WORD), *values = memory((size_t)SETS * VALUE);
   for (unsigned at = 0; at < KEYS; ++at) put_key(keys + at * WORD, at);
@@ -97,7 +121,7 @@ static void sets(int history) {
   free(values);
 }
 
-static void cold_sync(void) {
+static void cold_sync(int on_stream) {
   enum { PARTICIPANTS = 1000, KEYS_EACH = 100, ENTRIES = PARTICIPANTS * KEYS_EACH };
   plasmid_host *source = new_host(PARTICIPANTS, 1), *reader = new_host(PARTICIPANTS + 1, 1);
   /* The answer to an empty host's Syn contains the full state. */
@@ -117,7 +141,7 @@ static void cold_sync(void) {
     plasmid_host_free(owner);
   }
   double start = now_ns();
-  size_t bytes = run_round(reader, source, BUDGET);
+  size_t bytes = on_stream ? run_stream(reader, source) : run_round(reader, source, BUDGET);
   double ns = now_ns() - start;
   size_t last = 0;
   must(plasmid_host_key_count(reader, "member-000000999", WORD, &last));
@@ -154,7 +178,7 @@ int main(void) {
     if (!strncmp(line, "w1", 2)) {
       sets(!strncmp(line, "w1 on", 5));
     } else if (!strncmp(line, "w2", 2)) {
-      cold_sync();
+      cold_sync(!strncmp(line, "w2 stream", 9));
     } else if (!strncmp(line, "w9", 2)) {
       datagrams();
     } else {

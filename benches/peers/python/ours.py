@@ -10,14 +10,17 @@ import plasmid
 
 # A budget that no benchmark message reaches.
 BUDGET = 64 << 20
+# The size of a simulated socket read.
+CHUNK = 64 << 10
 
 
-def host(number: int, history: bool = True) -> plasmid.Host:
+def host(number: int, history: bool = True, compression: bool = True) -> plasmid.Host:
     at = number + 1
     return plasmid.Host(
         contest.participant_id(number),
         state=plasmid.LocalState(history=history),
         message_bytes=BUDGET,
+        compression=compression,
         # A generation of realistic size: milliseconds since 1970, followed by 16 more bits.
         generation=((1_750_000_000_000 + 977 * at) << 16) + at % 65_536,
         seed=at,
@@ -32,6 +35,18 @@ def run_round(a: plasmid.Host, b: plasmid.Host, budget: int) -> int:
         size += len(message)
         message = b.receive(message, budget)
         a, b = b, a
+    return size
+
+
+def run_stream(a: plasmid.Host, b: plasmid.Host) -> int:
+    """Run one round on a stream, with `a` as the initiator. Return the bytes of both directions."""
+    size, stream, exchange = 0, a.create_stream(), b.exchange()
+    while not stream.finished:
+        sent = stream.transmit(CHUNK)
+        exchange.receive(sent)
+        returned = exchange.transmit(CHUNK)
+        stream.receive(returned)
+        size += len(sent) + len(returned)
     return size
 
 
@@ -60,14 +75,18 @@ def host_with_copies(participants: int, keys: int) -> plasmid.Host:
     return source
 
 
-def w2(_: str) -> contest.Figures:
+def w2(transport: str) -> contest.Figures:
     participants, keys = 1_000, 100
-    source, reader = host_with_copies(participants, keys), host(participants + 1)
+    # The baseline in Rust does not compress either.
+    source, reader = host_with_copies(participants, keys), host(participants + 1, compression=False)
     size = 0
 
     def run() -> None:
         nonlocal size
-        size = run_round(reader, source, BUDGET)
+        if transport == "stream":
+            size = run_stream(reader, source)
+        else:
+            size = run_round(reader, source, BUDGET)
 
     ns = contest.clocked(run)
     assert sum(len(reader.keys(one)) for one in reader.participants()) == participants * keys

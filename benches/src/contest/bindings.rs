@@ -23,6 +23,7 @@ pub(crate) fn bindings(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Err
     rows.add_paired("W9 set through Python, history", NS, (&runs[2], &runs[3]), Target::Times(5.0));
     for (name, request, python) in [
         ("W9 cold sync", "w2 plain", PYTHON),
+        ("W9 cold sync on a stream", "w2 stream", PYTHON),
         ("W9 round in datagrams of 1,200 bytes", "w9", Target::Nothing),
     ] {
         let runs = measure(&mut start(&programs[..3]), request);
