@@ -147,11 +147,18 @@ impl CheckedBuffer {
 
 /// Fails if `len` exceeds `isize::MAX`, or if `start` is NULL and `len` is not 0.
 fn check_extent(name: &str, start: *const u8, len: usize) -> Outcome {
-    if isize::try_from(len).is_err() {
-        return Err(Failure::invalid(format!("{name} is longer than any object can be: {len}")));
-    }
-    if start.is_null() && len > 0 {
-        return Err(Failure::invalid(format!("{name} is NULL, but its length is {len}")));
-    }
-    Ok(())
+    let is_valid = isize::try_from(len).is_ok() && (!start.is_null() || len == 0);
+    if is_valid { Ok(()) } else { Err(invalid_extent(name, len)) }
+}
+
+/// Returns the error of [`check_extent`]. As a separate function, it keeps the check small enough
+/// to be inlined.
+#[cold]
+#[inline(never)]
+fn invalid_extent(name: &str, len: usize) -> Failure {
+    Failure::invalid(if isize::try_from(len).is_err() {
+        format!("{name} is longer than any object can be: {len}")
+    } else {
+        format!("{name} is NULL, but its length is {len}")
+    })
 }

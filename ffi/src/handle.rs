@@ -88,12 +88,16 @@ impl ErrorTexts {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn record(&self, failure: &Failure) {
+    /// Records the text of `failure`, and returns `failure`. A reference as the argument would make
+    /// successful calls copy their results to memory too.
+    #[cold]
+    fn record(&self, failure: Failure) -> Failure {
         let (mut texts, text) = (self.lock(), failure.text.clone());
         match texts.iter_mut().find(|(status, _)| *status == failure.status) {
             Some(entry) => entry.1 = text,
             None => texts.push((failure.status, text)),
         }
+        failure
     }
 
     /// Returns the latest text for `status`, or an empty string if there is none.
@@ -132,7 +136,7 @@ impl<'a, H: Handle> Ref<'a, H> {
             return Err(Failure::invalid(format!("the {name} is NULL")));
         };
         let result = catch(|| work(object.as_ref().map_err(Clone::clone)?.acquire()?));
-        result.inspect_err(|failure| errors.record(failure))
+        result.map_err(|failure| errors.record(failure))
     }
 
     /// Like [`try_call`](Self::try_call), but returns only the status.
@@ -140,7 +144,7 @@ impl<'a, H: Handle> Ref<'a, H> {
         self,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome,
     ) -> plasmid_status {
-        status_of(&self.try_call(work))
+        self.try_call(work).map_or_else(|failure| failure.status, |()| PLASMID_OK)
     }
 
     /// Runs `work` on the handle's object, and writes the result to `out` as a new handle. An error
@@ -181,9 +185,7 @@ pub(crate) fn create<M: Handle>(
 /// Writes NULL if allocation fails.
 fn put_new_handle<M: Handle>(place: Slot<*mut M>, object: Outcome<M::Object>) -> plasmid_status {
     let (status, errors) = (status_of(&object), ErrorTexts::default());
-    if let Err(failure) = &object {
-        errors.record(failure);
-    }
+    let object = object.map_err(|failure| errors.record(failure));
     let handle = allocate(M::new(Inner { object, errors }));
     place.put(handle);
     if handle.is_null() { PLASMID_INTERNAL } else { status }

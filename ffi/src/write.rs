@@ -49,7 +49,11 @@ pub unsafe extern "C" fn plasmid_host_set(
             Out::new("version", version),
         )
     };
-    change(host, version, |host| Ok(host.set(key.bytes()?, value.bytes()?)?))
+    // This is the most frequent write, and it takes fewer instructions without `change`.
+    host.call(|host| {
+        version.put_if_wanted(host.set(key.bytes()?, value.bytes()?)?);
+        Ok(())
+    })
 }
 
 /// Set a key in the host's own map, and delete it automatically after `ttl_ms` milliseconds. Any
