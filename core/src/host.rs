@@ -19,8 +19,8 @@ mod generation;
 mod learn;
 mod mark;
 mod own;
-mod read_ahead;
 pub(crate) mod peers;
+mod read_ahead;
 pub(crate) mod refused;
 mod secrets;
 mod sent;
@@ -277,7 +277,7 @@ impl Host {
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,
     /// whether to include the host's own new updates.
     pub fn begin(&mut self, terms: &Terms) -> Opening {
-        let request = self.peers.next_request(self.state.total(), terms);
+        let request = self.peers.next_request(self.state.total(), self.change_count(), terms);
         if request.needs_full_sketch(&self.state) {
             self.state.track_full_sketch();
         }

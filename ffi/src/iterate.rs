@@ -164,8 +164,8 @@ pub unsafe extern "C" fn plasmid_host_get_from_all(
         unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
     host.create(values, |host| {
         let mut rows = Rows::new();
-        for (participant, value) in host.view()?.get_from_all(key.bytes()?) {
-            let row = [rows.copy(participant), rows.copy(value)];
+        for (participant, value) in host.get_from_all(key.bytes()?)? {
+            let row = [rows.copy(&participant), rows.copy(&value)];
             rows.push(row);
         }
         Ok(Mutex::new(rows))

@@ -46,12 +46,12 @@ impl Host {
     ) -> PyResult<Bound<'py, PyAny>> {
         if data.is_empty() {
             self.host.check_open()?;
-            return answer(py, &plasmid::Answer::default());
+            return answer(py, plasmid::Answer::default());
         }
         let received =
             self.host.detached(py, |host| Ok(host.receive(&data, budget_bytes(budget))?))?;
         self.host.log_new_warnings(py);
-        answer(py, &received)
+        answer(py, received)
     }
 
     /// The budget in bytes that the host's last answer would have needed to hold its largest

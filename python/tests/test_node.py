@@ -180,11 +180,11 @@ def test_closed_nodes_leave_no_thread_and_no_descriptor(cluster: str) -> None:
         plasmid.Node(cluster)  # closed when it is garbage-collected
 
     use()
-    wait_until(lambda: threads() == threading.active_count())
+    wait_until(lambda: threads() == threading.active_count() == 1)
     before = set(open_files())
     for _ in range(10):
         run_concurrently(*[use] * 3)
-    wait_until(lambda: threads() == threading.active_count())
+    wait_until(lambda: threads() == threading.active_count() == 1)
     # Not `==`: a file that an earlier test left open may have been closed meanwhile.
     assert set(open_files()) <= before
     assert threading.active_count() == 1

@@ -51,6 +51,14 @@ static uint64_t generation_of(const plasmid_host *host) {
   return generation;
 }
 
+static int byte_at(const char *name, long at) {
+  FILE *file = fopen(path_of(name), "rb");
+  CHECK(file && fseek(file, at, SEEK_SET) == 0);
+  int byte = fgetc(file);
+  CHECK(byte != EOF && fclose(file) == 0);
+  return byte;
+}
+
 static void change_byte(const char *name, long at, int to) {
   FILE *file = fopen(path_of(name), "r+b");
   CHECK(file && fseek(file, at, SEEK_SET) == 0 && fputc(to, file) == to);
@@ -94,7 +102,7 @@ static void files_are_refused(void) {
   change_byte("refused", 16, 3);
   CHECK_STATUS(PLASMID_MALFORMED, open_host("a", "refused", 0, &other));
   change_byte("refused", 16, 2);
-  change_byte("refused", 90, 0xee);
+  change_byte("refused", 90, byte_at("refused", 90) ^ 0xff);
   CHECK_STATUS(PLASMID_MALFORMED, open_host("a", "refused", 0, &other));
   CHECK(other == NULL);
 }

@@ -7,7 +7,7 @@
 use alloc::collections::BTreeMap;
 
 use crate::exchange::describe::Request;
-use crate::exchange::terms::Terms;
+use crate::exchange::terms::{Pushes, Terms};
 use crate::wire::short::{STEP, ShortId};
 use crate::wire::sketch::MAX_CELLS;
 
@@ -25,6 +25,10 @@ const IDLE_MEAN: u64 = 77;
 /// nearly always be decoded.
 const CELLS_PER_DIFFERENCE: u64 = 2;
 const EXTRA_CELLS: u64 = 4;
+
+/// On a stream with pushes, a sketch gets at least one cell for this many recent changes. The
+/// hosts differ by the pushes that are under way, and the mean follows a burst too slowly.
+const CHANGES_PER_CELL: u64 = 8;
 
 /// One in this many rounds starts with a digest. This finds differences that cancel each other out
 /// in sketches. The number is prime, so that a host that contacts its peers round-robin does not
@@ -59,13 +63,16 @@ pub(crate) struct PeerRecords {
     mean: Option<u64>,
     /// A counter of started rounds, which schedules the periodic digest.
     rounds: u64,
+    /// The host's change count, less the recent changes. Each round halves those.
+    settled: u64,
 }
 
 impl PeerRecords {
     /// Creates an empty table. `phase` is an arbitrary number that staggers the periodic digests of
     /// different hosts.
     pub(crate) fn new(phase: u64) -> Self {
-        PeerRecords { peers: BTreeMap::new(), mean: None, rounds: phase / STEP % DIGEST_EVERY }
+        let rounds = phase / STEP % DIGEST_EVERY;
+        PeerRecords { peers: BTreeMap::new(), mean: None, rounds, settled: 0 }
     }
 
     /// Records that a peer has sent a message. `holds` is the generation and version of the host's
@@ -145,9 +152,16 @@ impl PeerRecords {
     }
 
     /// Chooses between a digest and a sketch for the next Syn, and its size. `participants` is the
-    /// number of participants that the host knows.
-    pub(crate) fn next_request(&mut self, participants: usize, terms: &Terms) -> Request<'static> {
+    /// number of participants that the host knows, and `changes` is its change count.
+    pub(crate) fn next_request(
+        &mut self,
+        participants: usize,
+        changes: u64,
+        terms: &Terms,
+    ) -> Request<'static> {
         self.rounds += 1;
+        let recent = changes.saturating_sub(self.settled).min(CHANGES_PER_CELL * MAX_CELLS as u64);
+        self.settled = changes - recent / 2;
         // A digest on a stream lists all participants. Send it less often in a large cluster, so
         // that the average cost per round stays the same.
         let parts = participants * LINE_LEN / DIGEST_LEN + 1;
@@ -159,6 +173,8 @@ impl PeerRecords {
             mean if mean < IDLE_MEAN => 1,
             mean => mean * CELLS_PER_DIFFERENCE / SCALE + EXTRA_CELLS,
         };
+        let has_pushes = terms.stream.is_some_and(|stream| stream.pushes == Pushes::Agreed);
+        let cells = if has_pushes { cells.max(recent / CHANGES_PER_CELL) } else { cells };
         Request::Sketch { cells: cells as usize, digest_factor: 1 }
     }
 }
@@ -173,7 +189,7 @@ mod tests {
 
     fn open(peers: &mut PeerRecords) -> Request<'static> {
         let host = State::new(Replica::new(b"a", 1), 1, Arc::default(), 1);
-        peers.next_request(1, &host.datagram_terms(0).expect("a budget of 0 is valid"))
+        peers.next_request(1, 0, &host.datagram_terms(0).expect("a budget of 0 is valid"))
     }
 
     fn cells(peers: &mut PeerRecords) -> usize {

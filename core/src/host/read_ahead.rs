@@ -40,9 +40,8 @@ impl ReadAhead {
 
     /// Returns the positions of a list that are still stored.
     pub(crate) fn positions(&self, list: ListId) -> BTreeMap<ShortId, Position> {
-        let node = |id: ListId| {
-            self.nodes.get(usize::try_from(id.checked_sub(self.dropped + 1)?).ok()?)
-        };
+        let node =
+            |id: ListId| self.nodes.get(usize::try_from(id.checked_sub(self.dropped + 1)?).ok()?);
         let nodes = core::iter::successors(node(list), |(_, _, rest)| node(*rest));
         nodes.map(|(short, position, _)| (*short, *position)).collect()
     }

@@ -180,9 +180,7 @@ impl Engine {
     ///
     /// Same as [`handle`](Engine::handle).
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
-        if self.actions.is_empty() {
-            self.push_backlog(now);
-        }
+        self.push_next(now);
         if self.actions.is_empty() && (self.must_plan || self.plan_at <= now.uptime) {
             self.plan(now)?;
         }
@@ -233,7 +231,7 @@ impl Engine {
     fn on_woken(&mut self, now: Now) -> Result<(), Error> {
         let written = self.host.read(|host| host.written_count())?;
         if std::mem::replace(&mut self.written, written) != written {
-            self.push_writes(now);
+            self.push_writes();
             self.must_plan |= self.peers.on_local_write();
             self.check_members(false, now)?;
         }

@@ -11,11 +11,11 @@ fn host(nonce: u64) -> Host {
     Host::new(&nonce.to_be_bytes(), process, Config::default()).expect("a valid id")
 }
 
-/// Reads a page, and returns the key and the value of each write in it.
-fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<(Vec<u8>, Vec<u8>)>, bool) {
+/// Reads a page. Returns the key of each write in it, and whether more pages follow.
+fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<Vec<u8>>, bool) {
     let page = host.changes(Some(cursor), 10, Filter::default());
     let writes = page.list.iter().filter_map(|change| match change {
-        Change::Set { key, value, .. } => Some((key.to_vec(), value.to_vec())),
+        Change::Set { key, .. } => Some(key.to_vec()),
         _ => None,
     });
     let writes = writes.collect();
@@ -51,7 +51,7 @@ fn a_slow_reader_gets_each_write_once() {
         has_more = more;
     }
     assert_eq!(seen.len(), written.len());
-    assert_eq!(seen.into_iter().map(|(key, _)| key).collect::<BTreeSet<_>>(), written);
+    assert_eq!(seen.into_iter().collect::<BTreeSet<_>>(), written);
 }
 
 #[test]
@@ -66,6 +66,6 @@ fn a_key_that_changes_between_all_pages_is_still_reported() {
             host.set(b"hot", &[burst, page]).expect("a short value");
             read(&mut host, &mut cursor).0
         });
-        assert!(pages.any(|writes| writes.iter().any(|(key, _)| key == b"hot")), "{burst}");
+        assert!(pages.any(|writes| writes.iter().any(|key| key == b"hot")), "{burst}");
     }
 }

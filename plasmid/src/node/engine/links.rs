@@ -101,7 +101,7 @@ impl Engine {
         }
         self.update_routes(now)?;
         if arrivals.has_round_news || arrivals.has_push_news {
-            self.push_for_clients(now);
+            self.push_for_clients();
             self.check_members(true, now)?;
         }
         self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);

@@ -189,8 +189,11 @@ impl Peers {
     /// Schedules a round on every connection that carries no pushes. Returns whether any of them
     /// had none scheduled.
     pub(crate) fn on_local_write(&mut self) -> bool {
-        let others = self.connections.values_mut().filter(|connection| !connection.can_push);
-        others.fold(false, |any, one| !std::mem::replace(&mut one.needs_round, true) || any)
+        let mut is_new = false;
+        for connection in self.connections.values_mut().filter(|connection| !connection.can_push) {
+            is_new |= !std::mem::replace(&mut connection.needs_round, true);
+        }
+        is_new
     }
 
     /// Schedules a round on one connection.

@@ -24,6 +24,9 @@ pub(super) struct Routes {
     clients: BTreeMap<ShortId, Vec<ShortId>>,
     /// The connection to this node's relay.
     relay: Option<LinkId>,
+    /// The peers that have yet to get the latest changes. Each push is built just before it is
+    /// sent, so that the first peer does not wait for the pushes to the others.
+    due: Vec<ShortId>,
     /// The peers for which one push could not carry all changes, and the time of that push.
     backlog: (Vec<ShortId>, Duration),
     /// Whether the connections, the clients or the overlay have changed.
@@ -47,32 +50,31 @@ impl Routes {
 }
 
 impl Engine {
-    /// Pushes the host's own and shared writes to all peers.
-    pub(super) fn push_writes(&mut self, now: Now) {
-        let peers: Vec<ShortId> = self.routes.links.keys().copied().collect();
-        peers.into_iter().for_each(|peer| self.push_to(peer, now));
+    /// Schedules a push of the host's own and shared writes to all peers.
+    pub(super) fn push_writes(&mut self) {
+        self.routes.due.clear();
+        self.routes.due.extend(self.routes.links.keys());
     }
 
     /// Pushes received changes on, if this node is a relay.
-    pub(super) fn push_for_clients(&mut self, now: Now) {
+    pub(super) fn push_for_clients(&mut self) {
         if !self.routes.clients.is_empty() {
-            self.push_writes(now);
+            self.push_writes();
         }
     }
 
-    /// Continues the pushes that were too long for one message. This waits for a later `now`, so
-    /// that a busy writer cannot keep the driver from its other work.
-    pub(super) fn push_backlog(&mut self, now: Now) {
-        if self.routes.has_backlog() && self.routes.backlog.1 < now.uptime {
-            std::mem::take(&mut self.routes.backlog.0)
-                .into_iter()
-                .for_each(|peer| self.push_to(peer, now));
+    /// Builds scheduled pushes until there is an action. A push that was too long for one message
+    /// continues at a later `now`, so that a busy writer cannot keep the driver from other work.
+    pub(super) fn push_next(&mut self, now: Now) {
+        if self.routes.backlog.1 < now.uptime {
+            self.routes.due.append(&mut self.routes.backlog.0);
         }
-    }
-
-    fn push_to(&mut self, peer: ShortId, now: Now) {
-        if let Some(&id) = self.routes.links.get(&peer) {
-            self.push_on(id, now);
+        while self.actions.is_empty()
+            && let Some(peer) = self.routes.due.pop()
+        {
+            if let Some(&id) = self.routes.links.get(&peer) {
+                self.push_on(id, now);
+            }
         }
     }
 
@@ -141,8 +143,7 @@ impl Engine {
         }
         let is_relaying = !clients.is_empty();
         self.host.lock().write(|host| host.set_relaying(is_relaying))?;
-        let backlog = std::mem::take(&mut self.routes.backlog);
-        self.routes = Routes { own, links, mesh, clients, relay, backlog, is_outdated: false };
+        self.routes = Routes { own, links, mesh, clients, relay, ..Routes::default() };
         let ids: Vec<LinkId> = self.links.keys().copied().collect();
         ids.into_iter().for_each(|id| self.push_on(id, now));
         Ok(())
