@@ -3,6 +3,7 @@
 //! A [`Replica`](copy::Replica) is one copy. All changes go through [`State`](state::State).
 //! Readers and outgoing messages use the read-only [`View`](view::View).
 
+mod alive;
 pub(crate) mod catch_up;
 pub(crate) mod change;
 pub(crate) mod clock;

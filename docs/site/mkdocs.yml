@@ -35,6 +35,7 @@ nav:
       - docs/secrets.md
       - docs/limits.md
       - docs/operating.md
+      - docs/performance.md
       - docs/upgrading.md
       - docs/own-transport.md
   - Coming from:

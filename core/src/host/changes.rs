@@ -42,7 +42,7 @@ impl Host {
     /// may have changed. The host keeps no state per reader, so there can be any number of readers.
     /// A reader that falls too far behind gets [`Change::Replace`] and all keys of the participant.
     /// If the cursor is unusable, the reader gets [`Change::Reset`] and the whole state. A change
-    /// made between two pages is rarely reported twice.
+    /// made between two pages may be reported twice, mainly while a whole map is being reported.
     ///
     /// A page can be longer than `limit`, because batches are never split.
     ///
@@ -311,7 +311,9 @@ impl<'a> Page<'a, '_> {
             self.entry(copy, &entry, report.is_whole);
             at = entry.version;
         }
-        if at > start && self.state.at(short).is_some_and(|copy| copy.changed_at > self.pass.to) {
+        // A whole map omits deletes, so the next pass must see its newest entries again.
+        let is_ahead = || self.state.at(short).is_some_and(|copy| copy.changed_at > self.pass.to);
+        if at > start && !report.is_whole && is_ahead() {
             self.pass.ahead[1] = self.lists.add(self.pass.ahead[1], short, (generation, at));
         }
         None

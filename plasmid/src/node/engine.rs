@@ -25,6 +25,7 @@ pub(crate) mod own_addresses;
 mod pacer;
 mod peers;
 mod pushes;
+mod routes;
 mod upkeep;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -44,7 +45,7 @@ use crate::node::engine::link::{CloseReason, Link};
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::peers::{Peers, Step};
-use crate::node::engine::pushes::Routes;
+use crate::node::engine::routes::Routes;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 

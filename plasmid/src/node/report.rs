@@ -27,7 +27,8 @@ impl Node {
         });
         let problems = if self.is_forked() { Vec::new() } else { self.control.problems() };
         Ok(format!(
-            "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\"problems\":{},\"events\":{}}}",
+            "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\
+             \"problems\":{},\"events\":{}}}",
             bytes(&id),
             list(self.addresses().iter().map(|address| text(&address.to_string()))),
             stats(&self.stats()),

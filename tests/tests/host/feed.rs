@@ -26,7 +26,11 @@ fn read(host: &mut Host, cursor: &mut Vec<u8>) -> (Vec<Vec<u8>>, bool) {
 #[test]
 fn a_slow_reader_gets_each_write_once() {
     let (mut reader, mut writers) = (host(0), [1, 2, 3, 4].map(host));
-    let mut cursor = reader.changes(None, 10, Filter::default()).cursor;
+    for writer in &mut writers {
+        writer.set(b"joined", b"v").expect("a short value");
+        gossip(&mut reader, writer, 1 << 20);
+    }
+    let mut cursor = reader.changes(None, 100, Filter::default()).cursor;
     let (mut written, mut seen) = (BTreeSet::new(), Vec::new());
     for step in 0..200 {
         // Bursts put the reader several pages behind.

@@ -1,10 +1,6 @@
-//! Decides which changes the engine pushes on which connection, and sends them.
-//!
-//! A node pushes its own writes to every peer. It pushes the changes of others only for its
-//! *clients*: the peers that use it as their relay in the [overlay](super::overlay).
+//! Sends the engine's pushes, and keeps their [routes](super::routes) up to date.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use plasmid_core::wire::{ShortId, cluster_hash, short_id};
 
@@ -12,42 +8,7 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::overlay::Role;
-
-/// The routes of pushes. Peers are identified by their short ids.
-#[derive(Debug, Default)]
-pub(super) struct Routes {
-    own: ShortId,
-    /// The connection that carries the pushes to each peer. Two nodes can have several.
-    links: BTreeMap<ShortId, LinkId>,
-    mesh: BTreeSet<ShortId>,
-    /// The direct peers of each client, in ascending order.
-    clients: BTreeMap<ShortId, Vec<ShortId>>,
-    /// The connection to this node's relay.
-    relay: Option<LinkId>,
-    /// The peers that have yet to get the latest changes. Each push is built just before it is
-    /// sent, so that the first peer does not wait for the pushes to the others.
-    due: Vec<ShortId>,
-    /// The peers for which one push could not carry all changes, and the time of that push.
-    backlog: (Vec<ShortId>, Duration),
-    /// Whether the connections, the clients or the overlay have changed.
-    pub(super) is_outdated: bool,
-}
-
-impl Routes {
-    /// Whether the changes of the participant `origin` are pushed to `peer`.
-    fn carries(&self, origin: ShortId, peer: ShortId) -> bool {
-        let needs_relay = |client, other| {
-            self.clients.get(&client).is_some_and(|direct| direct.binary_search(&other).is_err())
-        };
-        let is_relayed =
-            || needs_relay(peer, origin) || needs_relay(origin, peer) && self.mesh.contains(&peer);
-        origin == self.own || origin != peer && is_relayed()
-    }
-
-    pub(super) fn has_backlog(&self) -> bool {
-        !self.backlog.0.is_empty()
-    }
-}
+use crate::node::engine::routes::Routes;
 
 impl Engine {
     /// Schedules a push of the host's own and shared writes to all peers.
