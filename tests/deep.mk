@@ -31,6 +31,7 @@ test-fleets:
 # run sequentially, because some of them need an idle machine.
 test-nodes:
 	SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
+	$(CARGO) test -q -p plasmid --features node --lib simulation -- --ignored
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
 # The real nodes again, with faults that last two minutes.

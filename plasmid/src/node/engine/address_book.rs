@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The delay after the first failed attempt. It doubles with each failure, up to `MAX_BACKOFF`.
-const MIN_BACKOFF: Duration = Duration::from_secs(1);
+/// The mean delay after the first failed attempt. It doubles with each failure, up to
+/// `MAX_BACKOFF`.
+const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
 /// The maximum number of former member addresses that are remembered.
@@ -26,6 +27,9 @@ pub(crate) struct Contact {
 /// The known addresses of seeds and members, with the connection history of each.
 #[derive(Debug, Default)]
 pub(crate) struct AddressBook {
+    /// The delay after the first failed attempt. It differs from node to node. Otherwise nodes that
+    /// start together would overload their seeds again at each retry.
+    pub(crate) first_backoff: Duration,
     /// The resolved addresses of the seeds.
     pub(crate) seeds: Vec<SocketAddr>,
     /// The loopback addresses at which other nodes on this machine may listen.
@@ -52,13 +56,18 @@ struct Attempts {
 }
 
 impl Attempts {
-    fn is_due(&self, now: Duration) -> bool {
-        let backoff = MIN_BACKOFF * (1 << self.failures.saturating_sub(1).min(5));
+    fn is_due(&self, first_backoff: Duration, now: Duration) -> bool {
+        let backoff = first_backoff * (1 << self.failures.saturating_sub(1).min(5));
         !self.is_own && (self.failures == 0 || now >= self.last_at + backoff.min(MAX_BACKOFF))
     }
 }
 
 impl AddressBook {
+    pub(crate) fn new(rng: &mut Rng) -> Self {
+        let first_backoff = FIRST_BACKOFF.mul_f64(0.75 + rng.f64() / 2.0);
+        AddressBook { first_backoff, ..AddressBook::default() }
+    }
+
     pub(crate) fn members(&self) -> &[Contact] {
         &self.members
     }
@@ -176,7 +185,7 @@ impl AddressBook {
         let mut should_retry = false;
         for address in &self.members[*index].addresses {
             let attempts = self.attempts.entry(*address).or_default();
-            if attempts.failures > 0 && attempts.is_due(now) {
+            if attempts.failures > 0 && attempts.is_due(self.first_backoff, now) {
                 (attempts.failures, should_retry) = (0, true);
             }
         }
@@ -188,7 +197,9 @@ impl AddressBook {
     pub(crate) fn due_addresses(&self, now: Duration) -> impl Iterator<Item = SocketAddr> {
         let members = self.members.iter().flat_map(|member| &member.addresses);
         let all = self.seeds.iter().chain(members).chain(&self.former).chain(&self.local_ports);
-        all.copied().filter(move |at| self.attempts(at).is_none_or(|attempts| attempts.is_due(now)))
+        all.copied().filter(move |at| {
+            self.attempts(at).is_none_or(|attempts| attempts.is_due(self.first_backoff, now))
+        })
     }
 
     /// Returns the first address of a member at which the last attempt, if any, did not fail.

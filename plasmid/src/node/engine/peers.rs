@@ -116,9 +116,9 @@ pub(crate) struct Peers {
 }
 
 impl Peers {
-    pub(crate) fn new(rng: Rng) -> Self {
+    pub(crate) fn new(mut rng: Rng) -> Self {
         Peers {
-            book: AddressBook::default(),
+            book: AddressBook::new(&mut rng),
             connections: BTreeMap::new(),
             connecting: BTreeSet::new(),
             probes: Vec::new(),

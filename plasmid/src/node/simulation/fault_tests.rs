@@ -60,6 +60,7 @@ fn three_hundred_nodes_survive_all_faults() {
 }
 
 #[test]
+#[ignore = "takes minutes; `make test-deep` runs it"]
 fn a_thousand_nodes_survive_all_faults() {
     with_seeds(1, |seed| survive(converged_cluster(1000, seed), 3, 1, seed));
 }

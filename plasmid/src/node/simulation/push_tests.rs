@@ -64,6 +64,7 @@ fn a_large_cluster_delivers_in_three_hops() {
 }
 
 #[test]
+#[ignore = "takes minutes; `make test-deep` runs it"]
 fn a_thousand_nodes_deliver_in_three_hops() {
     let mut cluster = new_cluster(1000, |_| {});
     for rate in [10, 100] {

@@ -10,9 +10,6 @@ use crate::node::engine::peers::{
     TARGET_CONNECTIONS,
 };
 
-/// The interval at which a node without peers checks for addresses whose backoff has expired.
-const DISCOVERY_INTERVAL: Duration = Duration::from_millis(250);
-
 impl Peers {
     /// Chooses a connection to open.
     pub(super) fn connect(&mut self, now: Duration) -> Option<Step> {
@@ -27,7 +24,9 @@ impl Peers {
             }
             None => {
                 let next = self.replace_at.min(self.try_lost_at).min(self.try_seed_at);
-                let next = if self.is_alone(now) { now + DISCOVERY_INTERVAL } else { next };
+                // A node without peers checks often for addresses whose backoff has expired.
+                let next =
+                    if self.is_alone(now) { now + self.book.first_backoff / 4 } else { next };
                 self.connect_at = self.probes.iter().fold(next, |next, (at, _)| next.min(*at));
             }
         }
