@@ -37,6 +37,8 @@ pub(crate) struct Pacer {
     forward_at: Option<Duration>,
     /// The number of consecutive rounds in which the peer was already in sync.
     in_sync_streak: u32,
+    /// Whether only rounds that find their peers in sync can end the forwarding.
+    must_forward: bool,
 }
 
 impl Pacer {
@@ -46,6 +48,7 @@ impl Pacer {
             regular_at: Duration::ZERO,
             forward_at: None,
             in_sync_streak: 0,
+            must_forward: false,
         }
     }
 
@@ -56,16 +59,23 @@ impl Pacer {
         self.forward_at = Some(self.forward_at.map_or(next, |at| at.min(next)));
     }
 
+    /// Makes the scheduled forwarding ignore [`stop_forwarding`](Pacer::stop_forwarding).
+    pub(crate) const fn keep_forwarding(&mut self) {
+        self.must_forward = true;
+    }
+
     /// Cancels the rounds that would forward received changes.
     pub(crate) const fn stop_forwarding(&mut self) {
-        self.forward_at = None;
+        if !self.must_forward {
+            self.forward_at = None;
+        }
     }
 
     /// Records a completed round. Stops forwarding once enough peers in a row were already in sync.
     pub(crate) fn on_round_completed(&mut self, was_in_sync: bool) {
         self.in_sync_streak = if was_in_sync { self.in_sync_streak + 1 } else { 0 };
         if self.in_sync_streak >= MAX_IN_SYNC_STREAK {
-            self.forward_at = None;
+            (self.forward_at, self.must_forward) = (None, false);
         }
     }
 

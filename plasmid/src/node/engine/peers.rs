@@ -226,6 +226,17 @@ impl Peers {
         arrivals.has_push_news && self.on_local_write() || arrivals.has_round_news
     }
 
+    /// Schedules rounds that forward a change of the membership, and returns whether it did. Pushes
+    /// can miss it: a new member has no relay yet when it sends its card.
+    pub(crate) fn on_member_change(&mut self, now: Duration) -> bool {
+        let is_large = self.book.members().len() > TARGET_CONNECTIONS;
+        if is_large {
+            self.pacer.on_remote_change(now, &mut self.rng);
+            self.pacer.keep_forwarding();
+        }
+        is_large
+    }
+
     /// Registers a newly established outbound connection.
     pub(crate) fn on_connected(&mut self, id: LinkId, address: SocketAddr, now: Duration) {
         self.connecting.remove(&address);

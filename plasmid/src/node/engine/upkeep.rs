@@ -51,6 +51,9 @@ impl Engine {
     pub(super) fn check_members(&mut self, is_remote: bool, now: Now) -> Result<(), Error> {
         let count = self.host.read(plasmid_core::Host::member_change_count)?;
         let has_changed = std::mem::replace(&mut self.member_changes, count) != count;
+        if has_changed && is_remote {
+            self.must_plan |= self.peers.on_member_change(now.uptime);
+        }
         if has_changed || is_remote && self.peers.awaits_updates() {
             self.must_plan |= self.peers.schedule_scan(now.uptime);
         }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::node::simulation::checks::{SECOND, has_converged};
-use crate::node::simulation::cluster::{SEEDS, Task};
+use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::tcp::Cluster;
 
 const HOP: Duration = Duration::from_millis(1);
@@ -125,6 +125,22 @@ fn a_hub_that_exits_is_replaced_at_once() {
     cluster.advance(SECOND);
     write(&mut cluster, &others, 100, 3);
     assert!(cluster.latency(100) <= 3 * HOP + SLACK, "{:?}", cluster.latency(100));
+}
+
+#[test]
+fn all_nodes_soon_know_a_new_process_that_writes_at_once() {
+    let mut cluster = new_cluster(50, |_| {});
+    for at in (10..50).step_by(2) {
+        cluster.exit(at);
+        cluster.advance(3 * SECOND);
+        cluster.schedule(Duration::ZERO, at, Happening::Start);
+        for _ in 0..10 {
+            cluster.advance(2 * HOP);
+            cluster.write(at);
+        }
+        cluster.advance(100 * HOP);
+        assert_eq!(cluster.problem(), None, "node {at}");
+    }
 }
 
 #[test]
