@@ -238,6 +238,7 @@ impl Engine {
         }
         if self.host.has_waiters() {
             self.peers.hand_over();
+            self.ask_for_confirmations(now);
             self.must_plan = true;
         }
         Ok(())

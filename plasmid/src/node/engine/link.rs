@@ -56,12 +56,23 @@ pub(super) struct Link {
     pub(super) push_peer: Option<ShortId>,
     /// The peer's direct peers, if it has asked this node to be its relay.
     pub(super) client_peers: Option<Vec<ShortId>>,
+    /// The number of further rounds to ask of the peer while `wait_seen` waits.
+    pub(super) rounds_to_ask: u8,
 }
 
 impl Link {
     pub(super) const fn new(endpoint: Endpoint, ends: Ends, deadline: Duration) -> Self {
         let (is_blocked, has_differed, push_peer, client_peers) = (false, false, None, None);
-        Link { endpoint, ends, deadline, is_blocked, has_differed, push_peer, client_peers }
+        Link {
+            endpoint,
+            ends,
+            deadline,
+            is_blocked,
+            has_differed,
+            push_peer,
+            client_peers,
+            rounds_to_ask: 0,
+        }
     }
 
     /// Whether this node has opened the connection.

@@ -142,6 +142,10 @@ impl Engine {
             }
         } else {
             self.peers.on_alive(peer, now.uptime);
+            if link.rounds_to_ask > 0 && self.host.has_waiters() {
+                link.rounds_to_ask -= 1;
+                link.ask_for_round();
+            }
             // Learn the local address only after a complete round, which proves that members can
             // reach it.
             if self.own_addresses.addresses().is_empty() {

@@ -10,6 +10,10 @@ use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::overlay::Role;
 use crate::node::engine::routes::Routes;
 
+/// The rounds that a confirmation can take: one that is already under way, one that delivers the
+/// state, and one that shows that the peer has it.
+const CONFIRMING_ROUNDS: u8 = 3;
+
 impl Engine {
     /// Schedules a push of the host's own and shared writes to all peers.
     pub(super) fn push_writes(&mut self) {
@@ -55,6 +59,21 @@ impl Engine {
             self.must_plan = true;
         }
         self.transmit(id, now);
+    }
+
+    /// Asks for rounds from the peers to which this node has opened no connection, so that they
+    /// can confirm its state to `wait_seen`.
+    pub(super) fn ask_for_confirmations(&mut self, now: Now) {
+        let outbound = self.links.values().filter(|link| link.is_outbound());
+        let reached: BTreeSet<ShortId> = outbound.filter_map(|link| link.push_peer).collect();
+        let others = self.routes.links.iter().filter(|(peer, _)| !reached.contains(peer));
+        for id in others.map(|(_, id)| *id).collect::<Vec<_>>() {
+            if let Some(link) = self.links.get_mut(&id) {
+                link.rounds_to_ask = CONFIRMING_ROUNDS - 1;
+                link.ask_for_round();
+            }
+            self.push_on(id, now);
+        }
     }
 
     /// Recomputes the routes if they are outdated, and tells this node's relay what it needs.
