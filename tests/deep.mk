@@ -30,12 +30,12 @@ test-fleets:
 # Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
 # run sequentially, because some of them need an idle machine.
 test-nodes:
-	SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
-	$(CARGO) test -q -p plasmid --features node --lib simulation -- --ignored
+	DEEP=1 SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
-# The real nodes again, with faults that last two minutes.
+# A fault in 1,000 simulated nodes. Then the real nodes again, with faults that last two minutes.
 soak:
+	DEEP=2 $(CARGO) test -q -p plasmid --features node --lib a_thousand_nodes_survive
 	FAULT=120 $(tests) --test nodes -- --test-threads=1
 
 # The C tests under valgrind and with forced panics, and the recordings with a file for every host.

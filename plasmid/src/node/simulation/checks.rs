@@ -1,5 +1,6 @@
 //! The calls with which tests set up a cluster, write to it, and look at it.
 
+use std::io::Write as _;
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
@@ -12,6 +13,18 @@ pub(super) const SECOND: Duration = Duration::from_secs(1);
 /// Starts `count` nodes on as many machines, and runs them until they have converged and settled.
 pub(super) fn converged_cluster(count: usize, seed: u64) -> Cluster {
     Cluster::new(count, 1, seed).settle()
+}
+
+/// Whether the variable `DEEP` asks for the slow tests of `level`. If not, says that one is
+/// skipped.
+pub(super) fn is_deep(level: u32) -> bool {
+    let is_deep =
+        std::env::var("DEEP").is_ok_and(|text| text.parse().is_ok_and(|n: u32| n >= level));
+    if !is_deep {
+        // `eprintln` would be hidden for a test that passes.
+        let _ = writeln!(std::io::stderr(), "SKIPPED: a test with 1,000 nodes needs DEEP={level}");
+    }
+    is_deep
 }
 
 pub(super) fn has_converged(cluster: &Cluster) -> bool {

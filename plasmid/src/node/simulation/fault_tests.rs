@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged, is_deep};
 use crate::node::simulation::tcp::Cluster;
 
 /// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
@@ -60,9 +60,10 @@ fn three_hundred_nodes_survive_all_faults() {
 }
 
 #[test]
-#[ignore = "takes minutes; `make test-deep` runs it"]
 fn a_thousand_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(converged_cluster(1000, seed), 3, 1, seed));
+    if is_deep(2) {
+        with_seeds(1, |seed| survive(converged_cluster(1000, seed), 3, 1, seed));
+    }
 }
 
 #[test]

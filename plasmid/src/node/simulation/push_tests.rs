@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::node::engine::io::Event;
-use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::checks::{SECOND, has_converged, is_deep};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::tcp::Cluster;
 
@@ -65,8 +65,10 @@ fn a_large_cluster_delivers_in_three_hops() {
 }
 
 #[test]
-#[ignore = "takes minutes; `make test-deep` runs it"]
 fn a_thousand_nodes_deliver_in_three_hops() {
+    if !is_deep(1) {
+        return;
+    }
     let mut cluster = new_cluster(1000, |_| {});
     for rate in [10, 100] {
         check(&mut cluster, rate, 3, 3, 1.2);
