@@ -1,6 +1,6 @@
 'use strict'
 
-// `npm run lint` applies this configuration to the whole repository. Paths are relative to its root.
+// `npm run lint` applies this to the whole repository. Paths are relative to its root.
 
 const js = require('@eslint/js')
 const globals = require('globals')

@@ -162,13 +162,13 @@ test('push needs many rounds and a boolean', () => {
 test('an open stream lets the process end, and a destroyed one is collected', async () => {
   const work = async ({ Host, Node }, cluster) => {
     const turn = require('node:timers/promises').setImmediate
-    globalThis.hosts = [new Host('a'), new Node(cluster)]
+    const hosts = (globalThis.hosts = [new Host('a'), new Node(cluster)])
     const open = (host) => new WeakRef(host.exchange({ push: true }).resume())
     const [kept, destroyed] = [hosts.map(open), hosts.map(open)]
     await turn()
     destroyed.forEach((end) => end.deref().destroy())
     await turn()
-    gc()
+    globalThis.gc()
     console.log([...kept, ...destroyed].map((end) => Boolean(end.deref())).join())
   }
   const printed = await run(work, { argument: clusterName('push-exit'), flags: ['--expose-gc'] })

@@ -5,6 +5,7 @@ Each part is a file `test_PART.py`, which pytest runs in a network namespace of 
 
 import os
 import resource
+import signal
 import subprocess
 import sys
 import time
@@ -90,6 +91,8 @@ def main(parts: list[str]) -> int:
         print(f"0 passed, 0 failed, {len(parts)} skipped")
         return 0
 
+    # In the background, SIGINT is ignored. Tests that send it would inherit that, and never end.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     make = os.environ.get("MAKE", "make")
     timed("today's packages", partial(run, make, "compat-packages"))
     for release in releases.RELEASES:
