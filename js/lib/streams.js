@@ -112,24 +112,23 @@ class End extends Transform {
     done(error)
   }
 
-  #onChange = () => {
-    // Closing the host wakes this too. As without pushes, the stream fails only at its next use.
-    if (native.isOpen(this.#handle.host)) this.#send()
-  }
+  #onChange = () => this.#send(true)
 
-  #send() {
+  /** @param {boolean} [isWakeup] Whether a change of the host caused this, not the program. */
+  #send(isWakeup = false) {
     // Prevent reentrancy. `push` runs `data` listeners, which may call back into this stream. A
     // nested `push` would deliver chunks out of order to the remaining listeners.
     if (this.#isSending) return
     this.#isSending = true
     try {
-      this.#pushWhileWanted()
+      this.#pushWhileWanted(isWakeup)
     } finally {
       this.#isSending = false
     }
   }
 
-  #pushWhileWanted() {
+  /** @param {boolean} isWakeup */
+  #pushWhileWanted(isWakeup) {
     while (this.#wantsOutput && !this.destroyed) {
       let chunk
       try {
@@ -138,6 +137,9 @@ class End extends Transform {
         if (this.#hasPush) this.#handle.news.watch(this.#handle.host, this.#onChange)
         chunk = toBuffer(native.endTransmit(this.#end, MAX_CHUNK_BYTES))
       } catch (error) {
+        // Closing the host causes a wakeup, and a node closes it in another thread. As without
+        // pushes, the stream fails only at its next use.
+        if (isWakeup && !native.isOpen(this.#handle.host)) return
         this.destroy(/** @type {Error} */ (error))
         return
       }
