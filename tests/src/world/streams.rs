@@ -61,6 +61,11 @@ impl World {
             let again = self.machines[b].receive_request(exchange, b"", arrivals);
             assert!(again == at_responder && response.is_empty(), "a stream survives an error");
         }
+        if exchange.pusher().is_some() {
+            // A push can make the responder take a new generation, which its answer to a Syn then
+            // shows. The checkers must learn of that generation before the initiator has a copy.
+            [a, b].into_iter().for_each(|at| self.report(at, Event::Streamed(&[], max)));
+        }
         let at_initiator = self.machines[a].receive_response(stream, &response, arrivals);
         let result = at_responder.and(at_initiator);
         let situation = if arrivals.loses_pushes { "lost pushes" } else { "staged pushes" };
