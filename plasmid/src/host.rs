@@ -1,8 +1,8 @@
 //! The thread-safe host: creation, writes and shutdown.
 
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use plasmid_core::persist;
@@ -11,6 +11,7 @@ use plasmid_core::{Batch, Config, View};
 use crate::committer::Committer;
 use crate::durable_state::DurableState;
 use crate::error::Error;
+use crate::event_loop::EventLoop;
 use crate::lock::Lock;
 use crate::process::{forks, new_process, wall_clock};
 use crate::store::Store;
@@ -40,6 +41,8 @@ struct Inner {
     is_relaxed: bool,
     is_closed: AtomicBool,
     waiters: Waiters,
+    /// The event loop of the host's node, if it has one.
+    event_loop: OnceLock<Weak<dyn EventLoop>>,
     /// The value of [`forks`] when the host was created. It differs in a forked child.
     forks: u64,
 }
@@ -118,6 +121,7 @@ impl Host {
             is_relaxed,
             is_closed: AtomicBool::new(false),
             waiters: Waiters::new(),
+            event_loop: OnceLock::new(),
             forks: forks(),
         };
         Host { inner: Arc::new(inner) }
@@ -346,6 +350,18 @@ impl Host {
     /// The pending calls of [`wait_seen`](Host::wait_seen).
     pub(crate) fn waiters(&self) -> &Waiters {
         &self.inner.waiters
+    }
+
+    /// Lets the threads that wait for this host's changes run `event_loop`.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn set_event_loop(&self, event_loop: Weak<dyn EventLoop>) {
+        self.inner.event_loop.get_or_init(|| event_loop);
+    }
+
+    /// The event loop of this host's node, while it runs in this process.
+    pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
+        self.check_open().ok()?;
+        self.inner.event_loop.get()?.upgrade()
     }
 
     /// Fails if the host is read-only, because it is closed or was inherited through a fork.

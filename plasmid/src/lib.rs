@@ -59,6 +59,7 @@ mod compression;
 mod disk;
 mod durable_state;
 mod error;
+mod event_loop;
 mod file;
 mod listeners;
 mod lock;

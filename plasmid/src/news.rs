@@ -3,9 +3,10 @@
 #[cfg(unix)]
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::error::Error;
+use crate::event_loop::Outcome;
 use crate::host::Host;
 use crate::listeners::Listeners;
 use crate::waker::Waker;
@@ -105,7 +106,19 @@ impl News {
     }
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
-        self.waker.wait(timeout, until_signal, || {
+        let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        while let Some(event_loop) =
+            self.host.event_loop().filter(|_| timeout != Some(Duration::ZERO))
+        {
+            match event_loop.run_until(&self.waker, end) {
+                Outcome::Woken => return Ok(true),
+                Outcome::Interrupted if until_signal => return Ok(false),
+                Outcome::Interrupted => {}
+                Outcome::Other => break,
+            }
+        }
+        let left = end.map(|end| end.saturating_duration_since(Instant::now()));
+        self.waker.wait(left, until_signal, || {
             // A forked child shares the pipe, and must not consume its parent's wakeups.
             self.host.check_process()?;
             let is_news = self.waker.take();

@@ -34,6 +34,7 @@ use crate::node::control::Control;
 use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
+use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::{Driver, address_file, disk_thread, listen};
 use crate::node::seeds::{Seed, local_ports};
 use crate::process::{new_process, wall_clock};
@@ -144,10 +145,14 @@ impl Node {
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
         let driver = Driver::new(engine, control.clone(), news.clone(), listener);
-        let driver = driver.map_err(|_| Error::Descriptors)?;
+        let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
+        let (shared, poll) = shared.map_err(|_| Error::Descriptors)?;
+        let shared = Arc::new(shared);
+        host.set_event_loop(Arc::downgrade(&shared) as _);
 
         let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
-        node.spawn("plasmid", move || driver.run())?;
+        let control = node.control.clone();
+        node.spawn("plasmid", move || shared.run(poll, &control))?;
         if has_file {
             let (host, control) = (node.host.clone(), node.control.clone());
             node.spawn("plasmid-disk", move || disk_thread::run(&host, &control, path.as_deref()))?;

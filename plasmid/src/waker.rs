@@ -1,12 +1,32 @@
 //! Wakes a blocked thread or an event loop.
 
+use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
 
 /// A wakeup flag that one thread sets and another waits for. It stays set until it is taken.
 #[derive(Debug)]
-pub(crate) struct Waker(imp::Waker);
+pub(crate) struct Waker {
+    flag: imp::Waker,
+    /// [`OFF`], or the state of a call of [`catch`](Waker::catch).
+    catcher: AtomicU8,
+}
+
+const OFF: u8 = 0;
+const CATCHING: u8 = 1;
+const CAUGHT: u8 = 2;
+
+/// The reason why [`Waker::sleep_beside`] has returned.
+#[cfg(all(feature = "node", unix))]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sleep {
+    /// The waker's flag is set, or the time has passed.
+    Over,
+    OtherIsReadable,
+    /// A signal handler has run in this thread.
+    Interrupted,
+}
 
 impl Waker {
     /// Creates a waker with its flag cleared.
@@ -15,17 +35,44 @@ impl Waker {
     ///
     /// [`Error::Descriptors`] if the process cannot open another pipe.
     pub(crate) fn new() -> Result<Self, Error> {
-        imp::Waker::new().map(Waker)
+        Ok(Waker { flag: imp::Waker::new()?, catcher: AtomicU8::new(OFF) })
     }
 
     /// Sets the flag and wakes the waiting thread. Never blocks.
     pub(crate) fn wake(&self) {
-        self.0.wake();
+        let before =
+            self.catcher.compare_exchange(CATCHING, CAUGHT, Ordering::SeqCst, Ordering::SeqCst);
+        if before == Err(OFF) {
+            self.flag.wake();
+        }
+    }
+
+    /// Runs `work`, and returns whether the waker was woken meanwhile. Such a wakeup does not set
+    /// the flag, which saves two system calls.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn catch(&self, work: impl FnOnce()) -> bool {
+        self.catcher.store(CATCHING, Ordering::SeqCst);
+        work();
+        self.catcher.swap(OFF, Ordering::SeqCst) == CAUGHT
+    }
+
+    /// Blocks until the flag is set, `other` is readable, or `timeout` passes.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn sleep_beside(
+        &self,
+        other: std::os::fd::BorrowedFd<'_>,
+        timeout: Option<Duration>,
+    ) -> Sleep {
+        match imp::wait_readable([self.descriptor(), other], timeout) {
+            Some([false, true]) => Sleep::OtherIsReadable,
+            Some(_) => Sleep::Over,
+            None => Sleep::Interrupted,
+        }
     }
 
     /// Clears the flag, and returns whether it was set.
     pub(crate) fn take(&self) -> bool {
-        self.0.take()
+        self.flag.take()
     }
 
     /// Blocks until `is_done` returns `true`, checking it initially and after each wakeup. Returns
@@ -42,7 +89,7 @@ impl Waker {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         while !is_done()? {
             let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-            if left == Some(Duration::ZERO) || self.0.sleep(left) && until_signal {
+            if left == Some(Duration::ZERO) || self.flag.sleep(left) && until_signal {
                 return Ok(false);
             }
         }
@@ -52,7 +99,7 @@ impl Waker {
     /// A file descriptor that is readable while the flag is set.
     #[cfg(unix)]
     pub(crate) fn descriptor(&self) -> std::os::fd::BorrowedFd<'_> {
-        self.0.descriptor()
+        self.flag.descriptor()
     }
 }
 
@@ -104,19 +151,29 @@ mod imp {
         /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
         /// interrupted the wait.
         pub(super) fn sleep(&self, timeout: Option<Duration>) -> bool {
-            // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down
-            // to 0 would cause a busy loop.
-            let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
-            let timeout = timeout.map_or(PollTimeout::NONE, |time| {
-                PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)
-            });
-            let mut readable = [PollFd::new(self.descriptor(), PollFlags::POLLIN)];
-            poll(&mut readable, timeout) == Err(Errno::EINTR)
+            wait_readable([self.descriptor()], timeout).is_none()
         }
 
         pub(super) fn descriptor(&self) -> BorrowedFd<'_> {
             self.reader.as_fd()
         }
+    }
+
+    /// Blocks until one of `descriptors` is readable or `timeout` passes. Returns which of them are
+    /// readable, or `None` if a signal interrupted the wait.
+    pub(super) fn wait_readable<const N: usize>(
+        descriptors: [BorrowedFd<'_>; N],
+        timeout: Option<Duration>,
+    ) -> Option<[bool; N]> {
+        // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down to 0
+        // would cause a busy loop.
+        let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
+        let timeout = timeout.map_or(PollTimeout::NONE, |time| {
+            PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)
+        });
+        let mut all = descriptors.map(|descriptor| PollFd::new(descriptor, PollFlags::POLLIN));
+        let is_interrupted = poll(&mut all, timeout) == Err(Errno::EINTR);
+        (!is_interrupted).then(|| all.map(|one| one.any() == Some(true)))
     }
 }
 

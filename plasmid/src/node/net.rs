@@ -6,18 +6,18 @@ pub(crate) mod close_on_fork;
 pub(crate) mod disk_thread;
 pub(crate) mod listen;
 mod look_up;
+pub(crate) mod shared_loop;
 mod socket;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::io::{self, ErrorKind};
-use std::os::fd::AsRawFd as _;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use mio::net::{TcpListener, TcpStream};
-use mio::unix::SourceFd;
-use mio::{Events, Interest, Poll, Token};
+use mio::{Events, Interest, Poll, Registry, Token};
 
 use crate::error::Error;
 use crate::news::News;
@@ -34,9 +34,29 @@ const MAX_READS: usize = 16;
 /// The maximum number of connections accepted per iteration, so that open ones are not starved.
 const MAX_ACCEPTED: usize = 16;
 
-/// The tokens that are not the ids of connections.
+/// The only token that is not the id of a connection.
 const LISTENER: Token = Token(0);
-const NEWS: Token = Token(usize::MAX - 1);
+
+/// The reasons for a [turn](Driver::turn), besides a deadline.
+#[derive(Clone, Copy, Debug, Default)]
+struct Causes {
+    /// Whether the driver's `News` may be signalled.
+    news: bool,
+    /// Whether a socket may be ready.
+    sockets: bool,
+}
+
+/// The buffers that each turn reuses.
+struct Scratch {
+    events: Events,
+    buffer: Vec<u8>,
+}
+
+impl Default for Scratch {
+    fn default() -> Self {
+        Scratch { events: Events::with_capacity(256), buffer: vec![0; 64 << 10] }
+    }
+}
 
 /// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
@@ -55,6 +75,15 @@ pub(crate) struct Driver {
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
     unread: BTreeSet<LinkId>,
+    /// Whether more sockets may be ready than the last poll could report.
+    has_more_events: bool,
+    scratch: Option<Scratch>,
+}
+
+impl fmt::Debug for Driver {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Driver").field("sockets", &self.sockets).finish_non_exhaustive()
+    }
 }
 
 impl Driver {
@@ -71,7 +100,6 @@ impl Driver {
         if let Some(listener) = &mut listener {
             poll.registry().register(listener, LISTENER, Interest::READABLE)?;
         }
-        poll.registry().register(&mut SourceFd(&news.as_raw_fd()), NEWS, Interest::READABLE)?;
         Ok(Driver {
             engine,
             control,
@@ -84,37 +112,54 @@ impl Driver {
             has_backlog: false,
             must_retry_accept: false,
             unread: BTreeSet::new(),
+            has_more_events: false,
+            scratch: None,
         })
     }
 
-    /// Runs the event loop until the node is closed.
+    /// The set of all sockets.
+    fn registry(&self) -> &Registry {
+        self.poll.registry()
+    }
+
+    /// Handles everything that is ready or due, without blocking. Returns the time at which the
+    /// next turn is due.
     ///
     /// # Errors
     ///
     /// Fails if the host is closed or has panicked.
-    pub(crate) fn run(mut self) -> Result<(), Error> {
-        let (mut events, mut buffer) = (Events::with_capacity(256), vec![0; 64 << 10]);
-        while !self.control.is_closing() {
-            self.accept()?;
+    fn turn(&mut self, causes: Causes) -> Result<Instant, Error> {
+        if causes.news {
+            self.on_news()?;
+        }
+        if causes.sockets || self.is_busy() {
+            let mut scratch = self.scratch.take().unwrap_or_default();
+            self.serve_sockets(&mut scratch)?;
+            self.scratch = Some(scratch);
+        }
+        self.accept()?;
+        if self.engine.next_at() <= self.started.elapsed() {
             self.perform_actions(self.now())?;
-            let is_busy = self.has_backlog || !self.unread.is_empty();
-            let until = if is_busy { Duration::ZERO } else { self.engine.next_at() };
-            let timeout = until.saturating_sub(self.started.elapsed());
-            // Any error except an interruption by a signal is a bug. Sleep to avoid a busy loop.
-            if let Err(error) = self.poll.poll(&mut events, Some(timeout))
-                && error.kind() != ErrorKind::Interrupted
-            {
-                std::thread::sleep(Duration::from_millis(100));
-            }
-            for id in std::mem::take(&mut self.unread) {
-                self.read(id, &mut buffer, true)?;
-            }
-            for event in &events {
-                match event.token() {
-                    LISTENER => self.has_backlog = true,
-                    NEWS => self.on_news()?,
-                    Token(id) => self.on_ready(id, event, &mut buffer)?,
-                }
+        }
+        Ok(self.started + if self.is_busy() { Duration::ZERO } else { self.engine.next_at() })
+    }
+
+    /// Whether work is left over that no socket will report again.
+    fn is_busy(&self) -> bool {
+        self.has_backlog || self.has_more_events || !self.unread.is_empty()
+    }
+
+    fn serve_sockets(&mut self, Scratch { events, buffer }: &mut Scratch) -> Result<(), Error> {
+        // A poll that does not wait has no reason to fail. If it does, it reports no events.
+        let _ = self.poll.poll(events, Some(Duration::ZERO));
+        self.has_more_events = events.iter().count() == events.capacity();
+        for id in std::mem::take(&mut self.unread) {
+            self.read(id, buffer, true)?;
+        }
+        for event in &*events {
+            match event.token() {
+                LISTENER => self.has_backlog = true,
+                Token(id) => self.on_ready(id, event, buffer)?,
             }
         }
         Ok(())

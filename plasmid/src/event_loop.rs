@@ -1,0 +1,26 @@
+//! The way in which a thread that waits for a host's changes can receive them itself.
+
+use std::fmt::Debug;
+use std::time::Instant;
+
+use crate::waker::Waker;
+
+/// The event loop that brings a host its changes. A waiting reader runs it, because a hand-over
+/// from another thread would take longer than receiving the change.
+pub(crate) trait EventLoop: Debug + Send + Sync {
+    /// Runs the loop in this thread until `waker` is woken, `end` passes, or a signal handler has
+    /// run. Returns at once if another reader runs it.
+    fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome;
+}
+
+/// The reason why [`EventLoop::run_until`] has returned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(not(all(feature = "node", unix)), expect(dead_code, reason = "only nodes have a loop"))]
+pub(crate) enum Outcome {
+    /// The waker was woken, and that wakeup is taken.
+    Woken,
+    /// A signal handler has run in this thread.
+    Interrupted,
+    /// Any other reason. The caller must check its waker and its deadline.
+    Other,
+}
