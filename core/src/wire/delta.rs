@@ -85,7 +85,9 @@ impl<'a> Fragment<'a> {
 }
 
 impl<'a> ParticipantDelta<'a> {
-    fn read(reader: &mut Reader<'a>) -> Result<Self, Error> {
+    /// Reads the fields, and the byte with the flags.
+    #[inline]
+    fn read_fields(reader: &mut Reader<'a>) -> Result<(Self, u8), Error> {
         let id = reader.id()?;
         let generation = reader.generation()?;
         let from = reader.version()?;
@@ -110,8 +112,7 @@ impl<'a> ParticipantDelta<'a> {
             entries,
             fragment,
         };
-        updates.check_numbers(parts)?;
-        Ok(updates)
+        Ok((updates, parts))
     }
 
     /// Checks that the version fields are consistent, and that no optional field is encoded with
@@ -258,7 +259,8 @@ impl<'a> Delta<'a> {
         let delta = Delta { participants: Reader::new(body) };
         let mut reader = delta.participants;
         loop {
-            let updates = ParticipantDelta::read(&mut reader)?;
+            let (updates, parts) = ParticipantDelta::read_fields(&mut reader)?;
+            updates.check_numbers(parts)?;
             updates.check_entries()?;
             if reader.is_empty() {
                 return Ok(delta);
@@ -297,7 +299,10 @@ impl<'a> Iterator for ParticipantDeltas<'a> {
     type Item = ParticipantDelta<'a>;
 
     fn next(&mut self) -> Option<ParticipantDelta<'a>> {
-        // `Delta::decode` validated the bytes, so a read fails only at the end.
-        ParticipantDelta::read(&mut self.reader).ok()
+        if self.reader.is_empty() {
+            return None;
+        }
+        // `Delta::decode` has validated the bytes.
+        ParticipantDelta::read_fields(&mut self.reader).ok().map(|(updates, _)| updates)
     }
 }

@@ -1,5 +1,6 @@
 //! Bounds-checked reading of numbers and slices from untrusted bytes.
 
+use super::varint;
 use crate::error::Error;
 
 pub(crate) const TRUNCATED: Error = Error::Malformed("the message is truncated");
@@ -25,7 +26,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a LEB128 number, which must be below 2⁶³ and in its shortest form.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn varint(&mut self) -> Result<u64, Error> {
         match *self.rest {
             // Fast path: nearly all lengths and versions use one to three bytes.
@@ -46,7 +47,19 @@ impl<'a> Reader<'a> {
         }
     }
 
+    /// Reads a number of any length. Generations and the versions of shared keys have nine bytes.
+    #[inline(never)]
     fn long_varint(&mut self) -> Result<u64, Error> {
+        if let Some((value, len)) = self.rest.first_chunk().and_then(varint::decode) {
+            self.rest = &self.rest[len..];
+            return Ok(value);
+        }
+        self.varint_by_bytes()
+    }
+
+    /// Reads a number near the end of the bytes, or finds out why it is invalid.
+    #[cold]
+    fn varint_by_bytes(&mut self) -> Result<u64, Error> {
         let mut value = 0u64;
         for (at, byte) in self.rest.iter().copied().enumerate().take(9) {
             value |= u64::from(byte & 0x7f) << (7 * at);

@@ -25,10 +25,36 @@ pub(crate) const fn max_body_len(space: usize) -> Option<usize> {
     if prefixed_len(body + 1) <= space { Some(body + 1) } else { Some(body) }
 }
 
+/// The high bit of each of eight bytes. It is set in every byte of a varint but the last.
+const MORE: u64 = 0x8080_8080_8080_8080;
+
+/// Decodes the varint at the start of `bytes` without a loop, and returns it with its length.
+/// Returns `None` for 0, and for an invalid varint.
+#[inline]
+pub(crate) fn decode(bytes: &[u8; 9]) -> Option<(u64, usize)> {
+    let [first @ .., ninth] = *bytes;
+    let word = u64::from_le_bytes(first);
+    let ends = !word & MORE;
+    let len = ends.trailing_zeros() as usize / 8 + 1;
+    // Keep the bytes up to the first end, and close the gaps that their high bits leave.
+    let bits = word & (ends ^ ends.wrapping_sub(1)) & !MORE;
+    let bits = bits & 0x007f_007f_007f_007f | (bits & 0x7f00_7f00_7f00_7f00) >> 1;
+    let bits = bits & 0x0000_3fff_0000_3fff | (bits & 0x3fff_0000_3fff_0000) >> 2;
+    let bits = bits & 0x0000_0000_0fff_ffff | (bits & 0x0fff_ffff_0000_0000) >> 4;
+    let value = if ends == 0 { bits | u64::from(ninth) << 56 } else { bits };
+    matches!(bytes[len - 1], 1..0x80).then_some((value, len))
+}
+
 /// Appends `value`, which must be below 2⁶³.
 #[inline]
 pub(crate) fn put(out: &mut Vec<u8>, mut value: u64) {
     debug_assert!(value < 1 << 63);
+    if value >= 1 << 56 {
+        // Generations and the versions of shared keys have nine bytes.
+        let mut bytes: [u8; 9] = core::array::from_fn(|at| (value >> (7 * at)) as u8 | 0x80);
+        bytes[8] &= 0x7f;
+        return out.extend_from_slice(&bytes);
+    }
     while value >= 0x80 {
         out.push(value as u8 | 0x80);
         value >>= 7;
@@ -124,6 +150,24 @@ mod tests {
             }
         }
         assert_eq!(len((1 << 63) - 1), 9);
+    }
+
+    #[test]
+    fn the_bytes_after_a_varint_do_not_matter() {
+        let mut rng = fastrand::Rng::with_seed(1);
+        for _ in 0..20_000 {
+            // Mostly continuation bytes, so that all lengths and all errors occur.
+            let byte = |_| [0, 0x80, rng.u8(..), rng.u8(0x80..), rng.u8(0x80..)][rng.usize(..5)];
+            let bytes: [u8; 10] = core::array::from_fn(byte);
+            let len = bytes.iter().position(|byte| *byte < 0x80).map_or(10, |last| last + 1);
+            let (mut padded, alone) = (Reader::new(&bytes), Reader::new(&bytes[..len]).varint());
+            assert_eq!(padded.varint(), alone, "{bytes:x?}");
+            if let Ok(value) = alone {
+                let mut encoded = Vec::new();
+                put(&mut encoded, value);
+                assert_eq!((&encoded[..], padded.rest()), bytes.split_at(len));
+            }
+        }
     }
 
     #[test]
