@@ -105,7 +105,7 @@ impl Outbound {
 
     /// Removes and returns up to `max` bytes from the front of the queue.
     pub(crate) fn take(&mut self, max: usize) -> Vec<u8> {
-        let mut taken = Vec::new();
+        let mut taken = Vec::with_capacity(max.min(self.parts.iter().map(Vec::len).sum()));
         while let Some(part) = self.parts.front() {
             let end = part.len().min(self.sent.saturating_add(max - taken.len()));
             taken.extend_from_slice(&part[self.sent..end]);

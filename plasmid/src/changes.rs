@@ -1,6 +1,7 @@
 //! The change feed of a host, as pages that own their data.
 
 use std::fmt;
+use std::ops::Range;
 
 use plasmid_core::{Change, Filter, Origin};
 
@@ -40,7 +41,7 @@ impl Host {
         filter: Filter<'_>,
     ) -> Result<Changes, Error> {
         let page = |host: &mut plasmid_core::Host| {
-            let page = Changes::new(&host.changes(cursor, limit, filter));
+            let page = Changes::new(host.changes(cursor, limit, filter));
             if !page.more {
                 self.lock().changes.arm();
             }
@@ -59,16 +60,18 @@ impl Host {
 #[derive(Clone)]
 pub struct Changes {
     changes: Vec<OwnedChange>,
+    /// The ids, keys and values of all changes.
+    bytes: Vec<u8>,
     /// The cursor to pass to [`Host::changes`] for the next page. It is valid only in this process.
     pub cursor: Vec<u8>,
     /// Whether more changes are available after this page.
     pub more: bool,
 }
 
-/// A [`Change`] that owns its bytes.
+/// A [`Change`] that refers to the bytes of its page by their positions.
 #[derive(Clone)]
 struct OwnedChange {
-    participant: Vec<u8>,
+    participant: Range<usize>,
     generation: u64,
     version: u64,
     is_shared: bool,
@@ -78,30 +81,37 @@ struct OwnedChange {
 #[derive(Clone)]
 enum ChangeKind {
     Set {
-        key: Vec<u8>,
-        value: Vec<u8>,
+        key: Range<usize>,
+        value: Range<usize>,
     },
     Delete {
-        key: Vec<u8>,
+        key: Range<usize>,
     },
     /// A change without a key, stored as the constructor of its [`Change`] variant.
     Participant(for<'a> fn(Origin<'a>) -> Change<'a>),
 }
 
 impl Changes {
-    pub(crate) fn new(page: &plasmid_core::Changes<'_>) -> Self {
-        let changes = page.list.iter().map(OwnedChange::new).collect();
-        Changes { changes, cursor: page.cursor.clone(), more: page.more }
+    pub(crate) fn new(page: plasmid_core::Changes<'_>) -> Self {
+        let len = |change: &Change<'_>| match change {
+            Change::Set { origin, key, value } => {
+                origin.participant.len() + key.len() + value.len()
+            }
+            _ => change.origin().participant.len() + change.key().map_or(0, <[u8]>::len),
+        };
+        let mut bytes = Vec::with_capacity(page.list.iter().map(len).sum());
+        let changes = page.list.iter().map(|change| OwnedChange::new(change, &mut bytes)).collect();
+        Changes { changes, bytes, cursor: page.cursor, more: page.more }
     }
 
     /// Returns an iterator over the changes, sorted by participant and then by version.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = Change<'_>> {
-        self.changes.iter().map(OwnedChange::change)
+        self.changes.iter().map(|change| change.in_page(&self.bytes))
     }
 
     /// Returns the change at the zero-based `position`, or `None` if it is out of bounds.
     pub fn get(&self, position: usize) -> Option<Change<'_>> {
-        self.changes.get(position).map(OwnedChange::change)
+        self.changes.get(position).map(|change| change.in_page(&self.bytes))
     }
 
     /// The number of changes.
@@ -117,13 +127,15 @@ impl Changes {
 
 impl OwnedChange {
     #[expect(clippy::redundant_closure, reason = "a variant alone has only one lifetime")]
-    fn new(change: &Change<'_>) -> Self {
+    fn new(change: &Change<'_>, page: &mut Vec<u8>) -> Self {
+        let mut add = |bytes: &[u8]| {
+            page.extend_from_slice(bytes);
+            page.len() - bytes.len()..page.len()
+        };
         let Origin { participant, generation, version, is_shared } = change.origin();
         let kind = match *change {
-            Change::Set { key, value, .. } => {
-                ChangeKind::Set { key: key.into(), value: value.into() }
-            }
-            Change::Delete { key, .. } => ChangeKind::Delete { key: key.into() },
+            Change::Set { key, value, .. } => ChangeKind::Set { key: add(key), value: add(value) },
+            Change::Delete { key, .. } => ChangeKind::Delete { key: add(key) },
             Change::Join(_) => ChangeKind::Participant(|origin| Change::Join(origin)),
             Change::Leave(_) => ChangeKind::Participant(|origin| Change::Leave(origin)),
             Change::Evict(_) => ChangeKind::Participant(|origin| Change::Evict(origin)),
@@ -135,15 +147,18 @@ impl OwnedChange {
             Change::Conflict(_) => ChangeKind::Participant(|origin| Change::Conflict(origin)),
             Change::Reset => ChangeKind::Participant(|_| Change::Reset),
         };
-        OwnedChange { participant: participant.into(), generation, version, is_shared, kind }
+        OwnedChange { participant: add(participant), generation, version, is_shared, kind }
     }
 
-    fn change(&self) -> Change<'_> {
+    fn in_page<'a>(&self, page: &'a [u8]) -> Change<'a> {
+        let bytes = |range: &Range<usize>| &page[range.clone()];
         let OwnedChange { ref participant, generation, version, is_shared, ref kind } = *self;
-        let origin = Origin { participant, generation, version, is_shared };
+        let origin = Origin { participant: bytes(participant), generation, version, is_shared };
         match kind {
-            ChangeKind::Set { key, value } => Change::Set { origin, key, value },
-            ChangeKind::Delete { key } => Change::Delete { origin, key },
+            ChangeKind::Set { key, value } => {
+                Change::Set { origin, key: bytes(key), value: bytes(value) }
+            }
+            ChangeKind::Delete { key } => Change::Delete { origin, key: bytes(key) },
             ChangeKind::Participant(change) => change(origin),
         }
     }

@@ -168,11 +168,11 @@ impl<'a> Page<'a, '_> {
         }
         match self.pass.from {
             Start::Position(position) => {
-                let changed = state.journal.between(position, self.pass.to);
-                let changed = changed.range(self.first()..);
+                let changed =
+                    state.journal.between((position, self.pass.to), self.first(), self.limit);
                 let known = changed.filter_map(|(short, before)| {
-                    let copy = state.shown(state.at(*short)?);
-                    Some((*short, copy, Report::since(copy, *before)))
+                    let copy = state.shown(state.at(short)?);
+                    Some((short, copy, Report::since(copy, before)))
                 });
                 self.participants(known)
             }
@@ -334,7 +334,7 @@ impl<'a> Page<'a, '_> {
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
-            match self.state.shared_value(copy) {
+            match self.state.live_value(&shared) {
                 Some(value) => self.list.push(Change::Set { origin, key, value }),
                 None if is_new => {}
                 None => self.list.push(Change::Delete { origin, key }),

@@ -72,7 +72,8 @@ impl Cursor {
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
-        let mut out = Vec::from([VERSION]);
+        let mut out = Vec::with_capacity(MAX_CURSOR_BYTES);
+        out.push(VERSION);
         let mut put = |number: u64| out.extend_from_slice(&number.to_be_bytes());
         let (kind, position) = match self.from {
             Start::Nothing => (0, 0),

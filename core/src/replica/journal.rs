@@ -6,7 +6,8 @@
 //! grows with the number of copies that change between reads, not with the number of writes.
 
 use alloc::boxed::Box;
-use alloc::collections::{BTreeMap, VecDeque};
+use alloc::collections::VecDeque;
+use alloc::vec::Vec;
 
 use crate::replica::copy::Replica;
 use crate::replica::member_state::MemberState;
@@ -37,6 +38,20 @@ impl CopyState {
         let Replica { generation, status, max_version, .. } = *copy;
         let member_state = Some(copy.extras.member_state);
         CopyState { generation, status: Some(status), version: max_version, member_state }
+    }
+
+    /// Adjusts the state that a reader has last seen, given a `later` state of the same copy.
+    fn add_later(&mut self, later: CopyState) {
+        // The participant was forgotten and then added again. The reader is sent its removal, so
+        // treat it as new.
+        if later.status.is_none() {
+            *self = later;
+        }
+        // The reader may have seen any of these member states, because its previous pass can have
+        // overlapped with these changes.
+        if later.member_state != self.member_state {
+            self.member_state = None;
+        }
     }
 }
 
@@ -238,35 +253,75 @@ impl Journal {
         self.first <= position + 1
     }
 
-    /// Returns the copies that changed after `position` and up to `to`, each with the state that it
-    /// had at `position`.
-    pub(crate) fn between(&self, position: u64, to: u64) -> BTreeMap<ShortId, CopyState> {
-        let skip = usize::try_from((position + 1).saturating_sub(self.first)).unwrap_or(usize::MAX);
-        let mut changed = BTreeMap::new();
-        for (at, record) in (self.first.max(position + 1)..).zip(self.records.iter().skip(skip)) {
-            if at > to && !changed.contains_key(&record.short) {
-                continue;
-            }
-            let before = record.copy_state();
-            let first = changed.entry(record.short).or_insert(before);
-            // The participant was forgotten and then added again. The reader is sent its removal,
-            // so treat it as new.
-            if before.status.is_none() {
-                *first = before;
-            }
-            // The reader may have seen any of these member states, because its previous pass can
-            // have overlapped with these changes.
-            if before.member_state != first.member_state {
-                first.member_state = None;
-            }
-        }
-        changed
+    /// Iterates over the copies that changed after `position` and up to `to`, by ascending short id
+    /// from `first` on. Each comes with the state that it had at `position`.
+    ///
+    /// The caller will probably take `expected` copies. The records are sorted in ranges of short
+    /// ids that hold about as many, so a page of a long backlog does not sort all of it.
+    pub(crate) fn between(
+        &self,
+        (position, to): (u64, u64),
+        first: ShortId,
+        expected: usize,
+    ) -> impl Iterator<Item = (ShortId, CopyState)> {
+        let start = self.first.max(position + 1);
+        let skip = ((start - self.first) as usize).min(self.records.len());
+        let parts = (self.records.len() - skip) / expected.saturating_add(expected / 4).max(1);
+        let (mut span, mut next) = (ShortId::MAX / parts.max(1) as u64, Some(first));
+        let ranges = core::iter::from_fn(move || {
+            let range = next?..=next?.saturating_add(span);
+            (span, next) = (span.saturating_mul(2), range.end().checked_add(1));
+            Some(range)
+        });
+        ranges.flat_map(move |range| {
+            let records = (start..).zip(self.records.range(skip..));
+            let records = records.filter(|(_, record)| range.contains(&record.short));
+            let mut changed: Vec<_> =
+                records.map(|(at, record)| (record.short, at, record.copy_state())).collect();
+            changed.sort_unstable_by_key(|(short, at, _)| (*short, *at));
+            changed.dedup_by(|later, first| {
+                if later.0 == first.0 {
+                    first.2.add_later(later.2);
+                }
+                later.0 == first.0
+            });
+            let changed = changed.into_iter().filter(move |(_, at, _)| *at <= to);
+            changed.map(|(short, _, before)| (short, before))
+        })
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use alloc::collections::BTreeMap;
+
     use super::*;
+
+    fn since(journal: &Journal, cursor: u64) -> BTreeMap<ShortId, CopyState> {
+        journal.between((cursor, u64::MAX), 0, usize::MAX).collect()
+    }
+
+    #[test]
+    fn the_changes_do_not_depend_on_the_expected_number() {
+        let (mut journal, mut rng) = (Journal::new(10_000), fastrand::Rng::with_seed(1));
+        let mut shorts: Vec<ShortId> = (0..300).map(|_| rng.u64(..)).collect();
+        shorts.extend([0, 1, ShortId::MAX]);
+        let mut oracle = BTreeMap::new();
+        for version in 1..=2_000 {
+            let short = shorts[rng.usize(..shorts.len())];
+            let before = CopyState { version, status: Some(Status::Present), ..CopyState::UNKNOWN };
+            if (101..=700).contains(&journal.note(short, 0, before)) {
+                oracle.entry(short).or_insert(before);
+            }
+        }
+        for expected in [0, 1, 7, 100, 5_000, usize::MAX] {
+            for first in [0, 1, shorts[0], ShortId::MAX] {
+                let found: Vec<_> = journal.between((100, 700), first, expected).collect();
+                let wanted = oracle.range(first..).map(|(short, before)| (*short, *before));
+                assert_eq!(found, Vec::from_iter(wanted), "{expected} from {first}");
+            }
+        }
+    }
 
     #[test]
     fn a_participant_is_recorded_once_between_two_cursors() {
@@ -277,11 +332,11 @@ mod tests {
         }
         assert_eq!((journal.end(), at), (1, 1));
         let cursor = journal.issue();
-        assert!(journal.between(cursor, u64::MAX).is_empty());
+        assert!(since(&journal, cursor).is_empty());
         for version in 10..20 {
             at = journal.note(7, at, CopyState { version, ..CopyState::UNKNOWN });
         }
-        let changed = journal.between(cursor, u64::MAX);
+        let changed = since(&journal, cursor);
         assert_eq!(changed.get(&7).map(|before| before.version), Some(10));
     }
 
@@ -316,9 +371,9 @@ mod tests {
         for short in 0..3 {
             journal.note(short, 0, CopyState::UNKNOWN);
         }
-        assert!(journal.reaches(cursor) && journal.between(cursor, u64::MAX).len() == 3);
+        assert!(journal.reaches(cursor) && since(&journal, cursor).len() == 3);
         journal.note(3, 0, CopyState::UNKNOWN);
         assert!(!journal.reaches(cursor));
-        assert!(journal.reaches(cursor + 1) && journal.between(cursor + 1, u64::MAX).len() == 3);
+        assert!(journal.reaches(cursor + 1) && since(&journal, cursor + 1).len() == 3);
     }
 }

@@ -34,8 +34,12 @@ impl View {
 
     /// Returns the value of a shared key. `None` if the key was deleted, or has expired.
     pub(crate) fn shared_value<'a>(&self, copy: &'a Replica) -> Option<&'a [u8]> {
-        let SharedValue { end_ms, value, .. } = copy.shared()?;
-        value.filter(|_| end_ms == 0 || self.shared_now() < end_ms)
+        self.live_value(&copy.shared()?)
+    }
+
+    /// Returns the value of a write of a shared key, unless it has expired.
+    pub(crate) fn live_value<'a>(&self, write: &SharedValue<'a>) -> Option<&'a [u8]> {
+        write.value.filter(|_| write.end_ms == 0 || self.shared_now() < write.end_ms)
     }
 
     /// Returns the value of a shared key.
@@ -176,6 +180,9 @@ impl State {
     /// Adds the shared keys that have expired since the time `before` to the change feed. If the
     /// clock was set back, adds those that are visible again.
     pub(crate) fn note_expiries(&mut self, before: u64) {
+        if before == self.shared_now() {
+            return;
+        }
         for short in self.remembered.expiring_between(before, self.shared_now()) {
             self.change(short, |_, _, _| {});
         }
