@@ -27,5 +27,6 @@ pub(crate) mod status;
 pub(crate) mod stored;
 pub(crate) mod suspects;
 pub(crate) mod table;
+mod tie_cache;
 pub(crate) mod tracking;
 pub(crate) mod view;

@@ -50,6 +50,13 @@ pub(crate) fn apply(
     applied: &mut Applied,
 ) -> bool {
     let short = updates.short(state.cluster);
+    if updates.is_shared && updates.fragment.is_none() {
+        // Spare a shared write the two lookups below. Among very many keys, each one is slow.
+        let before = state.journal.changes();
+        let outcome = apply_shared(state, updates, short);
+        applied.is_news |= state.journal.changes() != before;
+        return outcome == Outcome::Complete;
+    }
     let before = state.at(short).map(progress);
     let is_complete = apply_with_retries(state, updates, short, applied);
     applied.is_news |= match (before, state.at(short).map(progress)) {

@@ -4,7 +4,6 @@
 use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::replica::copy::Replica;
 use crate::replica::fragments;
-use crate::replica::shared::order;
 use crate::replica::state::State;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::{Entry, Op};
@@ -17,15 +16,16 @@ pub(super) fn apply_shared(
     short: ShortId,
 ) -> Outcome {
     let key = updates.id;
-    if state.at(short).is_some_and(|copy| !copy.is_shared_key(key)) {
-        // Another key has the same short id.
-        return Outcome::Skipped;
-    }
     match (updates.entries.clone().next(), updates.fragment) {
         (Some(entry), _) => apply_write(state, key, short, &entry),
         (None, Some(fragment)) => apply_fragment(state, key, short, &fragment),
         (None, None) => Outcome::Complete,
     }
+}
+
+/// Whether another key has the same short id as `key`. `held` is the copy with that short id.
+fn is_other_key(held: Option<&Replica>, key: &[u8]) -> bool {
+    held.is_some_and(|held| !held.is_shared_key(key))
 }
 
 /// Applies a complete (unfragmented or reassembled) write.
@@ -34,7 +34,10 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
         return Outcome::Skipped;
     };
     let held = state.at(short);
-    let is_newer = order(key, entry) > held.map_or((0, 0), Replica::order);
+    if is_other_key(held, key) {
+        return Outcome::Skipped;
+    }
+    let is_newer = held.is_none_or(|held| held.loses_to(entry));
     if !is_newer || !state.would_remember_shared(short, entry) {
         return Outcome::Complete;
     }
@@ -56,7 +59,7 @@ fn apply_fragment(
     fragment: &Fragment<'_>,
 ) -> Outcome {
     let writer = SharedValue::writer_in(fragment.bytes).filter(|_| fragment.offset == 0);
-    if state.refuses(fragment.version, writer) {
+    if is_other_key(state.at(short), key) || state.refuses(fragment.version, writer) {
         return Outcome::Skipped;
     }
     if state.at(short).is_none() {
@@ -115,6 +118,18 @@ mod tests {
         assert_eq!(write(&mut state, KEY, 5, Some(b"new")), Outcome::Complete);
         assert_eq!(write(&mut state, KEY, 4, Some(b"old")), Outcome::Complete);
         assert_eq!(state.get_shared(KEY), Some(&b"new"[..]));
+    }
+
+    #[test]
+    fn the_tie_breaker_follows_the_value() {
+        let mut state = state(Limits::default());
+        for (time, value) in [(1, b"one"), (2, b"two"), (3, b"six")] {
+            write(&mut state, KEY, time, Some(value));
+            let copy = state.shared_copy(KEY).expect("the key was written");
+            let entry = copy.shared_entry().expect("the key was written");
+            assert_eq!(copy.order(), (entry.version, crate::wire::shared::tie(KEY, &entry)));
+            assert_eq!(copy.clone().order(), copy.order());
+        }
     }
 
     #[test]

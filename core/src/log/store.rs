@@ -48,6 +48,7 @@ impl EntryStore {
     pub(super) fn position(&self, version: u64) -> usize {
         match self {
             EntryStore::Large(index) => index.position(version),
+            EntryStore::Small(_) if version == 0 => 0,
             EntryStore::Small(small) => {
                 let above = Scan::new(small).find(|(_, held)| held.version > version);
                 above.map_or(small.len(), |(at, _)| at)

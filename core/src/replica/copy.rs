@@ -11,6 +11,7 @@ use crate::log::subject::Subject;
 use crate::replica::extras::LazyExtras;
 use crate::replica::id::Id;
 use crate::replica::status::Status;
+use crate::replica::tie_cache::TieCache;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
@@ -62,6 +63,7 @@ pub(crate) struct Replica {
     pub(crate) status: Status,
     /// Whether this is a shared key instead of a participant. Its id is the key.
     pub(crate) is_shared: bool,
+    pub(crate) tie: TieCache,
     /// The copy holds every update up to this version, or one that replaced it.
     pub(crate) max_version: u64,
     /// The copy is compacted up to this version, so it has no tombstones up to here.
@@ -82,6 +84,7 @@ impl Replica {
             generation,
             status: Status::Present,
             is_shared: false,
+            tie: TieCache::default(),
             max_version: 0,
             gc_version: 0,
             horizon: 0,

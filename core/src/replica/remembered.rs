@@ -61,10 +61,13 @@ impl Remembered {
         before: Option<Retention>,
         after: Option<Retention>,
     ) {
-        if let Some(retention) = before {
-            self.permanent -= u64::from(retention.is_permanent());
-            self.list_mut(retention.end_ms).remove(&(retention.version, short));
-            self.by_expiry.remove(&(retention.end_ms, short));
+        match before {
+            Some(retention) if retention.is_permanent() => self.permanent -= 1,
+            Some(retention) => {
+                self.list_mut(retention.end_ms).remove(&(retention.version, short));
+                self.by_expiry.remove(&(retention.end_ms, short));
+            }
+            None => {}
         }
         let Some(retention) = after else {
             return;

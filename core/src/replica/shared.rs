@@ -5,9 +5,9 @@
 
 use core::cmp::Ordering;
 
-use crate::log::Log;
 use crate::log::index::KeyHasher;
 use crate::replica::copy::Replica;
+use crate::replica::tie_cache::TieCache;
 use crate::wire::entry::Entry;
 use crate::wire::shared::{SharedValue, tie};
 
@@ -25,15 +25,15 @@ impl Replica {
     /// Replaces the entry of this shared key. No history is kept, because each host sees a
     /// different subset of the writes.
     pub(crate) fn set_shared_entry(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
-        self.log = Log::default();
-        self.log.append(entry, false, hasher);
+        self.log.replace_all(entry, hasher);
+        self.tie = TieCache::default();
         self.advance_to(entry.version);
     }
 
     /// The entry of this shared key. `None` if it has not fully arrived, or if the copy is not a
     /// shared key.
     pub(crate) fn shared_entry(&self) -> Option<Entry<'_>> {
-        if self.is_shared { self.log.after(0).next() } else { None }
+        if self.is_shared { self.log.first() } else { None }
     }
 
     /// The decoded [`shared_entry`](Replica::shared_entry): its writer, expiry time and value.
@@ -44,18 +44,26 @@ impl Replica {
     /// The (version, tie-breaker) of this shared key. Of two writes, the one with the greater pair
     /// wins.
     pub(crate) fn order(&self) -> (u64, u64) {
-        self.shared_entry().map_or((0, 0), |entry| order(&self.id, &entry))
+        let compute = || self.shared_entry().map_or(0, |entry| tie(&self.id, &entry));
+        (self.max_version, self.tie.get_or(compute))
+    }
+
+    /// Returns whether `entry` wins over the write that this shared key holds.
+    pub(crate) fn loses_to(&self, entry: &Entry<'_>) -> bool {
+        // The tie-breakers are hashes of the whole values, and are rarely needed.
+        let by_tie = || self.order().1.cmp(&tie(&self.id, entry));
+        self.max_version.cmp(&entry.version).then_with(by_tie).is_lt()
     }
 
     /// Compares this shared key with a peer's. `theirs` is the peer's (tie-breaker, version), or
     /// `None` if the peer lacks the key. With `is_sketch`, only the versions are compared, because
     /// a sketch has no tie-breakers.
     pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
-        let (version, tie) = self.order();
         match theirs {
-            Some((_, theirs)) if is_sketch => version.cmp(&theirs),
-            Some((their_tie, theirs)) => (version, tie).cmp(&(theirs, their_tie)),
-            None => version.cmp(&0),
+            Some((tie, version)) if version == self.max_version && !is_sketch => {
+                self.order().1.cmp(&tie)
+            }
+            theirs => self.max_version.cmp(&theirs.map_or(0, |(_, version)| version)),
         }
     }
 
@@ -68,9 +76,4 @@ impl Replica {
         }
         self.reached()
     }
-}
-
-/// Returns the [order](Replica::order) of a write.
-pub(crate) fn order(key: &[u8], entry: &Entry<'_>) -> (u64, u64) {
-    (entry.version, tie(key, entry))
 }

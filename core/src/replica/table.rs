@@ -41,18 +41,34 @@ impl Table {
 
     pub(crate) fn get(&self, short: ShortId) -> Option<&Replica> {
         read_count::add(1);
-        let rows = &self.chunks.get(self.chunk(short))?.rows;
-        let at = find(rows, short).ok()?;
-        Some(&rows[at].1)
+        let (chunk, row) = self.locate(short)?;
+        Some(&self.chunks[chunk].rows[row].1)
     }
 
     /// Returns the copy with this short id for mutation. If a clone of the table shares the copy,
     /// the copy is cloned first.
     pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut Replica> {
-        let at = self.chunk(short);
-        let rows = &mut self.chunks.get_mut(at)?.rows;
-        let at = find(rows, short).ok()?;
-        Some(Arc::make_mut(&mut Arc::make_mut(rows)[at].1))
+        let (chunk, row) = self.locate(short)?;
+        Some(Arc::make_mut(&mut Arc::make_mut(&mut self.chunks[chunk].rows)[row].1))
+    }
+
+    /// Returns the indices of the chunk and the row of `short`.
+    ///
+    /// Short ids are hashes, so a row is near the position that its short id suggests. Walking from
+    /// there reads one or two cache lines of a large table, and a binary search five.
+    #[inline]
+    fn locate(&self, short: ShortId) -> Option<(usize, usize)> {
+        let chunk = self.chunk(short);
+        let Chunk { first, rows } = self.chunks.get(chunk)?;
+        let end = self.chunks.get(chunk + 1).map_or(ShortId::MAX, |next| next.first);
+        let (offset, span) = (short.checked_sub(*first)? >> 32, (end - first) >> 32);
+        let guess = (offset * rows.len() as u64 / (span + 1)) as usize;
+        let row = if rows[guess].0 <= short {
+            guess + rows[guess..].iter().position(|row| row.0 >= short)?
+        } else {
+            rows[..guess].iter().rposition(|row| row.0 <= short)?
+        };
+        (rows[row].0 == short).then_some((chunk, row))
     }
 
     /// Inserts a copy. It replaces the one that had this short id.
@@ -207,6 +223,9 @@ mod tests {
         let nth = rng.usize(..=oracle.len());
         assert_eq!(table.nth(nth), oracle.keys().nth(nth).copied());
         assert_eq!(table.get(first).map(|copy| copy.generation), oracle.get(&first).copied());
+        for (short, generation) in oracle.range(first..).take(200) {
+            assert_eq!(table.get(*short).map(|copy| copy.generation), Some(*generation));
+        }
         let chunks = &table.chunks;
         assert!(chunks.iter().all(|chunk| chunk.first == chunk.rows[0].0));
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
