@@ -38,6 +38,12 @@ pub(crate) struct Arrivals {
 }
 
 impl Arrivals {
+    /// Whether any push has arrived.
+    #[cfg(feature = "node")]
+    pub(crate) const fn has_push(&self) -> bool {
+        self.has_push_news || self.has_stale_push
+    }
+
     pub(crate) const fn add(&mut self, answer: &Answer) {
         let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
         self.has_round_message |= !is_push;

@@ -15,9 +15,12 @@ use crate::host::Host;
 use crate::log::scan::Quota;
 use crate::push::outbox::{Item, Outbox};
 use crate::push::section::{MAX_DIRECT, Push, Relay};
+use crate::replica::copy::Replica;
 use crate::replica::view::View;
+use crate::wire::delta::{Trailer, put_header};
 use crate::wire::message::{Kind, Writer, tag};
 use crate::wire::short::ShortId;
+use crate::wire::varint;
 
 /// The space in a push for the host's own map, and again for all other changes. Two of these and
 /// the longest section `push` fit into a message on a stream.
@@ -58,6 +61,10 @@ pub struct Pusher {
     pub(crate) is_peer_sealing: bool,
     /// Whether a push has failed, in either direction, and only a round can repair that.
     needs_round: bool,
+    /// Whether this end has yet to send a ping.
+    must_ping: bool,
+    /// Whether this end has yet to answer a ping.
+    must_answer: bool,
     /// This end's request to relay changes, and whether it has yet to be sent.
     relay: (Relay, bool),
     /// The peer's request to relay changes.
@@ -74,6 +81,8 @@ impl Pusher {
             round_start: Mark::of(host),
             is_peer_sealing: true,
             needs_round: false,
+            must_ping: false,
+            must_answer: false,
             relay: (None, false),
             peer_relay: None,
         }
@@ -87,6 +96,16 @@ impl Pusher {
     /// Records that only a round can show what the peer has.
     pub const fn ask_for_round(&mut self) {
         self.needs_round = true;
+    }
+
+    /// Makes the next push ask the peer for a sign of life.
+    pub const fn ping(&mut self) {
+        self.must_ping = true;
+    }
+
+    /// Whether the peer waits for a push as a sign of life.
+    pub const fn is_pinged(&self) -> bool {
+        self.must_answer
     }
 
     /// Whether some changes of the host have been neither pushed nor skipped.
@@ -141,6 +160,7 @@ impl Pusher {
     /// Handles the section of a received push.
     pub(crate) fn on_push(&mut self, push: Push) {
         self.needs_round |= push.asks_for_round;
+        self.must_answer |= push.is_ping;
         if let Some(relay) = push.relay {
             self.peer_relay = relay;
         }
@@ -156,8 +176,9 @@ impl Pusher {
         wants: impl Fn(ShortId) -> bool,
     ) -> Option<Vec<u8>> {
         let has_changes = self.has_changes(host) && !stream.is_pull;
-        let has_requests = self.relay.1 || self.needs_round && is_responder;
-        if !self.is_agreed || !has_changes && !has_requests {
+        let has_requests = self.relay.1 || self.must_ping || self.needs_round && is_responder;
+        let must_answer = mem::take(&mut self.must_answer);
+        if !self.is_agreed || !has_changes && !has_requests && !must_answer {
             return None;
         }
         let (view, outbox) = (host.view(), &host.outbox);
@@ -180,9 +201,10 @@ impl Pusher {
         let has_updates = out.len() > start;
         let push = Push {
             asks_for_round: is_responder && self.take_need_for_round(),
+            is_ping: mem::take(&mut self.must_ping),
             relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
         };
-        if !has_updates && push == Push::default() {
+        if !has_updates && !must_answer && push == Push::default() {
             return None;
         }
         push.put(&mut out);
@@ -224,27 +246,40 @@ fn put_outbox(
     // For each copy, the lowest version after which this push has its updates.
     let mut written = BTreeMap::new();
     for Item { short, origin, version } in outbox.since(*position).ok_or(NeedsRound)? {
-        let missing = wants(origin).then(|| view.at(short)).flatten().and_then(|copy| match copy {
+        let before = out.len();
+        let fits = match wants(origin).then(|| view.at(short)).flatten() {
+            None => true,
             // If the key was written again, a later item stands for it.
-            _ if copy.is_shared => {
-                Missing::after(short, copy, 0).filter(|_| copy.max_version == version)
+            Some(copy) if copy.is_shared => {
+                copy.max_version != version || put_shared(out, copy, &mut free)
             }
             // An earlier item covers this one, unless a new generation has restarted the versions.
-            _ if written.get(&short).is_some_and(|lowest| *lowest <= version) => None,
-            _ => {
+            Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
+            Some(copy) => {
                 written.insert(short, version);
                 Missing::after(short, copy, version)
+                    .is_none_or(|missing| missing.put(out, &mut free) == Fit::All)
             }
-        });
-        let is_first = out.len() == start;
-        let before = out.len();
-        match missing.map(|missing| missing.put(out, &mut free)) {
-            None | Some(Fit::All) => *position += 1,
-            Some(_) => {
-                out.truncate(before);
-                return if is_first { Err(NeedsRound) } else { Ok(()) };
-            }
+        };
+        if !fits {
+            out.truncate(before);
+            return if before == start { Err(NeedsRound) } else { Ok(()) };
         }
+        *position += 1;
     }
     Ok(())
+}
+
+/// Appends the write of a shared key, and subtracts it from `free`. Returns whether it fits.
+fn put_shared(out: &mut Vec<u8>, copy: &Replica, free: &mut Quota) -> bool {
+    let (start, entry) = (out.len(), copy.log.after(0));
+    if entry.len() > free.bytes {
+        return false;
+    }
+    put_header(out, &copy.id, 0, 0);
+    varint::put(out, entry.len() as u64);
+    entry.copy(entry.len(), out);
+    Trailer { is_shared: true, ..Trailer::bare(copy.max_version) }.put(out);
+    let rest = free.bytes.checked_sub(out.len() - start).zip(free.entries.checked_sub(1));
+    rest.map(|(bytes, entries)| *free = Quota { bytes, entries }).is_some()
 }

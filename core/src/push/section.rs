@@ -22,6 +22,7 @@ pub(crate) const FEATURES_LEN: usize = 3;
 const ASKS_FOR_ROUND: u8 = 1;
 const STARTS_RELAY: u8 = 2;
 const ENDS_RELAY: u8 = 4;
+const PING: u8 = 8;
 
 /// The maximum number of short ids in the section `push`.
 pub(crate) const MAX_DIRECT: usize = 1024;
@@ -35,6 +36,8 @@ pub(crate) type Relay = Option<Vec<ShortId>>;
 pub(crate) struct Push {
     /// Whether the sender asks the initiator to start a round.
     pub(crate) asks_for_round: bool,
+    /// Whether the sender asks for any message, as a sign of life.
+    pub(crate) is_ping: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
 }
@@ -79,7 +82,8 @@ impl Push {
             0 if direct.is_empty() => None,
             _ => return Err(Error::Malformed("a push has a contradictory request to relay")),
         };
-        Ok(Some(Push { asks_for_round: flags & ASKS_FOR_ROUND > 0, relay }))
+        let has = |flag| flags & flag > 0;
+        Ok(Some(Push { asks_for_round: has(ASKS_FOR_ROUND), is_ping: has(PING), relay }))
     }
 
     /// Appends the section to a message.
@@ -90,7 +94,10 @@ impl Push {
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
         out.section(tag::PUSH, usize::MAX, 1 + 8 * direct.len(), |out, _| {
-            out.push(relay_flag | if self.asks_for_round { ASKS_FOR_ROUND } else { 0 });
+            let flag = |is_set, flag| if is_set { flag } else { 0 };
+            out.push(
+                relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | flag(self.is_ping, PING),
+            );
             out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
         });
     }

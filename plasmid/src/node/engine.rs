@@ -210,10 +210,12 @@ impl Engine {
         self.tick(now)?;
         self.close_timed_out(now);
         self.must_plan = false;
-        while let Some(step) = self.peers.next_step(now.uptime) {
+        let changes = self.host.read(plasmid_core::Host::change_count)?;
+        while let Some(step) = self.peers.next_step(now.uptime, changes) {
             match step {
                 Step::Connect(address) => self.connect(address, now),
                 Step::StartRound(id) => self.start_round(id, now),
+                Step::Ping(id) => self.ping(id, now),
                 Step::Close(id) => drop(self.remove(id)),
             }
         }

@@ -127,6 +127,12 @@ fn conversations() -> Vec<Value> {
             pair.change(RESPONDER, "b starts a new generation.", Host::renew);
             pair.change(RESPONDER, "b deletes shape.", |b| b.delete(b"shape"));
         }),
+        both("ping", "A ping is answered with a push, although nothing has changed.", |pair| {
+            pair.stream.pusher().expect("pushes are enabled").ping();
+            pair.turn(INITIATOR, "a asks for a sign of life.");
+            pair.turn(RESPONDER, "b answers.");
+            assert!(pair.transmit(INITIATOR).is_empty(), "the answer is not a ping");
+        }),
         both("relay", "The initiator asks for a relay, and withdraws the request.", |pair| {
             for (direct, cause) in [(Some(vec![16, 48]), "a asks."), (None, "a withdraws.")] {
                 pair.stream.pusher().expect("pushes are enabled").set_relay(direct);
@@ -181,7 +187,7 @@ fn inputs() -> Vec<Value> {
     let accepted = [
         ("plain", "A push with one update.", body(&[0])),
         ("asks_for_round", "Bit 0 asks for a round.", body(&[1])),
-        ("unknown_flags", "The receiver ignores bits 3 to 7.", body(&[0xf8])),
+        ("unknown_flags", "The receiver ignores bits 4 to 7.", body(&[0xf0])),
         ("no_direct_peers", "A request to relay can list no peers.", peers(0)),
         ("most_direct_peers", "A request to relay can list 1,024 peers.", peers(1024)),
         ("more_without_from", "This `more` needs no answer.", asking(tag::MORE, &more(1, None))),

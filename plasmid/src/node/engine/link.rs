@@ -50,6 +50,8 @@ pub(super) struct Link {
     pub(super) deadline: Duration,
     /// Whether the socket has yet to take some bytes.
     pub(super) is_blocked: bool,
+    /// Whether this node waits for the answer to a ping.
+    pub(super) is_pinging: bool,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
     /// The peer's short id, once the connection is ready for pushes.
@@ -68,6 +70,7 @@ impl Link {
             ends,
             deadline,
             is_blocked,
+            is_pinging: false,
             has_differed,
             push_peer,
             client_peers,
@@ -161,6 +164,17 @@ impl Link {
     /// Makes the initiator of this connection start a round soon.
     pub(super) fn ask_for_round(&mut self) {
         self.pusher().into_iter().for_each(Pusher::ask_for_round);
+    }
+
+    /// Makes the next push ask for a sign of life.
+    pub(super) fn ping(&mut self) {
+        self.is_pinging = true;
+        self.pusher().into_iter().for_each(Pusher::ping);
+    }
+
+    /// Whether the peer waits for a sign of life.
+    pub(super) fn is_pinged(&mut self) -> bool {
+        self.pusher().is_some_and(|pusher| pusher.is_pinged())
     }
 
     /// Whether a push has failed, so that a round must repair it.

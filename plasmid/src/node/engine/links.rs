@@ -15,7 +15,7 @@ use crate::receipts::Arrivals;
 /// The time limit for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// A round fails if no data arrives for this long.
+/// A round or a ping fails if no data arrives for this long.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// An inbound connection is closed after being idle for this long.
@@ -87,6 +87,13 @@ impl Engine {
         self.transmit(id, now);
     }
 
+    pub(super) fn ping(&mut self, id: LinkId, now: Now) {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        link.deadline = now.uptime + ROUND_TIMEOUT;
+        link.ping();
+        self.push_on(id, now);
+    }
+
     /// Passes received bytes to the host, sends its answer, and passes new changes on.
     pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
@@ -120,12 +127,32 @@ impl Engine {
         }
         self.routes.is_outdated |= link.update_client();
         let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
+        let is_pinged = link.is_pinged();
         if is_complete {
             self.on_round_completed(id, now);
+        } else if is_pinged || link.is_pinging && arrivals.has_push() {
+            self.on_sign_of_life(id, now);
         }
-        if is_complete || needs_round {
+        if is_complete || needs_round || is_pinged {
             self.push_on(id, now);
         }
+    }
+
+    /// Handles a ping, or the answer to one.
+    fn on_sign_of_life(&mut self, id: LinkId, now: Now) {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        let is_answer = std::mem::take(&mut link.is_pinging);
+        if is_answer {
+            link.deadline = Duration::MAX;
+        } else if !link.is_outbound() && link.rounds() > 0 {
+            link.deadline = now.uptime + IDLE_TIMEOUT;
+        }
+        match link.peer() {
+            Some(peer) if is_answer => self.peers.on_ping_answered(id, peer, now.uptime),
+            Some(peer) => self.peers.on_alive(peer, now.uptime),
+            None => {}
+        }
+        self.must_plan = true;
     }
 
     fn on_round_completed(&mut self, id: LinkId, now: Now) {

@@ -3,6 +3,10 @@
 //! A node starts one round per second. It starts extra rounds for changes that pushes have not
 //! delivered, and for peers that accept no pushes. A token bucket limits the rate of these rounds.
 //! Tokens are measured in time: the bucket refills by one second per second.
+//!
+//! In a flood of changes, a round mostly finds those whose pushes are on their way, and sends them
+//! again. That slows the pushes down, so the next round finds even more. Most periodic rounds are
+//! then replaced by pings.
 
 use std::time::Duration;
 
@@ -26,6 +30,13 @@ const FORWARD_INTERVAL: Duration = Duration::from_millis(10);
 /// A node stops forwarding changes after this many consecutive rounds found the peer in sync.
 const MAX_IN_SYNC_STREAK: u32 = 5;
 
+/// More changes than this between two periodic rounds are a flood. A sketch can tell about as many
+/// differences apart.
+const FLOOD_CHANGES: u64 = 2_500;
+
+/// In a flood, this many periodic rounds in a row are replaced by pings.
+const MAX_PINGS: u32 = 9;
+
 /// The schedule and rate limit of a node's rounds. Times are relative to the start of the node.
 #[derive(Debug)]
 pub(crate) struct Pacer {
@@ -39,6 +50,10 @@ pub(crate) struct Pacer {
     in_sync_streak: u32,
     /// Whether only rounds that find their peers in sync can end the forwarding.
     must_forward: bool,
+    /// The host's count of changes: now, and at the last round or ping.
+    changes: (u64, u64),
+    /// The number of pings since the last round.
+    pings: u32,
 }
 
 impl Pacer {
@@ -49,6 +64,8 @@ impl Pacer {
             forward_at: None,
             in_sync_streak: 0,
             must_forward: false,
+            changes: (0, 0),
+            pings: 0,
         }
     }
 
@@ -89,8 +106,20 @@ impl Pacer {
         self.due_at() <= now
     }
 
-    /// Charges a round to the token bucket, and schedules the next rounds.
-    pub(crate) fn on_round_started(&mut self, now: Duration, rng: &mut Rng) {
+    /// Records the host's current count of changes.
+    pub(crate) const fn set_change_count(&mut self, count: u64) {
+        self.changes.0 = count;
+    }
+
+    /// Whether a ping can stand in for the round that is due.
+    pub(crate) fn prefers_ping(&self) -> bool {
+        let is_flood = self.changes.0 - self.changes.1 > FLOOD_CHANGES;
+        is_flood && self.pings < MAX_PINGS && self.forward_at.is_none()
+    }
+
+    /// Charges a round or a ping to the token bucket, and schedules the next rounds.
+    pub(crate) fn on_round_started(&mut self, is_ping: bool, now: Duration, rng: &mut Rng) {
+        (self.changes.1, self.pings) = (self.changes.0, if is_ping { self.pings + 1 } else { 0 });
         self.full_at = self.full_at.max(now) + ROUND_COST;
         // Add jitter, so that nodes that start together do not stay in lockstep.
         self.regular_at = now + IDLE_INTERVAL.mul_f64(0.75 + rng.f64() / 2.0);

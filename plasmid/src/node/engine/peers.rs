@@ -57,6 +57,8 @@ pub(crate) enum Step {
     Connect(SocketAddr),
     /// Start a round on this connection.
     StartRound(LinkId),
+    /// Ask the peer on this connection for a sign of life.
+    Ping(LinkId),
     /// Close this connection.
     Close(LinkId),
 }
@@ -69,7 +71,7 @@ struct OutboundState {
     peer: Option<Vec<u8>>,
     opened_at: Duration,
     last_round_at: Option<Duration>,
-    /// Whether a round is in progress.
+    /// Whether a round or a ping is in progress.
     is_busy: bool,
     /// Whether a round should start as soon as the rate limit allows, such as after a local write.
     needs_round: bool,
@@ -141,8 +143,9 @@ impl Peers {
     }
 
     /// Returns the next step that is due. Call this until it returns `None`, and then again at
-    /// [`next_at`](Peers::next_at) or after any event.
-    pub(crate) fn next_step(&mut self, now: Duration) -> Option<Step> {
+    /// [`next_at`](Peers::next_at) or after any event. `changes` is the host's count of changes.
+    pub(crate) fn next_step(&mut self, now: Duration, changes: u64) -> Option<Step> {
+        self.pacer.set_change_count(changes);
         self.connect(now).or_else(|| self.close()).or_else(|| self.start_round(now))
     }
 
@@ -176,10 +179,11 @@ impl Peers {
         let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
         let (id, connection) =
             free.min_by_key(|(_, connection)| (!connection.needs_round, connection.last_round_at))?;
+        let is_ping = connection.can_push && !connection.needs_round && self.pacer.prefers_ping();
         (connection.needs_round, connection.is_busy, connection.last_round_at) =
             (false, true, Some(now));
-        self.pacer.on_round_started(now, &mut self.rng);
-        Some(Step::StartRound(*id))
+        self.pacer.on_round_started(is_ping, now, &mut self.rng);
+        Some(if is_ping { Step::Ping(*id) } else { Step::StartRound(*id) })
     }
 
     pub(super) const fn overlay(&self) -> &Overlay {
@@ -307,7 +311,14 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// Records that `peer` is alive, because it completed an inbound or outbound round.
+    /// Records that `peer` has answered a ping.
+    pub(crate) fn on_ping_answered(&mut self, id: LinkId, peer: &[u8], now: Duration) {
+        self.detector.on_answered(peer);
+        self.on_alive(peer, now);
+        self.connections.entry(id).and_modify(|connection| connection.is_busy = false);
+    }
+
+    /// Records that `peer` is alive, because it completed a round, or sent or answered a ping.
     pub(crate) fn on_alive(&mut self, peer: &[u8], now: Duration) {
         self.last_contact_at = Some(now);
         self.detector.on_alive(peer, now);

@@ -182,3 +182,49 @@ fn a_slow_link_gets_only_the_newest_values() {
     assert!(sent(&cluster) - before < 5_500_000, "{} bytes", sent(&cluster) - before);
     assert!(cluster.run_until(SECOND / 2, has_converged), "{:?}", cluster.problem());
 }
+
+/// The number of rounds that all nodes have completed.
+fn rounds(cluster: &Cluster) -> u64 {
+    let processes = cluster.nodes.iter().filter_map(|node| node.process.as_ref());
+    processes.map(|process| process.control.stats().rounds).sum()
+}
+
+/// Lets node 0 write 4,000 shared keys a second, in bursts.
+fn flood(cluster: &mut Cluster, seconds: u32) {
+    cluster.follow();
+    for _ in 0..4 * seconds {
+        let time = (cluster.now.as_nanos() as u64).to_be_bytes();
+        let shared = cluster.host(0).expect("a running node").shared();
+        for key in 0..1000_u32 {
+            shared.set(key.to_le_bytes(), time).expect("an open host");
+        }
+        cluster.perform_actions(0);
+        cluster.advance(SECOND / 4);
+    }
+}
+
+#[test]
+fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
+    let mut cluster = new_cluster(3, |_| {});
+    let before = rounds(&cluster);
+    cluster.advance(80 * SECOND);
+    let idle = rounds(&cluster) - before;
+    let connections = Vec::from_iter(cluster.connections.keys().copied());
+
+    let before = rounds(&cluster);
+    flood(&mut cluster, 80);
+    let flooded = rounds(&cluster) - before;
+    assert!((idle / 15..idle / 6).contains(&flooded), "{flooded} rounds, and {idle} when idle");
+    assert_eq!(Vec::from_iter(cluster.connections.keys().copied()), connections);
+    assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);
+    assert!(cluster.run_until(SECOND, has_converged), "{:?}", cluster.problem());
+}
+
+#[test]
+fn a_frozen_node_is_noticed_in_a_flood() {
+    let mut cluster = new_cluster(4, |_| {});
+    flood(&mut cluster, 2);
+    cluster.pause(3, 60 * SECOND);
+    flood(&mut cluster, 15);
+    assert_eq!(Vec::from_iter(&cluster.record.failed), [b"node-3"]);
+}
