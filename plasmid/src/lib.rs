@@ -54,6 +54,8 @@ mod wait_seen;
 #[cfg(all(feature = "node", unix))]
 mod node;
 
+#[cfg(all(feature = "node", unix))]
+mod clock;
 mod committer;
 mod compression;
 mod disk;
@@ -70,6 +72,8 @@ mod secrets;
 mod store;
 mod waiters;
 mod waker;
+#[cfg(all(feature = "node", unix))]
+mod warnings;
 
 #[doc(hidden)]
 pub mod deprecated;

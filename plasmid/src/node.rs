@@ -2,9 +2,11 @@
 
 mod card;
 mod control;
+mod default_id;
 mod engine;
 mod events;
 pub(crate) mod net;
+mod network;
 mod options;
 mod own_card;
 mod refusal_log;
@@ -18,11 +20,10 @@ use std::fmt;
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
-use std::thread::{self, JoinHandle};
+use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 use fastrand::Rng;
-use nix::sys::signal::{SigSet, SigmaskHow};
 use plasmid_core::{MemberState, Status};
 
 use crate::durable_state::Location;
@@ -32,11 +33,10 @@ use crate::news::News;
 use crate::node::card::Card;
 use crate::node::control::Control;
 use crate::node::engine::io::Now;
-use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
 use crate::node::net::shared_loop::SharedLoop;
-use crate::node::net::{Driver, address_file, disk_thread, listen};
-use crate::node::seeds::{Seed, local_ports};
+use crate::node::net::{Driver, address_file, disk_thread};
+use crate::node::network::{Network, parse_seeds};
 use crate::process::{new_process, wall_clock};
 
 pub use crate::node::events::Event;
@@ -79,8 +79,7 @@ pub struct Node {
     news: Arc<News>,
     threads: Mutex<Vec<JoinHandle<()>>>,
     has_file: bool,
-    /// Whether seeds may be on other machines. This requires the `listen` option, or a secret
-    /// without `accept_unsealed`.
+    /// Whether seeds may be on other machines.
     allows_remote: bool,
 }
 
@@ -110,16 +109,11 @@ impl Node {
             // Otherwise unrelated programs that omit the name would join one cluster.
             return Err(Error::Address("a node needs the name of its cluster".into()));
         }
-        let refuses_strangers = !config.secrets.is_empty() && !config.accept_unsealed;
-        let allows_remote = refuses_strangers || listen.is_some();
-        let seeds = parse_seeds(&seeds, allows_remote)?;
-        let listener = listen::listen(listen.as_deref(), allows_remote)?;
-        let listens_on = listener.as_ref().and_then(|listener| listener.local_addr().ok());
-        let port = listens_on.map(|address| address.port());
-        let own_addresses =
-            OwnAddresses::new(listens_on, options::parse_advertised(advertise.as_deref(), port)?);
+        let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
+        let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
+            network;
 
-        let default_id = options::default_id(port);
+        let default_id = default_id::default_id(port);
         let path = state.as_ref().and_then(|state| match &state.location {
             Location::Path(path) => Some(address_file::path_beside(path)),
             Location::Disk(_) => None,
@@ -135,7 +129,7 @@ impl Node {
         let setup = Setup {
             own_addresses,
             seeds,
-            local_ports: local_ports().filter(|address| Some(address.port()) != port).collect(),
+            local_ports,
             former: path.as_deref().map(address_file::read).unwrap_or_default(),
             has_file,
             generated_id,
@@ -143,8 +137,10 @@ impl Node {
         };
         let (control, news) = (Arc::new(Control::default()), Arc::new(host.own_news()?));
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
+        warnings.into_iter().for_each(|text| control.add_event(text, now.wall));
+        host.follow_clock(Arc::new(wall_clock))?;
         let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
-        let driver = Driver::new(engine, control.clone(), news.clone(), listener);
+        let driver = Driver::new(engine, control.clone(), news.clone(), listener, allows_remote);
         let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
         let (shared, poll) = shared.map_err(|_| Error::Descriptors)?;
         let shared = Arc::new(shared);
@@ -173,14 +169,7 @@ impl Node {
                 control.fail(error, wall_clock());
             }
         };
-        // Block all signals while spawning, because the thread inherits the mask. The program's
-        // signal handlers then never run in it, and SIGPIPE cannot kill the process.
-        let before = SigSet::all().thread_swap_mask(SigmaskHow::SIG_SETMASK);
-        let thread = thread::Builder::new().name(name.into()).spawn(run);
-        if let Ok(before) = before {
-            let _ = before.thread_set_mask();
-        }
-        let thread = thread.map_err(|_| Error::Threads)?;
+        let thread = net::spawn::spawn(name, run).map_err(|_| Error::Threads)?;
         self.threads.lock().unwrap_or_else(PoisonError::into_inner).push(thread);
         Ok(())
     }
@@ -331,6 +320,9 @@ impl Node {
             // `join` cannot fail, because the threads catch their panics.
             let _ = thread.join();
         }
+        for text in self.host.take_warnings() {
+            self.control.add_event(text, wall_clock());
+        }
         self.host.close()
     }
 }
@@ -346,28 +338,4 @@ impl fmt::Debug for Node {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Node").field("host", &self.host).finish_non_exhaustive()
     }
-}
-
-/// Parses seeds. A seed on another machine is an error unless `allows_remote` is set.
-fn parse_seeds(texts: &[impl AsRef<str>], allows_remote: bool) -> Result<Vec<Seed>, Error> {
-    let mut seeds = Vec::new();
-    for text in texts {
-        let text = text.as_ref();
-        let Some(seed) = Seed::parse(text) else {
-            return Err(Error::Address(format!(
-                "{text:?} is not an address: write it as 10.0.0.7:7527, [fd00::7]:7527 or \
-                 NAME:7527, with a port up to 65535, or as file:PATH"
-            )));
-        };
-        if seed.is_remote() && !allows_remote {
-            let correct = if let Seed::Name(..) = seed { "correct the name, " } else { "" };
-            return Err(Error::Address(format!(
-                "{text} is not localhost, but this node only talks to its own machine: {correct}\
-                 give all nodes the same secret (without `accept_unsealed`), or set `listen` if \
-                 only trusted machines can reach them"
-            )));
-        }
-        seeds.push(seed);
-    }
-    Ok(seeds)
 }

@@ -123,6 +123,7 @@ impl Engine {
         peers.book.add_former(former);
         let mut lookups = Lookups::default();
         lookups.add(seeds);
+        peers.book.seeds = lookups.addresses();
         Ok(Engine {
             host,
             control,
@@ -169,7 +170,7 @@ impl Engine {
             Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
             // Seeds lead to the first connections.
             Event::Seeds(seeds) => self.on_seeds(seeds),
-            Event::LookedUp(results) => self.on_looked_up(results, now),
+            Event::LookedUp(seed, found) => self.on_looked_up(&seed, found, now),
         }
         Ok(())
     }
@@ -220,7 +221,7 @@ impl Engine {
             }
         }
         self.update_routes(now)?;
-        if self.lookups.has_resolved() && self.peers.is_discovery_done() {
+        if self.lookups.pending().next().is_none() && self.peers.is_discovery_done() {
             self.control.note_discovery_done();
         }
         self.stats.peers = self.peers.count() as u64;

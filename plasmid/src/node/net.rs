@@ -8,6 +8,7 @@ pub(crate) mod listen;
 mod look_up;
 pub(crate) mod shared_loop;
 mod socket;
+pub(crate) mod spawn;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -23,9 +24,10 @@ use crate::error::Error;
 use crate::news::News;
 use crate::node::control::Control;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Event, LinkId, LookupResults, Now};
+use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
+use crate::node::seeds::Seed;
 use crate::process::wall_clock;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
@@ -45,6 +47,8 @@ struct Causes {
     /// Whether a socket may be ready.
     sockets: bool,
 }
+
+type Lookup = (Seed, Found);
 
 /// The buffers that each turn reuses.
 struct Scratch {
@@ -68,7 +72,9 @@ pub(crate) struct Driver {
     listener: Option<CloseOnFork<TcpListener>>,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
-    lookups: (Sender<LookupResults>, Receiver<LookupResults>),
+    lookups: (Sender<Lookup>, Receiver<Lookup>),
+    /// Whether seeds may be on other machines.
+    allows_remote: bool,
     /// Whether the listener may have more connections to accept.
     has_backlog: bool,
     /// Whether the last `accept` failed, for example because too many files are open.
@@ -94,6 +100,7 @@ impl Driver {
         control: Arc<Control>,
         news: Arc<News>,
         listener: Option<std::net::TcpListener>,
+        allows_remote: bool,
     ) -> io::Result<Self> {
         let mut listener = listener.map(TcpListener::from_std);
         let poll = Poll::new()?;
@@ -109,6 +116,7 @@ impl Driver {
             started: Instant::now(),
             sockets: BTreeMap::new(),
             lookups: channel(),
+            allows_remote,
             has_backlog: false,
             must_retry_accept: false,
             unread: BTreeSet::new(),
@@ -205,14 +213,17 @@ impl Driver {
                 self.control.wake_disk_thread();
                 None
             }
-            Action::LookUp(seeds) => {
+            Action::LookUp(seed) => {
                 let (results, news) = (self.lookups.0.clone(), self.news.clone());
-                let started = look_up::start(seeds, move |found| {
+                let (wanted, allows_remote) = (seed.clone(), self.allows_remote);
+                let started = spawn::spawn("plasmid-names", move || {
+                    let found = look_up::look_up(&wanted, allows_remote);
                     // The receiver is gone if the node has been closed.
-                    let _ = results.send(found);
+                    let _ = results.send((wanted, found));
                     news.wake();
                 });
-                started.err().map(|_| Event::LookedUp(Vec::new()))
+                let problems = vec![format!("{seed} cannot be looked up: {}", started.err()?)];
+                Some(Event::LookedUp(seed, Found { seeds: Vec::new(), problems }))
             }
         }
     }
@@ -231,8 +242,8 @@ impl Driver {
         if !seeds.is_empty() {
             self.report(Event::Seeds(seeds))?;
         }
-        while let Ok(results) = self.lookups.1.try_recv() {
-            self.report(Event::LookedUp(results))?;
+        while let Ok((seed, found)) = self.lookups.1.try_recv() {
+            self.report(Event::LookedUp(seed, found))?;
         }
         Ok(())
     }

@@ -56,16 +56,6 @@ impl Default for NodeOptions {
     }
 }
 
-/// Returns the default id of a node, `hostname:port`.
-pub(super) fn default_id(port: Option<u16>) -> Vec<u8> {
-    let name = nix::unistd::gethostname().unwrap_or_default();
-    let name = name.to_string_lossy().into_owned();
-    let name = if name.is_empty() { "node".to_owned() } else { name };
-    // A node that does not listen has no port, so use the process id.
-    let number = port.map_or_else(std::process::id, u32::from);
-    format!("{}:{number}", name.chars().take(64).collect::<String>()).into_bytes()
-}
-
 /// Parses the `advertise` option. Its port defaults to `port`, on which the node listens.
 pub(super) fn parse_advertised(
     text: Option<&str>,

@@ -9,8 +9,14 @@ use crate::node::seeds::Seed;
 /// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
 pub(crate) type LinkId = usize;
 
-/// The addresses of each seed, or the reason why it has none.
-pub(crate) type LookupResults = Vec<(Seed, Result<Vec<SocketAddr>, String>)>;
+/// The result of looking up one name or one file.
+#[derive(Debug, Default)]
+pub(crate) struct Found {
+    /// The addresses. A file can also list names, which get lookups of their own.
+    pub(crate) seeds: Vec<Seed>,
+    /// What is wrong with the name, the file or its lines. There is one if `seeds` is empty.
+    pub(crate) problems: Vec<String>,
+}
 
 /// The current time.
 #[derive(Clone, Copy, Debug)]
@@ -48,7 +54,7 @@ pub(crate) enum Event<'a> {
     /// The program has added seeds.
     Seeds(Vec<Seed>),
     /// An [`Action::LookUp`] has finished.
-    LookedUp(LookupResults),
+    LookedUp(Seed, Found),
 }
 
 /// Something that the driver must do.
@@ -61,6 +67,6 @@ pub(crate) enum Action {
     Close(LinkId),
     /// Tick the host, which has a file, without blocking. This stores its new card.
     Store,
-    /// Find the addresses of these seeds, without blocking.
-    LookUp(Vec<Seed>),
+    /// Resolve this name or read this file, without blocking.
+    LookUp(Seed),
 }

@@ -1,87 +1,116 @@
 //! Schedules the lookups of a node's seeds. They repeat, because DNS records and seed files change.
+//! Each name and each file has its own lookup, so a slow one delays no other seed.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use crate::node::engine::io::LookupResults;
 use crate::node::seeds::Seed;
 
-/// The initial interval between lookups while the node has no peers. It doubles with each lookup,
-/// up to `MAX_BACKOFF`.
+/// The initial interval between lookups while the node seeks its cluster. It doubles with each
+/// lookup, up to `MAX_BACKOFF`.
 const MIN_BACKOFF: Duration = Duration::from_secs(1);
-const MAX_BACKOFF: Duration = Duration::from_secs(30);
+const MAX_BACKOFF: Duration = Duration::from_secs(8);
 
 /// The interval between lookups while the node is in contact with its cluster.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The result of resolving all seeds.
-#[derive(Debug, Default)]
-pub(crate) struct Resolution {
-    /// The addresses of all seeds.
-    pub(crate) seeds: Vec<SocketAddr>,
-    /// The seeds that could not be resolved, each with an error message.
-    pub(crate) missing: Vec<(Seed, String)>,
-}
+/// The maximum number of concurrent lookups. Each takes a thread.
+const MAX_RUNNING: usize = 64;
 
-/// Schedules the lookups of a node's seeds, and caches the results.
+/// The seeds of a node, with the results of their lookups.
 #[derive(Debug, Default)]
 pub(crate) struct Lookups {
-    seeds: Vec<Seed>,
+    /// The seeds that the program has given.
+    given: Vec<Seed>,
+    /// The names and files among them, and the names in those files.
+    sources: Vec<Source>,
+}
+
+/// A name or a file.
+#[derive(Debug)]
+struct Source {
+    seed: Seed,
     is_running: bool,
     started_at: Option<Duration>,
-    /// The number of lookups since seeds were last added, for the backoff.
+    /// The number of lookups that have ended.
     lookups: u32,
-    /// The last successful result for each seed, which is used if a later lookup fails.
-    cache: BTreeMap<String, Vec<SocketAddr>>,
+    /// The last result that was not empty. It is used if a later lookup fails.
+    found: Vec<Seed>,
+}
+
+impl Source {
+    fn is_due(&self, is_eager: bool, now: Duration) -> bool {
+        let backoff = MAX_BACKOFF.min(MIN_BACKOFF * (1 << self.lookups.saturating_sub(1).min(5)));
+        let pause = if is_eager { backoff } else { REFRESH_INTERVAL };
+        !self.is_running && self.started_at.is_none_or(|at| at + pause <= now)
+    }
 }
 
 impl Lookups {
-    /// Adds seeds, and makes the next lookup due immediately.
+    /// Adds seeds, and makes their lookups due.
     pub(crate) fn add(&mut self, seeds: impl IntoIterator<Item = Seed>) {
         for seed in seeds {
-            if !self.seeds.contains(&seed) {
-                self.seeds.push(seed);
+            match self.sources.iter_mut().find(|source| source.seed == seed) {
+                Some(source) => source.started_at = None,
+                None if self.given.contains(&seed) => {}
+                None => self.given.push(seed),
             }
         }
-        (self.started_at, self.lookups) = (None, 0);
+        self.update_sources();
     }
 
-    /// The time of the next lookup, or `None` if there are no seeds or a lookup is running.
-    fn next_at(&self, is_alone: bool) -> Option<Duration> {
-        let is_needed = !self.seeds.is_empty() && !self.is_running;
-        let pause = if is_alone {
-            MAX_BACKOFF.min(MIN_BACKOFF * (1 << self.lookups.saturating_sub(1).min(5)))
-        } else {
-            REFRESH_INTERVAL
+    /// The seeds that the program has given, and those that their lookups have found.
+    fn all(&self) -> impl Iterator<Item = &Seed> {
+        self.given.iter().chain(self.sources.iter().flat_map(|source| &source.found))
+    }
+
+    fn update_sources(&mut self) {
+        let wanted = self.all().filter(|seed| seed.address().is_none());
+        let wanted: Vec<Seed> = wanted.cloned().collect();
+        self.sources.retain(|source| wanted.contains(&source.seed));
+        for seed in wanted {
+            if self.sources.iter().all(|source| source.seed != seed) {
+                let (is_running, started_at, found) = (false, None, Vec::new());
+                self.sources.push(Source { seed, is_running, started_at, lookups: 0, found });
+            }
+        }
+    }
+
+    /// The known addresses of all seeds.
+    pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
+        let mut seen = std::collections::BTreeSet::new();
+        self.all().filter_map(Seed::address).filter(|address| seen.insert(*address)).collect()
+    }
+
+    /// All seeds as text, as they appear in problems.
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.all().map(ToString::to_string).collect()
+    }
+
+    /// The names and files whose first lookup has not ended.
+    pub(crate) fn pending(&self) -> impl Iterator<Item = &Seed> {
+        self.sources.iter().filter(|source| source.lookups == 0).map(|source| &source.seed)
+    }
+
+    /// Returns a seed whose lookup is due. `is_eager` is whether the node still seeks its cluster.
+    pub(crate) fn start(&mut self, is_eager: bool, now: Duration) -> Option<Seed> {
+        let running = self.sources.iter().filter(|source| source.is_running).count();
+        let due = self.sources.iter_mut().filter(|source| source.is_due(is_eager, now));
+        let source =
+            due.min_by_key(|source| source.started_at).filter(|_| running < MAX_RUNNING)?;
+        (source.started_at, source.is_running) = (Some(now), true);
+        Some(source.seed.clone())
+    }
+
+    /// Records the result of a lookup.
+    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>) {
+        let Some(source) = self.sources.iter_mut().find(|source| source.seed == *seed) else {
+            return;
         };
-        is_needed.then(|| self.started_at.map_or(Duration::ZERO, |at| at + pause))
-    }
-
-    /// Whether every seed has been looked up, successfully or not, and no lookup is running.
-    pub(crate) fn has_resolved(&self) -> bool {
-        !self.is_running && (self.seeds.is_empty() || self.started_at.is_some())
-    }
-
-    /// Returns the seeds to look up, if a lookup is due.
-    pub(crate) fn start(&mut self, is_alone: bool, now: Duration) -> Option<Vec<Seed>> {
-        self.next_at(is_alone).filter(|at| *at <= now)?;
-        (self.started_at, self.is_running) = (Some(now), true);
-        self.lookups = self.lookups.saturating_add(1);
-        Some(self.seeds.clone())
-    }
-
-    /// Records the results of the current lookup.
-    pub(crate) fn finish(&mut self, found: LookupResults) -> Resolution {
-        self.is_running = false;
-        let mut missing = Vec::new();
-        for (seed, addresses) in found {
-            match addresses {
-                Ok(addresses) => drop(self.cache.insert(seed.to_string(), addresses)),
-                Err(reason) => missing.push((seed, reason)),
-            }
+        (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
+        if !found.is_empty() {
+            source.found = found;
+            self.update_sources();
         }
-        let seeds = self.seeds.iter().filter_map(|seed| self.cache.get(&seed.to_string()));
-        Resolution { seeds: seeds.flatten().copied().collect(), missing }
     }
 }

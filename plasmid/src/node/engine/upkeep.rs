@@ -9,37 +9,37 @@ use crate::node::card::Card;
 use crate::node::control::{TICK_INTERVAL, ignore_nonfatal};
 use crate::node::engine::Engine;
 use crate::node::engine::failure_detector::MemberInfo;
-use crate::node::engine::io::{Action, LookupResults, Now};
-use crate::node::engine::lookups::Resolution;
+use crate::node::engine::io::{Action, Found, Now};
 use crate::node::engine::peers::scan::ScanResult;
 use crate::node::seeds::Seed;
 
 impl Engine {
     pub(super) fn on_seeds(&mut self, seeds: Vec<Seed>) {
         self.lookups.add(seeds);
-        self.must_plan = true;
+        self.use_seeds();
     }
 
-    /// Starts a lookup of the seeds if one is due.
+    /// Starts the lookups that are due.
     pub(super) fn look_up_seeds(&mut self, now: Now) {
-        let Some(seeds) = self.lookups.start(self.peers.is_alone(now.uptime), now.uptime) else {
-            return;
-        };
-        let known = |seed: &Seed| Some((seed.clone(), Ok(vec![seed.address()?])));
-        match seeds.iter().map(known).collect() {
-            Some(results) => self.on_looked_up(results, now),
-            None => self.actions.push_back(Action::LookUp(seeds)),
+        while let Some(seed) = self.lookups.start(self.peers.is_alone(now.uptime), now.uptime) {
+            self.actions.push_back(Action::LookUp(seed));
         }
     }
 
-    pub(super) fn on_looked_up(&mut self, results: LookupResults, now: Now) {
-        let Resolution { seeds, missing } = self.lookups.finish(results);
-        let present = seeds.iter().map(ToString::to_string);
-        let names = missing.iter().map(|(seed, _)| seed.to_string());
-        self.control.retain_problems(&present.chain(names).collect::<Vec<_>>());
-        for (seed, reason) in missing {
-            self.control.note_problem(&seed.to_string(), reason, now.wall);
+    pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, now: Now) {
+        self.lookups.finish(seed, found.seeds);
+        if found.problems.is_empty() {
+            self.control.clear_problem(&seed.to_string());
+        } else {
+            self.control.note_problem(&seed.to_string(), found.problems.join("; "), now.wall);
         }
+        self.control.retain_problems(&self.lookups.names());
+        self.use_seeds();
+    }
+
+    /// Passes the known addresses of the seeds to the address book.
+    pub(super) fn use_seeds(&mut self) {
+        let seeds = self.lookups.addresses();
         if self.peers.book.seeds != seeds {
             self.peers.book.seeds = seeds;
             self.peers.reconsider();
@@ -95,6 +95,9 @@ impl Engine {
             self.host.tick_at(now.wall)?;
         }
         self.control.expire_refusals(now);
+        for text in self.host.take_warnings() {
+            self.control.add_event(text, now.wall);
+        }
         ignore_nonfatal(self.resolve_id_conflict(now))
     }
 

@@ -49,7 +49,7 @@ pub(super) enum Task {
     Connected(LinkId, Ends, (usize, u64)),
     Refused(LinkId),
     Unblocked(LinkId),
-    LookedUp(Vec<Seed>),
+    LookedUp(Seed),
 }
 
 /// The observations that tests check.

@@ -9,7 +9,8 @@ use plasmid_core::wire::Message;
 use plasmid_core::{Change, Filter};
 
 use crate::node::control::TICK_INTERVAL;
-use crate::node::engine::io::{Action, Event, Now};
+use crate::node::engine::io::{Action, Event, Found, Now};
+use crate::node::seeds::Seed;
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::process::{Process, Socket};
 use crate::node::simulation::tcp::{Cluster, Segment};
@@ -117,9 +118,9 @@ impl Cluster {
                 self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));
             }
             Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
-            Task::LookedUp(seeds) => {
-                let found = seeds.into_iter().map(|seed| (seed, Ok(self.seed_addresses())));
-                self.handle(at, Event::LookedUp(found.collect()));
+            Task::LookedUp(seed) => {
+                let seeds = self.seed_addresses().into_iter().map(Seed::Address).collect();
+                self.handle(at, Event::LookedUp(seed, Found { seeds, problems: Vec::new() }));
             }
         }
         self.perform_actions(at);
@@ -206,8 +207,8 @@ impl Cluster {
                 }
             }
             Action::Store => self.schedule_task(SYNC_TIME, at, Task::Tick { repeats: false }),
-            Action::LookUp(seeds) => {
-                self.schedule_task(self.network.lookup_time, at, Task::LookedUp(seeds));
+            Action::LookUp(seed) => {
+                self.schedule_task(self.network.lookup_time, at, Task::LookedUp(seed));
             }
         }
     }

@@ -50,7 +50,8 @@ impl Bed {
         let (control, news) = (Arc::<Control>::default(), Arc::new(host.own_news().expect("news")));
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         let engine = Engine::new(host.clone(), control.clone(), setup, now).expect("an open host");
-        let driver = Driver::new(engine, control, news.clone(), Some(listener)).expect("a poll");
+        let driver =
+            Driver::new(engine, control, news.clone(), Some(listener), false).expect("a poll");
         let (shared, background) = SharedLoop::new(driver, news).expect("a poll");
         let shared = Arc::new(shared);
         host.set_event_loop(Arc::downgrade(&shared) as _);

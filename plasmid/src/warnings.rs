@@ -1,0 +1,10 @@
+//! The warnings of a host, for the log of its node.
+
+use crate::host::Host;
+
+impl Host {
+    /// Returns the warnings since the last call.
+    pub(crate) fn take_warnings(&self) -> Vec<String> {
+        Vec::new()
+    }
+}
