@@ -17,6 +17,7 @@ mod simulation;
 mod stats;
 
 use std::fmt;
+use std::io::Write as _;
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -222,7 +223,8 @@ impl Node {
     }
 
     /// Waits until this node has completed a round with a peer, and so has received that peer's
-    /// state.
+    /// state. A node on this machine that is starting too does not count while a seed has yet to
+    /// answer. Most programs need [`wait_ready`](Node::wait_ready) instead.
     ///
     /// # Errors
     ///
@@ -230,7 +232,25 @@ impl Node {
     /// [`Error::Closed`] and [`Error::Forked`].
     pub fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         self.host.check_open()?;
-        self.control.wait_joined(timeout)
+        self.control.wait_progress(timeout, |progress| progress.is_joined).map(drop)
+    }
+
+    /// Waits until this node has the state of its cluster, and returns `true`. Returns `false` as
+    /// soon as it is clear that nobody has any: every seed and every local port has either refused
+    /// the connection, or has led to a node that found no state either.
+    ///
+    /// A seed that stays silent may hide the cluster, so the wait continues. After 30 seconds, a
+    /// node that holds any shared keys stops waiting for such a seed.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`wait_joined`](Node::wait_joined).
+    pub fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
+        self.host.check_open()?;
+        let progress = self.control.wait_progress(timeout, |progress| progress.is_settled)?;
+        // Shared keys can also come from the node's file, or from the file of a starting peer.
+        let own = self.host.shared_write_count()?;
+        Ok(progress.has_synced || self.host.shared().len()? as u64 > own)
     }
 
     /// Returns the recent events with a [`number`](Event::number) greater than `after`. If there
@@ -296,11 +316,13 @@ impl Node {
         let start = Instant::now();
         // A short-lived program can close its node before it has discovered any peer.
         self.control.wait_discovery(timeout);
+        let writes = self.host.shared_write_count()?;
         let waiting = self.host.begin_wait_seen(None, None)?;
         // Wait in short steps, because the last peer may leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
             let rest = timeout.saturating_sub(start.elapsed());
             if waiting.wait(Some(rest.min(POLL_INTERVAL)), false)? {
+                self.control.note_received(writes);
                 return Ok(());
             }
             if rest.is_zero() {
@@ -312,6 +334,9 @@ impl Node {
 
     /// Stops the background threads, and closes the host.
     fn stop(&self) -> Result<(), Error> {
+        if !self.control.is_closing() {
+            self.warn_of_losses();
+        }
         self.control.close();
         self.news.wake();
         let threads =
@@ -320,15 +345,40 @@ impl Node {
             // `join` cannot fail, because the threads catch their panics.
             let _ = thread.join();
         }
-        for text in self.host.take_warnings() {
+        self.host.close()
+    }
+
+    /// Logs the last warnings, among them that of shared writes which die with this process.
+    fn warn_of_losses(&self) {
+        let writes = self.host.shared_write_count().unwrap_or(0);
+        let lost = writes.saturating_sub(self.control.received_writes());
+        let mut warnings = self.host.take_warnings();
+        if lost > 0 && !self.has_file {
+            let reason = self.control.explain_timeout();
+            let what =
+                if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };
+            warnings.push(format!(
+                "the node closes, but no other node is known to have received {what}: {reason}"
+            ));
+        }
+        for text in warnings {
+            if !self.control.has_listener() {
+                // Nobody reads the events of this node, and this is the last chance to be heard.
+                let _ = writeln!(std::io::stderr(), "plasmid: {text}");
+            }
             self.control.add_event(text, wall_clock());
         }
-        self.host.close()
     }
 }
 
 impl Drop for Node {
     fn drop(&mut self) {
+        if self.is_forked() {
+            // The threads do not exist here. Dropping their handles would detach other threads.
+            std::mem::forget(std::mem::take(
+                self.threads.get_mut().unwrap_or_else(PoisonError::into_inner),
+            ));
+        }
         // A destructor cannot return an error.
         let _ = self.close();
     }

@@ -38,10 +38,10 @@ pub(crate) struct Arrivals {
 }
 
 impl Arrivals {
-    /// Whether any push has arrived.
+    /// Whether any message has arrived.
     #[cfg(feature = "node")]
-    pub(crate) const fn has_push(&self) -> bool {
-        self.has_push_news || self.has_stale_push
+    pub(crate) const fn has_message(&self) -> bool {
+        self.has_round_message || self.has_push_news || self.has_stale_push
     }
 
     pub(crate) const fn add(&mut self, answer: &Answer) {

@@ -8,3 +8,10 @@ impl Host {
         Vec::new()
     }
 }
+
+impl Host {
+    /// TEMPORARY
+    pub(crate) fn shared_write_count(&self) -> Result<u64, crate::Error> {
+        Ok(0)
+    }
+}

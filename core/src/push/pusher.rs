@@ -103,6 +103,11 @@ impl Pusher {
         self.must_ping = true;
     }
 
+    /// Makes the next push go out even if it is empty.
+    pub const fn show_life(&mut self) {
+        self.must_answer = true;
+    }
+
     /// Whether the peer waits for a push as a sign of life.
     pub const fn is_pinged(&self) -> bool {
         self.must_answer

@@ -6,9 +6,11 @@
 //! ```text
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! push                           the node accepts pushes, and serves as a relay
+//! starting                       the node does not have the cluster's state yet: see `Phase`
 //! stopped                        the node was closed, and keeps its state in a file
 //! lost 7765622d31 1766558400 17  the node cannot reach the member `web-1`, whose last known update
 //!                                has this generation and version
+//! ask 7765622d31 1766558400 17   the node asks `web-1` for a newer update, as a sign of life
 //! ```
 
 use std::fmt::Write as _;
@@ -19,6 +21,36 @@ pub(crate) const MAX_ADDRESSES: usize = 4;
 
 /// The maximum size of an encoded card.
 const MAX_BYTES: usize = 4096;
+
+/// How far a node has come in finding the state of its cluster.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Phase {
+    /// Some seed or local port has given no answer yet.
+    Starting,
+    /// The node has found only nodes that are starting too. It waits for the end of their search.
+    Searched,
+    /// The node has the state of its machine, but has no seeds that could lead to more.
+    Unseeded,
+    /// The node has the cluster's state. Nodes of release 737c5e8 count as ready.
+    #[default]
+    Ready,
+}
+
+impl Phase {
+    /// Whether the node has ended its search.
+    pub(crate) const fn is_settled(self) -> bool {
+        matches!(self, Phase::Unseeded | Phase::Ready)
+    }
+
+    const fn line(self) -> &'static str {
+        match self {
+            Phase::Starting => "starting\n",
+            Phase::Searched => "searched\n",
+            Phase::Unseeded => "unseeded\n",
+            Phase::Ready => "",
+        }
+    }
+}
 
 /// The membership data that a node publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -31,6 +63,9 @@ pub(crate) struct Card {
     pub(crate) is_stopped: bool,
     /// The members that the node cannot reach.
     pub(crate) lost: Vec<LostMember>,
+    /// The members from which the node wants a sign of life. This does not make them suspect.
+    pub(crate) asked: Vec<LostMember>,
+    pub(crate) phase: Phase,
 }
 
 /// A report that a member is unreachable.
@@ -54,10 +89,13 @@ impl Card {
                 }
                 ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
-                ["lost", id, generation, version] => {
+                ["starting"] => card.phase = Phase::Starting,
+                ["searched"] => card.phase = Phase::Searched,
+                ["unseeded"] => card.phase = Phase::Unseeded,
+                [kind @ ("lost" | "ask"), id, generation, version] => {
                     let last = generation.parse().ok().zip(version.parse().ok());
                     let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
-                    card.lost.extend(lost);
+                    if kind == "lost" { &mut card.lost } else { &mut card.asked }.extend(lost);
                 }
                 _ => {}
             }
@@ -77,9 +115,12 @@ impl Card {
         if self.is_stopped {
             text.push_str("stopped\n");
         }
-        for LostMember { id, last: (generation, version) } in &self.lost {
+        text.push_str(self.phase.line());
+        let lost = self.lost.iter().map(|member| ("lost", member));
+        let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));
+        for (kind, LostMember { id, last: (generation, version) }) in all {
             let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
-            let line = format!("lost {id} {generation} {version}\n");
+            let line = format!("{kind} {id} {generation} {version}\n");
             // After a large outage, not all reports fit. Other nodes report the remaining members.
             if text.len() + line.len() <= MAX_BYTES {
                 text.push_str(&line);
@@ -104,9 +145,14 @@ mod tests {
     fn a_card_round_trips() {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
         let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
-        let card =
-            Card { addresses: addresses.to_vec(), accepts_pushes: true, is_stopped: true, lost };
-        assert_eq!(Card::parse(&card.encode()), card);
+        let asked = vec![LostMember { id: b"web-2".to_vec(), last: (1, 2) }];
+        let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
+        let mut card =
+            Card { addresses, accepts_pushes, is_stopped, lost, asked, ..Card::default() };
+        for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
+            card.phase = phase;
+            assert_eq!(Card::parse(&card.encode()), card);
+        }
         assert_eq!(Card::parse(b""), Card::default());
     }
 

@@ -17,6 +17,9 @@ use crate::node::stats::Stats;
 /// The interval between two ticks of a node's host.
 pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
 
+const NOBODY: &str = "no other node was found: start another one with the same cluster name and \
+                      secrets, or add the address of one as a seed";
+
 /// Ignores the errors after which the host can still gossip: it has left, or its file has failed.
 /// The node must keep running, so that peers receive the host's last changes.
 pub(crate) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
@@ -24,6 +27,19 @@ pub(crate) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
         Err(Error::Host(_) | Error::File { .. }) => Ok(()),
         result => result,
     }
+}
+
+/// How far a node has come in finding its cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Progress {
+    /// Whether the node has completed a round with a peer that is more than a starting sibling.
+    pub(crate) is_joined: bool,
+    /// Whether the node has ended its search.
+    pub(crate) is_settled: bool,
+    /// Whether the node has received the whole state of a settled node.
+    pub(crate) has_synced: bool,
+    /// What the search is waiting for.
+    pub(crate) waits_for: String,
 }
 
 /// The state through which the program's threads control and observe a node's background threads.
@@ -41,6 +57,11 @@ struct ControlState {
     must_store: bool,
     /// Whether the node has tried all its initial addresses.
     is_discovery_done: bool,
+    progress: Progress,
+    /// The number of this node's shared writes that some settled peer has received.
+    received_writes: u64,
+    /// Whether the program has ever asked for events.
+    has_listener: bool,
     /// The error that stopped a background thread.
     failure: Option<Error>,
     /// Seeds from `Node::join` that the event loop has not taken yet.
@@ -58,6 +79,18 @@ impl ControlState {
     fn all_problems(&self) -> Vec<String> {
         let problems = self.problems.values().map(String::as_str).chain(self.refusals.problems());
         problems.map(str::to_owned).collect()
+    }
+
+    /// Says why the node has not found its cluster.
+    fn explain_timeout(&self) -> String {
+        let (problems, waits_for) = (self.all_problems(), &self.progress.waits_for);
+        let is_alone = self.stats.rounds == 0;
+        match &waits_for[..] {
+            _ if is_alone && !problems.is_empty() => problems.join("; "),
+            "" => NOBODY.to_owned(),
+            _ if is_alone => format!("{NOBODY}; {waits_for}"),
+            _ => [&[waits_for.clone()], &problems[..]].concat().join("; "),
+        }
     }
 }
 
@@ -110,7 +143,10 @@ impl Control {
 
     /// Passes new seeds to the event loop.
     pub(crate) fn add_seeds(&self, seeds: Vec<Seed>) {
-        self.state().new_seeds.extend(seeds);
+        let mut state = self.state();
+        state.progress.is_settled &= state.progress.has_synced || seeds.is_empty();
+        state.is_discovery_done &= seeds.is_empty();
+        state.new_seeds.extend(seeds);
     }
 
     /// Takes the seeds that were added since the last call.
@@ -118,12 +154,34 @@ impl Control {
         std::mem::take(&mut self.state().new_seeds)
     }
 
-    /// Publishes the statistics. The first completed round wakes the callers of `wait_joined`.
     pub(crate) fn set_stats(&self, stats: Stats) {
-        let before = std::mem::replace(&mut self.state().stats, stats);
-        if before.rounds == 0 && stats.rounds > 0 {
-            self.changed.notify_all();
-        }
+        self.state().stats = stats;
+    }
+
+    /// Publishes the progress of the search, with the statistics that led to it.
+    pub(crate) fn set_progress(&self, progress: Progress, stats: Stats) {
+        let mut state = self.state();
+        // The program may have added seeds that the engine has not seen yet.
+        let is_outdated = !state.new_seeds.is_empty() && !progress.has_synced;
+        let is_settled = progress.is_settled && !is_outdated;
+        (state.progress, state.stats) = (Progress { is_settled, ..progress }, stats);
+        drop(state);
+        self.changed.notify_all();
+    }
+
+    #[cfg(test)]
+    pub(crate) fn progress(&self) -> Progress {
+        self.state().progress.clone()
+    }
+
+    /// Records that a peer has received this node's first `count` shared writes.
+    pub(crate) fn note_received(&self, count: u64) {
+        let received = &mut self.state().received_writes;
+        *received = count.max(*received);
+    }
+
+    pub(crate) fn received_writes(&self) -> u64 {
+        self.state().received_writes
     }
 
     pub(crate) fn stats(&self) -> Stats {
@@ -133,7 +191,7 @@ impl Control {
     /// Records that the node has tried all its initial addresses.
     pub(crate) fn note_discovery_done(&self) {
         let mut state = self.state();
-        if !std::mem::replace(&mut state.is_discovery_done, true) {
+        if state.new_seeds.is_empty() && !std::mem::replace(&mut state.is_discovery_done, true) {
             drop(state);
             self.changed.notify_all();
         }
@@ -143,15 +201,19 @@ impl Control {
     pub(crate) fn wait_discovery(&self, timeout: Duration) {
         let is_looking = |state: &mut ControlState| {
             !state.is_discovery_done
-                && state.stats.rounds == 0
+                && !state.progress.is_joined
                 && !state.is_closing
                 && state.failure.is_none()
         };
         drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
     }
 
-    /// Waits until the node has completed a round with another host.
-    pub(crate) fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
+    /// Waits until the node's progress `is_enough`, and returns it. A timeout says what is missing.
+    pub(crate) fn wait_progress(
+        &self,
+        timeout: Duration,
+        is_enough: impl Fn(&Progress) -> bool,
+    ) -> Result<Progress, Error> {
         let deadline = Instant::now().checked_add(timeout);
         let mut state = self.state();
         loop {
@@ -161,20 +223,12 @@ impl Control {
             if state.is_closing {
                 return Err(Error::Closed);
             }
-            if state.stats.rounds > 0 {
-                return Ok(());
+            if is_enough(&state.progress) {
+                return Ok(state.progress.clone());
             }
             let rest = deadline.map_or(Duration::MAX, |end| end - Instant::now().min(end));
             if rest.is_zero() {
-                let problems = state.all_problems();
-                let reason = if problems.is_empty() {
-                    "no other node was found: start another one with the same cluster name and \
-                     secrets, or add the address of one as a seed"
-                        .to_owned()
-                } else {
-                    problems.join("; ")
-                };
-                return Err(Error::TimedOut(reason));
+                return Err(Error::TimedOut(state.explain_timeout()));
             }
             let wait = self.changed.wait_timeout(state, rest.min(Duration::from_secs(3600)));
             state = wait.unwrap_or_else(PoisonError::into_inner).0;
@@ -221,10 +275,21 @@ impl Control {
     /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.
     pub(crate) fn wait_events(&self, after: u64, timeout: Duration) -> Vec<Event> {
         let is_quiet = |state: &mut ControlState| {
+            state.has_listener = true;
             !state.is_closing && state.failure.is_none() && state.events.after(after).is_empty()
         };
         let wait = self.changed.wait_timeout_while(self.state(), timeout, is_quiet);
         wait.unwrap_or_else(PoisonError::into_inner).0.events.after(after)
+    }
+
+    /// Says why the node has not found its cluster.
+    pub(crate) fn explain_timeout(&self) -> String {
+        self.state().explain_timeout()
+    }
+
+    /// Whether the program has ever asked for events.
+    pub(crate) fn has_listener(&self) -> bool {
+        self.state().has_listener
     }
 
     pub(crate) fn member_addresses(&self) -> Vec<SocketAddr> {

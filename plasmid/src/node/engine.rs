@@ -20,13 +20,16 @@ pub(crate) mod io;
 mod link;
 mod links;
 mod lookups;
+mod member_states;
 mod overlay;
 pub(crate) mod own_addresses;
 mod pacer;
 mod peers;
 mod pushes;
+mod readiness;
 mod routes;
 mod upkeep;
+mod watch;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -38,6 +41,7 @@ use plasmid_core::Status;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::{Card, Phase};
 use crate::node::control::Control;
 use crate::node::engine::conflict_timer::ConflictTimer;
 use crate::node::engine::io::{Action, Event, LinkId, Now};
@@ -45,6 +49,7 @@ use crate::node::engine::link::{CloseReason, Link};
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::peers::{Peers, Step};
+use crate::node::engine::readiness::Search;
 use crate::node::engine::routes::Routes;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
@@ -73,6 +78,9 @@ pub(crate) struct Engine {
     peers: Peers,
     routes: Routes,
     lookups: Lookups,
+    search: Search,
+    /// The time at which the node has last checked all its connections.
+    swept_at: Option<Duration>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
     /// The connection attempts in progress, each with its address and its deadline.
@@ -117,9 +125,13 @@ impl Engine {
         if status != Some(Status::Present) {
             host.renew()?;
         }
-        control.own_card.update(&host, own_addresses.addresses(), Vec::new(), true)?;
+        let (addresses, phase) = (own_addresses.addresses(), Phase::Starting);
+        let card = Card { addresses, accepts_pushes: true, phase, ..Card::default() };
+        control.own_card.update(&host, card, true)?;
+        // Store the card now. Until then, peers would see the card of the previous process.
+        host.tick_at(now.wall)?;
         let mut peers = Peers::new(rng.fork());
-        peers.book.local_ports = local_ports;
+        peers.book.local_ports = local_ports.into();
         peers.book.add_former(former);
         let mut lookups = Lookups::default();
         lookups.add(seeds);
@@ -130,6 +142,8 @@ impl Engine {
             peers,
             routes: Routes::default(),
             lookups,
+            search: Search::default(),
+            swept_at: None,
             own_addresses,
             links: BTreeMap::new(),
             attempts: BTreeMap::new(),
@@ -169,7 +183,7 @@ impl Engine {
             Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
             Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
             // Seeds lead to the first connections.
-            Event::Seeds(seeds) => self.on_seeds(seeds),
+            Event::Seeds(seeds) => self.on_seeds(seeds, now),
             Event::LookedUp(seed, found) => self.on_looked_up(&seed, found, now),
         }
         Ok(())
@@ -210,6 +224,8 @@ impl Engine {
         self.scan_members(now)?;
         self.tick(now)?;
         self.close_timed_out(now);
+        self.update_readiness(now)?;
+        self.check_links(now);
         self.must_plan = false;
         let changes = self.host.read(plasmid_core::Host::change_count)?;
         while let Some(step) = self.peers.next_step(now.uptime, changes) {
@@ -226,7 +242,7 @@ impl Engine {
         }
         self.stats.peers = self.peers.count() as u64;
         let next = self.peers.next_at().min(self.peers.scan_at()).min(self.tick_at);
-        self.plan_at = next.min(self.next_timeout()).max(now.uptime);
+        self.plan_at = next.min(self.next_timeout()).min(self.sweep_at()).max(now.uptime);
         Ok(())
     }
 

@@ -223,7 +223,10 @@ impl Driver {
                     news.wake();
                 });
                 let problems = vec![format!("{seed} cannot be looked up: {}", started.err()?)];
-                Some(Event::LookedUp(seed, Found { seeds: Vec::new(), problems }))
+                Some(Event::LookedUp(
+                    seed,
+                    Found { seeds: Vec::new(), problems, ..Found::default() },
+                ))
             }
         }
     }

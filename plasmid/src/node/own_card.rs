@@ -5,7 +5,7 @@ use std::sync::{Mutex, PoisonError};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::card::{Card, LostMember};
+use crate::node::card::Card;
 
 /// The card that this node has published.
 #[derive(Debug, Default)]
@@ -14,15 +14,9 @@ pub(crate) struct OwnCard {
 }
 
 impl OwnCard {
-    /// Publishes the card with these addresses and reports, if it has changed or `force` is set.
-    /// Returns whether it did.
-    pub(crate) fn update(
-        &self,
-        host: &Host,
-        addresses: Vec<SocketAddr>,
-        lost: Vec<LostMember>,
-        force: bool,
-    ) -> Result<bool, Error> {
+    /// Publishes `new`, if it differs from the current card or `force` is set. Returns whether it
+    /// did. A card that says `stopped` keeps saying so.
+    pub(crate) fn update(&self, host: &Host, new: Card, force: bool) -> Result<bool, Error> {
         // Bypass `Host::change`, because the event loop must not block on the disk. The next tick
         // stores the card.
         let write = |card: &[u8]| {
@@ -30,7 +24,7 @@ impl OwnCard {
             host.lock().write(|host| host.set_card(card))
         };
         let change = |card: &mut Card| {
-            (card.addresses, card.accepts_pushes, card.lost) = (addresses, true, lost);
+            *card = Card { is_stopped: card.is_stopped, ..new };
         };
         self.change(force, change, write)
     }

@@ -7,12 +7,16 @@
 mod basic_tests;
 mod checks;
 mod cluster;
+mod deployment;
+mod deployment_tests;
 mod disk;
 mod driver;
 mod fault_tests;
 mod faults;
 mod layout_tests;
+mod member_tests;
 mod network;
 mod process;
 mod push_tests;
+mod ready_tests;
 mod tcp;

@@ -2,7 +2,7 @@
 //!
 //! An address is never dropped for being unreachable. It is retried with exponential backoff.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -13,6 +13,12 @@ use fastrand::Rng;
 const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
+/// The longest delay between two attempts at a seed, while the node seeks its cluster.
+const MAX_SEED_BACKOFF: Duration = Duration::from_secs(4);
+
+/// A local port whose program stays silent this many times has no node behind it.
+const MAX_SILENT_ATTEMPTS: u32 = 2;
+
 /// The maximum number of former member addresses that are remembered.
 const MAX_FORMER: usize = 1_000;
 
@@ -20,6 +26,7 @@ const MAX_FORMER: usize = 1_000;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Contact {
     pub(crate) id: Vec<u8>,
+    pub(crate) generation: u64,
     /// The addresses that the member has published, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
 }
@@ -32,8 +39,10 @@ pub(crate) struct AddressBook {
     pub(crate) first_backoff: Duration,
     /// The resolved addresses of the seeds.
     pub(crate) seeds: Vec<SocketAddr>,
-    /// The loopback addresses at which other nodes on this machine may listen.
-    pub(crate) local_ports: Vec<SocketAddr>,
+    /// The addresses at which other nodes on this machine may listen, in the order of the scan.
+    pub(crate) local_ports: VecDeque<SocketAddr>,
+    /// The seeds that a live member publishes as its address.
+    pub(crate) known_seeds: BTreeSet<SocketAddr>,
     /// The current members, excluding this node.
     members: Vec<Contact>,
     /// Maps a member's id to its index in `members`.
@@ -43,12 +52,26 @@ pub(crate) struct AddressBook {
     attempts: BTreeMap<SocketAddr, Attempts>,
 }
 
+/// The result of an attempt to reach a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Outcome {
+    Answered,
+    /// Nothing listens at the address.
+    Refused,
+    /// Some program has closed the connection without an answer.
+    Rejected,
+    /// No answer has arrived in time, or the attempt could not be made.
+    Silent,
+}
+
 /// The history of connection attempts to one address.
 #[derive(Clone, Debug, Default)]
 struct Attempts {
     /// The id of the member that last answered at the address, or is expected to.
     member: Option<Vec<u8>>,
     last_at: Duration,
+    /// The result of the last attempt that has ended.
+    outcome: Option<Outcome>,
     /// The number of consecutive failed attempts.
     failures: u32,
     /// Whether the address leads back to this node.
@@ -57,8 +80,12 @@ struct Attempts {
 
 impl Attempts {
     fn is_due(&self, first_backoff: Duration, now: Duration) -> bool {
+        !self.is_own && self.due_at(first_backoff, MAX_BACKOFF) <= now
+    }
+
+    fn due_at(&self, first_backoff: Duration, max_backoff: Duration) -> Duration {
         let backoff = first_backoff * (1 << self.failures.saturating_sub(1).min(5));
-        !self.is_own && (self.failures == 0 || now >= self.last_at + backoff.min(MAX_BACKOFF))
+        if self.failures == 0 { Duration::ZERO } else { self.last_at + backoff.min(max_backoff) }
     }
 }
 
@@ -88,6 +115,7 @@ impl AddressBook {
             for address in &member.addresses {
                 if let Some(attempts) = self.attempts.get_mut(address) {
                     (attempts.failures, attempts.is_own) = (0, false);
+                    attempts.outcome.take_if(|outcome| *outcome != Outcome::Answered);
                 }
             }
         }
@@ -120,18 +148,24 @@ impl AddressBook {
     /// Records the start of a connection attempt.
     pub(crate) fn on_attempt(&mut self, address: SocketAddr, now: Duration) {
         self.attempts.entry(address).or_default().last_at = now;
+        // Keep the untried ports in front, so that finding the next one needs no search.
+        if self.local_ports.front() == Some(&address) {
+            self.local_ports.rotate_left(1);
+        }
     }
 
     /// Records that the member `id` answered at `address`.
     pub(crate) fn on_answered(&mut self, address: SocketAddr, id: &[u8]) {
         let attempts = self.attempts.entry(address).or_default();
         (attempts.failures, attempts.member) = (0, Some(id.to_vec()));
+        attempts.outcome = Some(Outcome::Answered);
     }
 
     /// Records that no host of this cluster answered at `address`.
-    pub(crate) fn on_failed(&mut self, address: SocketAddr) {
+    pub(crate) fn on_failed(&mut self, address: SocketAddr, outcome: Outcome) {
         let attempts = self.attempts.entry(address).or_default();
-        attempts.failures = attempts.failures.saturating_add(1);
+        (attempts.failures, attempts.outcome) =
+            (attempts.failures.saturating_add(1), Some(outcome));
     }
 
     /// Returns the member that publishes `address`, provided that it has answered before. If there
@@ -161,15 +195,57 @@ impl AddressBook {
         self.attempts(&address).map_or(0, |attempts| attempts.failures)
     }
 
-    /// Treats a member as if it had answered before, so that failed attempts count against it. Used
-    /// for members that other nodes could once reach. Returns the member's addresses.
-    pub(crate) fn expect_member(&mut self, id: &[u8]) -> Vec<SocketAddr> {
-        let addresses = self.member(id).map_or_else(Vec::new, |member| member.addresses.clone());
-        for address in &addresses {
-            let attempts = self.attempts.entry(*address).or_default();
-            attempts.member.get_or_insert_with(|| id.to_vec());
-        }
-        addresses
+    /// The seeds that have not led to any node so far.
+    fn open_seeds(&self) -> impl Iterator<Item = (SocketAddr, Option<&Attempts>)> {
+        let all = self.seeds.iter().filter(|seed| !self.known_seeds.contains(seed));
+        let is_open = |one: &Attempts| !one.is_own && one.outcome != Some(Outcome::Answered);
+        all.map(|at| (*at, self.attempts(at))).filter(move |(_, one)| one.is_none_or(is_open))
+    }
+
+    /// Returns the seeds that have not led to any node, each with the time of its next attempt.
+    /// Without `retries`, omits those that have failed.
+    pub(crate) fn seeds_to_try(
+        &self,
+        retries: bool,
+    ) -> impl Iterator<Item = (SocketAddr, Duration)> {
+        self.open_seeds().filter_map(move |(at, attempts)| match attempts {
+            Some(one) if one.failures > 0 => {
+                retries.then(|| (at, one.due_at(self.first_backoff, MAX_SEED_BACKOFF)))
+            }
+            _ => Some((at, Duration::ZERO)),
+        })
+    }
+
+    /// Returns a seed behind which there may be a node that has not answered.
+    pub(crate) fn pending_seed(&self) -> Option<SocketAddr> {
+        let is_refused = |one: &Attempts| one.outcome == Some(Outcome::Refused);
+        self.open_seeds().find(|(_, one)| !one.is_some_and(is_refused)).map(|(at, _)| at)
+    }
+
+    /// Returns the local ports behind which there may be a node that has not answered.
+    pub(crate) fn pending_local_ports(&self) -> impl Iterator<Item = SocketAddr> {
+        let is_pending = |one: &Attempts| match one.outcome {
+            _ if one.is_own => false,
+            Some(Outcome::Silent) => one.failures < MAX_SILENT_ATTEMPTS,
+            outcome => outcome.is_none(),
+        };
+        self.local_ports.iter().copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
+    }
+
+    /// Whether a seed leads to the member `id`.
+    pub(crate) fn is_seed(&self, id: &[u8]) -> bool {
+        let addresses = self.member(id).map_or(&[][..], |member| &member.addresses);
+        let has_answered = |one: &Attempts| one.member.as_deref() == Some(id);
+        let leads = |at: &SocketAddr| self.attempts(at).is_some_and(has_answered);
+        self.seeds.iter().any(|at| leads(at) || addresses.contains(at))
+    }
+
+    /// Whether nothing listens at any address of a member that has some.
+    pub(crate) fn refuses(&self, id: &[u8]) -> bool {
+        let is_refused = |one: &Attempts| one.outcome == Some(Outcome::Refused);
+        let addresses = self.member(id).map_or(&[][..], |member| &member.addresses);
+        !addresses.is_empty()
+            && addresses.iter().all(|at| self.attempts(at).is_some_and(is_refused))
     }
 
     /// Records that `address` leads back to this node.

@@ -16,6 +16,15 @@ pub(crate) struct Found {
     pub(crate) seeds: Vec<Seed>,
     /// What is wrong with the name, the file or its lines. There is one if `seeds` is empty.
     pub(crate) problems: Vec<String>,
+    /// Whether the name server has answered that the name does not exist.
+    pub(crate) is_absent: bool,
+}
+
+impl Found {
+    /// Whether the result is final. A name server that does not answer proves nothing.
+    pub(crate) const fn is_definite(&self) -> bool {
+        !self.seeds.is_empty() || self.is_absent
+    }
 }
 
 /// The current time.

@@ -50,8 +50,20 @@ pub(super) struct Link {
     pub(super) deadline: Duration,
     /// Whether the socket has yet to take some bytes.
     pub(super) is_blocked: bool,
-    /// Whether this node waits for the answer to a ping.
-    pub(super) is_pinging: bool,
+    /// The time of the ping or the round for which no byte has arrived yet.
+    pub(super) asked_at: Option<Duration>,
+    /// The time at which the last byte has arrived.
+    pub(super) heard_at: Duration,
+    /// The time at which this node has last sent something.
+    pub(super) sent_at: Duration,
+    /// The time by which even a slow link has carried this node's last message of a round.
+    pub(super) drained_at: Duration,
+    /// The time of the first byte.
+    pub(super) first_byte_at: Option<Duration>,
+    /// The number of complete rounds since the peer is known to be settled.
+    pub(super) settled_rounds: u8,
+    /// The host's count of shared writes before the current round.
+    pub(super) shared_writes: u64,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
     /// The peer's short id, once the connection is ready for pushes.
@@ -70,7 +82,13 @@ impl Link {
             ends,
             deadline,
             is_blocked,
-            is_pinging: false,
+            asked_at: None,
+            heard_at: Duration::ZERO,
+            sent_at: Duration::ZERO,
+            drained_at: Duration::ZERO,
+            first_byte_at: None,
+            settled_rounds: 0,
+            shared_writes: 0,
             has_differed,
             push_peer,
             client_peers,
@@ -168,8 +186,17 @@ impl Link {
 
     /// Makes the next push ask for a sign of life.
     pub(super) fn ping(&mut self) {
-        self.is_pinging = true;
         self.pusher().into_iter().for_each(Pusher::ping);
+    }
+
+    /// Makes the next push go out even if it is empty.
+    pub(super) fn show_life(&mut self) {
+        self.pusher().into_iter().for_each(Pusher::show_life);
+    }
+
+    /// Whether this node can make the peer send something, and so would notice its silence.
+    pub(super) const fn can_check(&self) -> bool {
+        self.is_outbound() || self.push_peer.is_some()
     }
 
     /// Whether the peer waits for a sign of life.

@@ -18,8 +18,19 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// A round or a ping fails if no data arrives for this long.
 const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// An inbound connection is closed after being idle for this long.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+/// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
+/// message cannot see how much of it has arrived.
+const MIN_SPEED: u32 = 4_000;
+
+/// A node that is receiving a long message sends a sign of life at this interval.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A first round whose bytes have been arriving for this long is a download of a large state.
+const DOWNLOAD_AFTER: Duration = Duration::from_millis(200);
+
+/// An inbound connection is closed after being idle for this long. In the largest full mesh, each
+/// connection has a round about every two minutes.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// The process is assumed to have been paused if the engine runs later than planned by this much.
 const MAX_DELAY: Duration = Duration::from_millis(250);
@@ -74,7 +85,9 @@ impl Engine {
     }
 
     fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
-        self.links.insert(id, Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT));
+        let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
+        link.shared_writes = self.host.shared_write_count().unwrap_or(0);
+        self.links.insert(id, link);
         self.must_plan = true;
     }
 
@@ -84,12 +97,13 @@ impl Engine {
             stream.gossip();
         }
         (link.deadline, link.has_differed) = (now.uptime + ROUND_TIMEOUT, false);
-        self.transmit(id, now);
+        link.asked_at.get_or_insert(now.uptime);
+        self.transmit_round(id, now);
     }
 
     pub(super) fn ping(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
-        link.deadline = now.uptime + ROUND_TIMEOUT;
+        link.asked_at.get_or_insert(now.uptime);
         link.ping();
         self.push_on(id, now);
     }
@@ -104,6 +118,7 @@ impl Engine {
         if let Err(reason) = received {
             self.close(id, reason, now);
         } else {
+            self.on_progress(id, arrivals.has_message(), now);
             self.after_messages(id, rounds, arrivals, now);
         }
         self.update_routes(now)?;
@@ -115,57 +130,93 @@ impl Engine {
         Ok(())
     }
 
+    /// Records that valid bytes have arrived, which end a message or not.
+    fn on_progress(&mut self, id: LinkId, has_message: bool, now: Now) {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        // A stranger must not hold an inbound connection open by trickling bytes.
+        if link.peer().is_none() && !link.is_outbound() {
+            return;
+        }
+        link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
+        link.heard_at = now.uptime;
+        let was_asked = link.asked_at.take().is_some();
+        self.must_plan |= was_asked;
+        if let Some(peer) = link.peer() {
+            self.must_plan |= self.peers.on_heard(peer, link.can_check(), now.uptime);
+            if was_asked && link.rounds() > 0 {
+                self.peers.on_alive(peer, now.uptime);
+            }
+        }
+        let first_byte_at = *link.first_byte_at.get_or_insert(now.uptime);
+        let is_first_round = link.is_outbound() && link.rounds() == 0;
+        // Any program can listen on a local port, and must not keep this node from its seeds.
+        let is_node = link.peer().is_some() || !link.ends.remote.ip().is_loopback();
+        if !has_message && link.sent_at + PROGRESS_INTERVAL <= now.uptime {
+            // The peer's pings may wait behind this message.
+            link.show_life();
+            self.push_on(id, now);
+        }
+        if is_first_round && is_node && first_byte_at + DOWNLOAD_AFTER <= now.uptime {
+            self.download_only_on(id, now);
+        }
+    }
+
+    /// Gives up all other first rounds of a node that is alone. They would bring the same state.
+    fn download_only_on(&mut self, id: LinkId, now: Now) {
+        if !self.peers.is_alone(now.uptime) {
+            return;
+        }
+        self.peers.download = Some(id);
+        let is_other = |link: &Link| link.is_outbound() && link.rounds() == 0;
+        let others = self.links.iter().filter(|(other, link)| **other != id && is_other(link));
+        for other in others.map(|(other, _)| *other).collect::<Vec<_>>() {
+            self.remove(other);
+            self.peers.on_abandoned(other);
+        }
+    }
+
+    fn end_download(&mut self, id: LinkId, now: Duration) {
+        if self.peers.download.take_if(|download| *download == id).is_some() {
+            self.peers.reconsider();
+            self.peers.schedule_scan(now);
+        }
+    }
+
     /// Handles the valid messages on a connection that had completed `rounds` rounds before them.
     fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
-        let has_answered = arrivals.has_round_message && self.transmit(id, now);
+        let has_answered = arrivals.has_round_message && self.transmit_round(id, now);
         let Some(link) = self.links.get_mut(&id) else { return };
         link.has_differed |= arrivals.has_round_news || has_answered;
-        // Extend the deadline only after a valid message, so that a stranger cannot hold the
-        // connection open by trickling bytes.
-        if link.peer().is_some() {
-            link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        }
         self.routes.is_outdated |= link.update_client();
         let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
         let is_pinged = link.is_pinged();
         if is_complete {
             self.on_round_completed(id, now);
-        } else if is_pinged || link.is_pinging && arrivals.has_push() {
-            self.on_sign_of_life(id, now);
+        } else if is_pinged && link.rounds() > 0 {
+            if !link.is_outbound() {
+                link.deadline = now.uptime + IDLE_TIMEOUT;
+            }
+            link.peer().into_iter().for_each(|peer| self.peers.on_alive(peer, now.uptime));
         }
         if is_complete || needs_round || is_pinged {
             self.push_on(id, now);
         }
     }
 
-    /// Handles a ping, or the answer to one.
-    fn on_sign_of_life(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id) else { return };
-        let is_answer = std::mem::take(&mut link.is_pinging);
-        if is_answer {
-            link.deadline = Duration::MAX;
-        } else if !link.is_outbound() && link.rounds() > 0 {
-            link.deadline = now.uptime + IDLE_TIMEOUT;
-        }
-        match link.peer() {
-            Some(peer) if is_answer => self.peers.on_ping_answered(id, peer, now.uptime),
-            Some(peer) => self.peers.on_alive(peer, now.uptime),
-            None => {}
-        }
-        self.must_plan = true;
-    }
-
     fn on_round_completed(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
         link.deadline = if link.is_outbound() { Duration::MAX } else { now.uptime + IDLE_TIMEOUT };
         let can_push = link.can_push();
-        self.routes.is_outdated |= can_push && link.push_peer.is_none();
+        // The routes also list the members that have a connection.
+        self.routes.is_outdated |= link.rounds() == 1 || can_push && link.push_peer.is_none();
         let Some(peer) = link.peer() else { return };
         if link.is_outbound() {
             let first =
                 self.peers.on_round_completed(id, peer, !link.has_differed, can_push, now.uptime);
             if let Some(address) = first {
                 self.control.clear_problem(&address.to_string());
+                let is_remote = link.ends.local.ip() != link.ends.remote.ip();
+                self.peers.has_remote_seed |= is_remote && self.peers.book.seeds.contains(&address);
             }
         } else {
             self.peers.on_alive(peer, now.uptime);
@@ -181,22 +232,38 @@ impl Engine {
             }
         }
         self.stats.rounds += 1;
+        self.end_download(id, now.uptime);
+        self.note_sync(id);
         self.must_plan = true;
         if self.host.has_waiters() {
             self.peers.hand_over();
         }
     }
 
+    /// Sends the next message of a round, and allows time for a slow link to carry it. Returns
+    /// whether there was one.
+    fn transmit_round(&mut self, id: LinkId, now: Now) -> bool {
+        let before = self.stats.bytes_out;
+        let has_sent = self.transmit(id, now);
+        if let Some(link) = self.links.get_mut(&id) {
+            let time = Duration::from_secs(self.stats.bytes_out - before) / MIN_SPEED;
+            link.drained_at = now.uptime + time;
+        }
+        has_sent
+    }
+
     /// Sends the messages that wait on a connection. Returns whether there were any.
     pub(super) fn transmit(&mut self, id: LinkId, now: Now) -> bool {
-        match self.links.get_mut(&id).map(Link::transmit) {
-            Some(Ok(bytes)) if !bytes.is_empty() => {
+        let Some(link) = self.links.get_mut(&id) else { return false };
+        match link.transmit() {
+            Ok(bytes) if !bytes.is_empty() => {
+                link.sent_at = now.uptime;
                 self.stats.bytes_out += bytes.len() as u64;
                 self.actions.push_back(Action::Send(id, bytes));
                 return true;
             }
-            Some(Err(reason)) => self.close(id, reason, now),
-            Some(Ok(_)) | None => {}
+            Err(reason) => self.close(id, reason, now),
+            Ok(_) => {}
         }
         false
     }
@@ -212,7 +279,10 @@ impl Engine {
         link.is_blocked = false;
         // The peer reads, so the connection is only slow.
         link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        self.transmit(id, now);
+        link.asked_at = link.asked_at.map(|_| now.uptime);
+        let drained_at = link.drained_at;
+        self.transmit_round(id, now);
+        self.links.entry(id).and_modify(|link| link.drained_at = link.drained_at.max(drained_at));
         self.push_on(id, now);
     }
 
@@ -239,12 +309,20 @@ impl Engine {
             for deadline in attempts.chain(self.links.values_mut().map(|link| &mut link.deadline)) {
                 *deadline = deadline.saturating_add(pause);
             }
+            for link in self.links.values_mut() {
+                link.asked_at = link.asked_at.map(|at| now.uptime.min(at + pause));
+            }
+            self.peers.on_paused(pause, now.uptime);
         }
     }
 
     fn deadlines(&self) -> impl Iterator<Item = (LinkId, Duration)> {
         let attempts = self.attempts.iter().map(|(id, (_, deadline))| (*id, *deadline));
-        attempts.chain(self.links.iter().map(|(id, link)| (*id, link.deadline)))
+        attempts.chain(self.links.iter().map(|(id, link)| {
+            let deadline =
+                link.asked_at.map_or(link.deadline, |at| link.deadline.min(at + ROUND_TIMEOUT));
+            (*id, deadline.max(link.drained_at + ROUND_TIMEOUT))
+        }))
     }
 
     /// The earliest deadline of any connection or attempt.
@@ -267,7 +345,7 @@ impl Engine {
     /// Closes a connection without reporting it anywhere.
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
-        self.routes.is_outdated |= link.push_peer.is_some();
+        self.routes.is_outdated |= link.rounds() > 0;
         self.actions.push_back(Action::Close(id));
         Some(link)
     }
@@ -276,8 +354,15 @@ impl Engine {
     pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Now) {
         let Some(link) = self.remove(id) else { return };
         self.must_plan = true;
+        self.end_download(id, now.uptime);
+        let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
+        if let Some(peer) = link.peer().filter(|_| has_answered) {
+            if self.links.values().all(|other| other.peer() != Some(peer) || !other.can_check()) {
+                self.peers.linked.remove(peer);
+            }
+            self.peers.on_broken(peer, timed_out, now.uptime);
+        }
         if link.is_outbound() {
-            let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
             let address = self.peers.on_closed(id, timed_out, has_answered, now.uptime);
             if let Some(address) = address.filter(|_| !has_answered) {
                 self.report_failed_round(address, reason, now);

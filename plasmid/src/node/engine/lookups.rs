@@ -34,6 +34,8 @@ struct Source {
     started_at: Option<Duration>,
     /// The number of lookups that have ended.
     lookups: u32,
+    /// Whether some lookup has given a definite answer.
+    is_known: bool,
     /// The last result that was not empty. It is used if a later lookup fails.
     found: Vec<Seed>,
 }
@@ -71,7 +73,14 @@ impl Lookups {
         for seed in wanted {
             if self.sources.iter().all(|source| source.seed != seed) {
                 let (is_running, started_at, found) = (false, None, Vec::new());
-                self.sources.push(Source { seed, is_running, started_at, lookups: 0, found });
+                self.sources.push(Source {
+                    seed,
+                    is_running,
+                    started_at,
+                    lookups: 0,
+                    is_known: false,
+                    found,
+                });
             }
         }
     }
@@ -87,9 +96,14 @@ impl Lookups {
         self.all().map(ToString::to_string).collect()
     }
 
-    /// The names and files whose first lookup has not ended.
+    /// Whether the program has given any seed.
+    pub(crate) const fn has_seeds(&self) -> bool {
+        !self.given.is_empty()
+    }
+
+    /// The names and files for which no lookup has given a definite answer.
     pub(crate) fn pending(&self) -> impl Iterator<Item = &Seed> {
-        self.sources.iter().filter(|source| source.lookups == 0).map(|source| &source.seed)
+        self.sources.iter().filter(|source| !source.is_known).map(|source| &source.seed)
     }
 
     /// Returns a seed whose lookup is due. `is_eager` is whether the node still seeks its cluster.
@@ -103,11 +117,12 @@ impl Lookups {
     }
 
     /// Records the result of a lookup.
-    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>) {
+    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>, is_definite: bool) {
         let Some(source) = self.sources.iter_mut().find(|source| source.seed == *seed) else {
             return;
         };
         (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
+        source.is_known |= is_definite;
         if !found.is_empty() {
             source.found = found;
             self.update_sources();

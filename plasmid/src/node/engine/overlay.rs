@@ -8,9 +8,12 @@
 use plasmid_core::MemberState;
 use plasmid_core::wire::{cluster_hash, short_id};
 
-use crate::node::engine::failure_detector::MemberInfo;
+use crate::node::engine::member_states::MemberInfo;
 
-/// The number of hubs, and the largest cluster that is a full mesh.
+/// The largest cluster that is a full mesh. There, every node notices the end of every process.
+const MAX_MESH: usize = 64;
+
+/// The number of hubs in a larger cluster.
 const HUBS: usize = 32;
 
 /// The place of a node in the layout.
@@ -28,13 +31,19 @@ pub(super) enum Role {
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Overlay {
     pub(super) role: Role,
-    /// The ids of the members with which the node should exchange pushes directly.
+    /// The ids of the members with which the node should exchange pushes directly. In a full
+    /// mesh, they are sorted.
     pub(super) mesh: Vec<Vec<u8>>,
     /// The ids of the hubs, in the order in which the node prefers them as its relay.
     pub(super) hubs: Vec<Vec<u8>>,
 }
 
 impl Overlay {
+    /// Whether the cluster is a full mesh, and `id` is part of it.
+    pub(super) fn is_in_full_mesh(&self, id: &[u8]) -> bool {
+        self.role == Role::Equal && self.mesh.binary_search_by(|other| (**other).cmp(id)).is_ok()
+    }
+
     /// Computes the layout for the node `own`. `states` has the state of each of the `members`.
     pub(super) fn new(members: &[MemberInfo<'_>], states: &[MemberState], own: &[u8]) -> Self {
         let takes_part = |(member, state): &(&MemberInfo<'_>, &MemberState)| {
@@ -45,7 +54,7 @@ impl Overlay {
         // The oldest members are the hubs, so a process that comes and goes changes nothing.
         let listeners = all.iter().filter(|member| !member.card.addresses.is_empty());
         let mut hubs: Vec<_> = listeners.map(|member| (member.last.0, member.id)).collect();
-        if hubs.len() > HUBS {
+        if all.len() > MAX_MESH && hubs.len() > HUBS {
             hubs.select_nth_unstable(HUBS);
             hubs.truncate(HUBS);
         }
@@ -57,7 +66,7 @@ impl Overlay {
         hubs.sort_by_cached_key(|id| short_id(key, id));
         let others = all.iter().filter(|member| member.id != own).map(|member| member.id.to_vec());
         let (role, mesh) = match is_hub {
-            _ if all.len() <= HUBS => (Role::Equal, others.collect()),
+            _ if all.len() <= MAX_MESH => (Role::Equal, others.collect()),
             true => (Role::Hub, hubs.clone()),
             false => (Role::Leaf, Vec::new()),
         };

@@ -4,6 +4,7 @@
 //! feed the failure detector.
 
 mod choice;
+mod evidence;
 pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,8 +14,8 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::card::LostMember;
-use crate::node::engine::address_book::AddressBook;
+use crate::node::card::{LostMember, Phase};
+use crate::node::engine::address_book::{AddressBook, Outcome};
 use crate::node::engine::failure_detector::FailureDetector;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::overlay::Overlay;
@@ -26,6 +27,13 @@ pub(crate) const TARGET_CONNECTIONS: usize = 10;
 
 /// The maximum number of concurrent connection attempts.
 const MAX_CONNECTING: usize = 64;
+
+/// The maximum number of those while the node scans the local ports. Each takes a descriptor that
+/// the program may need.
+const MAX_SCANNING: usize = 8;
+
+/// The periodic round goes to the watched member if it has had none for this long.
+const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The mean interval at which one connection is replaced. The topology keeps changing, so no group
 /// of nodes stays isolated.
@@ -71,7 +79,7 @@ struct OutboundState {
     peer: Option<Vec<u8>>,
     opened_at: Duration,
     last_round_at: Option<Duration>,
-    /// Whether a round or a ping is in progress.
+    /// Whether a round is in progress.
     is_busy: bool,
     /// Whether a round should start as soon as the rate limit allows, such as after a local write.
     needs_round: bool,
@@ -95,6 +103,19 @@ pub(crate) struct Peers {
     overlay: Overlay,
     /// The members to which the overlay needs a connection.
     kept: BTreeSet<Vec<u8>>,
+    /// The members with which the node has a connection that it can check, whoever opened it.
+    pub(super) linked: BTreeSet<Vec<u8>>,
+    /// The members whose connections the engine must check now.
+    pub(super) to_check: Vec<Vec<u8>>,
+    /// The member that gets more rounds than the others, so that its silence is soon noticed.
+    pub(super) watched: Option<Vec<u8>>,
+    /// The phase of this node.
+    pub(super) phase: Phase,
+    /// Whether a node on another machine has answered at the address of a seed.
+    pub(super) has_remote_seed: bool,
+    /// The connection on which a large state is arriving at a node that is alone. No other
+    /// connection is opened meanwhile, because it would bring the same state again.
+    pub(super) download: Option<LinkId>,
     /// The value of [`awaits_updates`](Peers::awaits_updates).
     awaits_updates: bool,
     pacer: Pacer,
@@ -126,6 +147,12 @@ impl Peers {
             probes: Vec::new(),
             overlay: Overlay::default(),
             kept: BTreeSet::new(),
+            linked: BTreeSet::new(),
+            to_check: Vec::new(),
+            watched: None,
+            phase: Phase::Starting,
+            has_remote_seed: false,
+            download: None,
             awaits_updates: false,
             pacer: Pacer::new(),
             detector: FailureDetector::default(),
@@ -151,8 +178,7 @@ impl Peers {
 
     /// The time at which the next step is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
-        let can_connect = self.connecting.len() < MAX_CONNECTING;
-        let connect_at = if can_connect { self.connect_at } else { Duration::MAX };
+        let connect_at = if self.can_connect() { self.connect_at } else { Duration::MAX };
         let mut idle =
             self.connections.values().filter(|connection| !connection.is_busy).peekable();
         if idle.peek().is_none() {
@@ -166,6 +192,15 @@ impl Peers {
         self.last_contact_at.is_none_or(|at| now > at + ALONE_AFTER)
     }
 
+    /// Whether the node retries its seeds often, because they may lead to more than it knows.
+    pub(crate) fn is_seeking(&self, now: Duration) -> bool {
+        !self.phase.is_settled() || !self.has_remote_seed || self.is_alone(now)
+    }
+
+    fn can_connect(&self) -> bool {
+        self.connecting.len() < MAX_CONNECTING && self.download.is_none()
+    }
+
     /// Makes the next call of `next_step` consider opening connections, without waiting for a
     /// timer.
     pub(crate) fn reconsider(&mut self) {
@@ -177,11 +212,14 @@ impl Peers {
         let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
         let idle = self.connections.iter_mut().filter(|(_, connection)| !connection.is_busy);
         let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
-        let (id, connection) =
-            free.min_by_key(|(_, connection)| (!connection.needs_round, connection.last_round_at))?;
+        let (id, connection) = free.min_by_key(|(_, connection)| {
+            let is_watched = connection.peer == self.watched
+                && connection.last_round_at.is_some_and(|at| at + WATCH_INTERVAL <= now);
+            (!connection.needs_round, !is_watched, connection.last_round_at)
+        })?;
         let is_ping = connection.can_push && !connection.needs_round && self.pacer.prefers_ping();
         (connection.needs_round, connection.is_busy, connection.last_round_at) =
-            (false, true, Some(now));
+            (false, !is_ping, Some(now));
         self.pacer.on_round_started(is_ping, now, &mut self.rng);
         Some(if is_ping { Step::Ping(*id) } else { Step::StartRound(*id) })
     }
@@ -265,7 +303,8 @@ impl Peers {
         now: Duration,
     ) {
         self.connecting.remove(&address);
-        self.book.on_failed(address);
+        let is_refused = error == ErrorKind::ConnectionRefused;
+        self.book.on_failed(address, if is_refused { Outcome::Refused } else { Outcome::Silent });
         // Only these errors count against the member. Others may be local, such as too many open
         // files.
         let is_missing = matches!(
@@ -276,7 +315,7 @@ impl Peers {
                 | ErrorKind::NetworkUnreachable
         );
         if is_missing {
-            self.on_missed(address, error == ErrorKind::ConnectionRefused, now);
+            self.on_missed(address, is_refused, now);
         }
         self.reconsider();
     }
@@ -291,7 +330,6 @@ impl Peers {
         can_push: bool,
         now: Duration,
     ) -> Option<SocketAddr> {
-        self.detector.on_answered(peer);
         self.on_alive(peer, now);
         self.pacer.on_round_completed(was_in_sync);
         let mut others = self
@@ -311,17 +349,9 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// Records that `peer` has answered a ping.
-    pub(crate) fn on_ping_answered(&mut self, id: LinkId, peer: &[u8], now: Duration) {
-        self.detector.on_answered(peer);
-        self.on_alive(peer, now);
-        self.connections.entry(id).and_modify(|connection| connection.is_busy = false);
-    }
-
-    /// Records that `peer` is alive, because it completed a round, or sent or answered a ping.
+    /// Records that `peer` has completed a round, or has sent or answered a ping.
     pub(crate) fn on_alive(&mut self, peer: &[u8], now: Duration) {
         self.last_contact_at = Some(now);
-        self.detector.on_alive(peer, now);
         if self.book.on_alive(peer, now) {
             self.reconsider();
         }
@@ -338,7 +368,8 @@ impl Peers {
     ) -> Option<SocketAddr> {
         let connection = self.connections.remove(&id)?;
         if timed_out || !has_answered {
-            self.book.on_failed(connection.address);
+            let outcome = if timed_out { Outcome::Silent } else { Outcome::Rejected };
+            self.book.on_failed(connection.address, outcome);
         }
         if has_answered {
             // Reconnect to find out whether the peer's process has exited.
@@ -358,19 +389,9 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// Schedules an immediate round or connection attempt, to test whether a member is alive.
-    pub(crate) fn probe(&mut self, id: &[u8]) {
-        let connection =
-            self.connections.values_mut().find(|connection| connection.peer.as_deref() == Some(id));
-        match connection {
-            Some(connection) => connection.needs_round = true,
-            None => {
-                self.detector.cancel_grace(id);
-                let addresses = self.book.expect_member(id).into_iter();
-                self.probes.extend(addresses.map(|address| (Duration::ZERO, address)));
-                self.reconsider();
-            }
-        }
+    /// Forgets an outbound connection that this node has given up before its first answer.
+    pub(crate) fn on_abandoned(&mut self, id: LinkId) {
+        self.connections.remove(&id);
     }
 
     /// Records that a connection led back to this node. This counts as a failed attempt for any

@@ -97,6 +97,8 @@ impl Engine {
             outbound.extend(link.is_outbound().then_some((peer, *id)));
             clients.extend(link.client_peers.clone().map(|direct| (peer, direct)));
         }
+        let checkable = self.links.values().filter(|link| link.rounds() > 0 && link.can_check());
+        self.peers.linked = checkable.filter_map(|link| Some(link.peer()?.to_vec())).collect();
         let overlay = self.peers.overlay();
         let mesh: BTreeSet<ShortId> = overlay.mesh.iter().map(|id| short_id(cluster, id)).collect();
         let direct: Vec<ShortId> =

@@ -8,26 +8,28 @@ use crate::error::Error;
 use crate::node::card::Card;
 use crate::node::control::{TICK_INTERVAL, ignore_nonfatal};
 use crate::node::engine::Engine;
-use crate::node::engine::failure_detector::MemberInfo;
 use crate::node::engine::io::{Action, Found, Now};
+use crate::node::engine::member_states::MemberInfo;
 use crate::node::engine::peers::scan::ScanResult;
 use crate::node::seeds::Seed;
 
 impl Engine {
-    pub(super) fn on_seeds(&mut self, seeds: Vec<Seed>) {
+    pub(super) fn on_seeds(&mut self, seeds: Vec<Seed>, now: Now) {
         self.lookups.add(seeds);
+        self.restart_search(now);
         self.use_seeds();
     }
 
     /// Starts the lookups that are due.
     pub(super) fn look_up_seeds(&mut self, now: Now) {
-        while let Some(seed) = self.lookups.start(self.peers.is_alone(now.uptime), now.uptime) {
+        while let Some(seed) = self.lookups.start(self.peers.is_seeking(now.uptime), now.uptime) {
             self.actions.push_back(Action::LookUp(seed));
         }
     }
 
     pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, now: Now) {
-        self.lookups.finish(seed, found.seeds);
+        let is_definite = found.is_definite();
+        self.lookups.finish(seed, found.seeds, is_definite);
         if found.problems.is_empty() {
             self.control.clear_problem(&seed.to_string());
         } else {
@@ -68,20 +70,27 @@ impl Engine {
         }
         let Engine { host, peers, control, .. } = self;
         // Scan under the lock. While a view exists, a write would copy the host's whole map.
-        let ScanResult { states, lost, must_refute, has_new_overlay } =
-            host.read(|host| peers.scan_members(member_infos(host.view()), host.id(), now.uptime))?;
+        let (result, count) = host.read(|host| {
+            let result = peers.scan_members(member_infos(host.view()), host.id(), now.uptime);
+            (result, host.member_change_count())
+        })?;
+        let ScanResult { states, lost, asked, phases, must_refute, has_new_overlay } = result;
+        (self.search.phases, self.search.scanned) = (phases, count);
         self.routes.is_outdated |= has_new_overlay;
         if !states.is_empty() {
             host.lock()
                 .write(|host| states.iter().for_each(|(id, state)| host.mark(id, *state)))?;
         }
         let addresses = self.own_addresses.addresses();
-        let is_written = control.own_card.update(host, addresses, lost, must_refute);
+        let (phase, accepts_pushes) = (peers.phase, true);
+        let card = Card { addresses, accepts_pushes, lost, asked, phase, ..Card::default() };
+        let is_written = control.own_card.update(host, card, must_refute);
         if self.has_file {
             control.set_member_addresses(peers.book.member_addresses());
             // Peers see the new card only once it is stored.
             self.actions.extend((is_written == Ok(true)).then_some(Action::Store));
         }
+        self.sync_with_settled(now);
         ignore_nonfatal(is_written.map(drop))
     }
 
@@ -94,6 +103,7 @@ impl Engine {
         if !self.has_file {
             self.host.tick_at(now.wall)?;
         }
+        self.watch_successors(now)?;
         self.control.expire_refusals(now);
         for text in self.host.take_warnings() {
             self.control.add_event(text, now.wall);

@@ -32,7 +32,7 @@ pub(super) fn look_up(seed: &Seed, _allows_remote: bool) -> Found {
         },
     };
     match found {
-        Ok(seeds) => Found { seeds, problems: Vec::new() },
-        Err(problem) => Found { seeds: Vec::new(), problems: vec![problem] },
+        Ok(seeds) => Found { seeds, problems: Vec::new(), ..Found::default() },
+        Err(problem) => Found { seeds: Vec::new(), problems: vec![problem], ..Found::default() },
     }
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
 
+use crate::node::control::Progress;
 use crate::node::simulation::cluster::{Record, Task};
 use crate::node::simulation::tcp::Cluster;
 
@@ -27,6 +28,14 @@ pub(super) fn is_deep(level: u32) -> bool {
     is_deep
 }
 
+/// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
+/// `SIMULATION_SCALE` multiplies `count`.
+pub(super) fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
+    let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
+    let first: u64 = number("SEED");
+    (first..first + count * number("SIMULATION_SCALE")).map(test).for_each(drop);
+}
+
 pub(super) fn has_converged(cluster: &Cluster) -> bool {
     cluster.problem().is_none()
 }
@@ -35,12 +44,49 @@ impl Cluster {
     /// Runs a new cluster until it has converged and settled.
     pub(super) fn settle(mut self) -> Self {
         self.advance(SECOND);
-        // A node that first meets a node on its own machine tries its seeds only every 30 seconds.
-        let time = if self.per_machine == 1 { 10 * SECOND } else { 100 * SECOND };
-        let is_done = self.run_until(time, has_converged);
+        let is_done = self.run_until(10 * SECOND, has_converged);
         assert!(is_done, "{} nodes have not met: {:?}", self.nodes.len(), self.problem());
         self.advance(10 * SECOND);
         self
+    }
+
+    /// Creates machines whose nodes have no files, and do not start by themselves.
+    pub(super) fn switched_off(machines: usize, per_machine: usize, seed: u64) -> Self {
+        let mut cluster = Cluster::new(machines * per_machine, per_machine, seed);
+        cluster.queue.clear();
+        cluster.nodes.iter_mut().for_each(|node| node.disk = None);
+        cluster
+    }
+
+    /// The nodes that have a process.
+    pub(super) fn running(&self) -> Vec<usize> {
+        (0..self.nodes.len()).filter(|at| self.host(*at).is_some()).collect()
+    }
+
+    /// What `wait_ready` and `wait_joined` see on a running node.
+    pub(super) fn progress(&self, at: usize) -> Progress {
+        self.nodes[at].process.as_ref().expect("a running node").control.progress()
+    }
+
+    /// Writes a shared key on a running node.
+    pub(super) fn set_flag(&mut self, at: usize, key: &str) {
+        let time = (self.now.as_nanos() as u64).to_be_bytes();
+        self.host(at).expect("a running node").shared().set(key, time).expect("an open host");
+        self.perform_actions(at);
+    }
+
+    pub(super) fn has_flag(&self, at: usize, key: &str) -> bool {
+        self.host(at).is_some_and(|host| host.shared().get(key).expect("a host").is_some())
+    }
+
+    /// Describes a running node that still counts one of `dead` as alive or suspect.
+    pub(super) fn ghost(&self, dead: &[usize]) -> Option<String> {
+        let mut pairs =
+            self.running().into_iter().flat_map(|at| dead.iter().map(move |id| (at, *id)));
+        pairs.find_map(|(at, member)| match self.member_state(at, member)? {
+            MemberState::Failed | MemberState::Stopped => None,
+            state => Some(format!("node {at} sees {member} as {state:?}")),
+        })
     }
 
     /// Clears the record, and lets every node's program follow the changes from now on.

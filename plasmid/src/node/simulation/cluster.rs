@@ -90,6 +90,7 @@ impl<C> World<C> {
             id: format!("node-{at}").into_bytes(),
             machine: at / per_machine,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
+            seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(MemoryDisk::default),
             former: Vec::new(),
             is_powered_off: false,

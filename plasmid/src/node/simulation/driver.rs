@@ -10,13 +10,16 @@ use plasmid_core::{Change, Filter};
 
 use crate::node::control::TICK_INTERVAL;
 use crate::node::engine::io::{Action, Event, Found, Now};
-use crate::node::seeds::Seed;
+use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::process::{Process, Socket};
 use crate::node::simulation::tcp::{Cluster, Segment};
 
 /// The start of every value that a simulated program writes. The time of the write follows.
 const MARKER: &[u8] = b"written at ";
+
+/// The bytes in one packet.
+const PACKET: usize = 1_000;
 
 /// The time that a disk takes to store a change.
 const SYNC_TIME: Duration = Duration::from_millis(5);
@@ -58,7 +61,7 @@ impl Cluster {
     }
 
     /// Starts or restarts the process of a node.
-    fn start(&mut self, at: usize) {
+    pub(super) fn start(&mut self, at: usize) {
         self.exit(at);
         let (number, wall) = (self.next_number(), self.wall_clock(at));
         self.nodes[at].start(number, self.now, wall, self.per_machine as u16);
@@ -120,13 +123,25 @@ impl Cluster {
             Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
             Task::LookedUp(seed) => {
                 let seeds = self.seed_addresses().into_iter().map(Seed::Address).collect();
-                self.handle(at, Event::LookedUp(seed, Found { seeds, problems: Vec::new() }));
+                self.handle(
+                    at,
+                    Event::LookedUp(
+                        seed,
+                        Found { seeds, problems: Vec::new(), ..Found::default() },
+                    ),
+                );
             }
         }
         self.perform_actions(at);
     }
 
     fn seed_addresses(&self) -> Vec<SocketAddr> {
+        if let Some(records) = &self.network.records {
+            return records
+                .iter()
+                .map(|at| (self.network.machines[*at].ip, FIRST_PORT).into())
+                .collect();
+        }
         let seeds = self.nodes.iter().take(SEEDS);
         seeds
             .filter_map(|seed| Some((self.network.machines[seed.machine].ip, seed.port?).into()))
@@ -191,9 +206,11 @@ impl Cluster {
             Action::Send(id, bytes) => {
                 let bytes = if self.network.drops_pushes { without_pushes(&bytes) } else { bytes };
                 self.observe(&bytes);
-                if let Some(&Some(socket)) = self.process(at).sockets.get(&id)
-                    && self.send(socket, Segment::Data(bytes))
-                {
+                let Some(&Some(socket)) = self.process(at).sockets.get(&id) else { return };
+                // On a slow link, a long message arrives bit by bit.
+                let parts = bytes.chunks((self.network.bandwidth as usize / 8).max(PACKET));
+                let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
+                if sent.last() == Some(true) {
                     self.handle(at, Event::Blocked(id));
                 }
             }

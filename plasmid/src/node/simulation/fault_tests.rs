@@ -2,16 +2,10 @@
 
 use std::time::Duration;
 
-use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged, is_deep};
+use crate::node::simulation::checks::{
+    SECOND, converged_cluster, has_converged, is_deep, with_seeds,
+};
 use crate::node::simulation::tcp::Cluster;
-
-/// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
-/// `SIMULATION_SCALE` multiplies `count`.
-fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
-    let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
-    let first: u64 = number("SEED");
-    (first..first + count * number("SIMULATION_SCALE")).map(test).for_each(drop);
-}
 
 /// Injects `faults` random faults into a cluster, each affecting at most `max_nodes` nodes.
 /// Afterwards, every node must see all running nodes as alive, and the rest as failed or stopped.

@@ -42,6 +42,8 @@ pub(super) struct Network {
     pub(super) bandwidth: u32,
     /// The time that a DNS lookup takes.
     pub(super) lookup_time: Duration,
+    /// The machines that DNS lists as seeds, or `None` for the first nodes of the cluster.
+    pub(super) records: Option<Vec<usize>>,
     /// Whether every push is removed from its connection.
     pub(super) drops_pushes: bool,
     by_ip: BTreeMap<IpAddr, usize>,
@@ -68,6 +70,7 @@ impl Network {
             delay: Duration::from_micros(200),
             bandwidth: BANDWIDTH,
             lookup_time: LOOKUP_TIME,
+            records: None,
             drops_pushes: false,
             by_ip: BTreeMap::new(),
             next_ip: Ipv4Addr::new(10, 0, 0, 1).into(),

@@ -24,6 +24,7 @@ pub(super) struct Node {
     pub(super) machine: usize,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
+    pub(super) seeds: Vec<Seed>,
     /// The disk with the node's file, if it has one.
     pub(super) disk: Option<MemoryDisk>,
     /// The contents of its address file.
@@ -76,7 +77,7 @@ impl Node {
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {
             own_addresses: OwnAddresses::new(listens_on, None),
-            seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
+            seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),
             has_file: self.disk.is_some(),

@@ -46,7 +46,7 @@ fn check(cluster: &mut Cluster, rate: u32, seconds: u32, hops: u32, copies: f64)
 
 #[test]
 fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
-    for count in [2, 10, 32] {
+    for count in [2, 10, 64] {
         let mut cluster = new_cluster(count, |_| {});
         for (rate, seconds) in [(3, 10), (100, 3), (3000, 1)] {
             check(&mut cluster, rate, seconds, 1, 1.05);
@@ -56,7 +56,7 @@ fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
 
 #[test]
 fn a_large_cluster_delivers_in_three_hops() {
-    for count in [33, 50, 100] {
+    for count in [65, 100] {
         let mut cluster = new_cluster(count, |_| {});
         for (rate, seconds) in [(3, 20), (100, 3), (1000, 1)] {
             check(&mut cluster, rate, seconds, 3, 1.6);
@@ -77,7 +77,7 @@ fn a_thousand_nodes_deliver_in_three_hops() {
 
 #[test]
 fn nodes_that_cannot_be_connected_to_get_pushes_too() {
-    for (count, hops) in [(10, 2), (50, 3)] {
+    for (count, hops) in [(10, 2), (70, 3)] {
         let mut cluster = new_cluster(count, |cluster| {
             cluster.nodes[SEEDS..].iter_mut().step_by(2).for_each(|node| node.port = None);
         });
@@ -183,12 +183,6 @@ fn a_slow_link_gets_only_the_newest_values() {
     assert!(cluster.run_until(SECOND / 2, has_converged), "{:?}", cluster.problem());
 }
 
-/// The number of rounds that all nodes have completed.
-fn rounds(cluster: &Cluster) -> u64 {
-    let processes = cluster.nodes.iter().filter_map(|node| node.process.as_ref());
-    processes.map(|process| process.control.stats().rounds).sum()
-}
-
 /// Lets node 0 write 4,000 shared keys a second, in bursts.
 fn flood(cluster: &mut Cluster, seconds: u32) {
     cluster.follow();
@@ -206,14 +200,14 @@ fn flood(cluster: &mut Cluster, seconds: u32) {
 #[test]
 fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
     let mut cluster = new_cluster(3, |_| {});
-    let before = rounds(&cluster);
+    let before = cluster.rounds();
     cluster.advance(80 * SECOND);
-    let idle = rounds(&cluster) - before;
+    let idle = cluster.rounds() - before;
     let connections = Vec::from_iter(cluster.connections.keys().copied());
 
-    let before = rounds(&cluster);
+    let before = cluster.rounds();
     flood(&mut cluster, 80);
-    let flooded = rounds(&cluster) - before;
+    let flooded = cluster.rounds() - before;
     assert!((idle / 15..idle / 6).contains(&flooded), "{flooded} rounds, and {idle} when idle");
     assert_eq!(Vec::from_iter(cluster.connections.keys().copied()), connections);
     assert!(cluster.record.failed.is_empty(), "{:?}", cluster.record.failed);

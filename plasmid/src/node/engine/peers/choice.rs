@@ -6,14 +6,14 @@ use std::time::Duration;
 use crate::node::engine::address_book::Contact;
 use crate::node::engine::overlay::Role;
 use crate::node::engine::peers::{
-    LOST_INTERVAL, MAX_CONNECTING, OutboundState, Peers, REPLACE_INTERVAL, SEED_INTERVAL, Step,
+    LOST_INTERVAL, MAX_SCANNING, OutboundState, Peers, REPLACE_INTERVAL, SEED_INTERVAL, Step,
     TARGET_CONNECTIONS,
 };
 
 impl Peers {
     /// Chooses a connection to open.
     pub(super) fn connect(&mut self, now: Duration) -> Option<Step> {
-        if self.connect_at > now || self.connecting.len() >= MAX_CONNECTING {
+        if self.connect_at > now || !self.can_connect() {
             return None;
         }
         let address = self.choose(now);
@@ -27,17 +27,21 @@ impl Peers {
                 // A node without peers checks often for addresses whose backoff has expired.
                 let next =
                     if self.is_alone(now) { now + self.book.first_backoff / 4 } else { next };
+                // A seed that is due now has an attempt in progress.
+                let seeds = self.book.seeds_to_try(self.is_seeking(now)).map(|(_, at)| at);
+                let next = seeds.filter(|at| *at > now).fold(next, Duration::min);
                 self.connect_at = self.probes.iter().fold(next, |next, (at, _)| next.min(*at));
             }
         }
         address.map(Step::Connect)
     }
 
-    /// Chooses the next address to connect to. Due probes come first. A node that is alone then
-    /// tries all known addresses. Any other node connects to its overlay, fills up its connections,
+    /// Chooses the next address to connect to. Due probes come first, and then the seeds and local
+    /// ports that have not answered. A node that is alone then tries all known addresses. Any other node connects to its overlay, fills up its connections,
     /// and periodically tries another member, a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
-        let is_alone = self.is_alone(now);
+        let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
+        let is_scanning = !self.phase.is_settled();
         self.update_kept();
         let Peers { book, connections, connecting, kept, .. } = self;
         let is_free = |at: &SocketAddr| {
@@ -57,8 +61,18 @@ impl Peers {
             }
         }
         let is_full = connections.len() >= TARGET_CONNECTIONS;
-        if is_alone {
-            return if is_full { None } else { book.due_addresses(now).find(is_free) };
+        let seed = book.seeds_to_try(is_seeking).find(|(seed, at)| *at <= now && is_free(seed));
+        if let Some((seed, _)) = seed {
+            return Some(seed);
+        }
+        let is_local = |at: &SocketAddr| book.local_ports.contains(at);
+        let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < MAX_SCANNING;
+        let next = if is_alone && !is_full { book.due_addresses(now).find(is_free) } else { None };
+        let next =
+            next.or_else(|| is_scanning.then(|| book.pending_local_ports().find(is_free))?);
+        let next = next.filter(|at| !is_local(at) || can_scan());
+        if next.is_some() || is_alone {
+            return next;
         }
         let mut missing = kept.iter().filter_map(|id| book.member(id)).filter(|hub| is_new(hub));
         if let Some(address) = missing.find_map(|hub| book.healthy_address(hub)) {
@@ -109,7 +123,9 @@ impl Peers {
         if has_all && self.connections.len() > TARGET_CONNECTIONS {
             let open = self.connections.values_mut().filter(|connection| !connection.is_surplus);
             let is_kept = |connection: &&mut OutboundState| {
-                connection.peer.as_ref().is_some_and(|peer| self.kept.contains(peer))
+                let is_needed =
+                    |id: &Vec<u8>| self.kept.contains(id) || self.overlay.is_in_full_mesh(id);
+                connection.peer.as_ref().is_some_and(is_needed)
             };
             let (kept, mut others): (Vec<_>, Vec<_>) = open.partition(is_kept);
             // Keep at least one other connection, so that rounds reach every member in time.

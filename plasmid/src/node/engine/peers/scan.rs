@@ -1,17 +1,17 @@
 //! The member scan, which updates the address book and the failure detector from all cards.
 
-use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::card::LostMember;
+use crate::node::card::{LostMember, Phase};
 use crate::node::engine::address_book::Contact;
-use crate::node::engine::failure_detector::{
+use crate::node::engine::failure_detector::Findings;
+use crate::node::engine::member_states::{
     MemberInfo, count_witnesses, has_early_report, member_states,
 };
-use crate::node::engine::overlay::Overlay;
+use crate::node::engine::overlay::{Overlay, Role};
 use crate::node::engine::peers::{Peers, TARGET_CONNECTIONS};
 
 /// The maximum interval between two scans of the members' cards.
@@ -29,7 +29,12 @@ pub(crate) struct ScanResult {
     pub(crate) states: Vec<(Vec<u8>, MemberState)>,
     /// The unreachable members to report on this node's card.
     pub(crate) lost: Vec<LostMember>,
-    /// Whether a peer reports this node as lost. Republishing its card refutes the report.
+    /// The members from which this node's card asks for a sign of life.
+    pub(crate) asked: Vec<LostMember>,
+    /// The phase of each other member that is alive or suspect, while this node is not settled.
+    pub(crate) phases: BTreeMap<Vec<u8>, Phase>,
+    /// Whether a peer reports this node as lost, or asks it for a sign of life. Republishing its
+    /// card answers both.
     pub(crate) must_refute: bool,
     /// Whether the layout of the pushes has changed.
     pub(crate) has_new_overlay: bool,
@@ -48,6 +53,11 @@ impl Peers {
         let is_earlier = now + pause < self.scan_at;
         self.scan_at = self.scan_at.min(now + pause);
         is_earlier
+    }
+
+    /// Makes a scan due now.
+    pub(crate) const fn scan_now(&mut self) {
+        self.scan_at = Duration::ZERO;
     }
 
     /// Whether a report on some card concerns an update that this host does not have yet. The
@@ -72,7 +82,8 @@ impl Peers {
         self.measure_silence(&mut members, now);
         self.set_members(members.iter().filter(|member| member.id != own));
         let witnesses = count_witnesses(&members);
-        let (lost, to_probe) = self.detector.update(&members, &witnesses, now);
+        let Findings { lost, asked, to_probe } =
+            self.detector.update(&members, &witnesses, now, &mut self.rng);
         to_probe.iter().for_each(|id| self.probe(id));
         if lost != self.lost {
             // Scan again soon, to count the new reports on this node's own card.
@@ -80,20 +91,51 @@ impl Peers {
             self.schedule_scan(now);
         }
         self.awaits_updates = has_early_report(&members);
-        let states = member_states(&members, &witnesses, own, self.detector.is_cut_off());
+        let is_lost = |member: &MemberInfo<'_>| self.detector.is_lost(member.id);
+        let states = member_states(&members, &witnesses, own, self.detector.is_cut_off(), is_lost);
         let overlay = Overlay::new(&members, &states, own);
         let has_new_overlay = overlay != self.overlay;
         if has_new_overlay {
             self.overlay = overlay;
             self.reconsider();
         }
-        let states = members.iter().zip(states);
-        let new = states.filter(|(member, state)| member.id != own && member.state != *state);
-        let states: Vec<_> = new.map(|(member, state)| (member.id.to_vec(), state)).collect();
-        for (id, _) in states.iter().filter(|(_, state)| *state == MemberState::Suspect) {
-            self.probe(id);
+        let others: Vec<_> = members.iter().zip(states).filter(|(one, _)| one.id != own).collect();
+        others.iter().for_each(|(member, state)| self.follow_state(member, *state, now));
+        let is_up = |state| matches!(state, MemberState::Alive | MemberState::Suspect);
+        let up = others.iter().filter(|(_, state)| is_up(*state)).map(|(member, _)| member);
+        let seeds: BTreeSet<_> = self.book.seeds.iter().collect();
+        let addresses = up.clone().flat_map(|member| &member.card.addresses);
+        let known_seeds = addresses.filter(|at| seeds.contains(at)).copied().collect();
+        if known_seeds != self.book.known_seeds {
+            self.book.known_seeds = known_seeds;
+            self.reconsider();
         }
-        ScanResult { states, lost, must_refute: witnesses.contains_key(own), has_new_overlay }
+        let phases = up.filter(|_| !self.phase.is_settled());
+        let phases = phases.map(|member| (member.id.to_vec(), member.card.phase)).collect();
+        let new = others.iter().filter(|(member, state)| member.state != *state);
+        let states = new.map(|(member, state)| (member.id.to_vec(), *state)).collect();
+        let last = members.iter().find(|member| member.id == own).map(|own| own.last);
+        let mut questions = members.iter().flat_map(|member| &member.card.asked);
+        let is_asked = questions.any(|asked| asked.id == own && Some(asked.last) == last);
+        let must_refute = is_asked || witnesses.contains_key(own);
+        ScanResult { states, lost, asked, phases, must_refute, has_new_overlay }
+    }
+
+    /// Tells the failure detector about the newly derived `state` of another member.
+    fn follow_state(&mut self, member: &MemberInfo<'_>, state: MemberState, now: Duration) {
+        let is_linked = self.linked.contains(member.id);
+        match state {
+            MemberState::Alive => {
+                let should_link = self.overlay.role == Role::Equal && member.card.accepts_pushes;
+                if should_link && !is_linked && self.download.is_none() {
+                    self.detector.on_unconnected(member.id, now);
+                }
+            }
+            _ if state == member.state => {}
+            MemberState::Failed if !is_linked => self.detector.on_failed(member),
+            MemberState::Suspect | MemberState::Failed => self.on_suspected(member.id, now),
+            MemberState::Stopped => {}
+        }
     }
 
     /// Sets each member's `silent_for`, capped at the time since this process last resumed.
@@ -114,35 +156,38 @@ impl Peers {
     }
 
     fn set_members<'a>(&mut self, members: impl Iterator<Item = &'a MemberInfo<'a>> + Clone) {
-        let known = self.book.members().iter().map(|member| (&*member.id, &member.addresses));
-        if members.clone().map(|member| (member.id, &member.card.addresses)).eq(known) {
+        // A starting member connects by itself. Connections to it would all send it the whole
+        // state, perhaps over a slow link.
+        let is_settled = self.phase.is_settled();
+        let addresses = |member: &'a MemberInfo<'a>| match member.card.phase {
+            Phase::Starting if is_settled => &[][..],
+            _ => &member.card.addresses,
+        };
+        let known =
+            self.book.members().iter().map(|one| (&*one.id, one.generation, &*one.addresses));
+        if members.clone().map(|member| (member.id, member.last.0, addresses(member))).eq(known) {
             return;
         }
-        let contact = |member: &MemberInfo<'_>| Contact {
+        let contact = |member: &'a MemberInfo<'a>| Contact {
             id: member.id.to_vec(),
-            addresses: member.card.addresses.clone(),
+            generation: member.last.0,
+            addresses: addresses(member).to_vec(),
         };
         let members: Vec<Contact> = members.map(contact).collect();
         // Decide at random whether to probe each new member, so that about `TARGET_CONNECTIONS`
         // nodes of the cluster connect to it. Otherwise a large cluster would not notice if the
         // member exited soon after joining.
-        let new = members.iter().filter(|member| self.book.member(&member.id).is_none());
+        let is_new = |member: &&Contact| {
+            let known = self.book.member(&member.id);
+            known.is_none_or(|known| {
+                known.addresses.is_empty() || known.generation != member.generation
+            })
+        };
+        let new = members.iter().filter(is_new);
         let to_probe = new.filter(|_| self.rng.usize(..members.len()) < TARGET_CONNECTIONS);
         let to_probe = to_probe.filter_map(|member| member.addresses.first());
         self.probes.extend(to_probe.map(|address| (Duration::ZERO, *address)));
         self.book.set_members(members);
         self.reconsider();
-    }
-
-    /// Handles a failed attempt to reach the member at `address`. Tries the member's other
-    /// addresses first, and informs the failure detector when none is left. `is_refused` means
-    /// `ECONNREFUSED`.
-    pub(super) fn on_missed(&mut self, address: SocketAddr, is_refused: bool, now: Duration) {
-        let Some(member) = self.book.member_at(address) else { return };
-        let mut next = self.book.viable_addresses(member);
-        if next.is_empty() && !self.detector.on_missed(&member.id, is_refused, now, &mut self.rng) {
-            next.push(address);
-        }
-        self.probes.extend(next.into_iter().map(|address| (now, address)));
     }
 }

@@ -1,0 +1,124 @@
+//! Tests of how soon the survivors know of dead members: 3 s for killed processes, and 15 s for
+//! machines that vanish.
+
+use std::time::Duration;
+
+use plasmid_core::MemberState;
+
+use crate::node::simulation::checks::{SECOND, converged_cluster, with_seeds};
+use crate::node::simulation::cluster::SEEDS;
+use crate::node::simulation::tcp::Cluster;
+
+const KILLED: Duration = Duration::from_secs(3);
+const VANISHED: Duration = Duration::from_secs(15);
+
+/// Checks that all running nodes know of the end of `dead` within `limit`, and of no other end.
+fn check_known(cluster: &mut Cluster, dead: &[usize], limit: Duration) {
+    cluster.follow();
+    cluster.run_until(limit, |cluster| cluster.ghost(dead).is_none());
+    assert_eq!(cluster.ghost(dead), None, "{} nodes, {} dead", cluster.nodes.len(), dead.len());
+    let is_dead = |id: &Vec<u8>| dead.iter().any(|at| cluster.nodes[*at].id == *id);
+    assert!(cluster.record.failed.iter().all(is_dead), "{:?}", cluster.record.failed);
+}
+
+#[test]
+fn any_number_of_killed_processes_is_noticed() {
+    for (count, survivors) in [(2, 1), (12, 1), (42, 2), (50, 25)] {
+        let (mut cluster, dead) = (converged_cluster(count, 1), Vec::from_iter(survivors..count));
+        dead.iter().for_each(|at| cluster.exit(*at));
+        check_known(&mut cluster, &dead, KILLED);
+    }
+}
+
+#[test]
+fn any_number_of_vanished_machines_is_noticed() {
+    for (count, survivors) in [(2, 1), (10, 1), (50, 49), (42, 2), (30, 15)] {
+        let (mut cluster, dead) = (converged_cluster(count, 1), Vec::from_iter(survivors..count));
+        dead.iter().for_each(|at| cluster.power_off(*at));
+        check_known(&mut cluster, &dead, VANISHED);
+    }
+}
+
+#[test]
+fn members_that_cannot_be_connected_to_are_noticed_too() {
+    with_seeds(8, |seed| {
+        let mut cluster = Cluster::new(12, 1, seed);
+        for at in SEEDS..12 {
+            match seed % 2 {
+                0 => cluster.network.machines[at].is_behind_nat = true,
+                _ => cluster.nodes[at].port = None,
+            }
+        }
+        let mut cluster = cluster.settle();
+        (3..6).for_each(|at| cluster.exit(at));
+        check_known(&mut cluster, &[3, 4, 5], KILLED);
+        [7, 8].into_iter().for_each(|at| cluster.power_off(at));
+        check_known(&mut cluster, &[7, 8], VANISHED);
+    });
+}
+
+#[test]
+fn a_killed_process_is_noticed_whatever_happens_to_its_address() {
+    let mut cluster = converged_cluster(8, 1);
+    // The address of 7 stops answering, and that of 6 goes to a new member.
+    cluster.exit(7);
+    cluster.nodes[7].is_powered_off = true;
+    cluster.exit(5);
+    cluster.exit(6);
+    cluster.advance(SECOND / 1000);
+    cluster.network.swap(5, 6);
+    cluster.start(5);
+    cluster.run_until(KILLED, |cluster| cluster.ghost(&[6, 7]).is_none());
+    assert_eq!(cluster.ghost(&[6, 7]), None);
+}
+
+#[test]
+fn every_crash_of_a_crash_loop_is_noticed() {
+    // Node 3 has a file, and node 4 has none.
+    for (at, uptime_ms) in [(3, 20), (3, 300), (4, 20), (4, 300)] {
+        let mut cluster = converged_cluster(5, 1);
+        for _ in 0..8 {
+            cluster.start(at);
+            cluster.advance(Duration::from_millis(uptime_ms));
+            cluster.exit(at);
+            check_known(&mut cluster, &[at], KILLED);
+        }
+    }
+}
+
+#[test]
+fn a_new_node_knows_the_failed_members_when_it_has_joined() {
+    let mut cluster = converged_cluster(6, 1);
+    cluster.stop(4);
+    cluster.exit(5);
+    cluster.advance(KILLED);
+    cluster.start(4);
+    while !cluster.progress(4).is_joined {
+        cluster.advance(Duration::from_micros(100));
+    }
+    assert_eq!(cluster.member_state(4, 5), Some(MemberState::Failed));
+}
+
+#[test]
+fn a_failed_member_stays_failed_when_its_witnesses_leave() {
+    let mut cluster = converged_cluster(8, 1);
+    cluster.exit(7);
+    cluster.advance(KILLED);
+    for at in 1..7 {
+        cluster.stop(at);
+        for _ in 0..300 {
+            cluster.advance(SECOND / 100);
+            assert_eq!(cluster.member_state(0, 7), Some(MemberState::Failed), "after {at} left");
+        }
+    }
+}
+
+#[test]
+fn members_in_a_file_that_do_not_return_are_noticed() {
+    let mut cluster = converged_cluster(6, 1);
+    cluster.advance(60 * SECOND);
+    (0..6).for_each(|at| cluster.exit(at));
+    [1, 3].into_iter().for_each(|at| cluster.start(at));
+    assert_eq!(cluster.member_state(1, 4), Some(MemberState::Alive));
+    check_known(&mut cluster, &[0, 2, 4, 5], VANISHED);
+}
