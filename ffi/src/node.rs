@@ -119,7 +119,8 @@ pub unsafe extern "C" fn plasmid_node_host(
 }
 
 /// Block until the node has found another node and received that node's entire state, for at most
-/// `timeout_ms`. `UINT64_MAX` means no timeout.
+/// `timeout_ms`. `UINT64_MAX` means no timeout. Most programs need `plasmid_node_wait_ready`
+/// instead.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as an
@@ -133,6 +134,30 @@ pub unsafe extern "C" fn plasmid_node_wait_joined(
     // SAFETY: the C program passes a valid handle, as the header requires.
     let node = unsafe { Ref::new(node) };
     node.call(|node| Ok(node.wait_joined(Duration::from_millis(timeout_ms))?))
+}
+
+/// Block until the node has the state of its cluster, and set `*has_state` to 1. As soon as it is
+/// clear that nobody has any state, set it to 0 instead. `has_state` may be NULL. A `timeout_ms` of
+/// `UINT64_MAX` means no timeout.
+///
+/// An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+///
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired. The error text gives the reason, such as a seed that
+///   stays silent. The node keeps trying in the background.
+/// - `PLASMID_CLOSED`: the node is closed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_wait_ready(
+    node: *mut plasmid_node,
+    timeout_ms: u64,
+    has_state: *mut u32,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, has_state) = unsafe { (Ref::new(node), Out::new("has_state", has_state)) };
+    node.call(|node| {
+        has_state.put_if_wanted(node.wait_ready(Duration::from_millis(timeout_ms))?.into());
+        Ok(())
+    })
 }
 
 /// Shut down a node. The node first sends its state to three other nodes, or to all if there are

@@ -47,14 +47,14 @@ const { waitUntil } = require('./wait.js')
 const WARNING_POLL_MS = 1000
 
 /**
- * Maps the addon handle of each open node to the addon handle of its host.
- * @type {Map<unknown, unknown>}
+ * Maps the addon handle of each open node to a function that closes the node synchronously.
+ * @type {Map<unknown, () => void>}
  */
 const openNodes = new Map()
 
 /** Close all nodes synchronously. This runs when the process exits. */
 function closeAll() {
-  for (const [node, host] of openNodes) native.nodeEnd(node, host)
+  for (const end of openNodes.values()) end()
 }
 
 /**
@@ -114,16 +114,24 @@ class Node extends Host {
     this.#handle = handle
     this.#node = node
     if (openNodes.size === 0) process.on('exit', closeAll)
-    openNodes.set(node, handle.host)
+    openNodes.set(node, () => {
+      native.nodeEnd(node, handle.host)
+      // `emitWarning` would wait for the next tick, which never comes at exit.
+      this.#warn((text, name) => process.emit('warning', Object.assign(new Error(text), { name })))
+    })
     this.promises.close = () => this.close()
+    this.#warn()
     this.#warningTimer = setInterval(() => this.#warn(), WARNING_POLL_MS).unref()
   }
 
-  /** Emit the node's new events as process warnings. */
-  #warn() {
+  /**
+   * Emit the node's new events as process warnings.
+   * @param {(text: string, name: string) => void} [emit]
+   */
+  #warn(emit = (text, name) => process.emitWarning(text, name)) {
     for (const { number, text } of native.nodeEvents(this.#node, this.#lastEvent)) {
       this.#lastEvent = number
-      process.emitWarning(text, 'PlasmidWarning')
+      emit(text, 'PlasmidWarning')
     }
   }
 
@@ -152,8 +160,28 @@ class Node extends Host {
   }
 
   /**
-   * Wait until this node has received the full state of one peer. Before that, reads can miss keys
-   * that exist in the cluster.
+   * Wait until this node has the state of its cluster. Before that, reads can miss keys that exist
+   * in the cluster. The result is `false` as soon as it is clear that nobody has any state, as for
+   * the first node. The error of a timeout names what is missing, such as a silent seed.
+   * @param {object} [options]
+   * @param {number} [options.timeout] In milliseconds. Default: no timeout.
+   * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
+   * @returns {Promise<boolean>}
+   */
+  async waitReady(options = {}) {
+    /** @type {boolean | null} */
+    let hasState = null
+    const check = (/** @type {boolean} */ isLast) => {
+      hasState = native.nodeReadiness(this.#node, isLast)
+      return hasState !== null
+    }
+    await waitUntil(check, checkOptions(options))
+    return hasState === true
+  }
+
+  /**
+   * Wait until this node has received the full state of one peer. Most programs need `waitReady`
+   * instead.
    * @param {object} [options]
    * @param {number} [options.timeout] In milliseconds. Default: no timeout.
    * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.

@@ -89,6 +89,16 @@ pub fn node_has_joined(node: Handle<Node>, is_last: bool) -> Result<bool> {
     }
 }
 
+/// Returns the result of `wait_ready`, or `None` if it has none yet. If `is_last`, returns a timeout
+/// error instead of `None`.
+#[napi(catch_unwind)]
+pub fn node_readiness(node: Handle<Node>, is_last: bool) -> Result<Option<bool>> {
+    match node.wait_ready(Duration::ZERO) {
+        Err(plasmid::Error::TimedOut(_)) if !is_last => Ok(None),
+        result => result.map(Some).map_err(js_error),
+    }
+}
+
 #[napi(catch_unwind)]
 pub fn node_close(env: &Env, node: Handle<Node>, host: Handle<Host>) -> Result<Object<'_>> {
     promise::spawn(env, move || {

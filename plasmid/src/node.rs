@@ -137,6 +137,7 @@ impl Node {
             rng: Rng::with_seed(new_process()?.seed),
         };
         let (control, news) = (Arc::new(Control::default()), Arc::new(host.own_news()?));
+        control.readers.get_or_init(|| host.clone());
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         warnings.into_iter().for_each(|text| control.add_event(text, now.wall));
         host.follow_clock(Arc::new(wall_clock))?;
@@ -241,6 +242,8 @@ impl Node {
     ///
     /// A seed that stays silent may hide the cluster, so the wait continues. After 30 seconds, a
     /// node that holds any shared keys stops waiting for such a seed.
+    ///
+    /// An event loop can call this with a timeout of zero whenever the host's [`News`] is signalled.
     ///
     /// # Errors
     ///

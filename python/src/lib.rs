@@ -16,6 +16,7 @@ mod gossip;
 mod host;
 mod news;
 mod node;
+mod node_log;
 mod read;
 mod secrets;
 mod shared_map;

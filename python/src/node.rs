@@ -1,23 +1,22 @@
 //! The class `Node`. It delegates reads and writes to its `Host` object.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use plasmid::{Error, Event, NodeOptions};
+use plasmid::{Error, NodeOptions};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
-use pyo3::types::{IntoPyDict, PyCFunction, PyDict, PyTuple, PyType};
+use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 
 use crate::argument::{FilePath, Key, Seconds, StringList, Unsigned, Value};
 use crate::config;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::news::wait;
+use crate::node_log::NodeLog;
 use crate::secrets::Secrets;
 use crate::shared_map::SharedMap;
 use crate::state::{DurableState, LocalState, State};
-use crate::text::OutputType;
 use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
@@ -31,9 +30,9 @@ use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 /// Processes with the same `cluster` name find each other on one machine. For several machines,
 /// list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
 ///
-/// A new node does not have the keys of other nodes yet: `wait_joined` waits for them. At the end
-/// of the `with` block, the node sends its state to its peers and closes. A node without a `path`
-/// also leaves the cluster permanently.
+/// A new node does not have the keys of other nodes yet: `wait_ready` waits for them. At the end
+/// of the `with` block, or else of the program, the node sends its state to its peers and closes. A
+/// node without a `path` also leaves the cluster permanently.
 ///
 /// Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
 ///
@@ -105,8 +104,8 @@ impl Node {
         let start = || Ok(plasmid::Node::start(&*cluster, options)?);
         let node = Arc::new(py.detach(|| catch_panic(start))?);
         let state = file.map_or(State::Local(LocalState::new(history)), State::Durable);
-        let host = Py::new(py, Host { host: node.clone().into(), state, output })?;
-        log_events(py, node.clone())?;
+        let log = NodeLog::start(py, node.clone())?;
+        let host = Py::new(py, Host { host: log.into(), state, output })?;
         Ok(Node { node, host })
     }
 
@@ -188,21 +187,23 @@ impl Node {
         Ok(py.detach(|| catch_panic(|| Ok(self.node.join(&addresses)?)))?)
     }
 
+    /// Wait until this node has the state of its cluster, and return True. Return False as soon as
+    /// it is clear that nobody has any, as for the first node. `timeout` is in seconds, and None
+    /// waits forever. In asyncio, use `plasmid.aio.wait_ready`.
+    ///
+    /// Raises `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+    #[pyo3(signature = (timeout=None))]
+    fn wait_ready(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
+        wait_for(py, timeout, |timeout| self.node.wait_ready(timeout))
+    }
+
     /// Wait until this node has received the full state of one other node. `timeout` is in seconds,
-    /// and None waits forever.
+    /// and None waits forever. Most programs need `wait_ready` instead.
     ///
     /// Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
     #[pyo3(signature = (timeout=None))]
     fn wait_joined(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<()> {
-        let join = |timeout: Duration| match self.node.wait_joined(timeout.min(SIGNAL_INTERVAL)) {
-            Err(Error::TimedOut(_)) => Ok(false),
-            result => result.map(|()| true),
-        };
-        if wait(py, timeout, join)? {
-            return Ok(());
-        }
-        // The timeout has expired. Call once more to get the error, which explains the cause.
-        Ok(py.detach(|| catch_panic(|| Ok(self.node.wait_joined(Duration::ZERO)?)))?)
+        wait_for(py, timeout, |timeout| self.node.wait_joined(timeout))
     }
 
     /// Wait until other nodes have received this node's state, so that it survives this process.
@@ -307,24 +308,16 @@ impl Node {
     }
 }
 
-/// Starts a Python thread that logs the node's events until the node is closed. The node's own
-/// thread never runs Python code, so it never waits for the GIL.
-///
-/// The thread's loop is written in Python (`plasmid/_log.py`). At exit, Python kills daemon threads
-/// in the middle of their Python code. If Rust had called that code, the process would abort.
-fn log_events(py: Python<'_>, node: Arc<plasmid::Node>) -> PyResult<()> {
-    let last = AtomicU64::new(0);
-    let wait = move |arguments: &Bound<'_, PyTuple>, _: Option<&Bound<'_, PyDict>>| {
-        // This blocks until there are events. The result is empty only if the node is closed.
-        let wait = || node.events(last.load(Ordering::Relaxed), Duration::MAX);
-        let events = arguments.py().detach(wait);
-        if let Some(event) = events.last() {
-            last.store(event.number, Ordering::Relaxed);
-        }
-        let id = node.host().read(|host| host.id().to_vec()).unwrap_or_default();
-        let event = |event: Event| (OutputType::Text.copy(&id), event.text);
-        events.into_iter().map(event).collect::<Vec<_>>()
-    };
-    let wait = PyCFunction::new_closure(py, None, None, wait)?;
-    py.import("plasmid._log")?.getattr("follow")?.call1((wait,)).map(drop)
+/// Calls `wait_up_to` without the GIL until it has a result, `timeout` expires, or Ctrl-C comes.
+fn wait_for<R: Send>(
+    py: Python<'_>,
+    timeout: Option<Seconds>,
+    wait_up_to: impl Fn(Duration) -> Result<R, Error> + Sync,
+) -> PyResult<R> {
+    wait(py, timeout, |timeout| match wait_up_to(timeout.min(SIGNAL_INTERVAL)) {
+        Err(Error::TimedOut(_)) => Ok(false),
+        result => result.map(|_| true),
+    })?;
+    // Call once more for the result, or for the error that explains a timeout.
+    Ok(py.detach(|| catch_panic(|| Ok(wait_up_to(Duration::ZERO)?)))?)
 }

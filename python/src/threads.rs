@@ -19,6 +19,7 @@ use pyo3::prelude::*;
 use pyo3::sync::MutexExt;
 
 use crate::error::CallError;
+use crate::node_log::NodeLog;
 use crate::warning::warn;
 
 /// The interval at which a waiting thread lets Python handle signals such as Ctrl-C.
@@ -31,7 +32,7 @@ pub(crate) struct HostHandle(Arc<HostOwner>);
 struct HostOwner {
     host: plasmid::Host,
     /// The node that gossips for the host. It is closed together with the host.
-    node: Option<Arc<plasmid::Node>>,
+    node: Option<Arc<NodeLog>>,
     warned: Mutex<Warned>,
 }
 
@@ -66,7 +67,7 @@ impl Drop for HostOwner {
 
 impl HostOwner {
     fn close(&self) -> Result<(), plasmid::Error> {
-        self.node.as_ref().map_or_else(|| self.host.close(), |node| node.close())
+        self.node.as_ref().map_or_else(|| self.host.close(), |log| log.node.close())
     }
 
     /// Logs file errors, and messages with the wrong cluster or secret. Programs often catch these
@@ -132,10 +133,10 @@ impl From<plasmid::Host> for HostHandle {
     }
 }
 
-impl From<Arc<plasmid::Node>> for HostHandle {
-    fn from(node: Arc<plasmid::Node>) -> Self {
-        let (host, warned) = (node.host().clone(), Mutex::default());
-        HostHandle(Arc::new(HostOwner { host, node: Some(node), warned }))
+impl From<Arc<NodeLog>> for HostHandle {
+    fn from(log: Arc<NodeLog>) -> Self {
+        let (host, warned) = (log.node.host().clone(), Mutex::default());
+        HostHandle(Arc::new(HostOwner { host, node: Some(log), warned }))
     }
 }
 
@@ -207,7 +208,13 @@ impl HostHandle {
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
         let result = match self.0.node.clone() {
             // Closing a node can wait for peers, so allow Ctrl-C.
-            Some(node) if !self.is_forked() => interruptible(py, move || Ok(node.close()?))?,
+            Some(log) if !self.is_forked() => {
+                let node = log.node.clone();
+                let result = interruptible(py, move || Ok(node.close()?))?;
+                // The process may end at once, before the logging thread has run.
+                log.flush(py);
+                result
+            }
             _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
         };
         Ok(self.log_if_error(py, result)?)

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
@@ -48,6 +48,8 @@ pub(crate) struct Control {
     pub(crate) own_card: OwnCard,
     state: Mutex<ControlState>,
     changed: Condvar,
+    /// The host whose [`News`](crate::News) also signal progress and events, for event loops.
+    pub(crate) readers: OnceLock<Host>,
 }
 
 #[derive(Debug, Default)]
@@ -100,6 +102,12 @@ impl Control {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Wakes all who wait for progress or events.
+    fn notify(&self) {
+        self.changed.notify_all();
+        self.readers.get().inspect(|host| host.lock().changes.wake());
+    }
+
     /// Tells the cluster that the node is about to close. A node with a file remains a member, and
     /// any other node leaves.
     pub(crate) fn announce_close(&self, host: &Host, has_file: bool) {
@@ -138,7 +146,7 @@ impl Control {
         state.events.add(format!("the node has stopped: {error}"), at);
         state.failure = Some(error);
         drop(state);
-        self.changed.notify_all();
+        self.notify();
     }
 
     /// Passes new seeds to the event loop.
@@ -166,7 +174,7 @@ impl Control {
         let is_settled = progress.is_settled && !is_outdated;
         (state.progress, state.stats) = (Progress { is_settled, ..progress }, stats);
         drop(state);
-        self.changed.notify_all();
+        self.notify();
     }
 
     #[cfg(test)]
@@ -258,8 +266,10 @@ impl Control {
     }
 
     pub(crate) fn add_event(&self, text: String, at: Duration) {
-        self.state().events.add(text, at);
-        self.changed.notify_all();
+        let is_new = self.state().events.add(text, at);
+        if is_new {
+            self.notify();
+        }
     }
 
     /// Clears the error messages of all seeds that are not in `seeds`.

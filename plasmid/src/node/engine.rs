@@ -28,6 +28,7 @@ mod peers;
 mod pushes;
 mod readiness;
 mod routes;
+mod twins;
 mod upkeep;
 mod watch;
 
@@ -51,6 +52,7 @@ use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::readiness::Search;
 use crate::node::engine::routes::Routes;
+use crate::node::engine::twins::Twins;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
@@ -104,6 +106,7 @@ pub(crate) struct Engine {
     has_file: bool,
     generated_id: Option<Vec<u8>>,
     conflict_timer: ConflictTimer,
+    twins: Twins,
     rng: Rng,
 }
 
@@ -159,6 +162,7 @@ impl Engine {
             has_file,
             generated_id,
             conflict_timer: ConflictTimer::default(),
+            twins: Twins::default(),
             rng,
         })
     }

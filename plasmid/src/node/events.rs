@@ -28,17 +28,19 @@ pub(crate) struct Events {
 }
 
 impl Events {
-    /// Records an event, unless the same text was recorded within `REPEAT_AFTER`.
-    pub(crate) fn add(&mut self, text: String, at: Duration) {
+    /// Records an event, unless the same text was recorded within `REPEAT_AFTER`. Returns whether
+    /// it did.
+    pub(crate) fn add(&mut self, text: String, at: Duration) -> bool {
         let is_recent = |event: &Event| at.saturating_sub(event.at) < REPEAT_AFTER;
         if self.events.iter().any(|event| event.text == text && is_recent(event)) {
-            return;
+            return false;
         }
         self.last += 1;
         self.events.push_back(Event { number: self.last, at, text });
         if self.events.len() > MAX_EVENTS {
             self.events.pop_front();
         }
+        true
     }
 
     /// Returns the events with a sequence number greater than `number`.

@@ -77,7 +77,7 @@ class Changes(Generic[T]):
         try:
             while not self._read():
                 while not self._news.wait(0):
-                    await self._readable()
+                    await readable(self._news)
         except ClosedError:
             raise StopAsyncIteration from None
         return self._page.popleft()
@@ -94,13 +94,14 @@ class Changes(Generic[T]):
                 self.cursor = self._next_cursor
         return bool(self._page)
 
-    async def _readable(self) -> None:
-        """Wait until the host signals new changes on its file descriptor."""
-        import asyncio
 
-        loop, event = asyncio.get_running_loop(), asyncio.Event()
-        loop.add_reader(self._news.fileno(), event.set)
-        try:
-            await event.wait()
-        finally:
-            loop.remove_reader(self._news.fileno())
+async def readable(news: _News) -> None:
+    """Wait until the host signals something new on its file descriptor."""
+    import asyncio
+
+    loop, event = asyncio.get_running_loop(), asyncio.Event()
+    loop.add_reader(news.fileno(), event.set)
+    try:
+        await event.wait()
+    finally:
+        loop.remove_reader(news.fileno())

@@ -46,6 +46,7 @@ impl Engine {
                 "{address} has closed the connection: give both nodes the same cluster name and \
                  the same secrets, but different ids"
             ),
+            CloseReason::Abandoned => return,
             CloseReason::TimedOut => {
                 format!("{address} does not answer: check that a node runs there")
             }

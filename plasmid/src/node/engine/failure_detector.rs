@@ -214,6 +214,11 @@ impl FailureDetector {
         self.suspicions.get(id).is_some_and(|suspicion| suspicion.is_lost)
     }
 
+    /// Whether this node doubts a member because another node reports it as lost.
+    pub(crate) fn is_reported_by_others(&self, id: &[u8]) -> bool {
+        self.suspicions.get(id).is_some_and(|one| one.doubt() == Some(Doubt::Reported))
+    }
+
     /// Whether so many members do not answer that the fault is probably in this node's network.
     pub(crate) fn is_cut_off(&self) -> bool {
         let is_unanswered = |one: &&Suspicion| {

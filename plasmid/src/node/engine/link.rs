@@ -29,6 +29,8 @@ pub(super) enum CloseReason {
     Refused(plasmid_core::Error),
     /// No data arrived before the deadline.
     TimedOut,
+    /// This node has no more use for the connection.
+    Abandoned,
 }
 
 impl From<Error> for CloseReason {

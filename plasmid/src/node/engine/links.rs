@@ -170,8 +170,7 @@ impl Engine {
         let is_other = |link: &Link| link.is_outbound() && link.rounds() == 0;
         let others = self.links.iter().filter(|(other, link)| **other != id && is_other(link));
         for other in others.map(|(other, _)| *other).collect::<Vec<_>>() {
-            self.remove(other);
-            self.peers.on_abandoned(other);
+            self.close(other, CloseReason::Abandoned, now);
         }
     }
 
@@ -355,6 +354,9 @@ impl Engine {
         let Some(link) = self.remove(id) else { return };
         self.must_plan = true;
         self.end_download(id, now.uptime);
+        if reason == CloseReason::Abandoned {
+            return self.peers.on_abandoned(id);
+        }
         let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
         if let Some(peer) = link.peer().filter(|_| has_answered) {
             if self.links.values().all(|other| other.peer() != Some(peer) || !other.can_check()) {
@@ -375,6 +377,9 @@ impl Engine {
                 self.remove(own);
                 self.peers.on_self_connection(own, now.uptime);
             } else {
+                if reason == plasmid_core::Error::Conflict {
+                    self.on_twin_refused(link.ends.remote.ip(), link.ends.local.port(), now);
+                }
                 self.report_refusal(reason, link.ends, now);
             }
         }

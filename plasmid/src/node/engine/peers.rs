@@ -389,9 +389,11 @@ impl Peers {
         Some(connection.address)
     }
 
-    /// Forgets an outbound connection that this node has given up before its first answer.
+    /// Forgets a connection that this node has given up. One that worked is opened again.
     pub(crate) fn on_abandoned(&mut self, id: LinkId) {
-        self.connections.remove(&id);
+        if let Some(connection) = self.connections.remove(&id).filter(|one| one.peer.is_some()) {
+            self.try_address(connection.address, Duration::ZERO);
+        }
     }
 
     /// Records that a connection led back to this node. This counts as a failed attempt for any

@@ -1,4 +1,4 @@
-//! The periodic tasks of the engine: seed lookups, member scans, ticks and id conflicts.
+//! The periodic tasks of the engine: seed lookups, member scans and ticks.
 
 use std::borrow::Cow;
 
@@ -109,33 +109,6 @@ impl Engine {
             self.control.add_event(text, now.wall);
         }
         ignore_nonfatal(self.resolve_id_conflict(now))
-    }
-
-    /// Handles a conflict with another process that uses this node's id. A generated id gets a
-    /// random suffix. For an id that the program chose, the conflict is only reported.
-    fn resolve_id_conflict(&mut self, now: Now) -> Result<(), Error> {
-        let (should_rename, conflicts) =
-            self.host.read(|host| (host.should_rename(), host.conflicts()))?;
-        // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
-        // other node also acts if the conflict persists.
-        let is_stuck = self.conflict_timer.update(conflicts, now.uptime);
-        if !should_rename && !is_stuck {
-            return Ok(());
-        }
-        let Some(id) = self.generated_id.take() else {
-            if is_stuck {
-                self.report_duplicate_id(None, now);
-            }
-            return Ok(());
-        };
-        let number = self.rng.u16(..);
-        let new = [&id, format!("-{number:04x}").as_bytes()].concat();
-        self.host.change(|host| host.rename(&new))??;
-        self.routes.is_outdated = true;
-        let (id, new) = (id.escape_ascii(), new.escape_ascii());
-        let text = format!("another node has the id {id}: this one is {new} from now on");
-        self.control.add_event(text, now.wall);
-        Ok(())
     }
 }
 

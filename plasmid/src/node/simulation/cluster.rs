@@ -88,6 +88,7 @@ impl<C> World<C> {
     pub(super) fn new(count: usize, per_machine: usize, seed: u64) -> Self {
         let node = |at: usize| Node {
             id: format!("node-{at}").into_bytes(),
+            has_default_id: false,
             machine: at / per_machine,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],

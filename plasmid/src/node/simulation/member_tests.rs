@@ -122,3 +122,54 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
     assert_eq!(cluster.member_state(1, 4), Some(MemberState::Alive));
     check_known(&mut cluster, &[0, 2, 4, 5], VANISHED);
 }
+
+/// The id that a running node has now.
+fn id_of(cluster: &Cluster, at: usize) -> Vec<u8> {
+    cluster.host(at).expect("a running node").read(|host| host.id().to_vec()).expect("a host")
+}
+
+#[test]
+fn nodes_with_equal_default_ids_become_distinct_members() {
+    with_seeds(12, |seed| {
+        let mut cluster = Cluster::switched_off(5, 1, seed);
+        cluster.network.records = Some(vec![0]);
+        for at in 0..5 {
+            (cluster.nodes[at].id, cluster.nodes[at].has_default_id) = (b"app:7527".into(), true);
+            cluster.network.machines[at].is_behind_nat = at > 0 && seed % 3 == 0;
+            cluster.start(at);
+            let pause = Duration::from_millis(cluster.rng.u64(..1 << (seed % 4 * 4)));
+            cluster.advance(pause);
+        }
+        cluster.advance(20 * SECOND);
+        (0..5).for_each(|at| cluster.nodes[at].id = id_of(&cluster, at));
+        assert_eq!(cluster.problem(), None, "SEED={seed}");
+    });
+}
+
+#[test]
+fn a_new_node_with_the_default_id_of_its_seed_is_the_one_that_changes_it() {
+    let mut cluster = Cluster::switched_off(3, 1, 1);
+    cluster.network.records = Some(vec![0]);
+    for at in [0, 2] {
+        (cluster.nodes[at].id, cluster.nodes[at].has_default_id) = (b"app:7527".into(), true);
+    }
+    for at in 0..3 {
+        cluster.start(at);
+        cluster.advance(3 * SECOND);
+    }
+    assert_eq!(id_of(&cluster, 0), b"app:7527");
+    cluster.nodes[2].id = id_of(&cluster, 2);
+    assert_eq!(cluster.problem(), None);
+}
+
+#[test]
+fn a_new_node_confirms_the_report_of_a_lone_survivor_at_once() {
+    let mut cluster = Cluster::switched_off(3, 1, 1);
+    (0..2).for_each(|at| cluster.start(at));
+    cluster.advance(KILLED);
+    cluster.exit(1);
+    cluster.advance(KILLED);
+    cluster.start(2);
+    cluster.advance(SECOND / 2);
+    assert_eq!(cluster.member_state(2, 1), Some(MemberState::Failed));
+}

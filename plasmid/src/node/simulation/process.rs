@@ -21,6 +21,8 @@ use crate::wait_seen::WaitSeen;
 /// The parts of a node that outlive its processes.
 pub(super) struct Node {
     pub(super) id: Vec<u8>,
+    /// Whether the id is a default one, which the node may change.
+    pub(super) has_default_id: bool,
     pub(super) machine: usize,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
@@ -81,7 +83,7 @@ impl Node {
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),
             has_file: self.disk.is_some(),
-            generated_id: None,
+            generated_id: self.has_default_id.then(|| self.id.clone()),
             rng,
         };
         let (control, now) = (Arc::new(Control::default()), Now { uptime: Duration::ZERO, wall });

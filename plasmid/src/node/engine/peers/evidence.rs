@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::node::engine::address_book::Contact;
 use crate::node::engine::failure_detector::Doubt;
 use crate::node::engine::overlay::Role;
 use crate::node::engine::peers::Peers;
@@ -59,7 +60,15 @@ impl Peers {
     /// addresses first, and informs the failure detector when none is left. `is_refused` means
     /// `ECONNREFUSED`.
     pub(super) fn on_missed(&mut self, address: SocketAddr, is_refused: bool, now: Duration) {
-        let Some(member) = self.book.member_at(address) else { return };
+        // A member that has never answered this node may be behind NAT. Refusals at all its
+        // addresses count only if another node has lost it too.
+        let is_confirmed = |member: &&Contact| {
+            member.addresses.contains(&address)
+                && self.detector.is_reported_by_others(&member.id)
+                && self.book.refuses(&member.id)
+        };
+        let confirmed = || self.book.members().iter().find(is_confirmed);
+        let Some(member) = self.book.member_at(address).or_else(confirmed) else { return };
         if self.linked.contains(&member.id) {
             // The address may only be outdated.
             self.detector.expect(&member.id, now + CHECK_TIMEOUT, Doubt::Silent);
@@ -75,6 +84,12 @@ impl Peers {
         if is_news {
             self.schedule_scan(now);
         }
+    }
+
+    /// Schedules one connection attempt.
+    pub(crate) fn try_address(&mut self, address: SocketAddr, at: Duration) {
+        self.probes.push((at, address));
+        self.reconsider();
     }
 
     /// Records that this process has not run for `pause`.

@@ -1,0 +1,72 @@
+//! Resolves conflicts between nodes with the same default id. Machines can have equal hostnames.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::node::engine::Engine;
+use crate::node::engine::io::Now;
+use crate::node::engine::link::CloseReason;
+
+/// The minimum interval between two calls back to a twin.
+const CALL_BACK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The connections from other processes with this node's default id.
+#[derive(Debug, Default)]
+pub(super) struct Twins {
+    refusals: u64,
+    /// The earliest time for the next call back.
+    call_back_at: Duration,
+}
+
+impl Engine {
+    /// Handles a connection that was refused because its node at `ip` has this node's id.
+    ///
+    /// That node learns no reason. If it is new, it should be the one that changes its id. So this
+    /// node calls back, and is refused in turn. Equal default ids imply equal ports.
+    pub(super) fn on_twin_refused(&mut self, ip: IpAddr, port: u16, now: Now) {
+        if self.generated_id.is_none() {
+            return;
+        }
+        self.twins.refusals += 1;
+        self.tick_at = now.uptime;
+        if self.stats.rounds > 0 && self.twins.call_back_at <= now.uptime {
+            self.twins.call_back_at = now.uptime + CALL_BACK_INTERVAL;
+            self.peers.try_address((ip, port).into(), now.uptime);
+        }
+    }
+
+    /// Handles a conflict with another process that uses this node's id. A generated id gets a
+    /// random suffix. For an id that the program chose, the conflict is only reported.
+    pub(super) fn resolve_id_conflict(&mut self, now: Now) -> Result<(), Error> {
+        let (should_rename, conflicts) =
+            self.host.read(|host| (host.should_rename(), host.conflicts()))?;
+        // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
+        // other node also acts if the conflict persists.
+        let is_stuck = self.conflict_timer.update(conflicts + self.twins.refusals, now.uptime);
+        // No other node knows the id of a node that has had no round, so a new one costs nothing.
+        let is_new_twin = self.twins.refusals > 0 && self.stats.rounds == 0;
+        if !should_rename && !is_stuck && !is_new_twin {
+            return Ok(());
+        }
+        let Some(id) = self.generated_id.take() else {
+            if is_stuck {
+                self.report_duplicate_id(None, now);
+            }
+            return Ok(());
+        };
+        let number = self.rng.u16(..);
+        let new = [&id, format!("-{number:04x}").as_bytes()].concat();
+        self.host.change(|host| host.rename(&new))??;
+        // Each peer knows a connection by the id in its first message.
+        for link in Vec::from_iter(self.links.keys().copied()) {
+            self.close(link, CloseReason::Abandoned, now);
+        }
+        self.routes.is_outdated = true;
+        self.peers.scan_now();
+        let (id, new) = (id.escape_ascii(), new.escape_ascii());
+        let text = format!("another node has the id {id}: this one is {new} from now on");
+        self.control.add_event(text, now.wall);
+        Ok(())
+    }
+}

@@ -1,0 +1,23 @@
+"""Waiting for a node in asyncio."""
+
+import asyncio
+import contextlib
+from typing import Any
+
+from .._changes import readable
+from .._native import Node, _News
+from ..errors import TimedOutError
+
+
+# The timeout is an argument, because its error says what the node is waiting for.
+async def wait_ready(node: Node[Any], timeout: float | None = None) -> bool:  # noqa: ASYNC109
+    """Like `plasmid.Node.wait_ready`, but let other tasks run meanwhile."""
+    news = _News(node.host)
+    with contextlib.suppress(TimeoutError):
+        async with asyncio.timeout(timeout):
+            while True:
+                news.wait(0)
+                with contextlib.suppress(TimedOutError):
+                    return node.wait_ready(0)
+                await readable(news)
+    return node.wait_ready(0)
