@@ -23,6 +23,7 @@ pub enum Error {
     /// this cluster, compare the secrets of both.
     UnknownSecret,
     /// The bytes are not a valid [`Secret`](crate::Secret).
+    /// [`Secret::parse`](crate::Secret::parse) tells why.
     InvalidSecret,
     /// The new list of secrets is empty. A running host must keep at least one secret, because
     /// strangers could otherwise read its maps.
@@ -178,7 +179,8 @@ impl fmt::Display for Error {
                  belongs to this cluster, compare the secrets of both hosts",
             ),
             Error::InvalidSecret => f.write_str(
-                "a secret has 32 random bytes, or 64 hexadecimal digits: generate a new one",
+                "a secret has 32 random bytes, or 64 hexadecimal digits, or 44 characters of \
+                 base64: copy the secret of the cluster again, or generate one for a new cluster",
             ),
             Error::NoSecret => {
                 f.write_str("the list of secrets is empty, but a running host must keep one")

@@ -88,6 +88,7 @@ pub use replica::refusal::Refusal;
 pub use replica::status::Status;
 pub use replica::view::View;
 pub use seal::Secret;
+pub use seal::text::SecretError;
 pub use stream::{Exchange, Mode, Rounds, Stream};
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
 

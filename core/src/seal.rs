@@ -3,14 +3,16 @@
 //! The cipher is AES-256-GCM-SIV (RFC 8452). It stays safe if a nonce is used twice, which happens
 //! when a virtual machine is cloned: an observer then only sees whether two messages are equal.
 
+pub(crate) mod text;
+
 use alloc::vec::Vec;
 use core::fmt;
 
 use aes_gcm_siv::aead::AeadInOut;
 use aes_gcm_siv::{Aes256GcmSiv, KeyInit, Nonce, Tag};
-use zeroize::Zeroizing;
 
 use crate::error::Error;
+use crate::seal::text::{SecretError, decode, is_password};
 
 /// The first byte of a sealed message. A compressed message starts with 0, and a plain message with
 /// its wire version.
@@ -25,9 +27,6 @@ const ID_LEN: usize = 4;
 const NONCE_LEN: usize = 12;
 const TAG_LEN: usize = 16;
 
-/// The length of a secret in bytes.
-const SECRET_LEN: usize = 32;
-
 /// A secret that the hosts of a cluster share. Hosts with secrets seal (encrypt and authenticate)
 /// their messages, and refuse messages from senders without the secret.
 ///
@@ -38,6 +37,7 @@ pub struct Secret {
     /// about the secret.
     id: [u8; ID_LEN],
     cipher: Aes256GcmSiv,
+    needs_warning: bool,
 }
 
 // Compile-time check that the AES key schedule inside the cipher is zeroized on drop.
@@ -47,30 +47,50 @@ const _: () = {
 };
 
 impl Secret {
-    /// Creates a secret from 32 random bytes or from 64 hexadecimal digits. Whitespace around the
-    /// digits is ignored.
+    /// Creates a secret from 32 random bytes: raw, as 64 hexadecimal digits, or in base64.
+    /// Whitespace, quotes and a byte order mark around the text are ignored.
     ///
     /// # Errors
     ///
     /// [`Error::InvalidSecret`] for any other input. This includes 32 printable ASCII characters,
     /// which are probably a password or half of the digits rather than random bytes.
+    /// [`parse`](Secret::parse) also tells the cause.
     pub fn new(secret: impl AsRef<[u8]>) -> Result<Secret, Error> {
+        Secret::parse(secret).map_err(|_| Error::InvalidSecret)
+    }
+
+    /// Like [`new`](Secret::new), but the error says what is wrong with the input.
+    ///
+    /// # Errors
+    ///
+    /// [`SecretError`] if the input is not a secret.
+    pub fn parse(secret: impl AsRef<[u8]>) -> Result<Secret, SecretError> {
         let secret = secret.as_ref();
-        let mut bytes = Zeroizing::new([0; SECRET_LEN]);
-        let digits = secret.trim_ascii();
-        if digits.len() == 2 * SECRET_LEN {
-            for (byte, digits) in bytes.iter_mut().zip(digits.chunks_exact(2)) {
-                *byte = from_hex(digits).ok_or(Error::InvalidSecret)?;
-            }
-        } else if secret.len() == SECRET_LEN && !secret.iter().all(is_text) {
-            bytes.copy_from_slice(secret);
-        } else {
-            return Err(Error::InvalidSecret);
-        }
-        let cipher = Aes256GcmSiv::new_from_slice(&*bytes).map_err(|_| Error::InvalidSecret)?;
+        let cipher = Aes256GcmSiv::new((&*decode(secret)?).into());
         let tag = cipher.encrypt_inout_detached(&Nonce::default(), &[], (&mut [][..]).into());
-        let tag = tag.map_err(|_| Error::InvalidSecret)?;
-        Ok(Secret { id: [tag[0], tag[1], tag[2], tag[3]], cipher })
+        let tag = tag.map_err(|_| SecretError::UNUSABLE)?;
+        let id = [tag[0], tag[1], tag[2], tag[3]];
+        Ok(Secret { id, cipher, needs_warning: is_password(secret) })
+    }
+
+    /// Returns a warning if the secret looks like a password that happens to have 32 bytes, for
+    /// example with its line end. A node logs this warning when it starts.
+    pub const fn warning(&self) -> Option<&'static str> {
+        if !self.needs_warning {
+            return None;
+        }
+        Some(
+            "a secret looks like a password, which is easier to guess than 32 random bytes: \
+             generate a new secret, and rotate to it",
+        )
+    }
+
+    /// Removes the [`warning`](Secret::warning), for a binding that has shown it already.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn without_warning(mut self) -> Secret {
+        self.needs_warning = false;
+        self
     }
 
     /// Whether the sealed message carries this secret's id. This does not authenticate the message.
@@ -108,16 +128,6 @@ impl Secret {
             self.cipher.decrypt_inout_detached(&nonce, head, message.as_mut_slice().into(), &tag);
         opened.map(|()| message).map_err(|_| DAMAGED)
     }
-}
-
-fn is_text(byte: &u8) -> bool {
-    (b' '..=b'~').contains(byte)
-}
-
-/// Parses two hexadecimal digits as a byte.
-fn from_hex(digits: &[u8]) -> Option<u8> {
-    let digit = |at: usize| char::from(*digits.get(at)?).to_digit(16);
-    Some((digit(0)? << 4 | digit(1)?) as u8)
 }
 
 impl fmt::Debug for Secret {

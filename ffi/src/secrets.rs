@@ -50,7 +50,7 @@ pub unsafe extern "C" fn plasmid_config_add_secret(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (config, secret) = unsafe { (Ref::new(config), Input::new("secret", secret, secret_len)) };
     config.set(|settings| {
-        settings.secrets.push(Secret::new(secret.bytes()?)?);
+        settings.secrets.push(parse(secret.bytes()?)?);
         Ok(())
     })
 }
@@ -88,7 +88,7 @@ pub unsafe extern "C" fn plasmid_host_set_secrets(
     let (host, secrets) =
         unsafe { (Ref::new(host), plasmid_slice::inputs("secrets", secrets, count)) };
     host.call(|host| {
-        let secrets = secrets?.into_iter().map(|secret| Ok(Secret::new(secret.bytes()?)?));
+        let secrets = secrets?.into_iter().map(|secret| parse(secret.bytes()?));
         Ok(host.set_secrets(secrets.collect::<Outcome<_>>()?)?)
     })
 }
@@ -109,6 +109,10 @@ pub unsafe extern "C" fn plasmid_host_refused_messages(
         count.put(refused(host, status)?);
         Ok(())
     })
+}
+
+fn parse(secret: &[u8]) -> Outcome<Secret> {
+    Secret::parse(secret).map_err(|error| Failure::invalid(error.to_string()))
 }
 
 fn refused(host: &core::Host, status: plasmid_status) -> Outcome<u64> {

@@ -1,6 +1,7 @@
 //! The secrets that the hosts of a cluster share.
 
 use plasmid::Secret;
+use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 
 use crate::argument::{Bytes, Key, items, type_error};
@@ -18,10 +19,20 @@ impl FromPyObject<'_, '_> for Secrets {
             let text = secret.extract().map(Key::Text);
             let bytes = text.or_else(|_| secret.extract::<Bytes>().map(Key::Bytes));
             let bytes = bytes.map_err(|_| type_error(&secret, "str or bytes as a secret"))?;
-            Ok(Secret::new(&*bytes).map_err(CallError::from)?)
+            parse(secret.py(), &bytes)
         });
         secrets.collect::<PyResult<_>>().map(Secrets)
     }
+}
+
+/// Parses a secret, and logs its warning if it has one.
+fn parse(py: Python<'_>, bytes: &[u8]) -> PyResult<Secret> {
+    let secret = Secret::parse(bytes).map_err(|error| PyValueError::new_err(error.to_string()))?;
+    if let Some(warning) = secret.warning() {
+        let logger = py.import("logging")?.call_method1("getLogger", ("plasmid",))?;
+        logger.call_method1("warning", (warning,))?;
+    }
+    Ok(secret.without_warning())
 }
 
 /// Generate a secret for a cluster: 64 hexadecimal digits. Generate it once, and give it to all
