@@ -1,13 +1,10 @@
 //! The options of a node.
 
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use plasmid_core::Config;
 
 use crate::durable_state::DurableState;
-use crate::error::Error;
-use crate::node::seeds::Seed;
 
 /// The default time after which a silent member is evicted. A member that was only partitioned
 /// rejoins automatically.
@@ -22,17 +19,19 @@ pub struct NodeOptions {
     /// The seeds through which the node finds its cluster. Nodes on the same machine find each
     /// other without seeds. A seed is an address (`10.0.0.7:7527`), a DNS name whose addresses are
     /// all used (`plasmid.default.svc`), or a file with one of these per line
-    /// (`file:/etc/plasmid/seeds`). The default port is 7527.
+    /// (`file:/etc/plasmid/seeds`, at most 1 MiB). The default port is 7527. One item can list
+    /// several addresses and names, with commas between them.
     pub seeds: Vec<String>,
-    /// The address to listen on, such as `0.0.0.0` or `10.0.0.7:7527`. The default port is the
-    /// first free one from 7527 upwards. With an empty string, the node opens only outbound
-    /// connections.
+    /// The address to listen on, such as `10.0.0.7:7527`, `localhost`, or `:7527` for all
+    /// interfaces. The default port is the first free one from 7527 upwards. With an empty string,
+    /// the node opens only outbound connections.
     ///
     /// By default, a node with secrets listens on all interfaces. A node without secrets, or with
     /// [`accept_unsealed`](Config::accept_unsealed), accepts connections only from its own machine.
     pub listen: Option<String>,
     /// The address that peers should connect to, such as `203.0.113.7:7527`. Only needed if the
-    /// node cannot detect it, for example behind NAT with port forwarding.
+    /// node cannot detect it, for example behind NAT with port forwarding. `:9000` replaces only
+    /// the port.
     pub advertise: Option<String>,
     /// The file in which the node keeps its state. By default, the state is kept only in memory.
     pub state: Option<DurableState>,
@@ -53,23 +52,5 @@ impl Default for NodeOptions {
             state: None,
             config,
         }
-    }
-}
-
-/// Parses the `advertise` option. Its port defaults to `port`, on which the node listens.
-pub(super) fn parse_advertised(
-    text: Option<&str>,
-    port: Option<u16>,
-) -> Result<Option<SocketAddr>, Error> {
-    let Some(text) = text else { return Ok(None) };
-    match Seed::parse(text) {
-        Some(Seed::Address(address)) => {
-            let has_port = text.parse::<SocketAddr>().is_ok();
-            let port = port.filter(|_| !has_port).unwrap_or(address.port());
-            Ok(Some((address.ip(), port).into()))
-        }
-        _ => Err(Error::Address(format!(
-            "cannot advertise {text:?}: give an IP address, such as 203.0.113.7:7527"
-        ))),
     }
 }

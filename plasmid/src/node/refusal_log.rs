@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use plasmid_core::Error;
 
-use crate::node::seeds::local_ports;
+use crate::node::seeds::ports;
 
 /// The minimum interval between two messages with the same reason.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
@@ -51,7 +51,8 @@ impl RefusalLog {
 /// `None` if the client is not a node, or is only scanning the local ports.
 pub(crate) fn explain(reason: Error, remote: IpAddr, local: SocketAddr) -> Option<String> {
     // Nodes of all clusters on this machine scan these ports, so refusals there are normal.
-    if local_ports().any(|port| port == local) {
+    let is_from_this_machine = local.ip().is_loopback() || remote == local.ip();
+    if is_from_this_machine && ports().contains(&local.port()) {
         return None;
     }
     let location = location(remote);
@@ -109,6 +110,8 @@ mod tests {
             explain(Error::Foreign, remote, local.parse().expect("an address"))
         };
         assert_eq!(explain_for("127.0.0.1:7530"), None);
+        let own: SocketAddr = "10.0.0.7:7530".parse().expect("an address");
+        assert_eq!(explain(Error::Foreign, own.ip(), own), None);
         assert!(explain_for("127.0.0.1:80").is_some() && explain_for("10.0.0.7:7530").is_some());
     }
 }

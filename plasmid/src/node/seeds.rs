@@ -1,8 +1,17 @@
 //! Seeds: the configured addresses, DNS names and files through which a node finds its cluster.
 
+pub(crate) mod address;
+#[cfg(test)]
+mod tests;
+pub(crate) mod text;
+
 use std::fmt;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
-use std::path::PathBuf;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::Range;
+use std::path::{self, PathBuf};
+
+use crate::node::seeds::address::{Address, Machine, needs_brackets};
+use crate::node::seeds::text::{entries, lines, show, trim};
 
 /// The default port, and the start of the local discovery range. It spells PLAS on a phone keypad.
 pub(crate) const FIRST_PORT: u16 = 7527;
@@ -11,17 +20,12 @@ pub(crate) const FIRST_PORT: u16 = 7527;
 const PORTS: u16 = 256;
 
 /// The port range for local discovery.
-pub(crate) fn ports() -> impl Iterator<Item = u16> {
+pub(crate) const fn ports() -> Range<u16> {
     FIRST_PORT..FIRST_PORT + PORTS
 }
 
-/// The loopback addresses that nodes scan to discover each other on one machine.
-pub(crate) fn local_ports() -> impl Iterator<Item = SocketAddr> {
-    ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
-}
-
 /// A configured source of addresses through which a node finds its cluster.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Seed {
     /// `10.0.0.7`, `10.0.0.7:7527`, `fd00::7` or `[fd00::7]:7527`.
     Address(SocketAddr),
@@ -31,36 +35,96 @@ pub(crate) enum Seed {
     File(PathBuf),
 }
 
-impl Seed {
-    /// Parses a seed. Returns `None` if `text` is malformed.
-    pub(crate) fn parse(text: &str) -> Option<Seed> {
-        let text = text.trim();
-        if let Some(path) = text.strip_prefix("file:") {
-            return (!path.is_empty()).then(|| Seed::File(path.into()));
-        }
-        if let Ok(address) = text.parse::<SocketAddr>() {
-            return (address.port() > 0).then_some(Seed::Address(address));
-        }
-        // Reject `fd00::7:7527`. It is a valid IPv6 address, but the user probably meant
-        // `[fd00::7]:7527`.
-        if text.parse::<Ipv6Addr>().is_ok() && text.ends_with(&format!(":{FIRST_PORT}")) {
-            return None;
-        }
-        let ip = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
-        if let Ok(ip) = ip.parse::<IpAddr>() {
-            return Some(Seed::Address((ip, FIRST_PORT).into()));
-        }
-        let (name, port) = match text.split_once(':') {
-            Some((name, port)) => (name, port.parse().ok().filter(|port| *port > 0)?),
-            None => (text, FIRST_PORT),
-        };
-        let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
-        let is_name = !name.is_empty() && name.len() <= 253 && name.bytes().all(is_allowed);
-        is_name.then(|| Seed::Name(name.to_owned(), port))
+/// Parses seeds, and refuses those that the node must not use.
+#[derive(Debug)]
+pub(crate) struct SeedParser {
+    /// Whether seeds may be on other machines.
+    allows_remote: bool,
+    /// Messages about accepted seeds that are probably not meant as typed.
+    pub(crate) warnings: Vec<String>,
+}
+
+impl SeedParser {
+    pub(crate) const fn new(allows_remote: bool) -> Self {
+        SeedParser { allows_remote, warnings: Vec::new() }
     }
 
-    /// Whether the seed may be on another machine. Always `false` for a file, which is not read
-    /// here.
+    /// Parses an item of the option `seeds`: a file, or any text that a seeds file can contain.
+    pub(crate) fn item(&mut self, text: &str) -> Result<Vec<Seed>, String> {
+        // A path can contain spaces, commas and `#`.
+        if trim(text).starts_with("file:") {
+            return Ok(vec![self.entry(trim(text))?]);
+        }
+        let seeds = lines(text).flat_map(entries).map(|entry| self.entry(entry));
+        let seeds = seeds.collect::<Result<Vec<Seed>, String>>()?;
+        if seeds.is_empty() { Err(malformed(text, "the seed is blank")) } else { Ok(seeds) }
+    }
+
+    /// Parses one of the [`entries`] of a line.
+    pub(crate) fn entry(&mut self, entry: &str) -> Result<Seed, String> {
+        let seed = self.seed(entry).map_err(|cause| malformed(entry, &cause))?;
+        if seed.is_remote() && !self.allows_remote {
+            let correct = if let Seed::Name(..) = seed { "correct the name, " } else { "" };
+            return Err(format!(
+                "{entry} is not localhost, but this node only talks to its own machine: {correct}\
+                 give all nodes the same secret (without `accept_unsealed`), or set `listen` if \
+                 only trusted machines can reach them"
+            ));
+        }
+        Ok(seed)
+    }
+
+    fn seed(&mut self, entry: &str) -> Result<Seed, String> {
+        if let Some(path) = entry.strip_prefix("file:") {
+            let path = Some(trim(path)).filter(|path| !path.is_empty());
+            let path = path.ok_or("the path is missing")?;
+            // The node reads the file again later, when the working directory may be another.
+            return Ok(Seed::File(path::absolute(path).unwrap_or_else(|_| path.into())));
+        }
+        let address = Address::parse(entry)?;
+        check_destination(&address, &mut self.warnings)?;
+        let port = address.port.unwrap_or(FIRST_PORT);
+        Ok(match address.machine {
+            Machine::Name(name) => Seed::Name(name, port),
+            // The name can have an IPv4 and an IPv6 address.
+            Machine::Localhost => Seed::Name("localhost".into(), port),
+            other => Seed::Address(other.at(port).unwrap_or((Ipv4Addr::LOCALHOST, port).into())),
+        })
+    }
+}
+
+/// Checks an address that nodes will connect to. An error is the cause, as in [`address`].
+pub(crate) fn check_destination(
+    address: &Address,
+    warnings: &mut Vec<String>,
+) -> Result<(), String> {
+    if address.port == Some(0) {
+        return Err("no node has the port 0".into());
+    }
+    let Some(meant) = address.other_reading else { return Ok(()) };
+    if meant.port() == FIRST_PORT || meant.ip().is_loopback() {
+        return Err(needs_brackets(meant));
+    }
+    if ports().contains(&meant.port()) {
+        let typed = format!("{}:{}", meant.ip(), meant.port());
+        warnings.push(format!(
+            "{typed} is read as an IPv6 address without a port: write [{typed}] if that is right, \
+             and otherwise {meant}"
+        ));
+    }
+    Ok(())
+}
+
+fn malformed(text: &str, cause: &str) -> String {
+    format!(
+        "{cause}, so {} is not an address: write it as 10.0.0.7:7527, [fd00::7]:7527 or NAME:7527",
+        show(text)
+    )
+}
+
+impl Seed {
+    /// Whether the seed may be on another machine. Always `false` for a file, whose entries are
+    /// checked when it is read.
     pub(crate) fn is_remote(&self) -> bool {
         match self {
             Seed::Address(address) => !address.ip().to_canonical().is_loopback(),
@@ -81,35 +145,6 @@ impl fmt::Display for Seed {
             Seed::Address(address) => address.fmt(f),
             Seed::Name(name, port) => write!(f, "{name}:{port}"),
             Seed::File(path) => write!(f, "file:{}", path.display()),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_seed_is_an_address_or_a_name_or_a_file() {
-        let read = |text| Seed::parse(text).map(|seed| seed.to_string());
-        for (text, read_as) in [
-            ("10.0.0.7", "10.0.0.7:7527"),
-            ("10.0.0.7:80", "10.0.0.7:80"),
-            ("fd00::7", "[fd00::7]:7527"),
-            ("[fd00::7:7527]", "[fd00::7:7527]:7527"),
-            ("[fd00::7]", "[fd00::7]:7527"),
-            (" [fd00::7]:80 ", "[fd00::7]:80"),
-            ("plasmid.default.svc", "plasmid.default.svc:7527"),
-            ("web_1:80", "web_1:80"),
-            ("file:/etc/seeds", "file:/etc/seeds"),
-        ] {
-            assert_eq!(read(text).as_deref(), Some(read_as));
-        }
-        for text in ["", ":80", "web:", "web:0", "web:70000", "10.0.0.7:0", "fd00::7:7527"] {
-            assert_eq!(read(text), None, "{text}");
-        }
-        for text in ["a b", "http://web", "file:", "a:b:c"] {
-            assert_eq!(read(text), None, "{text}");
         }
     }
 }

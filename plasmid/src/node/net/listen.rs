@@ -1,52 +1,71 @@
 //! Opens the port on which a node accepts connections.
 
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+
+use socket2::{Domain, Socket, Type};
 
 use crate::error::Error;
+use crate::node::seeds::address::{Address, Machine};
+use crate::node::seeds::text::show;
 use crate::node::seeds::{FIRST_PORT, ports};
+
+/// The number of connections that can wait to be accepted, as in the standard library.
+const BACKLOG: i32 = 128;
 
 /// Opens the node's listening socket.
 ///
-/// `wanted` is the `listen` option: an IP address with an optional port. An empty string disables
+/// `wanted` is the `listen` option: an IP address, a port or both. An empty string disables
 /// listening, and `None` is returned. Without the option, the node listens on all interfaces if
 /// `allows_remote` is set, and otherwise on loopback.
 pub(crate) fn listen(
     wanted: Option<&str>,
     allows_remote: bool,
 ) -> Result<Option<TcpListener>, Error> {
-    let listener = match wanted {
-        Some("") => return Ok(None),
-        Some(text) => listen_at(text),
-        None if allows_remote => {
-            // An IPv6 socket usually accepts IPv4 too. Fall back to IPv4 on machines without IPv6.
-            bind_any(Ipv6Addr::UNSPECIFIED.into())
-                .or_else(|_| bind_any(Ipv4Addr::UNSPECIFIED.into()))
-        }
-        None => bind_any(Ipv4Addr::LOCALHOST.into()),
-    };
-    let listener = listener?;
-    let prepared = listener.set_nonblocking(true);
-    prepared.map_err(|error| Error::Address(format!("cannot listen: {error}")))?;
-    Ok(Some(listener))
+    match wanted {
+        Some("") => Ok(None),
+        Some(text) => listen_at(text).map(Some),
+        None if allows_remote => bind_all(None).map(Some),
+        None => bind((Ipv4Addr::LOCALHOST, 0).into(), None).map(Some),
+    }
 }
 
 fn listen_at(text: &str) -> Result<TcpListener, Error> {
-    let ip = text.strip_prefix('[').and_then(|text| text.strip_suffix(']')).unwrap_or(text);
-    if let Ok(ip) = ip.parse() {
-        return bind_any(ip);
+    let refuse = |cause: String| {
+        Error::Address(format!(
+            "cannot listen on {}: {cause}; give an IP address of this machine, such as 0.0.0.0 or \
+             0.0.0.0:{FIRST_PORT}",
+            show(text)
+        ))
+    };
+    let Address { machine, port, .. } = Address::parse_option(text).map_err(refuse)?;
+    if machine == Machine::Omitted {
+        return bind_all(port);
     }
-    match text.parse() {
-        Ok(address) => bind(address),
-        Err(_) => Err(Error::Address(format!(
-            "cannot listen on {text:?}: give an IP address of this machine, such as 0.0.0.0 or \
-             0.0.0.0:{FIRST_PORT}"
-        ))),
-    }
+    bind(machine.at(0).ok_or_else(|| refuse("it is a name".into()))?, port)
 }
 
-fn bind(address: SocketAddr) -> Result<TcpListener, Error> {
-    TcpListener::bind(address).map_err(|error| {
+/// Listens on all interfaces. A machine without IPv6 gets an IPv4 socket.
+fn bind_all(port: Option<u16>) -> Result<TcpListener, Error> {
+    bind((Ipv6Addr::UNSPECIFIED, 0).into(), port)
+        .or_else(|_| bind((Ipv4Addr::UNSPECIFIED, 0).into(), port))
+}
+
+/// Listens on the IP address of `address`. Without a `port`, it takes the first free port of the
+/// discovery range, or an ephemeral port if all are in use.
+fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error> {
+    if port.is_none() {
+        for port in ports() {
+            address.set_port(port);
+            match open(address) {
+                Ok(listener) => return Ok(listener),
+                Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
+                Err(_) => break,
+            }
+        }
+    }
+    address.set_port(port.unwrap_or(0));
+    open(address).map_err(|error| {
         Error::Address(match error.kind() {
             io::ErrorKind::AddrInUse => format!(
                 "cannot listen on {address}: another program uses the port; leave the port out to \
@@ -60,14 +79,16 @@ fn bind(address: SocketAddr) -> Result<TcpListener, Error> {
     })
 }
 
-/// Binds the first free port of the discovery range, or an ephemeral port if all are in use.
-fn bind_any(ip: IpAddr) -> Result<TcpListener, Error> {
-    for port in ports() {
-        match TcpListener::bind((ip, port)) {
-            Ok(listener) => return Ok(listener),
-            Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
-            Err(_) => break,
-        }
+/// Opens a non-blocking socket. On `::`, it accepts IPv4 too, whatever the system's default is.
+fn open(address: SocketAddr) -> io::Result<TcpListener> {
+    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
+    if address.is_ipv6() {
+        socket.set_only_v6(false)?;
     }
-    bind((ip, 0).into())
+    // A restarted node gets its port back while its old connections are in `TIME_WAIT`.
+    socket.set_reuse_address(true)?;
+    socket.set_nonblocking(true)?;
+    socket.bind(&address.into())?;
+    socket.listen(BACKLOG)?;
+    Ok(socket.into())
 }

@@ -1,0 +1,124 @@
+//! Reads a seeds file.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::HashSet;
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read as _};
+use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _};
+use std::path::Path;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use nix::fcntl::OFlag;
+
+use crate::node::engine::io::Found;
+use crate::node::seeds::text::{entries, lines};
+use crate::node::seeds::{Seed, SeedParser};
+
+/// The maximum size of a seeds file.
+const MAX_BYTES: u64 = 1 << 20;
+
+/// The maximum number of DNS names in a file. Each needs a lookup of its own.
+const MAX_NAMES: usize = 256;
+
+/// The maximum number of problems that are described. Further ones are only counted.
+const MAX_PROBLEMS: usize = 20;
+
+/// The time that the writer of a pipe has to finish, and the pause between two reads of it.
+const PIPE_TIMEOUT: Duration = Duration::from_secs(2);
+const PIPE_PAUSE: Duration = Duration::from_millis(10);
+
+/// Returns the usable seeds of a file, and the problems of all others.
+pub(super) fn look_up(path: &Path, allows_remote: bool) -> Found {
+    match read(path, PIPE_TIMEOUT).and_then(|bytes| decode(&bytes)) {
+        Ok(text) => parse(&text, path, allows_remote),
+        Err(error) => {
+            let problem = format!("the file {} cannot be read: {error}", path.display());
+            Found { seeds: Vec::new(), problems: vec![problem] }
+        }
+    }
+}
+
+/// Reads a regular file, or a pipe such as the shell's `<(command)`.
+fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
+    let kind = fs::metadata(path)?.file_type();
+    if !kind.is_file() && !kind.is_fifo() {
+        let kind = if kind.is_dir() { "a directory" } else { "a device or a socket" };
+        return Err(io::Error::other(format!("it is {kind}")));
+    }
+    // Without the flag, opening a pipe blocks until it has a writer.
+    let file = File::options().read(true).custom_flags(OFlag::O_NONBLOCK.bits()).open(path)?;
+    let (mut file, mut bytes, start) = (file.take(MAX_BYTES + 1), Vec::new(), Instant::now());
+    while let Err(error) = file.read_to_end(&mut bytes) {
+        if error.kind() != ErrorKind::WouldBlock {
+            return Err(error);
+        }
+        if start.elapsed() >= pipe_timeout {
+            return Err(io::Error::other("it is a pipe, and its writer does not close it"));
+        }
+        thread::sleep(PIPE_PAUSE);
+    }
+    if bytes.len() as u64 > MAX_BYTES {
+        return Err(io::Error::other("it is larger than 1 MiB, the limit for a seeds file"));
+    }
+    Ok(bytes)
+}
+
+/// Decodes UTF-16 or UTF-8. Invalid bytes are replaced, so they do no harm in a comment.
+fn decode(bytes: &[u8]) -> io::Result<String> {
+    let utf16 = |unit: fn([u8; 2]) -> u16| {
+        // An incomplete last character is invalid.
+        let units = bytes.chunks(2).map(|pair| pair.try_into().map_or(0xfffd, unit));
+        String::from_utf16_lossy(&units.collect::<Vec<u16>>())
+    };
+    let text = match bytes {
+        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => utf16(u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => utf16(u16::from_be_bytes),
+        _ => String::from_utf8_lossy(bytes).into_owned(),
+    };
+    if text.trim_end_matches('\0').contains('\0') {
+        return Err(io::Error::other("it is not text in UTF-8 or UTF-16"));
+    }
+    Ok(text)
+}
+
+fn parse(text: &str, path: &Path, allows_remote: bool) -> Found {
+    let path = path.display();
+    let mut parser = SeedParser::new(allows_remote);
+    let (mut seeds, mut known, mut names) = (Vec::new(), HashSet::new(), 0);
+    let (mut problems, mut untold) = (Vec::new(), Vec::new());
+    for (line, number) in lines(text).zip(1_usize..) {
+        for entry in entries(line) {
+            let problem = match parser.entry(entry) {
+                Err(problem) => Some(problem),
+                Ok(Seed::File(_)) => Some("a seeds file cannot name another file".to_owned()),
+                Ok(seed) if known.contains(&seed) => None,
+                Ok(Seed::Name(..)) if names == MAX_NAMES => {
+                    Some(format!("{entry} is not used: a seeds file has at most {MAX_NAMES} names"))
+                }
+                Ok(seed) => {
+                    names += usize::from(matches!(seed, Seed::Name(..)));
+                    known.insert(seed.clone());
+                    seeds.push(seed);
+                    None
+                }
+            };
+            for problem in parser.warnings.drain(..).chain(problem) {
+                if problems.len() < MAX_PROBLEMS {
+                    problems.push(format!("{path}, line {number}: {problem}"));
+                } else {
+                    untold.push(number);
+                }
+            }
+        }
+    }
+    if let (Some(first), Some(last)) = (untold.first(), untold.last()) {
+        problems.push(format!("{path}, lines {first} to {last}: {} more problems", untold.len()));
+    }
+    if seeds.is_empty() && problems.is_empty() {
+        problems.push(format!("no address was found in {path}: write one on each line"));
+    }
+    Found { seeds, problems }
+}
