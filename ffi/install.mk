@@ -75,6 +75,9 @@ install:
 	@$(plasmid_fill) ffi/plasmidConfig.cmake.in > $(lib)/cmake/plasmid/plasmidConfig.cmake
 	@$(plasmid_fill) ffi/plasmidConfigVersion.cmake.in \
 		> $(lib)/cmake/plasmid/plasmidConfigVersion.cmake
+	@# A redirection obeys the umask, unlike `install`.
+	@chmod 644 $(lib)/pkgconfig/plasmid.pc $(lib)/cmake/plasmid/plasmidConfig.cmake \
+		$(lib)/cmake/plasmid/plasmidConfigVersion.cmake
 	@# Refresh the loader's cache so that programs find the library. This fails without root.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
@@ -83,4 +86,5 @@ deb: library
 
 packages: PLASMID_DEB ?= $(or $(CARGO_TARGET_DIR),target)/deb
 packages:
-	MAKE="$(plasmid_make)" sh ffi/deb.sh $(PLASMID_DEB) $(plasmid_version) $(plasmid_abi)
+	umask 022 && \
+		MAKE="$(plasmid_make)" sh ffi/deb.sh $(PLASMID_DEB) $(plasmid_version) $(plasmid_abi)
