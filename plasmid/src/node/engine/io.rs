@@ -16,7 +16,7 @@ pub(crate) struct Found {
     pub(crate) seeds: Vec<Seed>,
     /// What is wrong with the name, the file or its lines. There is one if `seeds` is empty.
     pub(crate) problems: Vec<String>,
-    /// Whether the name server has answered that the name does not exist.
+    /// Whether an empty result means that there is no such seed, and not that the lookup failed.
     pub(crate) is_absent: bool,
 }
 
