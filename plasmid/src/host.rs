@@ -8,13 +8,13 @@ use std::time::Duration;
 use plasmid_core::persist;
 use plasmid_core::{Batch, Config, View};
 
-use crate::committer::Committer;
-use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::event_loop::EventLoop;
 use crate::lock::Lock;
 use crate::process::{forks, new_process, wall_clock};
-use crate::store::Store;
+use crate::store::committer::Committer;
+use crate::store::durable_state::DurableState;
+use crate::store::open_store::Store;
 use crate::waiters::Waiters;
 
 /// The number of unsaved bytes at which a relaxed host writes to its file before the next tick.

@@ -56,13 +56,9 @@ mod node;
 
 #[cfg(all(feature = "node", unix))]
 mod clock;
-mod committer;
 mod compression;
-mod disk;
-mod durable_state;
 mod error;
 mod event_loop;
-mod file;
 mod listeners;
 mod lock;
 mod options;
@@ -86,8 +82,6 @@ pub use plasmid_core::{
 
 pub use crate::changes::Changes;
 pub use crate::compression::ZSTD;
-pub use crate::disk::{Disk, FileDisk};
-pub use crate::durable_state::DurableState;
 pub use crate::error::{Error, FileError};
 pub use crate::host::Host;
 pub use crate::news::News;
@@ -97,6 +91,8 @@ pub use crate::options::{InvalidOption, Options};
 pub use crate::process::{new_process, was_forked};
 pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
+pub use crate::store::disk::{Disk, FileDisk};
+pub use crate::store::durable_state::DurableState;
 pub use crate::stream::{Exchange, Stream};
 pub use crate::wait_seen::WaitSeen;
 

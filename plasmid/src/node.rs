@@ -26,7 +26,6 @@ use std::time::{Duration, Instant};
 use fastrand::Rng;
 use plasmid_core::{MemberState, Status};
 
-use crate::durable_state::Location;
 use crate::error::Error;
 use crate::host::Host;
 use crate::news::News;
@@ -38,6 +37,7 @@ use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::{Driver, address_file, disk_thread};
 use crate::node::network::{Network, parse_seeds};
 use crate::process::{new_process, wall_clock};
+use crate::store::durable_state::Location;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;

@@ -6,14 +6,14 @@ use std::{fmt, io, mem};
 
 use plasmid_core::{Config, Host, Turns};
 
-use crate::committer::Committer;
-#[deprecated(note = "use the item of the same name in `plasmid`")]
-pub use crate::disk::{Disk, FileDisk};
-use crate::durable_state::{self, Location};
 use crate::error::{Error, FileError};
 use crate::lock::Lock;
 use crate::process::new_process;
-use crate::store::Store;
+use crate::store::committer::Committer;
+#[deprecated(note = "use the item of the same name in `plasmid`")]
+pub use crate::store::disk::{Disk, FileDisk};
+use crate::store::durable_state::{self, Location};
+use crate::store::open_store::Store;
 
 /// The open file of a core host that the program owns.
 ///

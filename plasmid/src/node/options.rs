@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use plasmid_core::Config;
 
-use crate::durable_state::DurableState;
 use crate::error::Error;
 use crate::node::seeds::Seed;
+use crate::store::durable_state::DurableState;
 
 /// The default time after which a silent member is evicted. A member that was only partitioned
 /// rejoins automatically.

@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use crate::disk::Disk;
+use crate::store::disk::Disk;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct MemoryDisk {

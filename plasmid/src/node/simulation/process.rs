@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::durable_state::DurableState;
 use crate::host::Host;
 use crate::node::control::Control;
 use crate::node::engine::io::{LinkId, Now};
@@ -16,6 +15,7 @@ use crate::node::engine::{Engine, Setup};
 use crate::node::options::NodeOptions;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::disk::MemoryDisk;
+use crate::store::durable_state::DurableState;
 use crate::wait_seen::WaitSeen;
 
 /// The parts of a node that outlive its processes.

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use plasmid_core::Process;
 use plasmid_core::persist::Durability;
 
-use crate::disk::{Disk, FileDisk};
 use crate::error::Error;
+use crate::store::disk::{Disk, FileDisk};
 
 /// The file in which a host keeps its map and its copies of other participants. Pass it to
 /// [`Host::open`].

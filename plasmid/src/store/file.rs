@@ -31,8 +31,8 @@ use std::path::PathBuf;
 
 use crc_fast::{CrcAlgorithm, Digest};
 
-use crate::disk::Disk;
 use crate::error::{Error, FileError};
+use crate::store::disk::Disk;
 
 const MAGIC: [u8; 16] = *b"plasmid state\n\0\0";
 

@@ -8,7 +8,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::error::Error;
 use crate::lock::Lock;
-use crate::store::Store;
+use crate::store::open_store::Store;
 
 /// Gives one thread at a time access to a host's [`Store`].
 #[derive(Debug)]
