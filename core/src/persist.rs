@@ -48,5 +48,7 @@ mod snapshot;
 
 pub use checkpoint::{Checkpoint, StoredCopies};
 pub use recovery::{Durability, Recovery};
-pub use saving::{Unsaved, end, fail, made, saved, stored, stored_view, unsaved, unsaved_len};
+pub use saving::{
+    Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,
+};
 pub use snapshot::{is_snapshot, snapshot};

@@ -13,9 +13,13 @@ pub enum Error {
     Host(plasmid_core::Error),
     /// The host's file cannot be opened, read or written.
     ///
-    /// If the file was already open, the host refuses all further writes, because it is unknown
-    /// which of the last changes reached the disk. Reading still works. Reopen the file to
-    /// continue.
+    /// If the file was already open, the host refuses writes. Reading still works.
+    ///
+    /// After a shortage of disk space, descriptors or memory, each write and each tick tries again.
+    /// The host first stores the change that met the shortage, which then becomes visible.
+    ///
+    /// Any other error is permanent, because it is unknown which of the last changes reached the
+    /// disk. Reopen the file to continue.
     File {
         /// The path of the file, or `None` for a custom [`Disk`](crate::Disk).
         path: Option<PathBuf>,
@@ -81,6 +85,22 @@ impl Error {
     pub(crate) fn file(path: Option<&Path>, error: FileError) -> Self {
         Error::File { path: path.map(Path::to_owned), error }
     }
+
+    /// Whether a file operation lacked space, descriptors or memory. Such trouble can pass.
+    pub(crate) fn is_shortage(&self) -> bool {
+        use io::ErrorKind::{FileTooLarge, OutOfMemory, QuotaExceeded, StorageFull};
+        let Error::File { error: FileError::Io { kind, code, .. }, .. } = self else {
+            return false;
+        };
+        matches!(kind, StorageFull | QuotaExceeded | FileTooLarge | OutOfMemory)
+            || lacks_descriptors(*code)
+    }
+}
+
+/// Whether `code` is `ENFILE` or `EMFILE`. They have these numbers on every Unix, and no
+/// [`io::ErrorKind`].
+const fn lacks_descriptors(code: Option<i32>) -> bool {
+    cfg!(unix) && matches!(code, Some(23 | 24))
 }
 
 impl FileError {
@@ -90,9 +110,11 @@ impl FileError {
             io::ErrorKind::NotADirectory => "a part of its path is not a directory".to_owned(),
             io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
             io::ErrorKind::PermissionDenied => "this process has no permission".to_owned(),
-            io::ErrorKind::StorageFull => {
-                "the disk is full; free some space, and open the file again".to_owned()
-            }
+            io::ErrorKind::StorageFull => "the disk is full; free some space".to_owned(),
+            io::ErrorKind::QuotaExceeded => format!("{error}; free some space"),
+            io::ErrorKind::FileTooLarge => format!("{error}; raise the limit (ulimit -f)"),
+            io::ErrorKind::OutOfMemory => error.to_string(),
+            _ if lacks_descriptors(error.raw_os_error()) => Error::Descriptors.to_string(),
             // The path is invalid, so do not suggest opening it again.
             io::ErrorKind::InvalidFilename | io::ErrorKind::InvalidInput => error.to_string(),
             _ => format!("{error}; open the file again to continue"),

@@ -135,7 +135,8 @@ impl Host {
     /// id. [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`] are permanent.
     ///
     /// After [`Error::File`], the change may or may not be on disk. Readers and peers do not see
-    /// it. If it was stored, it becomes visible when the file is reopened.
+    /// it, until the host has recovered from a shortage or the file is reopened. See
+    /// [`Error::File`].
     pub fn set(&self, key: impl AsRef<[u8]>, value: impl AsRef<[u8]>) -> Result<u64, Error> {
         Ok(self.change(|host| host.set(key.as_ref(), value.as_ref()))??)
     }
@@ -285,13 +286,17 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
-        self.check_writable()?;
+        self.check_open()?;
         let lock = &self.inner.host;
         let Some(committer) = &self.inner.committer else {
             return lock.write(work);
         };
+        if committer.has_failure() {
+            // Accept no change until the earlier ones are stored.
+            committer.with(lock, Store::commit)?;
+        }
         let (result, made, unsaved) = lock.write(|host| {
-            // Another thread may have closed the host since `check_writable`.
+            // Another thread may have closed the host since `check_open`.
             if self.is_closed() {
                 return Err(Error::Closed);
             }
@@ -322,7 +327,10 @@ impl Host {
         if self.inner.committer.is_some() && !self.inner.is_relaxed {
             return Ok(Err(work));
         }
-        self.check_writable()?;
+        self.check_open()?;
+        if self.inner.committer.as_ref().is_some_and(Committer::has_failure) {
+            return Ok(Err(work));
+        }
         let is_ready = |host: &_| !self.is_closed() && persist::unsaved_len(host) < MAX_UNSAVED;
         self.inner.host.try_write(is_ready, work)
     }
@@ -337,10 +345,10 @@ impl Host {
         committer.with(&self.inner.host, work)
     }
 
-    fn check_writable(&self) -> Result<(), Error> {
-        self.check_open()?;
-        let failure = self.inner.committer.as_ref().and_then(Committer::failure);
-        failure.map_or(Ok(()), |error| Err(error.clone()))
+    /// Describes the current problem of the host's file, if any. Can block in a forked child.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn file_problem(&self) -> Option<String> {
+        self.inner.committer.as_ref()?.problem()
     }
 
     pub(crate) fn lock(&self) -> &Lock {

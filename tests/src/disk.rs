@@ -8,7 +8,7 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use fastrand::Rng;
-use plasmid::Disk;
+use plasmid::{Disk, Error, FileError};
 
 use crate::contents::Contents;
 
@@ -141,6 +141,14 @@ impl Inner {
     }
 }
 
+/// Whether `error` reports a full disk. A host recovers from no other fault of a [`SimDisk`].
+pub(crate) const fn is_disk_full(error: &Error) -> bool {
+    matches!(
+        error,
+        Error::File { error: FileError::Io { kind: io::ErrorKind::StorageFull, .. }, .. }
+    )
+}
+
 /// Counts down to a fault. Returns whether it happens now.
 fn is_due(left: &mut u64) -> bool {
     let due = *left == 0;
@@ -198,6 +206,12 @@ impl Disk for SimDisk {
         let mut inner = self.operation()?;
         inner.current = inner.open;
         Ok(())
+    }
+
+    fn resume(&mut self) -> bool {
+        let Ok(mut inner) = self.operation() else { return false };
+        inner.open = inner.current;
+        true
     }
 
     fn sync_place(&mut self) -> io::Result<()> {

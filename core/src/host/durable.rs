@@ -85,6 +85,12 @@ impl Durable {
         mem::take(&mut self.waiting)
     }
 
+    /// Returns records from [`take_waiting`](Durable::take_waiting) to the front of the queue.
+    pub(crate) fn put_back(&mut self, mut records: Vec<u8>) {
+        records.append(&mut self.waiting);
+        self.waiting = records;
+    }
+
     /// The size of the queued records, in bytes.
     pub(crate) fn waiting_len(&self) -> usize {
         self.waiting.len()

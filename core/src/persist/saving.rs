@@ -10,7 +10,7 @@ use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::reader::Reader;
 
-/// Records that the program must store atomically, and then pass to [`saved`].
+/// Records that the program must store atomically, and then pass to [`saved`] or [`put_back`].
 #[derive(Debug)]
 #[must_use = "these changes are not visible until they are saved"]
 pub struct Unsaved {
@@ -66,6 +66,17 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
             }
             _ => {}
         }
+    }
+}
+
+/// Reports that the records could not be stored yet. The next call of [`unsaved`] returns them
+/// again, followed by any later ones.
+///
+/// The changes keep their versions. So it does no harm if the failed attempt has reached the disk.
+pub fn put_back(host: &mut Host, unsaved: Unsaved) {
+    if let Some(durable) = &mut host.durable {
+        durable.is_storing = false;
+        durable.put_back(unsaved.records);
     }
 }
 

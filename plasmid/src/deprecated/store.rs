@@ -114,6 +114,10 @@ impl DurableState {
             swap(&self.slot, host)?;
             // The program gets its host back even if its disk panics.
             let result = catch_unwind(AssertUnwindSafe(|| work(&mut self.store, &self.slot)));
+            // This interface promises that the first error is permanent, even a shortage.
+            if let Some(error) = self.store.failure().cloned() {
+                self.store.disable(&self.slot, error);
+            }
             swap(&self.slot, host)?;
             result.unwrap_or_else(|panic| resume_unwind(panic))
         });

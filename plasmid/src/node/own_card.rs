@@ -1,6 +1,7 @@
 //! Publishes the card of this node.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use crate::error::Error;
@@ -11,6 +12,8 @@ use crate::node::card::{Card, LostMember};
 #[derive(Debug, Default)]
 pub(crate) struct OwnCard {
     card: Mutex<Card>,
+    /// The version with which the card was last written.
+    version: AtomicU64,
 }
 
 impl OwnCard {
@@ -23,6 +26,9 @@ impl OwnCard {
         lost: Vec<LostMember>,
         force: bool,
     ) -> Result<bool, Error> {
+        // A card that waits for the disk refutes all reports once it is stored. Further copies
+        // would only pile up in memory while the disk is full.
+        let force = force && !self.is_waiting(host)?;
         // Bypass `Host::change`, because the event loop must not block on the disk. The next tick
         // stores the card.
         let write = |card: &[u8]| {
@@ -33,6 +39,12 @@ impl OwnCard {
             (card.addresses, card.accepts_pushes, card.lost) = (addresses, true, lost);
         };
         self.change(force, change, write)
+    }
+
+    /// Whether the last card is not visible yet.
+    fn is_waiting(&self, host: &Host) -> Result<bool, Error> {
+        let visible = host.read(|host| host.participant(host.id()).map(|own| own.max_version()))?;
+        Ok(visible.is_some_and(|visible| visible < self.version.load(Ordering::Relaxed)))
     }
 
     /// Publishes that the node has stopped and may resume later.
@@ -62,7 +74,7 @@ impl OwnCard {
         change(&mut new);
         let is_due = new != *card || force;
         if is_due {
-            write(&new.encode())??;
+            self.version.store(write(&new.encode())??, Ordering::Relaxed);
             *card = new;
         }
         Ok(is_due)

@@ -25,7 +25,11 @@ impl Node {
             let (at, text) = (event.at.as_millis(), text(&event.text));
             format!("{{\"number\":{},\"at_ms\":{at},\"text\":{text}}}", event.number)
         });
-        let problems = if self.is_forked() { Vec::new() } else { self.control.problems() };
+        let problems: Vec<String> = if self.is_forked() {
+            Vec::new()
+        } else {
+            self.host.file_problem().into_iter().chain(self.control.problems()).collect()
+        };
         Ok(format!(
             "{{\"id\":{},\"addresses\":{},\"stats\":{},\"members\":{},\
              \"problems\":{},\"events\":{}}}",

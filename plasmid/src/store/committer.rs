@@ -4,7 +4,8 @@
 //! acquires the store, writes all pending changes, and wakes the other threads. Changes made during
 //! that write form the next group.
 
-use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 
 use crate::error::Error;
 use crate::lock::Lock;
@@ -15,7 +16,8 @@ use crate::store::open_store::Store;
 pub(crate) struct Committer {
     slot: Mutex<StoreSlot>,
     is_free: Condvar,
-    failure: OnceLock<Error>,
+    /// Whether the slot has a failure. Each write reads this, without locking the slot.
+    has_failure: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -26,17 +28,39 @@ struct StoreSlot {
     stored: u64,
     /// Whether a thread panicked while it used the store.
     is_poisoned: bool,
+    /// The result of [`Store::failure`] after the last use of the store.
+    failure: Option<Error>,
+    /// The result of [`Store::postponed_by`] after the last use of the store.
+    postponed_by: Option<Error>,
 }
 
 impl Committer {
     pub(crate) const fn new(store: Store) -> Self {
-        let slot = StoreSlot { store: Some(store), stored: 0, is_poisoned: false };
-        Committer { slot: Mutex::new(slot), is_free: Condvar::new(), failure: OnceLock::new() }
+        let slot = StoreSlot {
+            store: Some(store),
+            stored: 0,
+            is_poisoned: false,
+            failure: None,
+            postponed_by: None,
+        };
+        Committer {
+            slot: Mutex::new(slot),
+            is_free: Condvar::new(),
+            has_failure: AtomicBool::new(false),
+        }
     }
 
-    /// The error that permanently disabled the store, if any.
-    pub(crate) fn failure(&self) -> Option<&Error> {
-        self.failure.get()
+    /// Whether the last attempt to write has failed.
+    pub(crate) fn has_failure(&self) -> bool {
+        self.has_failure.load(Ordering::Acquire)
+    }
+
+    /// Describes the current problem of the file, if any. Does not wait for the disk.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn problem(&self) -> Option<String> {
+        let slot = self.slot();
+        let postponed = |error| format!("the state file grows until it can be rewritten: {error}");
+        slot.failure.as_ref().map(Error::to_string).or(slot.postponed_by.as_ref().map(postponed))
     }
 
     /// Stores the host's first `count` changes, or waits until another thread has stored them.
@@ -122,9 +146,6 @@ impl StoreGuard<'_> {
         // If `work` panics, `self.store` stays `None`, which poisons the committer.
         let mut store = self.store.take().ok_or(Error::Panicked)?;
         let result = work(&mut store, host);
-        if let Some(failure) = store.failure() {
-            let _ = self.committer.failure.set(failure.clone());
-        }
         self.store = Some(store);
         self.stored = host.read(plasmid_core::persist::stored)?;
         result
@@ -136,6 +157,11 @@ impl Drop for StoreGuard<'_> {
         let mut slot = self.committer.slot();
         slot.is_poisoned |= self.store.is_none();
         slot.stored = slot.stored.max(self.stored);
+        if let Some(store) = &self.store {
+            slot.failure = store.failure().cloned();
+            slot.postponed_by = store.postponed_by().cloned();
+            self.committer.has_failure.store(slot.failure.is_some(), Ordering::Release);
+        }
         slot.store = self.store.take();
         drop(slot);
         self.committer.is_free.notify_all();

@@ -58,6 +58,16 @@ pub trait Disk: fmt::Debug + Send {
     /// only cleanup, so errors can be ignored.
     fn discard(&mut self) {}
 
+    /// Called after a [`discard`](Disk::discard), if [`replace`](Disk::replace) was not tried.
+    /// Makes [`write`](Disk::write) and [`sync`](Disk::sync) use the current file again, and
+    /// returns `true`.
+    ///
+    /// The default returns `false`. If a shortage then prevents a new file, the host refuses writes
+    /// until it can create one.
+    fn resume(&mut self) -> bool {
+        false
+    }
+
     /// Makes the last [`replace`](Disk::replace) durable, like `fsync` on the directory.
     ///
     /// # Errors
@@ -72,7 +82,10 @@ pub trait Disk: fmt::Debug + Send {
 pub struct FileDisk {
     /// The path is absolute, so it stays valid when the process changes its working directory.
     path: PathBuf,
-    file: Option<File>,
+    /// The current file, once this disk has written it.
+    current: Option<File>,
+    /// The file from `create`, until it replaces the current one or is discarded.
+    new: Option<File>,
     /// The lock file, which stays locked until the `FileDisk` is dropped.
     lock: File,
     /// The id of the process that holds the lock.
@@ -105,14 +118,19 @@ impl FileDisk {
         let options = OpenOptions::new().write(true).create(true).truncate(false).to_owned();
         let lock = options.open(with_suffix(&path, LOCK_SUFFIX)).map_err(failed)?;
         match lock.try_lock() {
-            Ok(()) => Ok(FileDisk { path, file: None, lock, process: std::process::id() }),
+            Ok(()) => {
+                Ok(FileDisk { path, current: None, new: None, lock, process: std::process::id() })
+            }
             Err(TryLockError::WouldBlock) => Err(FileError::InUse),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         }
     }
 
     fn file(&self) -> io::Result<&File> {
-        self.file.as_ref().ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))
+        self.new
+            .as_ref()
+            .or(self.current.as_ref())
+            .ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))
     }
 }
 
@@ -149,7 +167,7 @@ impl Disk for FileDisk {
             Err(error) if error.kind() == io::ErrorKind::NotFound => {}
             Err(error) => return Err(error),
         }
-        self.file = Some(file);
+        self.new = Some(file);
         Ok(())
     }
 
@@ -162,12 +180,18 @@ impl Disk for FileDisk {
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        fs::rename(with_suffix(&self.path, NEW_SUFFIX), &self.path)
+        fs::rename(with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
+        self.current = self.new.take();
+        Ok(())
     }
 
     fn discard(&mut self) {
-        self.file = None;
+        self.new = None;
         let _ = fs::remove_file(with_suffix(&self.path, NEW_SUFFIX));
+    }
+
+    fn resume(&mut self) -> bool {
+        self.current.is_some()
     }
 
     /// Syncs the parent directory on Unix. On other platforms that is automatic or impossible.

@@ -23,6 +23,10 @@
 //! Damage to the last frame cannot be detected in this way, so the file then looks like an older
 //! backup. The host starts a new generation when it finds that a peer has updates that the file
 //! lacks.
+//!
+//! A failed write is like a torn one, so the next frame simply takes its place. After a failed
+//! sync, the kernel may have dropped bytes that it still shows to readers, and a second sync would
+//! report success. Such a file is never appended to again. It can only be replaced.
 
 mod format;
 
@@ -57,8 +61,17 @@ pub(crate) struct File {
     disk: Box<dyn Disk>,
     /// The path, for error messages.
     path: Option<PathBuf>,
-    /// The sequence number of the file, which increases with each replacement.
-    number: u64,
+    /// The sequence number of the next file. Failed attempts count too, so that their stale frames
+    /// are never valid in a later file.
+    next_number: u64,
+    /// Whether the disk writes to the current file, and everything before `tail.end` is intact.
+    is_trusted: bool,
+    tail: Tail,
+}
+
+/// Where and how the next frame of a file is written.
+#[derive(Clone, Copy, Debug, Default)]
+struct Tail {
     /// The checksum of the header.
     header: u32,
     /// The position at which the last frame ends.
@@ -82,42 +95,54 @@ pub(crate) struct Contents<'a> {
 impl File {
     /// Writes a new file with the checkpoint in `payloads`, and replaces the disk's current file.
     pub(crate) fn create(
-        mut disk: Box<dyn Disk>,
+        disk: Box<dyn Disk>,
         path: Option<PathBuf>,
         number: u64,
         nonce: u64,
         payloads: impl Iterator<Item = Vec<u8>>,
     ) -> Result<Self, Error> {
-        let created = disk.create();
-        created.map_err(|e| Error::file(path.as_deref(), FileError::io("create", &e)))?;
-        let header = header(number, nonce);
-        let checksum = checksum(&[&header]);
-        let (end, synced, allocated) = (0, 0, 0);
-        let mut file = File {
-            disk,
-            path,
-            number,
-            header: checksum,
-            end,
-            previous: checksum,
-            synced,
-            allocated,
-        };
-        let initialized =
-            file.initialize([&header[..], &checksum.to_le_bytes()].concat(), payloads);
-        initialized.inspect_err(|_| file.disk.discard())?;
-        let synced = file.disk.sync_place();
-        synced.map_err(|error| file.io_error("sync the directory of", &error))?;
+        let mut file =
+            File { disk, path, next_number: number, is_trusted: false, tail: Tail::default() };
+        file.replace(nonce, payloads)?;
         Ok(file)
     }
 
-    /// Writes and syncs the header and the checkpoint, and then replaces the current file.
-    fn initialize(
+    /// Replaces this file with a new one that contains the checkpoint in `payloads`.
+    ///
+    /// After an error, [`is_trusted`](File::is_trusted) tells whether the old file is still in use.
+    pub(crate) fn replace(
         &mut self,
-        header: Vec<u8>,
+        nonce: u64,
         payloads: impl Iterator<Item = Vec<u8>>,
     ) -> Result<(), Error> {
-        self.write(&header)?;
+        let (tail, was_trusted) = (self.tail, std::mem::replace(&mut self.is_trusted, false));
+        if let Err(error) = self.write_new_file(nonce, payloads) {
+            self.disk.discard();
+            (self.tail, self.is_trusted) = (tail, was_trusted && self.disk.resume());
+            return Err(error);
+        }
+        // After an error from here on, a crash can leave either file. So neither takes changes.
+        let replaced = self.disk.replace().inspect_err(|_| self.disk.discard());
+        replaced.map_err(|error| self.io_error("replace", &error))?;
+        let synced = self.disk.sync_place();
+        synced.map_err(|error| self.io_error("sync the directory of", &error))?;
+        self.is_trusted = true;
+        Ok(())
+    }
+
+    /// Creates the next file, and writes and syncs its header and its checkpoint.
+    fn write_new_file(
+        &mut self,
+        nonce: u64,
+        payloads: impl Iterator<Item = Vec<u8>>,
+    ) -> Result<(), Error> {
+        let created = self.disk.create();
+        created.map_err(|error| self.io_error("create", &error))?;
+        let header = header(self.next_number, nonce);
+        self.next_number = self.next_number.wrapping_add(1);
+        let checksum = checksum(&[&header]);
+        self.tail = Tail { header: checksum, previous: checksum, ..Tail::default() };
+        self.write(&[&header[..], &checksum.to_le_bytes()].concat())?;
         // Buffer small frames to save system calls.
         let mut buffer = Vec::new();
         for payload in payloads {
@@ -130,86 +155,84 @@ impl File {
         self.write(&buffer)?;
         // The empty frame can declare the checkpoint durable in advance, because the file becomes
         // visible only after the sync below.
-        self.synced = self.end;
+        self.tail.synced = self.tail.end;
         buffer.clear();
         self.encode_frame(&[], &mut buffer)?;
         self.write(&buffer)?;
-        self.sync()?;
-        let replaced = self.disk.replace();
-        replaced.map_err(|error| self.io_error("replace", &error))
+        self.sync()
     }
 
-    /// Replaces this file with a new one that contains the checkpoint in `payloads`.
-    pub(crate) fn replace(
-        self,
-        nonce: u64,
-        payloads: impl Iterator<Item = Vec<u8>>,
-    ) -> Result<Self, Error> {
-        File::create(self.disk, self.path, self.number.wrapping_add(1), nonce, payloads)
+    /// Whether frames may be appended. If not, the file must be [replaced](File::replace) first.
+    pub(crate) const fn is_trusted(&self) -> bool {
+        self.is_trusted
     }
 
-    /// Appends one frame, without syncing.
+    /// Appends one frame, without syncing. After an error, the next frame overwrites this one.
     pub(crate) fn append(&mut self, payload: &[u8]) -> Result<(), Error> {
+        let tail = self.tail;
         let mut frame = Vec::with_capacity(FRAME_HEADER_LEN + payload.len());
         self.encode_frame(payload, &mut frame)?;
-        self.write(&frame)?;
-        self.grow()
+        self.write(&frame).and_then(|()| self.grow()).inspect_err(|_| {
+            self.tail = tail;
+            // A network file system can report the loss of earlier, unsynced bytes at a write.
+            self.is_trusted &= self.is_synced();
+        })
     }
 
     /// Makes all appended frames durable.
     pub(crate) fn sync(&mut self) -> Result<(), Error> {
-        let synced = self.disk.sync();
+        let synced = self.disk.sync().inspect_err(|_| self.is_trusted = false);
         synced.map_err(|error| self.io_error("sync", &error))?;
-        self.synced = self.end;
+        self.tail.synced = self.tail.end;
         Ok(())
     }
 
     pub(crate) fn is_synced(&self) -> bool {
-        self.synced == self.end
+        self.tail.synced == self.tail.end
     }
 
     /// The size of the file, in bytes.
     pub(crate) fn len(&self) -> u64 {
-        self.allocated.max(self.end)
+        self.tail.allocated.max(self.tail.end)
     }
 
-    /// Appends a frame to `buffer`, which the caller must write at `self.end`.
+    /// Appends a frame to `buffer`, which the caller must write at `self.tail.end`.
     fn encode_frame(&mut self, payload: &[u8], buffer: &mut Vec<u8>) -> Result<(), Error> {
         let Ok(len) = u32::try_from(payload.len()) else {
             let error = io::Error::from(io::ErrorKind::FileTooLarge);
             return Err(self.io_error("write a change of over 4 GiB to", &error));
         };
-        let at = self.end + buffer.len() as u64;
+        let at = self.tail.end + buffer.len() as u64;
         let mut head = [0; FRAME_HEADER_LEN - 4];
         head[..4].copy_from_slice(&FRAME_MAGIC);
         head[4..8].copy_from_slice(&len.to_le_bytes());
         head[8..16].copy_from_slice(&at.to_le_bytes());
-        head[16..24].copy_from_slice(&self.synced.to_le_bytes());
-        head[24..].copy_from_slice(&self.previous.to_le_bytes());
-        let checksum = checksum(&[&self.header.to_le_bytes(), &head, payload]);
+        head[16..24].copy_from_slice(&self.tail.synced.to_le_bytes());
+        head[24..].copy_from_slice(&self.tail.previous.to_le_bytes());
+        let checksum = checksum(&[&self.tail.header.to_le_bytes(), &head, payload]);
         buffer.extend_from_slice(&head);
         buffer.extend_from_slice(&checksum.to_le_bytes());
         buffer.extend_from_slice(payload);
-        self.previous = checksum;
+        self.tail.previous = checksum;
         Ok(())
     }
 
     /// Extends the zero padding if it is used up.
     fn grow(&mut self) -> Result<(), Error> {
-        if self.end > self.allocated {
-            let allocated = self.end.next_multiple_of(GROWTH);
-            let zeros = vec![0; usize::try_from(allocated - self.end).unwrap_or(0)];
-            let written = self.disk.write(self.end, &zeros);
+        if self.tail.end > self.tail.allocated {
+            let allocated = self.tail.end.next_multiple_of(GROWTH);
+            let zeros = vec![0; usize::try_from(allocated - self.tail.end).unwrap_or(0)];
+            let written = self.disk.write(self.tail.end, &zeros);
             written.map_err(|error| self.io_error("write to", &error))?;
-            self.allocated = allocated;
+            self.tail.allocated = allocated;
         }
         Ok(())
     }
 
     fn write(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        let written = self.disk.write(self.end, bytes);
+        let written = self.disk.write(self.tail.end, bytes);
         written.map_err(|error| self.io_error("write to", &error))?;
-        self.end += bytes.len() as u64;
+        self.tail.end += bytes.len() as u64;
         Ok(())
     }
 

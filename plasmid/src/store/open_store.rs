@@ -2,13 +2,17 @@
 //!
 //! The core encodes and decodes the records ([`plasmid_core::persist`]). This module decides when
 //! to write them, and when to replace the file with a shorter one.
+//!
+//! A *shortage* of space, descriptors or memory passes, so the store keeps what it could not write,
+//! and tries again at each later call. No change is dropped, so no version gets other content. Any
+//! other error disables the store for good, because the disk itself is then in doubt.
 
 #[cfg(test)]
 mod tests;
 
 use std::time::Duration;
 
-use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
+use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies, Unsaved};
 use plasmid_core::{Config, Host, Process};
 
 use crate::error::{Error, FileError};
@@ -30,8 +34,14 @@ const RELAXED_FACTOR: u64 = 16;
 /// A host's open file, and the state that decides when to write to it.
 #[derive(Debug)]
 pub(crate) struct Store {
-    /// The file, or the error to return after it has failed or been closed.
+    /// The file, or the error to return after it has failed for good or been closed.
     file: Result<File, Error>,
+    /// The shortage that keeps the store from writing, until a commit succeeds.
+    shortage: Option<Error>,
+    /// The rewrite that a shortage has prevented. The old file is still in use.
+    postponed: Option<Postponed>,
+    /// Records that `copies` counts as stored, and that a shortage has kept from the file.
+    unwritten_copies: Vec<u8>,
     /// A summary of the copies of other participants in the file.
     copies: StoredCopies,
     /// The time at which the copies of other participants were last stored.
@@ -42,6 +52,13 @@ pub(crate) struct Store {
     durability: Durability,
     /// The id of the process that opened the file.
     process_id: u32,
+}
+
+#[derive(Debug)]
+struct Postponed {
+    reason: Error,
+    /// The length of the file at which a commit tries again. An attempt is too slow for each write.
+    until_len: u64,
 }
 
 impl Store {
@@ -75,6 +92,9 @@ impl Store {
             copies_saved_at: None,
             surplus: file.len().saturating_sub(Checkpoint::expected_len(&host) as u64),
             file: Ok(file),
+            shortage: None,
+            postponed: None,
+            unwritten_copies: Vec::new(),
             nonce: process.nonce,
             durability,
             process_id: std::process::id(),
@@ -86,9 +106,21 @@ impl Store {
         Ok((host, store))
     }
 
-    /// The error that permanently disabled the store, if any. Being closed is not a failure.
+    /// The error that keeps the store from writing, if any. Being closed is not a failure.
     pub(crate) fn failure(&self) -> Option<&Error> {
-        self.file.as_ref().err().filter(|error| **error != Error::Closed)
+        self.file.as_ref().err().filter(|error| **error != Error::Closed).or(self.shortage.as_ref())
+    }
+
+    /// The shortage because of which an oversized file is not rewritten yet, if any.
+    pub(crate) fn postponed_by(&self) -> Option<&Error> {
+        self.postponed.as_ref().map(|postponed| &postponed.reason)
+    }
+
+    /// Disables writes to the store and the host for good, and unlocks the file.
+    pub(crate) fn disable(&mut self, host: &Lock, error: Error) {
+        (self.file, self.shortage, self.postponed) = (Err(error), None, None);
+        // This fails only if the lock is poisoned, which also prevents writes.
+        let _ = host.write(persist::fail);
     }
 
     /// Stores the pending changes, which makes them visible to readers and peers.
@@ -98,19 +130,25 @@ impl Store {
     pub(crate) fn commit(&mut self, host: &Lock) -> Result<(), Error> {
         let result = self.save(host);
         self.record_failure(host, result)?;
+        self.shortage = None;
         let is_relaxed = self.durability == Durability::Relaxed;
         self.rewrite_if_too_long(host, if is_relaxed { RELAXED_FACTOR } else { 1 })
     }
 
     /// Does the periodic work after a tick: makes all changes durable, rewrites an oversized file,
-    /// and stores the copies of other participants if that is due.
+    /// and stores the copies of other participants if that is due. A postponed rewrite is tried
+    /// again at the same interval.
     pub(crate) fn maintain(&mut self, host: &Lock) -> Result<(), Error> {
         self.commit(host)?;
-        self.rewrite_if_too_long(host, 1)?;
         let now = host.read(|host| host.view().now())?;
         let is_due =
             |at: Duration| now.is_some_and(|now| now.saturating_sub(at) >= COPIES_INTERVAL);
-        if self.copies_saved_at.is_none_or(is_due) {
+        let is_due = self.copies_saved_at.is_none_or(is_due);
+        if is_due {
+            self.postponed = None;
+        }
+        self.rewrite_if_too_long(host, 1)?;
+        if is_due {
             self.copies_saved_at = now;
             let result = self.save_copies(host);
             self.record_failure(host, result)?;
@@ -129,36 +167,62 @@ impl Store {
             self.save(host)?;
             self.sync()
         };
-        let result = end();
-        self.record_failure(host, result)?;
-        self.file = Err(Error::Closed);
+        match end() {
+            Ok(()) => (self.file, self.shortage, self.postponed) = (Err(Error::Closed), None, None),
+            Err(error @ (Error::Forked | Error::Closed)) => return Err(error),
+            Err(error) => {
+                self.disable(host, error.clone());
+                return Err(error);
+            }
+        }
         Ok(())
     }
 
-    fn file(&mut self) -> Result<&mut File, Error> {
+    /// The file, even if it is not trusted.
+    fn any_file(&mut self) -> Result<&mut File, Error> {
         if self.process_id != std::process::id() {
             return Err(Error::Forked);
         }
         self.file.as_mut().map_err(|error| error.clone())
     }
 
+    /// The file, if frames may be appended to it.
+    fn file(&mut self) -> Result<&mut File, Error> {
+        match (self.any_file()?.is_trusted(), &self.shortage) {
+            (false, Some(shortage)) => Err(shortage.clone()),
+            _ => self.any_file(),
+        }
+    }
+
+    /// Writes what a shortage has left undone, and then the host's pending changes.
     fn save(&mut self, host: &Lock) -> Result<(), Error> {
+        if !self.any_file()?.is_trusted() {
+            self.replace(host)?;
+        }
+        self.write_copies()?;
         let is_relaxed = self.durability == Durability::Relaxed;
         let file = self.file()?;
-        if let Some(unsaved) = host.write(persist::unsaved)? {
-            file.append(unsaved.bytes())?;
-            if !is_relaxed {
-                file.sync()?;
-            }
-            host.write(|host| persist::saved(host, unsaved))?;
-        }
-        Ok(())
+        let Some(unsaved) = host.write(persist::unsaved)? else { return Ok(()) };
+        let written = file.append(unsaved.bytes());
+        let stored = written.and_then(|()| if is_relaxed { Ok(()) } else { file.sync() });
+        settle(host, unsaved, stored.is_ok())?;
+        stored
     }
 
     fn save_copies(&mut self, host: &Lock) -> Result<(), Error> {
         self.file()?;
-        let records = self.copies.update(&host.read(persist::stored_view)?);
-        if records.is_empty() { Ok(()) } else { self.file()?.append(&records) }
+        let mut records = self.copies.update(&host.read(persist::stored_view)?);
+        self.unwritten_copies.append(&mut records);
+        self.write_copies()
+    }
+
+    fn write_copies(&mut self) -> Result<(), Error> {
+        if self.unwritten_copies.is_empty() {
+            return Ok(());
+        }
+        let records = std::mem::take(&mut self.unwritten_copies);
+        let written = self.file().and_then(|file| file.append(&records));
+        written.inspect_err(|_| self.unwritten_copies = records)
     }
 
     fn sync(&mut self) -> Result<(), Error> {
@@ -169,39 +233,59 @@ impl Store {
     /// Replaces the file with a new checkpoint if it exceeds `factor` times its size limit.
     fn rewrite_if_too_long(&mut self, host: &Lock, factor: u64) -> Result<(), Error> {
         let expected = host.read(Checkpoint::expected_len)? as u64 + self.surplus;
-        if self.file()?.len() > factor * (expected + expected / 2 + SLACK) {
+        let len = self.file()?.len();
+        let is_postponed = self.postponed.as_ref().is_some_and(|one| len < one.until_len);
+        if is_postponed || len <= factor * (expected + expected / 2 + SLACK) {
+            return Ok(());
+        }
+        match self.replace(host) {
+            Err(reason) if reason.is_shortage() && self.any_file()?.is_trusted() => {
+                self.postponed = Some(Postponed { reason, until_len: len + len / 4 });
+            }
             // The caller's changes are already stored, so leave any error for the next call to
             // report.
-            let result = self.replace(host);
-            let _ = self.record_failure(host, result);
+            result => drop(self.record_failure(host, result)),
         }
         Ok(())
     }
 
     fn replace(&mut self, host: &Lock) -> Result<(), Error> {
-        self.file()?;
-        let file = std::mem::replace(&mut self.file, Err(Error::Closed))?;
-        let (checkpoint, expected) =
-            host.write(|host| (Checkpoint::new(host), Checkpoint::expected_len(host) as u64))?;
-        self.copies = StoredCopies::new(&checkpoint);
-        let file = file.replace(self.nonce, checkpoint.records())?;
+        let (nonce, is_relaxed) = (self.nonce, self.durability == Durability::Relaxed);
+        let file = self.any_file()?;
+        let (covered, checkpoint, expected) = host.write(|host| {
+            // The checkpoint of a relaxed host covers its pending changes. Keep their records, for
+            // the case that the old file stays in use.
+            let covered = if is_relaxed { persist::unsaved(host) } else { None };
+            (covered, Checkpoint::new(host), Checkpoint::expected_len(host) as u64)
+        })?;
+        let replaced = file.replace(nonce, checkpoint.records());
+        if let Some(covered) = covered {
+            settle(host, covered, replaced.is_ok())?;
+        }
+        replaced?;
         self.surplus = file.len().saturating_sub(expected);
-        self.file = Ok(file);
+        self.copies = StoredCopies::new(&checkpoint);
+        (self.unwritten_copies, self.postponed) = (Vec::new(), None);
         Ok(())
     }
 
-    /// Passes `result` through. If it is a failure, permanently disables writes to the store and
-    /// the host.
+    /// Passes `result` through. A shortage is noted, and any other failure disables the store.
     fn record_failure(&mut self, host: &Lock, result: Result<(), Error>) -> Result<(), Error> {
-        if let Err(error) = &result
-            && !matches!(error, Error::Forked | Error::Closed)
-        {
-            self.file = Err(error.clone());
-            // This fails only if the lock is poisoned, which also prevents writes.
-            let _ = host.write(persist::fail);
+        match &result {
+            Ok(()) | Err(Error::Forked | Error::Closed) => {}
+            Err(error) if error.is_shortage() && self.file.is_ok() => {
+                self.shortage = Some(error.clone());
+            }
+            Err(error) => self.disable(host, error.clone()),
         }
         result
     }
+}
+
+/// Tells the host whether the records are stored, or must be written again.
+fn settle(host: &Lock, unsaved: Unsaved, is_stored: bool) -> Result<(), Error> {
+    let report = if is_stored { persist::saved } else { persist::put_back };
+    host.write(|host| report(host, unsaved))
 }
 
 /// The reason why a host cannot be recovered from a file.

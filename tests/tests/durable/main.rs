@@ -13,6 +13,7 @@ mod power_cuts;
 mod real_files;
 mod restarts;
 mod rollbacks;
+mod shortages;
 mod space;
 mod threads;
 mod time;

@@ -12,6 +12,7 @@ use crate::process::wall_clock;
 /// on the disk, so they run outside the event loop.
 pub(crate) fn run(host: &Host, control: &Control, path: Option<&Path>) -> Result<(), Error> {
     let mut stored = path.map(address_file::read).unwrap_or_default();
+    let mut had_problem = false;
     loop {
         let is_closing = control.wait_for_tick();
         let known = control.member_addresses();
@@ -29,10 +30,14 @@ pub(crate) fn run(host: &Host, control: &Control, path: Option<&Path>) -> Result
         if is_closing {
             return Ok(());
         }
-        if let Err(error) = host.tick() {
-            // Log the error. A host whose file has failed can still gossip.
-            control.add_event(error.to_string(), wall_clock());
-            ignore_nonfatal(Err(error))?;
+        // A host whose file has failed can still gossip. After a shortage, each tick tries again.
+        let ticked = host.tick();
+        let problem = host.file_problem().or(ticked.as_ref().err().map(Error::to_string));
+        let was_broken = std::mem::replace(&mut had_problem, problem.is_some());
+        if let Some(text) = problem.or(was_broken.then(|| "the state file works again".to_owned()))
+        {
+            control.add_event(text, wall_clock());
         }
+        ignore_nonfatal(ticked)?;
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use plasmid_core::{Error, View};
 
+use crate::disk::is_disk_full;
 use crate::world::host::position;
 use crate::world::{Call, Checker, Event, Map, Source, Storage, World, map_of};
 
@@ -18,6 +19,8 @@ pub struct Durability {
     acknowledged: Vec<State>,
     /// The map that the process was storing when its disk failed. The file may contain it.
     in_doubt: Option<Map>,
+    /// Whether the last failure was a full disk, from which the host may recover.
+    may_recover: bool,
     /// The position at which the current process started, and rewrote the file.
     started_at: (u64, u64),
     /// Whether peers know several generations that the owner has lost. The owner overtakes the
@@ -47,6 +50,10 @@ impl Checker for Durability {
         match event {
             _ if at != OWNER => {}
             Event::Called(_, Ok(_)) => {
+                if self.in_doubt.take().is_some() {
+                    assert!(self.may_recover, "the host writes after a disk failure");
+                    world.count("recoveries");
+                }
                 world.count("acknowledged calls");
                 self.acknowledged.push(State::own(&world.view(at)));
             }
@@ -95,7 +102,7 @@ impl Durability {
             "a failed write is visible"
         );
         call.apply_to_map(&mut map);
-        self.in_doubt = Some(map);
+        (self.in_doubt, self.may_recover) = (Some(map), is_disk_full(error));
         if !matches!(call, Call::Close) {
             let next = world.try_call(OWNER, Call::Set(b"k".into(), b"v".into(), None));
             assert_eq!(next.as_ref(), Err(error), "the host writes after a disk failure");
