@@ -115,8 +115,13 @@ impl FileError {
             io::ErrorKind::FileTooLarge => format!("{error}; raise the limit (ulimit -f)"),
             io::ErrorKind::OutOfMemory => error.to_string(),
             _ if lacks_descriptors(error.raw_os_error()) => Error::Descriptors.to_string(),
-            // The path is invalid, so do not suggest opening it again.
-            io::ErrorKind::InvalidFilename | io::ErrorKind::InvalidInput => error.to_string(),
+            io::ErrorKind::ResourceBusy if doing == "replace" => {
+                "it is a mount point; mount its directory instead".to_owned()
+            }
+            // Opening the same path again cannot help, so do not suggest it.
+            io::ErrorKind::InvalidFilename
+            | io::ErrorKind::InvalidInput
+            | io::ErrorKind::ReadOnlyFilesystem => error.to_string(),
             _ => format!("{error}; open the file again to continue"),
         };
         FileError::Io { doing, kind: error.kind(), code: error.raw_os_error(), text }
@@ -126,7 +131,11 @@ impl FileError {
         let restore = "keep a copy of it, and then restore a backup or choose another path";
         match self {
             FileError::Io { doing, text, .. } => write!(f, "cannot {doing} {path}: {text}"),
-            FileError::InUse => write!(f, "another host has {path} open: close that host first"),
+            FileError::InUse => write!(
+                f,
+                "another host has {path} open: close that host first, or if its process has ended, \
+                 the children that it has forked"
+            ),
             FileError::NotAState => {
                 write!(f, "{path} is not a plasmid state file: choose another path")
             }
@@ -138,6 +147,11 @@ impl FileError {
             FileError::Newer { format } => write!(
                 f,
                 "a newer version of plasmid has written {path} (format {format}): use that version"
+            ),
+            FileError::Damaged { at: 0 } => write!(
+                f,
+                "{path} is damaged at byte 0: {restore}. If it is empty because it was created in \
+                 advance, delete it: a host creates its own file"
             ),
             FileError::Damaged { at } => write!(f, "{path} is damaged at byte {at}: {restore}"),
             FileError::Malformed(rule) => write!(f, "{path} is damaged ({rule}): {restore}"),

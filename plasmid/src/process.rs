@@ -1,5 +1,8 @@
 //! Process identity and fork detection.
 
+#[cfg(unix)]
+pub(crate) mod inherited;
+
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -37,14 +40,15 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 /// Notifies the library that this process is the child of a fork.
 ///
 /// Inherited hosts then refuse writes with [`Error::Forked`], because two processes with one id
-/// would overwrite each other. The child's copies of the sockets of all nodes are closed.
+/// would overwrite each other. The child's copies of all sockets and lock files are closed, so
+/// that it does not block a restart of its parent.
 ///
 /// Call this in the child of every fork, before any host is used. The C library and the Python
 /// package do so automatically.
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
-    #[cfg(all(feature = "node", unix))]
-    crate::node::net::close_on_fork::close_all();
+    #[cfg(unix)]
+    inherited::close_all();
 }
 
 /// The number of forks so far. It differs between a process and its child.

@@ -4,4 +4,6 @@ pub(crate) mod committer;
 pub(crate) mod disk;
 pub(crate) mod durable_state;
 mod file;
+mod lock_file;
 pub(crate) mod open_store;
+pub(crate) mod paths;

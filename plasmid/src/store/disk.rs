@@ -1,12 +1,13 @@
 //! The storage interface of a durable host, and its implementation for the file system.
 
-use std::ffi::OsString;
 use std::fmt;
-use std::fs::{self, File, OpenOptions, TryLockError};
+use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::error::{Error, FileError};
+use crate::store::lock_file::LockFile;
+use crate::store::paths::{create_like, resolve, with_suffix};
 
 /// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
@@ -86,10 +87,7 @@ pub struct FileDisk {
     current: Option<File>,
     /// The file from `create`, until it replaces the current one or is discarded.
     new: Option<File>,
-    /// The lock file, which stays locked until the `FileDisk` is dropped.
-    lock: File,
-    /// The id of the process that holds the lock.
-    process: u32,
+    _lock: LockFile,
 }
 
 impl FileDisk {
@@ -104,10 +102,11 @@ impl FileDisk {
         FileDisk::lock(path).map_err(|error| Error::file(Some(path), error))
     }
 
-    fn lock(path: &Path) -> Result<Self, FileError> {
+    fn lock(given: &Path) -> Result<Self, FileError> {
         let failed = |error: io::Error| FileError::io("open", &error);
-        // Resolve symbolic links, so that all links to a file share one lock file.
-        let path = fs::canonicalize(path).or_else(|_| std::path::absolute(path)).map_err(failed)?;
+        // Resolve symbolic links, so that all links to a file share one lock file, and none of them
+        // is replaced.
+        let path = resolve(given).map_err(failed)?;
         if [LOCK_SUFFIX, NEW_SUFFIX]
             .iter()
             .any(|suffix| path.as_os_str().as_encoded_bytes().ends_with(suffix.as_bytes()))
@@ -115,15 +114,11 @@ impl FileDisk {
             let text = "this name is reserved: choose another suffix";
             return Err(failed(io::Error::new(io::ErrorKind::InvalidFilename, text)));
         }
-        let options = OpenOptions::new().write(true).create(true).truncate(false).to_owned();
-        let lock = options.open(with_suffix(&path, LOCK_SUFFIX)).map_err(failed)?;
-        match lock.try_lock() {
-            Ok(()) => {
-                Ok(FileDisk { path, current: None, new: None, lock, process: std::process::id() })
-            }
-            Err(TryLockError::WouldBlock) => Err(FileError::InUse),
-            Err(TryLockError::Error(error)) => Err(failed(error)),
-        }
+        let state = fs::metadata(&path).ok();
+        check_is_file(given, state.as_ref())?;
+        let lock = LockFile::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
+        let lock = lock.map_err(|error| explain_missing_directory(error, given, &path))?;
+        Ok(FileDisk { path, current: None, new: None, _lock: lock })
     }
 
     fn file(&self) -> io::Result<&File> {
@@ -134,20 +129,33 @@ impl FileDisk {
     }
 }
 
-/// Unlocks explicitly: closing the lock file would not release the lock while a forked child has it
-/// open. A child must not unlock, because that would release its parent's lock.
-impl Drop for FileDisk {
-    fn drop(&mut self) {
-        if self.process == std::process::id() {
-            let _ = self.lock.unlock();
+/// Refuses a path that names something other than a file, before a lock file is left beside it.
+fn check_is_file(path: &Path, found: Option<&fs::Metadata>) -> Result<(), FileError> {
+    let last = path.as_os_str().as_encoded_bytes().last();
+    let text = match found {
+        // Reading it gives the operating system's error code.
+        Some(found) if found.is_dir() => {
+            return fs::read(path).map(drop).map_err(|error| FileError::io("read", &error));
         }
-    }
+        Some(found) if !found.is_file() => "it is a device, a pipe or a socket, not a file",
+        _ if last.is_some_and(|last| std::path::is_separator(char::from(*last))) => {
+            "it names a directory: add the name of a file"
+        }
+        _ => return Ok(()),
+    };
+    Err(FileError::io("open", &io::Error::new(io::ErrorKind::InvalidFilename, text)))
 }
 
-fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
-    let mut name = OsString::from(path);
-    name.push(suffix);
-    name.into()
+/// Adds the cause to the error of a missing directory, if the path as `given` does not show it.
+fn explain_missing_directory(mut error: FileError, given: &Path, resolved: &Path) -> FileError {
+    if let FileError::Io { kind: io::ErrorKind::NotFound, text, .. } = &mut error {
+        if given.is_symlink() {
+            *text = format!("it links to '{}', whose directory does not exist", resolved.display());
+        } else if given.as_os_str().as_encoded_bytes().starts_with(b"~") {
+            text.push_str("; only a shell expands ~, so write out the home directory");
+        }
+    }
+    error
 }
 
 impl Disk for FileDisk {
@@ -160,14 +168,7 @@ impl Disk for FileDisk {
     }
 
     fn create(&mut self) -> io::Result<()> {
-        let file = File::create(with_suffix(&self.path, NEW_SUFFIX))?;
-        // Preserve the permissions, because the contents may be confidential.
-        match fs::metadata(&self.path) {
-            Ok(before) => file.set_permissions(before.permissions())?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-            Err(error) => return Err(error),
-        }
-        self.new = Some(file);
+        self.new = Some(create_like(&with_suffix(&self.path, NEW_SUFFIX), &self.path)?);
         Ok(())
     }
 

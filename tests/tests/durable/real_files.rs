@@ -225,10 +225,105 @@ fn errors_name_the_file() {
     assert_eq!(text(&dir.0), expected);
     let path = dir.file();
     let host = open(&path).expect("the file opens");
-    let expected = format!("another host has '{}' open: close that host first", path.display());
+    let expected = format!(
+        "another host has '{}' open: close that host first, or if its process has ended, the \
+         children that it has forked",
+        path.display()
+    );
     assert_eq!(text(&path), expected);
     drop(host);
     fs::write(&path, "key = value").expect("a file");
     let expected = format!("'{}' is not a plasmid state file: choose another path", path.display());
     assert_eq!(text(&path), expected);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_link_to_a_missing_file_is_followed() {
+    use std::os::unix::fs::symlink;
+    let dir = TempDir::new("dangling");
+    let (first, second) = (dir.0.join("first"), dir.0.join("second"));
+    symlink("second", &first).expect("a link");
+    symlink("volume/state", &second).expect("a link");
+    let text = open(&first).expect_err("there is no volume").to_string();
+    assert!(text.ends_with("volume/state', whose directory does not exist"), "{text}");
+
+    let target = dir.0.join("volume/state");
+    fs::create_dir(dir.0.join("volume")).expect("a directory");
+    let host = open(&first).expect("the file opens");
+    host.set("color", "red").expect("within the limits");
+    assert_eq!(refusal(open(&target)), FileError::InUse);
+    drop(host);
+    assert!(first.is_symlink() && second.is_symlink());
+    assert_eq!(color(&target), Some(b"red".to_vec()));
+}
+
+/// A deployment points the link `current` at the next release, while the old one still runs.
+#[cfg(unix)]
+#[test]
+fn a_new_file_stays_in_its_directory_when_a_link_changes() {
+    let dir = TempDir::new("current");
+    let (old, current) = (dir.0.join("old"), dir.0.join("current"));
+    fs::create_dir(&old).expect("a directory");
+    std::os::unix::fs::symlink(&old, &current).expect("a link");
+    let host = open(&current.join("state")).expect("the file opens");
+    fs::remove_file(&current).expect("a link");
+    // These writes make the host replace its file.
+    for n in 0..10 {
+        host.set("k", [n; 20_000]).expect("the disk works");
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn new_files_have_the_owner_of_the_old_one() {
+    use std::io::Write as _;
+    use std::os::unix::fs::{MetadataExt as _, chown};
+    let dir = TempDir::new("owner");
+    let (path, lock) = (dir.file(), dir.0.join("state.plasmid-lock"));
+    write(&path);
+    fs::remove_file(&lock).expect("a lock file");
+    if chown(&path, Some(1234), Some(5678)).is_err() {
+        // The test runner hides the output of `eprintln!`.
+        let _ = writeln!(io::stderr(), "SKIPPED: only root can give a file to another user");
+        return;
+    }
+    write(&path);
+    for file in [path, lock] {
+        let found = fs::metadata(&file).expect("a file");
+        assert_eq!((found.uid(), found.gid()), (1234, 5678), "{file:?}");
+    }
+}
+
+/// The releases lock this file in the same way.
+#[test]
+fn the_lock_is_that_of_the_releases() {
+    let dir = TempDir::new("flock");
+    let host = open(&dir.file()).expect("the file opens");
+    let lock = fs::File::create(dir.0.join("state.plasmid-lock")).expect("a file");
+    assert!(matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)));
+    drop(host);
+    lock.try_lock().expect("the lock is free");
+    assert_eq!(refusal(open(&dir.file())), FileError::InUse);
+}
+
+#[cfg(unix)]
+#[test]
+fn a_path_that_is_no_file_is_explained_and_leaves_nothing() {
+    let dir = TempDir::new("no-file");
+    fs::create_dir(dir.0.join("folder")).expect("a directory");
+    let _socket = std::os::unix::net::UnixListener::bind(dir.0.join("socket")).expect("a socket");
+    for (path, cause) in [
+        (dir.0.join("folder"), "it is a directory"),
+        (dir.0.join("new/"), "it names a directory"),
+        (dir.0.join("socket"), "a socket, not a file"),
+        ("~/no such directory/state".into(), "only a shell expands ~"),
+    ] {
+        let text = open(&path).expect_err("the path is refused").to_string();
+        assert!(text.contains(cause), "{text}");
+    }
+    assert_eq!(fs::read_dir(&dir.0).expect("a directory").count(), 2);
+    fs::write(dir.file(), "").expect("a file");
+    let text = open(&dir.file()).expect_err("the file is refused").to_string();
+    assert!(text.contains("If it is empty"), "{text}");
 }

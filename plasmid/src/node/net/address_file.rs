@@ -3,17 +3,26 @@
 //! It is stored next to the host's state file. It lets a node find its cluster after all nodes were
 //! stopped, even if the node was evicted meanwhile.
 
-use std::ffi::OsString;
 use std::fs;
-use std::io;
+use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-/// Returns the path of the address file for the state file `host`.
+use crate::store::paths::{create_like, resolve, with_suffix};
+
+const SUFFIX: &str = ".peers";
+
+/// Returns the absolute path of the address file for the state file `host`.
 pub(crate) fn path_beside(host: &Path) -> PathBuf {
-    let mut path = OsString::from(host);
-    path.push(".peers");
-    path.into()
+    let beside_link = with_suffix(host, SUFFIX);
+    // If `host` is a link, release 737c5e8 wrote the address file beside that link.
+    let path = if beside_link.exists() {
+        resolve(&beside_link)
+    } else {
+        resolve(host).map(|host| with_suffix(&host, SUFFIX))
+    };
+    // If the path cannot be resolved, the state file does not open either.
+    path.unwrap_or(beside_link)
 }
 
 /// Reads the addresses, skipping malformed lines. A missing or unreadable file counts as empty.
@@ -22,11 +31,14 @@ pub(crate) fn read(path: &Path) -> Vec<SocketAddr> {
     text.lines().filter_map(|line| line.parse().ok()).collect()
 }
 
-/// Writes one address per line. The file is replaced atomically, but not synced.
+/// Writes one address per line. The file is replaced atomically, but not synced. It gets the owner
+/// and the permissions of the state file.
 pub(crate) fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     let text: String = addresses.iter().map(|address| format!("{address}\n")).collect();
-    let mut new = OsString::from(path);
-    new.push(".new");
-    fs::write(&new, text)?;
-    fs::rename(&new, path)
+    let new = with_suffix(path, ".new");
+    let written = create_like(&new, &path.with_extension(""))
+        .and_then(|mut file| file.write_all(text.as_bytes()))
+        .and_then(|()| fs::rename(&new, path));
+    // This is only cleanup, so its error is ignored.
+    written.inspect_err(|_| drop(fs::remove_file(&new)))
 }

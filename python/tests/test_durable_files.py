@@ -1,0 +1,103 @@
+"""Durable hosts and nodes in real processes: limits, forks and the working directory."""
+
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+from plasmid import DurableState, Host
+
+
+def run(code: str, directory: Path) -> str:
+    command = [sys.executable, "-c", "import os, plasmid, resource, time\n" + code]
+    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=60)
+    assert done.returncode == 0, done.stderr
+    return done.stdout
+
+
+def test_writes_go_on_without_descriptors(tmp_path: Path) -> None:
+    code = """
+host = plasmid.Host("a", state=plasmid.DurableState("state"))
+limits = resource.getrlimit(resource.RLIMIT_NOFILE)
+resource.setrlimit(resource.RLIMIT_NOFILE, (0, limits[1]))
+for count in range(20):
+    host["k"] = str(count) * 10_000
+grown = os.stat("state").st_size
+resource.setrlimit(resource.RLIMIT_NOFILE, limits)
+host.tick()
+print(grown > 200_000 > os.stat("state").st_size, flush=True)
+os._exit(0)
+"""
+    assert run(code, tmp_path) == "True\n"
+    with Host("a", state=DurableState(tmp_path / "state")) as host:
+        assert host["k"] == "19" * 10_000
+
+
+def test_a_host_writes_again_when_there_is_room(tmp_path: Path) -> None:
+    code = """
+host = plasmid.Host("a", state=plasmid.DurableState("state"))
+limits = resource.getrlimit(resource.RLIMIT_FSIZE)
+resource.setrlimit(resource.RLIMIT_FSIZE, (20_000, limits[1]))
+for key in ["delayed", "refused"]:
+    try:
+        host[key] = "v" * 30_000
+    except plasmid.StoreError:
+        print(len(host), flush=True)
+resource.setrlimit(resource.RLIMIT_FSIZE, limits)
+host["later"] = "v"
+os._exit(0)
+"""
+    assert run(code, tmp_path) == "0\n0\n"
+    with Host("a", state=DurableState(tmp_path / "state")) as host:
+        assert sorted(host) == ["delayed", "later"]
+
+
+def test_a_surviving_child_does_not_block_a_restart(tmp_path: Path) -> None:
+    code = """
+host = plasmid.Host("a", state=plasmid.DurableState("state"))
+host["k"] = "v"
+if os.fork() == 0:
+    print(os.getpid(), flush=True)
+    os.closerange(1, 3)
+    time.sleep(60)
+os._exit(0)
+"""
+    child = int(run(code, tmp_path))
+    try:
+        with Host("a", state=DurableState(tmp_path / "state")) as host:
+            assert host["k"] == "v"
+    finally:
+        os.kill(child, signal.SIGKILL)
+
+
+def test_a_child_that_drops_a_host_keeps_its_own_files(tmp_path: Path) -> None:
+    # One of the child's files gets the number that the lock file had.
+    code = """
+host = plasmid.Host("a", state=plasmid.DurableState("state"))
+if os.fork() == 0:
+    files = [os.open(os.devnull, os.O_RDONLY) for _ in range(20)]
+    del host
+    print(len([os.fstat(file) for file in files]), flush=True)
+    os._exit(0)
+os.wait()
+"""
+    assert run(code, tmp_path) == "20\n"
+
+
+def test_the_address_file_stays_beside_the_state(tmp_path: Path) -> None:
+    (tmp_path / "volume").mkdir()
+    (tmp_path / "elsewhere").mkdir()
+    (tmp_path / "state").symlink_to("volume/state")
+    code = """
+cluster = plasmid.new_secret()
+with plasmid.Node(cluster, "a", path="state"):
+    os.chmod("state", 0o600)
+    os.chdir("elsewhere")
+    with plasmid.Node(cluster, "b"):
+        while not os.path.exists("../volume/state.peers") and not os.listdir():
+            time.sleep(0.02)
+"""
+    run(code, tmp_path)
+    assert os.listdir(tmp_path / "elsewhere") == []
+    assert (tmp_path / "volume/state.peers").stat().st_mode & 0o777 == 0o600
