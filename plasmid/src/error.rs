@@ -13,9 +13,13 @@ pub enum Error {
     Host(plasmid_core::Error),
     /// The host's file cannot be opened, read or written.
     ///
-    /// If the file was already open, the host refuses all further writes, because it is unknown
-    /// which of the last changes reached the disk. Reading still works. Reopen the file to
-    /// continue.
+    /// If the file was already open, the host refuses writes. Reading still works.
+    ///
+    /// After a shortage of disk space, descriptors or memory, each write and each tick tries again.
+    /// The host first stores the change that met the shortage, which then becomes visible.
+    ///
+    /// Any other error is permanent, because it is unknown which of the last changes reached the
+    /// disk. Reopen the file to continue.
     File {
         /// The path of the file, or `None` for a custom [`Disk`](crate::Disk).
         path: Option<PathBuf>,
@@ -81,6 +85,22 @@ impl Error {
     pub(crate) fn file(path: Option<&Path>, error: FileError) -> Self {
         Error::File { path: path.map(Path::to_owned), error }
     }
+
+    /// Whether a file operation lacked space, descriptors or memory. Such trouble can pass.
+    pub(crate) fn is_shortage(&self) -> bool {
+        use io::ErrorKind::{FileTooLarge, OutOfMemory, QuotaExceeded, StorageFull};
+        let Error::File { error: FileError::Io { kind, code, .. }, .. } = self else {
+            return false;
+        };
+        matches!(kind, StorageFull | QuotaExceeded | FileTooLarge | OutOfMemory)
+            || lacks_descriptors(*code)
+    }
+}
+
+/// Whether `code` is `ENFILE` or `EMFILE`. They have these numbers on every Unix, and no
+/// [`io::ErrorKind`].
+const fn lacks_descriptors(code: Option<i32>) -> bool {
+    cfg!(unix) && matches!(code, Some(23 | 24))
 }
 
 impl FileError {
@@ -90,11 +110,18 @@ impl FileError {
             io::ErrorKind::NotADirectory => "a part of its path is not a directory".to_owned(),
             io::ErrorKind::IsADirectory => "it is a directory, not a file".to_owned(),
             io::ErrorKind::PermissionDenied => "this process has no permission".to_owned(),
-            io::ErrorKind::StorageFull => {
-                "the disk is full; free some space, and open the file again".to_owned()
+            io::ErrorKind::StorageFull => "the disk is full; free some space".to_owned(),
+            io::ErrorKind::QuotaExceeded => format!("{error}; free some space"),
+            io::ErrorKind::FileTooLarge => format!("{error}; raise the limit (ulimit -f)"),
+            io::ErrorKind::OutOfMemory => error.to_string(),
+            _ if lacks_descriptors(error.raw_os_error()) => Error::Descriptors.to_string(),
+            io::ErrorKind::ResourceBusy if doing == "replace" => {
+                "it is a mount point; mount its directory instead".to_owned()
             }
-            // The path is invalid, so do not suggest opening it again.
-            io::ErrorKind::InvalidFilename | io::ErrorKind::InvalidInput => error.to_string(),
+            // Opening the same path again cannot help, so do not suggest it.
+            io::ErrorKind::InvalidFilename
+            | io::ErrorKind::InvalidInput
+            | io::ErrorKind::ReadOnlyFilesystem => error.to_string(),
             _ => format!("{error}; open the file again to continue"),
         };
         FileError::Io { doing, kind: error.kind(), code: error.raw_os_error(), text }
@@ -104,7 +131,11 @@ impl FileError {
         let restore = "keep a copy of it, and then restore a backup or choose another path";
         match self {
             FileError::Io { doing, text, .. } => write!(f, "cannot {doing} {path}: {text}"),
-            FileError::InUse => write!(f, "another host has {path} open: close that host first"),
+            FileError::InUse => write!(
+                f,
+                "another host has {path} open: close that host first, or if its process has ended, \
+                 the children that it has forked"
+            ),
             FileError::NotAState => {
                 write!(f, "{path} is not a plasmid state file: choose another path")
             }
@@ -116,6 +147,11 @@ impl FileError {
             FileError::Newer { format } => write!(
                 f,
                 "a newer version of plasmid has written {path} (format {format}): use that version"
+            ),
+            FileError::Damaged { at: 0 } => write!(
+                f,
+                "{path} is damaged at byte 0: {restore}. If it is empty because it was created in \
+                 advance, delete it: a host creates its own file"
             ),
             FileError::Damaged { at } => write!(f, "{path} is damaged at byte {at}: {restore}"),
             FileError::Malformed(rule) => write!(f, "{path} is damaged ({rule}): {restore}"),

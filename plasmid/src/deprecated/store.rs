@@ -6,14 +6,14 @@ use std::{fmt, io, mem};
 
 use plasmid_core::{Config, Host, Turns};
 
-use crate::committer::Committer;
-#[deprecated(note = "use the item of the same name in `plasmid`")]
-pub use crate::disk::{Disk, FileDisk};
-use crate::durable_state::{self, Location};
 use crate::error::{Error, FileError};
 use crate::lock::Lock;
 use crate::process::new_process;
-use crate::store::Store;
+use crate::store::committer::Committer;
+#[deprecated(note = "use the item of the same name in `plasmid`")]
+pub use crate::store::disk::{Disk, FileDisk};
+use crate::store::durable_state::{self, Location};
+use crate::store::open_store::Store;
 
 /// The open file of a core host that the program owns.
 ///
@@ -114,6 +114,10 @@ impl DurableState {
             swap(&self.slot, host)?;
             // The program gets its host back even if its disk panics.
             let result = catch_unwind(AssertUnwindSafe(|| work(&mut self.store, &self.slot)));
+            // This interface promises that the first error is permanent, even a shortage.
+            if let Some(error) = self.store.failure().cloned() {
+                self.store.disable(&self.slot, error);
+            }
             swap(&self.slot, host)?;
             result.unwrap_or_else(|panic| resume_unwind(panic))
         });

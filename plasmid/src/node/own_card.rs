@@ -1,6 +1,7 @@
 //! Publishes the card of this node.
 
 use std::net::SocketAddr;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use crate::error::Error;
@@ -11,12 +12,17 @@ use crate::node::card::Card;
 #[derive(Debug, Default)]
 pub(crate) struct OwnCard {
     card: Mutex<Card>,
+    /// The version with which the card was last written.
+    version: AtomicU64,
 }
 
 impl OwnCard {
     /// Publishes `new`, if it differs from the current card or `force` is set. Returns whether it
     /// did. A card that says `stopped` keeps saying so.
     pub(crate) fn update(&self, host: &Host, new: Card, force: bool) -> Result<bool, Error> {
+        // A card that waits for the disk refutes all reports once it is stored. Further copies
+        // would only pile up in memory while the disk is full.
+        let force = force && !self.is_waiting(host)?;
         // Bypass `Host::change`, because the event loop must not block on the disk. The next tick
         // stores the card.
         let write = |card: &[u8]| {
@@ -27,6 +33,12 @@ impl OwnCard {
             *card = Card { is_stopped: card.is_stopped, ..new };
         };
         self.change(force, change, write)
+    }
+
+    /// Whether the last card is not visible yet.
+    fn is_waiting(&self, host: &Host) -> Result<bool, Error> {
+        let visible = host.read(|host| host.participant(host.id()).map(|own| own.max_version()))?;
+        Ok(visible.is_some_and(|visible| visible < self.version.load(Ordering::Relaxed)))
     }
 
     /// Publishes that the node has stopped and may resume later.
@@ -56,7 +68,7 @@ impl OwnCard {
         change(&mut new);
         let is_due = new != *card || force;
         if is_due {
-            write(&new.encode())??;
+            self.version.store(write(&new.encode())??, Ordering::Relaxed);
             *card = new;
         }
         Ok(is_due)
