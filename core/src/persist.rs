@@ -44,6 +44,7 @@
 mod checkpoint;
 mod recovery;
 mod saving;
+mod shared_keys;
 mod snapshot;
 
 pub use checkpoint::{Checkpoint, StoredCopies};
@@ -51,4 +52,5 @@ pub use recovery::{Durability, Recovery};
 pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,
 };
+pub use shared_keys::{SharedPosition, adopt_shared, all_shared, shared_since};
 pub use snapshot::{is_snapshot, snapshot};

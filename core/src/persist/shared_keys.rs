@@ -1,0 +1,78 @@
+//! Stores only the shared keys of a host. The newest write of a key wins, so any number of such
+//! stores can be merged, in any order.
+
+use alloc::vec::Vec;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::record::{Record, put_copy};
+use crate::replica::copy::Replica;
+use crate::replica::view::View;
+use crate::wire::reader::Reader;
+
+/// The size at which [`all_shared`] ends a group of records.
+const GROUP_BYTES: usize = 64 << 10;
+
+/// A point in the changes of a host's shared keys. It is valid only for that host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct SharedPosition(u64);
+
+impl SharedPosition {
+    /// The position after all changes so far.
+    pub fn now(host: &mut Host) -> Self {
+        SharedPosition(host.state.journal.issue())
+    }
+}
+
+fn has_write(copy: &Replica) -> bool {
+    copy.is_shared && copy.max_version > 0
+}
+
+/// Returns the records of all shared keys, including deleted ones, in groups.
+pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
+    let mut copies = view.shared_copies().filter(|(_, copy)| has_write(copy));
+    core::iter::from_fn(move || {
+        let mut out = Vec::new();
+        while out.len() < GROUP_BYTES
+            && let Some((_, copy)) = copies.next()
+        {
+            put_copy(&mut out, copy);
+        }
+        (!out.is_empty()).then_some(out)
+    })
+}
+
+/// Returns the records of the shared keys that have changed since `position`, and advances it.
+/// Returns `None` if the host no longer knows which these are. Use [`all_shared`] then.
+pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Vec<u8>> {
+    if !host.state.journal.reaches(position.0) {
+        return None;
+    }
+    let (from, to) = (position.0, SharedPosition::now(host));
+    let mut out = Vec::new();
+    for (short, _) in host.state.journal.between((from, to.0), 0, usize::MAX) {
+        if let Some(copy) = host.state.at(short).filter(|copy| has_write(copy)) {
+            put_copy(&mut out, copy);
+        }
+    }
+    *position = to;
+    Some(out)
+}
+
+/// Adds the shared keys in `records` to the host, except where it has newer writes.
+///
+/// # Errors
+///
+/// [`Error::Malformed`] at the first invalid record. The earlier ones are applied.
+pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
+    let mut reader = Reader::new(records);
+    while !reader.is_empty() {
+        let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
+        let copy =
+            is_copy.then(|| Replica::read(&mut reader, host.state.settings())).transpose()?;
+        let copy =
+            copy.filter(has_write).ok_or(Error::Malformed("a record is not a shared key"))?;
+        host.state.adopt_shared(&copy);
+    }
+    Ok(())
+}
