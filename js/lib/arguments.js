@@ -3,6 +3,8 @@
 
 const { isSharedArrayBuffer, isUint8Array } = require('node:util').types
 const { argumentError } = require('./errors.js')
+const { native } = require('./native.js')
+const { warnOfUnknown } = require('./unknown.js')
 
 /**
  * Check that `typeof given` is `type`.
@@ -40,27 +42,32 @@ function checkStrings(name, given) {
 }
 
 /**
- * Check a list of secrets, which are strings or bytes.
+ * Check a list of secrets, which are strings or bytes. Warns about one that is a password.
  * @param {unknown} given
  * @returns {(string | Uint8Array)[]}
  */
 function checkSecrets(given) {
   if (!Array.isArray(given)) throw wrongType('secrets', 'an array of strings', given)
   const name = 'an item of secrets'
-  return Array.from(given, (item) =>
+  const secrets = Array.from(given, (item) =>
     isUint8Array(item) ? checkBytes(name, item) : checkType(name, item, 'string'),
   )
+  const warning = secrets.map((secret) => native.secretWarning(secret)).find(Boolean)
+  if (warning) process.emitWarning(warning, 'PlasmidWarning')
+  return secrets
 }
 
 /**
  * Check that an options argument is an object. Otherwise a mistake such as `get(key, id)` would
- * silently ignore the id.
- * @template T
+ * silently ignore the id. Warns about unknown options.
+ * @template {object} T
  * @param {T} given
+ * @param {string[]} [known] The options of the call. Default: those of all calls.
  */
-function checkOptions(given) {
-  if (typeName(given) === 'object') return given
-  throw wrongType('options', 'an object', given)
+function checkOptions(given, known) {
+  if (typeName(given) !== 'object') throw wrongType('options', 'an object', given)
+  warnOfUnknown(given, known)
+  return given
 }
 
 /**

@@ -12,6 +12,8 @@ const {
 } = require('./encoding.js')
 const { native, toBuffer } = require('./native.js')
 
+const GET_OPTIONS = ['participant', 'encoding']
+
 /** @typedef {import('./encoding.js').Word} Word */
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /**
@@ -76,7 +78,7 @@ class Maps extends EventEmitter {
    * @returns {Value<F> | undefined}
    */
   get(key, options = {}) {
-    const { participant, encoding } = checkOptions(options)
+    const { participant, encoding } = checkOptions(options, GET_OPTIONS)
     const form = encoding === undefined ? this.#handle.encoding : checkEncoding(encoding)
     const name = encodeName(key)
     if (form === 'buffer') {

@@ -7,6 +7,7 @@ const { argumentError } = require('./errors.js')
 const { Handle } = require('./handle.js')
 const { native } = require('./native.js')
 const { DurableState, LocalState } = require('./state.js')
+const { HOST_OPTIONS, NODE_OPTIONS, warnOfUnknown } = require('./unknown.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
 /** @typedef {import('./encoding.js').Encoding} Encoding */
@@ -19,9 +20,9 @@ const { DurableState, LocalState } = require('./state.js')
  * @typedef {object} CommonOptions
  * @property {E} [encoding] How values are stored and read. With `'buffer'`, ids and keys are
  *   buffers too. Default: `'utf8'`.
- * @property {(string | Uint8Array)[]} [secrets] The cluster's secrets, from `newSecret()`. The host
- *   seals (encrypts and authenticates) its messages with the first secret, and accepts messages
- *   sealed with any of them.
+ * @property {(string | Uint8Array)[]} [secrets] The cluster's secrets, from `newSecret()` or in
+ *   base64. The host seals (encrypts and authenticates) its messages with the first secret, and
+ *   accepts messages sealed with any of them.
  * @property {boolean} [acceptUnsealed] Whether a host with secrets also accepts unsealed messages.
  *   Use this while you introduce secrets to a running cluster.
  * @property {'depth' | 'breadth'} [ordering] Which updates go first when a message cannot hold all:
@@ -111,7 +112,8 @@ function restoreHost(snapshot, options) {
  */
 function nativeArguments(options) {
   refuseOptions('a host', options, { path: 'pass state: new DurableState(path)' })
-  const { cluster = '', secrets = [], state = new LocalState(options) } = options
+  const { history } = options
+  const { cluster = '', secrets = [], state = new LocalState({ history }) } = options
   if (!(state instanceof LocalState || state instanceof DurableState)) {
     throw wrongType('state', 'a LocalState or a DurableState', state)
   }
@@ -122,8 +124,8 @@ function nativeArguments(options) {
 
 /**
  * Throw if `options` contains an unsupported option that is dangerous to ignore, because the host
- * would silently run without a file or without a secret.
- * @param {string} subject
+ * would silently run without a file or without a secret. Warn about other unknown options.
+ * @param {'a host' | 'a node'} subject
  * @param {object} options
  * @param {Record<string, string>} fixes Maps each unsupported option to a hint for the error
  *   message. `secret` is always refused.
@@ -133,6 +135,12 @@ function refuseOptions(subject, options, fixes) {
     if (Reflect.get(options, name) !== undefined)
       throw argumentError(TypeError, `${subject} has no option ${name}: ${fix}`)
   }
+  const seed = Reflect.get(options, 'seed')
+  if (subject === 'a node' && (typeof seed === 'string' || Array.isArray(seed))) {
+    const text = 'seed must be a non-negative integer: for addresses, pass seeds: [address]'
+    throw argumentError(RangeError, text)
+  }
+  warnOfUnknown(options, subject === 'a node' ? NODE_OPTIONS : HOST_OPTIONS, true)
 }
 
 exports.openHost = openHost

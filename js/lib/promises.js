@@ -26,7 +26,7 @@ class SharedPromises {
    * @returns {Promise<bigint>}
    */
   async set(key, value, options = {}) {
-    const { ttl } = checkOptions(options)
+    const { ttl } = checkOptions(options, ['ttl'])
     const text = encode(value, this.#handle.encoding)
     const written = native.sharedSetLater(
       this.#handle.host,
@@ -67,7 +67,7 @@ class HostPromises {
    * @returns {Promise<number>}
    */
   async set(key, value, options = {}) {
-    const { ttl } = checkOptions(options)
+    const { ttl } = checkOptions(options, ['ttl'])
     const text = encode(value, this.#handle.encoding)
     return this.#handle.wakeAfter(
       native.setLater(this.#handle.host, encodeName(key), text, checkInteger('ttl', ttl)),

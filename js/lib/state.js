@@ -10,7 +10,7 @@ class LocalState {
    *   the newest value of each key. Default: `true`.
    */
   constructor(options = {}) {
-    const { history = true } = checkOptions(options)
+    const { history = true } = checkOptions(options, ['history'])
     this.history = history
   }
 }
@@ -30,7 +30,7 @@ class DurableState {
    *   failure can then lose the changes since the last `tick`. Default: `false`.
    */
   constructor(path, options = {}) {
-    const { history = true, relaxed = false } = checkOptions(options)
+    const { history = true, relaxed = false } = checkOptions(options, ['history', 'relaxed'])
     /** @type {string} */
     this.path = checkType('path', path, 'string')
     this.history = history

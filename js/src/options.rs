@@ -2,13 +2,13 @@
 
 use napi::bindgen_prelude::{BigInt, Either4, Object};
 use napi::{Error, Result, Status};
+use napi_derive::napi;
 use plasmid::{Config, Mode, Options, Rounds, Secret};
 
-use crate::error::js_error;
 use crate::value::Bytes;
 
 /// Applies the numeric, boolean and enumerated options in `given` to `config`. Ignores unknown
-/// options, as Node.js APIs do.
+/// options, about which `../lib/unknown.js` warns.
 #[expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -50,7 +50,22 @@ fn find(name: &str) -> Option<(String, &'static [&'static str])> {
 }
 
 pub(crate) fn secrets(given: &[Bytes]) -> Result<Vec<Secret>> {
-    given.iter().map(|secret| Secret::new(&**secret).map_err(js_error)).collect()
+    // `checkSecrets` in `../lib/arguments.js` has emitted the warnings.
+    let secrets = given.iter().map(|secret| Secret::parse(&**secret).map(Secret::without_warning));
+    let secrets = secrets.collect::<std::result::Result<_, _>>();
+    secrets.map_err(|error| Error::from_reason(format!("INVALID_SECRET\n{error}")))
+}
+
+/// Returns the warning about a valid secret, if there is one.
+#[napi(catch_unwind)]
+pub fn secret_warning(secret: Bytes) -> Option<&'static str> {
+    Secret::parse(&*secret).ok()?.warning()
+}
+
+/// Whether [`read`] knows an option of this name.
+#[napi(catch_unwind)]
+pub fn is_option(name: String) -> bool {
+    find(&name).is_some()
 }
 
 pub(crate) const fn rounds(one_round: bool) -> Rounds {
