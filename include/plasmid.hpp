@@ -1527,11 +1527,10 @@ class Shared {
   }
 
   /// Set a key that expires after `ttl`. Use this for short-lived keys. Each host hides the value
-  /// when its own clock reaches the deadline. The TTL counts from the latest Host::tick, so without
-  /// a node, tick first.
+  /// when its own clock reaches the deadline. Without a node, the TTL counts from the latest
+  /// Host::tick, so tick first.
   ///
-  /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired and
-  /// deleted ones. Older ones are silently dropped, even if they have not expired.
+  /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_set_expiring(host_->handle(), key.data(), key.size(), value.data(),
@@ -1540,7 +1539,7 @@ class Shared {
   }
 
   /// Delete a key at all hosts. Returns the version of the deletion, or std::nullopt if the key had
-  /// no value.
+  /// no value here. A node writes the deletion in either case: the value may not have arrived yet.
   std::optional<std::uint64_t> delete_key(View key) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_delete(host_->handle(), key.data(), key.size(), &version));
@@ -1571,6 +1570,10 @@ class Shared {
     host_->check(plasmid_shared_key_count(host_->handle(), &count));
     return count;
   }
+
+  /// The number of keys that this host has dropped from its gossip before they expired, because
+  /// 65,536 keys with a TTL were written after them.
+  [[nodiscard]] std::uint64_t dropped() const { return host_->number(plasmid_shared_dropped); }
 
   /// The number of times that a write was refused because the writer's clock was too far ahead.
   /// This counts both writes that this host refused and writes of this host that a peer refused.

@@ -134,6 +134,8 @@ pub(crate) struct Upkeep {
     /// Set between a restore and the first tick after it. The TTLs of own values above this version
     /// start at that tick.
     pub(crate) untimed_above: Option<u64>,
+    /// The wall-clock time at which the host's node started. `None` if it has no node.
+    pub(crate) node_started_ms: Option<u64>,
 }
 
 impl Host {

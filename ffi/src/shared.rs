@@ -50,11 +50,11 @@ pub unsafe extern "C" fn plasmid_shared_set(
 /// keys. Each host hides the value when its own clock reaches the deadline. A later write to the
 /// key replaces both the value and the deadline.
 ///
-/// The TTL counts from the latest `plasmid_host_tick`. Without a node, call that function first. If
-/// the clock has never been set, the value expires at the first tick.
+/// Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
+/// If the clock has never been set, the value expires at the first tick.
 ///
-/// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired and
-/// deleted ones. Older ones are silently dropped, even if they have not expired.
+/// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+/// `plasmid_shared_dropped`.
 ///
 /// `version` and errors: as for `plasmid_shared_set`.
 #[must_use]
@@ -97,14 +97,16 @@ unsafe fn set(
     change(host, version, |host| Ok(host.set_shared(key.bytes()?, value.bytes()?, ttl)?))
 }
 
-/// Delete a key from the shared map, at all hosts. If the key has no value, nothing changes.
+/// Delete a key from the shared map, at all hosts. The host of a node writes the deletion even if
+/// the key has no value here, because the value may not have arrived yet. Another host then changes
+/// nothing.
 ///
 /// Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
 /// missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
 /// separately: the deletion of such a key is forgotten after 65,536 other keys have been written
 /// with a TTL.
 ///
-/// `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
+/// `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
 ///
 /// Errors: as for `plasmid_shared_set`.
 #[must_use]
@@ -171,6 +173,18 @@ pub unsafe extern "C" fn plasmid_shared_key_count(
         place.put(host.shared().len()?);
         Ok(())
     })
+}
+
+/// Get the number of shared keys that this host has dropped from its gossip before they expired,
+/// because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get
+/// it. A host that has it keeps it until it expires, up to 65,536 such keys.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_shared_dropped(
+    host: *const plasmid_host,
+    count: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    unsafe { read_number(host, Out::new("count", count), core::Host::shared_dropped) }
 }
 
 /// Get the number of times that a write to the shared map was refused because the writer's clock

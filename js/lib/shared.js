@@ -40,9 +40,8 @@ class SharedMap {
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The value expires on all hosts after this many milliseconds, even
-   *   if this process has crashed. Hosts keep only the 65,536 most recently written shared keys
-   *   with a TTL, counting expired and deleted ones. Older ones are silently dropped, even if they
-   *   have not expired.
+   *   if this process has crashed. Hosts gossip only the 65,536 most recently written shared keys
+   *   with a TTL. See `dropped`.
    * @returns {bigint}
    */
   set(key, value, options = {}) {
@@ -72,7 +71,8 @@ class SharedMap {
   }
 
   /**
-   * Delete a key. Returns the version of this write, or `undefined` if the key did not exist.
+   * Delete a key. Returns the version of this write, or `undefined` if the key has no value here.
+   * A node writes the delete in either case, because the value may not have arrived yet.
    * @param {Word} key
    * @returns {bigint | undefined}
    */
@@ -124,6 +124,16 @@ class SharedMap {
 
   [Symbol.iterator]() {
     return this.entries()[Symbol.iterator]()
+  }
+
+  /**
+   * The number of keys that this host has dropped from its gossip before they expired, because
+   * 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get it. A
+   * host that has it keeps it until it expires, up to 65,536 such keys.
+   * @returns {number}
+   */
+  get dropped() {
+    return native.sharedDropped(this.#handle.host)
   }
 
   /**

@@ -63,6 +63,11 @@ pub fn shared_size(host: Handle<Host>) -> Result<Count> {
 }
 
 #[napi(catch_unwind)]
+pub fn shared_dropped(host: Handle<Host>) -> Result<Count> {
+    host.read(|host| Count(host.shared_dropped()))
+}
+
+#[napi(catch_unwind)]
 pub fn shared_refusals(host: Handle<Host>) -> Result<Count> {
     host.read(|host| Count(host.shared_refusals()))
 }

@@ -10,8 +10,9 @@ use crate::host::Host;
 pub(crate) type Clock = Arc<dyn Fn() -> Duration + Send + Sync>;
 
 impl Host {
-    /// Makes the host read the time from `clock`.
+    /// Makes the host read the time from `clock` whenever it stamps a write or checks a TTL.
     pub(crate) fn follow_clock(&self, clock: Clock) -> Result<(), Error> {
-        self.tick_at(clock())
+        self.tick_at(clock())?;
+        self.lock().write(|host| host.follow_clock(clock))
     }
 }

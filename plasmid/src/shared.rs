@@ -24,6 +24,13 @@ impl Host {
     pub const fn shared(&self) -> Shared<'_> {
         Shared { host: self }
     }
+
+    /// The number of shared sets and deletes that this host has made.
+    #[cfg(all(feature = "node", unix))]
+    #[allow(dead_code)]
+    pub(crate) fn shared_write_count(&self) -> u64 {
+        self.read(plasmid_core::Host::shared_write_count).unwrap_or(0)
+    }
 }
 
 /// The map that all hosts of a cluster share. [`Host::shared`] returns it.
@@ -31,8 +38,9 @@ impl Host {
 /// If two hosts write the same key at the same time, one of the two values wins everywhere. There
 /// are no locks, and there is no compare-and-set.
 ///
-/// Writes are ordered by the hosts' clocks, so call [`Host::tick`] before the first write, and then
-/// about once a second. A write always wins over the writes that its host has seen.
+/// Writes are ordered by the hosts' clocks, and a node reads its clock for each write. Without a
+/// node, call [`Host::tick`] before the first write, and then about once a second. A write always
+/// wins over the writes that its host has seen.
 ///
 /// A host that starts without a file has no shared keys until it has gossiped. Do not write
 /// defaults at startup: they would overwrite the cluster's current values.
@@ -52,10 +60,10 @@ impl Shared<'_> {
     }
 
     /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
-    /// the deadline. The TTL counts from the last [`Host::tick`], so call that first.
+    /// the deadline. Without a node, the TTL counts from the last [`Host::tick`].
     ///
-    /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
-    /// and deleted ones. Older ones are silently dropped, even if they have not expired.
+    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+    /// [`dropped`](Shared::dropped).
     ///
     /// # Errors
     ///
@@ -69,7 +77,8 @@ impl Shared<'_> {
         Ok(self.host.change(|host| host.set_shared(key.as_ref(), value.as_ref(), Some(ttl)))??)
     }
 
-    /// Deletes a key. Returns the version of this write, or `None` if the key has no value.
+    /// Deletes a key. Returns the version of this write, or `None` if the key has no value at this
+    /// host. A node writes the delete in either case, because the value may not have arrived yet.
     ///
     /// # Errors
     ///
@@ -115,6 +124,17 @@ impl Shared<'_> {
     /// Same as [`Host::get`].
     pub fn is_empty(&self) -> Result<bool, Error> {
         Ok(self.len()? == 0)
+    }
+
+    /// Returns the number of keys that this host has dropped from its gossip before they expired,
+    /// because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not
+    /// get it. [`plasmid_core::Host::shared_dropped`] has the details.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn dropped(&self) -> Result<u64, Error> {
+        self.host.read(plasmid_core::Host::shared_dropped)
     }
 
     /// Returns how often a shared write was refused because the writer's clock was too far ahead.

@@ -18,6 +18,7 @@ impl Host {
     ///
     /// * With a `version`, as returned by [`set`](Host::set), the data is this host's own map up to
     ///   that version.
+    /// * The version of a shared write has the same effect as `None`.
     /// * With `None`, the data is the host's whole state at the time of the call, including shared
     ///   keys and copies of other maps. Only rounds on streams can confirm this. A round that this
     ///   host initiates must use [`PushPull`](crate::Mode::PushPull), and counts when the next
@@ -52,6 +53,8 @@ impl Host {
         peers: Option<u64>,
     ) -> Result<WaitSeen, Error> {
         self.check_open()?;
+        // Peers do not acknowledge single shared writes. The whole state includes the write.
+        let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
         let waiter = self.waiters().register()?;
         // Wake the thread that gossips for this host, so that it starts rounds now.
         self.lock().wake();

@@ -5,6 +5,7 @@ use crate::host::Host;
 impl Host {
     /// Returns the warnings since the last call.
     pub(crate) fn take_warnings(&self) -> Vec<String> {
-        Vec::new()
+        // A host that has panicked reports that in every other call.
+        self.lock().write(plasmid_core::Host::take_warnings).unwrap_or_default()
     }
 }

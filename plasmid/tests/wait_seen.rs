@@ -203,3 +203,17 @@ fn a_waiting_thread_wakes_up() {
         assert_eq!(wait.join().expect("no panic"), Err(Error::Closed));
     });
 }
+
+#[test]
+fn a_round_confirms_the_version_of_a_shared_write() {
+    let (a, b) = (host("a"), host("b"));
+    a.tick_at(Duration::from_secs(1_766_000_000)).expect("an open host");
+    let version = a.shared().set("flag", "on").expect("within the limits");
+    let waiting = a.begin_wait_seen(Some(version), None).expect("a pipe");
+    let unwritten = a.begin_wait_seen(Some(5), None).expect("a pipe");
+    assert!(!is_seen(&waiting));
+    let mut connection = Connection::new(&a, &b, Mode::PushPull);
+    (0..2).for_each(|_| connection.gossip());
+    assert_eq!(b.shared().get("flag"), Ok(Some(b"on".to_vec())));
+    assert!(is_seen(&waiting) && !is_seen(&unwritten));
+}

@@ -54,11 +54,10 @@ impl SharedMap {
     /// Set a key. Returns the version of this write.
     ///
     /// With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
-    /// own clock reaches the deadline, even if the writer has crashed. The TTL is counted from the
-    /// last `Host.tick`, so call `tick` first.
+    /// own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
+    /// counted from the last `Host.tick`, so call `tick` first.
     ///
-    /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
-    /// and deleted ones. Older ones are silently dropped, even if they have not expired.
+    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See `dropped`.
     ///
     /// A host with a file returns when the write is on the disk, as `Host.set` does.
     ///
@@ -76,8 +75,10 @@ impl SharedMap {
         self.host.change(py, |host| host.set_shared(&key, &value, ttl))
     }
 
-    /// Delete a key, and return the version of the deletion. If the key has no value, change
-    /// nothing and return None.
+    /// Delete a key, and return the version of the deletion, or None if the key has no value here.
+    ///
+    /// A node writes the deletion in either case, because the value may not have arrived yet. So
+    /// does `del`, before it raises `KeyError`. A host without a node changes nothing.
     ///
     /// Raises the errors of `set`.
     fn delete(&self, py: Python<'_>, key: Key) -> Result<Option<u64>, CallError> {
@@ -118,6 +119,9 @@ impl SharedMap {
 
     /// Delete a key, and return the value that it had. If it had none, return `default`, or raise
     /// `KeyError` if there is no `default`.
+    ///
+    /// A node also deletes a value that has not arrived yet, if it was written before the node
+    /// started. A newer value stays, so a loop that polls with `pop` does not lose it.
     ///
     /// Raises the errors of `set`.
     #[pyo3(signature = (key, default=Omittable(None)))]
@@ -192,6 +196,14 @@ impl SharedMap {
             let all: Vec<Vec<u8>> = all.iter().map(|entry| entry.key.to_vec()).collect();
             all.iter().try_for_each(|key| host.delete_shared(key).map(drop))
         })
+    }
+
+    /// The number of keys that this host has dropped from its gossip before they expired, because
+    /// 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get it. A
+    /// host that has it keeps it until it expires, up to 65,536 such keys.
+    #[getter]
+    fn dropped(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.host.read(py, core::Host::shared_dropped)
     }
 
     /// The number of times that a write was refused because the writer's clock is too far ahead.
@@ -286,8 +298,8 @@ fn value(host: &core::Host, key: &[u8]) -> Option<Vec<u8>> {
 
 /// Deletes a key, and returns its previous value.
 fn take(host: &mut core::Host, key: &[u8]) -> Result<Option<Vec<u8>>, core::Error> {
-    let Some(held) = value(host, key) else { return Ok(None) };
+    let held = value(host, key);
     // The value is still visible while another thread's delete waits for the disk. In that case
-    // `delete_shared` returns `None`, so only one thread gets the value.
-    Ok(host.delete_shared(key)?.map(|_| held))
+    // `take_shared` returns `None`, so only one thread gets the value.
+    Ok(host.take_shared(key)?.and(held))
 }

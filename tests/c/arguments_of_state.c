@@ -115,6 +115,8 @@ static void check_shared_map(void) {
   INVALID(plasmid_shared_entries(host, NULL));
   INVALID(plasmid_shared_key_count(NULL, &len));
   INVALID(plasmid_shared_key_count(host, NULL));
+  INVALID(plasmid_shared_dropped(NULL, &number));
+  INVALID(plasmid_shared_dropped(host, NULL));
   INVALID(plasmid_shared_refusals(NULL, &number));
   INVALID(plasmid_shared_refusals(host, NULL));
 

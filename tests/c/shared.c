@@ -175,6 +175,20 @@ static void the_key_limit_applies_only_to_new_keys(void) {
   plasmid_host_free(host);
 }
 
+// The gossip carries 65,536 keys with a TTL. The host counts and keeps the live keys beyond that.
+static void dropped_keys_are_counted(void) {
+  plasmid_host *host = host_at("a", NOW, NULL);
+  uint64_t count = 77;
+  OK(plasmid_shared_dropped(host, &count));
+  CHECK(count == 0);
+  for (uint32_t key = 0; key < 65536 + 2; key++) {
+    OK(plasmid_shared_set_expiring(host, &key, sizeof key, BYTES(""), 60000, NULL));
+  }
+  OK(plasmid_shared_dropped(host, &count));
+  CHECK(count == 2 && key_count(host) == 65536 + 2);
+  plasmid_host_free(host);
+}
+
 // Both the writer, whose clock is more than a year ahead, and the refusing host report the refusal.
 static void writes_from_the_future_are_refused(void) {
   plasmid_host *ahead = host_at("ahead", FAR_AHEAD, NULL), *right = host_at("right", NOW, NULL);
@@ -229,6 +243,7 @@ int main(int argc, char **argv) {
   a_short_buffer_gets_the_needed_length();
   changes_name_the_writer();
   the_key_limit_applies_only_to_new_keys();
+  dropped_keys_are_counted();
   writes_from_the_future_are_refused();
   writes_are_durable(argc > 1 ? argv[1] : ".");
   return 0;

@@ -71,6 +71,7 @@ void errors() {
   fails_with(PLASMID_LIMIT, "key_bytes", [&] { host.shared().set("", "v"); });
 
   plasmid::Host ahead("ahead");
+  CHECK(host.shared().dropped() == 0);
   CHECK(host.shared().refusals() == 0 && host.shared().last_refusal() == std::nullopt);
   host.tick(START);
   ahead.tick(START + 24h * 1000);

@@ -50,6 +50,9 @@ pub(crate) fn apply(
     applied: &mut Applied,
 ) -> bool {
     let short = updates.short(state.cluster);
+    if updates.is_shared && state.protects_future_write(short, applied.peer) {
+        return false;
+    }
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();

@@ -30,23 +30,33 @@ fn is_other_key(held: Option<&Replica>, key: &[u8]) -> bool {
 
 /// Applies a complete (unfragmented or reassembled) write.
 fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>) -> Outcome {
-    let Some(SharedValue { writer, value, .. }) = SharedValue::of(entry) else {
+    let Some(write @ SharedValue { writer, value, end_ms }) = SharedValue::of(entry) else {
         return Outcome::Skipped;
     };
     let held = state.at(short);
     if is_other_key(held, key) {
         return Outcome::Skipped;
     }
-    let is_newer = held.is_none_or(|held| held.loses_to(entry));
-    if !is_newer || !state.would_remember_shared(short, entry) {
+    if held.is_some_and(|held| !held.loses_to(entry)) {
+        return Outcome::Complete;
+    }
+    if !state.would_remember_shared(short, entry) {
+        if held.is_none_or(|held| held.max_version < entry.version) {
+            state.note_missed(entry.version, &write);
+        }
         return Outcome::Complete;
     }
     let has_space = state.config.limits.check_op(Op { key, value }).is_ok()
         && state.check_shared_limits(held, key, entry).is_ok();
+    let overruled = held.and_then(|held| state.overruled(held, entry.version, writer));
     if !has_space || state.refuses(entry.version, Some(writer)) {
         return Outcome::Skipped;
     }
+    state.note_overruled(overruled);
     state.put_shared(short, key, entry);
+    if end_ms > 0 {
+        state.note_arrival(entry.version, short);
+    }
     Outcome::Complete
 }
 

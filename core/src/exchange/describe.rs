@@ -266,7 +266,8 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let mut lines = RequestSections::new(tag::DIGEST, space.saturating_sub(range_len));
     let mut before = digest::LineCodec::start(range);
     let mut end = None;
-    for (short, copy) in view.in_range(range) {
+    let is_listed = |copy: &Replica| copy.withheld.is_none() || copy.is_unfinished();
+    for (short, copy) in view.in_range(range).filter(|(_, copy)| is_listed(copy)) {
         let (generation, max_version) = copy.line();
         let mut next = before;
         let line = DigestLine { short, generation, max_version };

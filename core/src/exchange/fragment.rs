@@ -30,9 +30,8 @@ pub(super) fn add_fragment(
     others: &OtherUsage,
 ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
     // For a shared key, a write with the same version can still win by its tie-breaker.
-    if fragment.version < copy.max_version
-        || fragment.version == copy.max_version && !copy.is_shared
-    {
+    let held = copy.gossiped_version();
+    if fragment.version < held || fragment.version == held && !copy.is_shared {
         return Ok(None);
     }
     let limits = &config.limits;

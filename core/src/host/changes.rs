@@ -41,8 +41,9 @@ impl Host {
     /// Call again with the returned cursor: immediately if `more` is set, otherwise when the host
     /// may have changed. The host keeps no state per reader, so there can be any number of readers.
     /// A reader that falls too far behind gets [`Change::Replace`] and all keys of the participant.
-    /// If the cursor is unusable, the reader gets [`Change::Reset`] and the whole state. A change
-    /// made between two pages may be reported twice, mainly while a whole map is being reported.
+    /// If the cursor is unusable, or the reader may have missed a shared key with a TTL, it gets
+    /// [`Change::Reset`] and the whole state. A change made between two pages may be reported
+    /// twice, mainly while a whole map is being reported.
     ///
     /// A page can be longer than `limit`, because batches are never split.
     ///
@@ -65,6 +66,7 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
+        self.state.note_expiries();
         let instance_id = self.instance_id;
         let journal = &self.state.journal;
         let end = journal.end();
@@ -334,7 +336,7 @@ impl<'a> Page<'a, '_> {
         if self.wants(shared.writer) && self.has_prefix(key) {
             let origin =
                 Origin { participant: shared.writer, generation: 0, version, is_shared: true };
-            match self.state.live_value(&shared) {
+            match self.state.shared_value_at(copy, || self.state.feed_ms) {
                 Some(value) => self.list.push(Change::Set { origin, key, value }),
                 None if is_new => {}
                 None => self.list.push(Change::Delete { origin, key }),

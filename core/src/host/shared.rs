@@ -1,5 +1,6 @@
 //! Writes of shared keys. Every host can write them, and the newest write wins at every host.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -8,7 +9,7 @@ use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::push::outbox::Item;
 use crate::record::put_copy;
-use crate::replica::copy::Replica;
+use crate::replica::copy::{Replica, Withheld};
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
@@ -23,8 +24,8 @@ impl Host {
     /// stays when this host leaves. With a `ttl`, each host hides the value once it has expired by
     /// that host's clock.
     ///
-    /// Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
-    /// and deleted ones. Older ones are silently dropped, even if they have not expired.
+    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+    /// [`shared_dropped`](Host::shared_dropped) for what happens to older ones.
     ///
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
@@ -54,22 +55,82 @@ impl Host {
         self.config().limits.check_op(Op { key, value: Some(value) })?;
         let now = self.state.shared_now();
         let end_ms = ttl.map_or(0, |ttl| now.saturating_add(millis(ttl)).clamp(1, MAX_VERSION));
-        self.write_shared(key, Some(value), end_ms)
+        self.write_shared(key, Some(value), end_ms, now)
     }
 
-    /// Deletes a shared key. Returns the version of this write. `None` if the key has no value, so
-    /// nothing changes.
+    /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
+    /// at this host.
+    ///
+    /// The host of a node writes the delete in either case, because the value may not have arrived
+    /// yet. Any other host changes nothing if it returns `None`.
     ///
     /// # Errors
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.delete_shared_until(key, u64::MAX)
+    }
+
+    /// Like [`delete_shared`](Host::delete_shared), but a value that has not arrived yet is deleted
+    /// only if it is older than the node. So a program that polls for a value, and removes it when
+    /// it is there, does not destroy a value that is on its way.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`set_shared`](Host::set_shared).
+    #[doc(hidden)]
+    pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
+        self.delete_shared_until(key, self.upkeep.node_started_ms.unwrap_or(0))
+    }
+
+    /// Deletes a shared key. If it has no value here, a node deletes the values that were written
+    /// before the time `until_ms`.
+    fn delete_shared_until(&mut self, key: &[u8], until_ms: u64) -> Result<Option<u64>, Error> {
+        let now = self.state.shared_now();
         let held = self.written_shared(key, self.state.shared_copy(key));
-        let held = held.filter(|held| self.state.shared_value(held).is_some());
-        let Some(SharedValue { end_ms, .. }) = held.and_then(Replica::shared) else {
-            return Ok(None);
-        };
-        self.write_shared(key, None, end_ms).map(Some)
+        let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
+        if held.is_some_and(|held| self.state.shared_value_at(held, || now).is_some()) {
+            return self.write_shared(key, None, end_ms, now).map(Some);
+        }
+        let floor = self.state.remembered.floor(end_ms, self.config().remembered);
+        let is_possible = self.upkeep.node_started_ms.is_some()
+            && (1..=MAX_ID_BYTES).contains(&key.len())
+            && time_of(held.map_or(0, Replica::gossiped_version).max(floor)) < until_ms;
+        if is_possible {
+            self.write_shared(key, None, end_ms, now.min(until_ms))?;
+        }
+        Ok(None)
+    }
+
+    /// The number of shared keys that this host has dropped from its gossip before they expired.
+    ///
+    /// Hosts gossip only the 65,536 most recently written keys with a TTL, counting expired and
+    /// deleted ones. A host that lacks an older key does not get it, and its readers get
+    /// [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps the key
+    /// until it expires, up to 65,536 such keys.
+    pub const fn shared_dropped(&self) -> u64 {
+        self.state.losses.dropped.count
+    }
+
+    /// The number of shared sets and deletes that this process has made.
+    #[doc(hidden)]
+    pub const fn shared_write_count(&self) -> u64 {
+        self.state.shared_writes
+    }
+
+    /// Whether `version` is that of a shared write, and not of the host's own map.
+    #[doc(hidden)]
+    pub fn is_shared_version(&self, version: u64) -> bool {
+        version > self.own().max_version && self.state.could_be_shared(version)
+    }
+
+    /// Returns the new warnings about shared keys that a clock or a limit has cost.
+    #[doc(hidden)]
+    pub fn take_warnings(&mut self) -> Vec<String> {
+        let (elapsed_ms, max) = (self.state.elapsed_ms, self.config().remembered);
+        let refusals = self.state.refusals.clone();
+        let ahead = self.state.remembered.ahead_len() as u64;
+        self.state.losses.take_warnings(elapsed_ms, max, ahead, &refusals)
     }
 
     /// The number of times that a write of a shared key was refused because the writer's clock is
@@ -90,10 +151,10 @@ impl Host {
     fn written_shared<'a>(&'a self, key: &[u8], shown: Option<&'a Replica>) -> Option<&'a Replica> {
         let written = self.durable.as_ref().and_then(|durable| durable.shared.get(key));
         // Ignore an unsaved write that is too far ahead because the clock has been set back since.
-        // It will never become visible.
         let written = written.filter(|copy| self.state.too_far_ahead(copy.max_version).is_none());
         // A peer may have sent a write that is newer than the unsaved one.
-        written.into_iter().chain(shown).max_by_key(|copy| copy.max_version)
+        let order = |copy: &&Replica| (copy.withheld != Some(Withheld::Ahead), copy.max_version);
+        written.into_iter().chain(shown).max_by_key(order)
     }
 
     fn write_shared(
@@ -101,6 +162,7 @@ impl Host {
         key: &[u8],
         value: Option<&[u8]>,
         end_ms: u64,
+        now_ms: u64,
     ) -> Result<u64, Error> {
         Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
         if self.is_read_only() {
@@ -118,7 +180,8 @@ impl Host {
         }
         // A write always wins over the one that its writer has seen, even if that is from a host
         // whose clock is ahead.
-        let seen = held.map_or(0, |held| held.max_version);
+        let seen = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
+        let seen = seen.map_or(0, |held| held.max_version);
         // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
@@ -126,7 +189,7 @@ impl Host {
             if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
         let after = seen.max(floor);
         let after = if after > 0 { time_of(after) + 1 } else { 1 };
-        let time_ms = self.state.shared_now().max(after);
+        let time_ms = now_ms.max(after);
         Limit::Version.check(time_ms, 1, time_of(MAX_VERSION))?;
 
         let mut bytes = Vec::new();
@@ -136,6 +199,7 @@ impl Host {
         let entry = Entry::stored(&bytes, 0);
         self.state.check_shared_limits(shown, key, &entry)?;
         let Host { state, durable, outbox, .. } = self;
+        state.shared_writes += 1;
         if let Some(durable) = durable {
             let mut copy = Replica::new_shared(key);
             copy.set_shared_entry(&entry, &state.hasher);

@@ -1,17 +1,20 @@
 //! Periodic maintenance, which runs whenever the program sets the clock. It deletes expired values,
 //! compacts the host's map, and evicts silent participants.
 
+use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::panic::AssertUnwindSafe;
 use core::time::Duration;
 
 use crate::config::millis;
 use crate::host::Host;
-use crate::record::Record;
+use crate::record::put_copy;
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
 use crate::replica::evidence::Evidence;
 use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
+use crate::replica::time_source::TimeSource;
 use crate::wire::short::{ShortId, short_id};
 
 /// The factor by which `evict_after` is extended for a participant that was stopped on purpose,
@@ -33,18 +36,14 @@ impl Host {
     pub fn tick(&mut self, now: Duration) {
         let before = self.state.clock;
         let clock = Clock::advance(before, millis(now));
-        let shared_before = self.state.shared_now();
         self.state.view_mut().clock = Some(clock);
-        self.state.note_expiries(shared_before);
+        self.state.note_expiries();
         let is_first = before.is_none() || self.upkeep.untimed_above.is_some();
-        if is_first || clock.wall_ms < shared_before {
+        if is_first || before.is_some_and(|before| clock.wall_ms < before.wall_ms) {
             self.state.forget_future_generations();
-            for short in self.state.forget_future_writes() {
-                if let Some(durable) = &mut self.durable {
-                    durable.push(|out| Record::Forgotten(short).put(out));
-                }
-            }
+            self.withhold_future_writes();
         }
+        self.state.release_future_writes();
         let now_ms = clock.now_ms;
         self.state.view_mut().elapsed_ms += clock.step_ms;
         self.renew_if_due();
@@ -67,6 +66,31 @@ impl Host {
         self.delete_expired(now_ms);
         self.compact_old_tombstones(now_ms);
         self.evict_silent(now_ms);
+    }
+
+    /// Makes this the host of a node, which must have ticked already. The host then calls `read`
+    /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs its ticks.
+    #[doc(hidden)]
+    pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
+        self.state.view_mut().time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
+        self.upkeep.node_started_ms = Some(self.state.shared_now());
+        // Reading the file has repeated the drops of earlier processes.
+        self.state.losses.dropped.count = 0;
+    }
+
+    /// Withholds the shared keys that are too far ahead of the clock. A file gets these keys again
+    /// after the clock, so that recovery withholds them too.
+    fn withhold_future_writes(&mut self) {
+        let ahead = self.state.withhold_future_writes();
+        if ahead.is_empty() || self.is_read_only() {
+            return;
+        }
+        self.record_clock();
+        if let Some(durable) = &mut self.durable {
+            for copy in ahead.into_iter().filter_map(|short| self.state.at(short)) {
+                durable.push(|out| put_copy(out, copy));
+            }
+        }
     }
 
     /// `Config::evict_after` in milliseconds, or 0 if automatic eviction is disabled.

@@ -55,6 +55,15 @@ pub(crate) struct Settings<'a> {
     pub(crate) hasher: &'a KeyHasher,
 }
 
+/// The reason why a host stores a shared key, but does not gossip it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Withheld {
+    /// The key has not expired, but too many keys with a TTL were written after it.
+    Displaced,
+    /// The time of the write is too far ahead of the host's clock.
+    Ahead,
+}
+
 /// One copy of a participant's state. A large log is copy-on-write, so cloning is cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
@@ -63,6 +72,8 @@ pub(crate) struct Replica {
     pub(crate) status: Status,
     /// Whether this is a shared key instead of a participant. Its id is the key.
     pub(crate) is_shared: bool,
+    /// Set if this is a shared key that the host treats as absent when it gossips.
+    pub(crate) withheld: Option<Withheld>,
     pub(crate) tie: TieCache,
     /// The copy holds every update up to this version, or one that replaced it.
     pub(crate) max_version: u64,
@@ -84,6 +95,7 @@ impl Replica {
             generation,
             status: Status::Present,
             is_shared: false,
+            withheld: None,
             tie: TieCache::default(),
             max_version: 0,
             gc_version: 0,
@@ -108,7 +120,7 @@ impl Replica {
     /// never written contributes (0, 0), because it is not gossiped.
     pub(crate) const fn numbers(&self) -> Numbers {
         let (generation, version) = self.reached();
-        if version == 0 { (0, 0) } else { (generation, version) }
+        if version == 0 || self.withheld.is_some() { (0, 0) } else { (generation, version) }
     }
 
     /// The progress of the catch-up after a missed compaction, if one is running.

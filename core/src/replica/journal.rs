@@ -104,7 +104,7 @@ pub(crate) struct Journal {
     /// Cursors before this position are invalid, because `forgotten` overflowed or the journal was
     /// restarted.
     forgotten_before: u64,
-    /// The position of the newest delete of a shared key that the host has forgotten. Cursors
+    /// The position of the newest change of a shared key that the host has forgotten. Cursors
     /// before it are invalid.
     forgotten_shared: u64,
 }
@@ -204,9 +204,14 @@ impl Journal {
         self.trim();
     }
 
-    /// Records that the host forgets a deleted or expired shared key. This invalidates the cursors
-    /// before `changed_at`, the key's last change, because their readers may have missed the
-    /// delete.
+    /// Like [`restart`](Journal::restart), but also counts as a change, which wakes the readers.
+    pub(crate) fn reset_readers(&mut self) {
+        self.changes += 1;
+        self.restart();
+    }
+
+    /// Records that the host forgets a shared key. This invalidates the cursors before
+    /// `changed_at`, the key's last change, because their readers have missed that change.
     pub(crate) fn note_forgotten_shared(&mut self, changed_at: u64) {
         self.forgotten_shared = self.forgotten_shared.max(changed_at);
     }

@@ -5,11 +5,11 @@
 //! host keeps the same fixed number of the newest tombstones, regardless of their age. So hosts
 //! that are in sync forget the same keys, and do not send them to each other again.
 
-use alloc::collections::BTreeSet;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
-use crate::replica::copy::Replica;
-use crate::wire::shared::SharedValue;
+use crate::replica::copy::{Replica, Withheld};
+use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
 /// The properties of a shared key that determine when hosts forget it.
@@ -19,25 +19,31 @@ pub(crate) struct Retention {
     /// The expiry time, or 0 if the key has no TTL.
     end_ms: u64,
     has_value: bool,
+    withheld: Option<Withheld>,
 }
 
 impl Retention {
     pub(crate) fn new(version: u64, shared: &SharedValue<'_>) -> Self {
-        Retention { version, end_ms: shared.end_ms, has_value: shared.value.is_some() }
+        let has_value = shared.value.is_some();
+        Retention { version, end_ms: shared.end_ms, has_value, withheld: None }
     }
 
     pub(crate) fn of(copy: &Replica) -> Option<Self> {
-        copy.shared().map(|shared| Retention::new(copy.max_version, &shared))
+        let retention = Retention::new(copy.max_version, &copy.shared()?);
+        Some(Retention { withheld: copy.withheld, ..retention })
     }
 
-    /// Whether the key has a value and no TTL. Hosts never forget such a key.
+    /// Whether the key has a value and no TTL, and is gossiped. Hosts never forget such a key.
     pub(crate) const fn is_permanent(&self) -> bool {
-        self.has_value && self.end_ms == 0
+        self.has_value && self.end_ms == 0 && self.withheld.is_none()
     }
 }
 
 /// Short ids, sorted by a version or by a time.
 type Sorted = BTreeSet<(u64, ShortId)>;
+
+/// Short ids, sorted by version. Each has the time at which its write arrived from a peer, or 0.
+type List = BTreeMap<(u64, ShortId), u64>;
 
 /// An index of the deleted and the expiring shared keys, in the order in which they are forgotten.
 #[derive(Debug, Default)]
@@ -48,9 +54,18 @@ pub(crate) struct Remembered {
     deleted: Sorted,
     /// The keys with a TTL, sorted by version. They stay in this list when deleted, so that
     /// short-lived keys do not displace the tombstones in `deleted`.
-    expiring: Sorted,
-    /// The keys in `expiring` that are not deleted, sorted by expiry time.
+    expiring: List,
+    /// The keys with a TTL that are not deleted, sorted by expiry time.
     by_expiry: Sorted,
+    /// The keys that are [`Withheld::Displaced`], sorted by expiry time.
+    displaced: Sorted,
+    /// The keys that are [`Withheld::Ahead`], sorted by version.
+    ahead: Sorted,
+    /// The latest time of arrival in `expiring`.
+    last_arrival_ms: u64,
+    /// The value of `last_arrival_ms` when [`note_arrival`](Remembered::note_arrival) last found a
+    /// gap. Arrivals up to then are no evidence of another gap.
+    gap_ms: u64,
 }
 
 impl Remembered {
@@ -61,58 +76,106 @@ impl Remembered {
         before: Option<Retention>,
         after: Option<Retention>,
     ) {
-        match before {
-            Some(retention) if retention.is_permanent() => self.permanent -= 1,
-            Some(retention) => {
-                self.list_mut(retention.end_ms).remove(&(retention.version, short));
-                self.by_expiry.remove(&(retention.end_ms, short));
-            }
-            None => {}
-        }
-        let Some(retention) = after else {
+        if before == after {
             return;
+        }
+        before.into_iter().for_each(|before| self.set_listed(short, before, false));
+        after.into_iter().for_each(|after| self.set_listed(short, after, true));
+    }
+
+    /// Adds a key to the lists that it belongs on, or removes it from them.
+    fn set_listed(&mut self, short: ShortId, retention: Retention, is_listed: bool) {
+        let Retention { version, end_ms, has_value, withheld } = retention;
+        let set = |list: &mut Sorted, number: u64| {
+            if is_listed {
+                list.insert((number, short))
+            } else {
+                list.remove(&(number, short))
+            };
         };
-        if retention.is_permanent() {
-            self.permanent += 1;
-            return;
+        if end_ms > 0 && has_value {
+            set(&mut self.by_expiry, end_ms);
         }
-        self.list_mut(retention.end_ms).insert((retention.version, short));
-        if retention.end_ms > 0 && retention.has_value {
-            self.by_expiry.insert((retention.end_ms, short));
+        match withheld {
+            Some(Withheld::Displaced) => set(&mut self.displaced, end_ms),
+            Some(Withheld::Ahead) => set(&mut self.ahead, version),
+            None if end_ms > 0 && is_listed => drop(self.expiring.insert((version, short), 0)),
+            None if end_ms > 0 => drop(self.expiring.remove(&(version, short))),
+            None if !has_value => set(&mut self.deleted, version),
+            None if is_listed => self.permanent += 1,
+            None => self.permanent -= 1,
         }
     }
 
-    /// Returns the list for a key with this expiry time: `expiring`, or `deleted` if it is 0.
-    const fn list(&self, end_ms: u64) -> &Sorted {
-        if end_ms > 0 { &self.expiring } else { &self.deleted }
-    }
-
-    const fn list_mut(&mut self, end_ms: u64) -> &mut Sorted {
-        if end_ms > 0 { &mut self.expiring } else { &mut self.deleted }
+    /// Returns the oldest key of the list for this expiry time, if that list has at least `len`
+    /// keys. The list is `expiring`, or `deleted` if the time is 0.
+    fn oldest(&self, end_ms: u64, len: usize) -> Option<(u64, ShortId)> {
+        if end_ms > 0 {
+            (self.expiring.len() >= len).then(|| self.expiring.keys().next().copied())?
+        } else {
+            (self.deleted.len() >= len).then(|| self.deleted.first().copied())?
+        }
     }
 
     /// Returns whether a write would be kept rather than forgotten immediately, if each list holds
     /// at most `max` keys.
     pub(crate) fn would_keep(&self, short: ShortId, retention: Retention, max: usize) -> bool {
-        let list = self.list(retention.end_ms);
         // Equality counts, because the write may replace the oldest key itself with the same
         // version.
-        let is_after = |first: &(u64, ShortId)| *first <= (retention.version, short);
-        retention.is_permanent() || list.len() < max || list.first().is_some_and(is_after)
+        let is_after = |oldest: (u64, ShortId)| oldest <= (retention.version, short);
+        retention.is_permanent()
+            || max > 0 && self.oldest(retention.end_ms, max).is_none_or(is_after)
     }
 
     /// Returns the version that a delete or an expiring write must exceed in order not to be
     /// forgotten immediately. Returns 0 if its list has fewer than `max` keys.
     pub(crate) fn floor(&self, end_ms: u64, max: usize) -> u64 {
-        let list = self.list(end_ms);
-        let oldest = list.first().filter(|_| list.len() >= max);
-        oldest.map_or(0, |(version, _)| *version)
+        self.oldest(end_ms, max).map_or(0, |(version, _)| version)
     }
 
     /// Returns the next key to forget: the oldest one of a list that has more than `max` keys.
     pub(crate) fn surplus(&self, max: usize) -> Option<ShortId> {
-        let list = [&self.deleted, &self.expiring].into_iter().find(|list| list.len() > max)?;
-        list.first().map(|(_, short)| *short)
+        let len = max.saturating_add(1);
+        self.oldest(0, len).or_else(|| self.oldest(1, len)).map(|(_, short)| short)
+    }
+
+    /// Returns the displaced key that expires first, if it has expired or there are more than
+    /// `max`.
+    pub(crate) fn spare_displaced(&self, max: usize, now: impl Fn() -> u64) -> Option<ShortId> {
+        let (end_ms, short) = *self.displaced.first()?;
+        (self.displaced.len() > max || end_ms <= now()).then_some(short)
+    }
+
+    /// The number of keys that are [`Withheld::Ahead`].
+    pub(crate) fn ahead_len(&self) -> usize {
+        self.ahead.len()
+    }
+
+    /// The lowest version among the keys that are [`Withheld::Ahead`], and its key.
+    pub(crate) fn first_ahead(&self) -> Option<(u64, ShortId)> {
+        self.ahead.first().copied()
+    }
+
+    /// Records that a write with a TTL has arrived from a peer. Returns whether there may be a gap:
+    /// keys that the peers have dropped before this host got them.
+    ///
+    /// A host with a gap has caught up from a full list. So the oldest key of its own list arrived
+    /// after all others had been written. The test is wider than that, to allow for skewed clocks:
+    /// the key arrived in the second half of the time that the list covers.
+    pub(crate) fn note_arrival(&mut self, write: (u64, ShortId), now_ms: u64, max: usize) -> bool {
+        let newest_ms = self.expiring.keys().next_back().map_or(0, |newest| time_of(newest.0));
+        if let Some(arrival_ms) = self.expiring.get_mut(&write) {
+            *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
+            self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
+        }
+        let oldest = self.expiring.first_key_value().filter(|_| self.expiring.len() >= max);
+        let is_gap = oldest.is_some_and(|((version, _), arrival_ms)| {
+            *arrival_ms > self.gap_ms && *arrival_ms >= time_of(*version).midpoint(newest_ms)
+        });
+        if is_gap {
+            self.gap_ms = self.last_arrival_ms;
+        }
+        is_gap
     }
 
     /// Returns the keys that expire between two times, given in either order. The earlier time is
@@ -128,7 +191,7 @@ mod tests {
     use super::*;
 
     fn retention(version: u64, end_ms: u64, has_value: bool) -> Retention {
-        Retention { version, end_ms, has_value }
+        Retention { version, end_ms, has_value, withheld: None }
     }
 
     #[test]

@@ -27,6 +27,10 @@ impl Replica {
     pub(crate) fn set_shared_entry(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
         self.log.replace_all(entry, hasher);
         self.tie = TieCache::default();
+        if self.withheld.take().is_some() {
+            // The new entry can be older than the withheld one.
+            self.horizon = 0;
+        }
         self.advance_to(entry.version);
     }
 
@@ -48,11 +52,16 @@ impl Replica {
         (self.max_version, self.tie.get_or(compute))
     }
 
+    /// The version of this shared key as peers know it: 0 if the key is withheld.
+    pub(crate) const fn gossiped_version(&self) -> u64 {
+        if self.withheld.is_some() { 0 } else { self.max_version }
+    }
+
     /// Returns whether `entry` wins over the write that this shared key holds.
     pub(crate) fn loses_to(&self, entry: &Entry<'_>) -> bool {
         // The tie-breakers are hashes of the whole values, and are rarely needed.
         let by_tie = || self.order().1.cmp(&tie(&self.id, entry));
-        self.max_version.cmp(&entry.version).then_with(by_tie).is_lt()
+        self.gossiped_version().cmp(&entry.version).then_with(by_tie).is_lt()
     }
 
     /// Compares this shared key with a peer's. `theirs` is the peer's (tie-breaker, version), or
@@ -60,6 +69,7 @@ impl Replica {
     /// a sketch has no tie-breakers.
     pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
         match theirs {
+            _ if self.withheld.is_some() => 0.cmp(&theirs.map_or(0, |(_, version)| version)),
             Some((tie, version)) if version == self.max_version && !is_sketch => {
                 self.order().1.cmp(&tie)
             }
@@ -70,6 +80,9 @@ impl Replica {
     /// The two numbers in this copy's digest line: (generation, version), or (tie-breaker, version)
     /// for a shared key.
     pub(crate) fn line(&self) -> (u64, u64) {
+        if self.withheld.is_some() {
+            return (0, 0);
+        }
         if self.is_shared {
             let (version, tie) = self.order();
             return (tie, version);

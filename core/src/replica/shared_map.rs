@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 use crate::error::{Error, Limit};
 use crate::log::memory::Size;
 use crate::log::subject::Update;
-use crate::replica::copy::{COPY_COST, Replica, Settings};
-use crate::replica::journal::ForgottenKind;
+use crate::replica::copy::{COPY_COST, Replica, Settings, Withheld};
+use crate::replica::losses::Overruled;
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::replica::state::{OtherUsage, State};
@@ -20,26 +20,39 @@ use crate::wire::short::{ShortId, shared_short_id};
 /// maximum time that a version can encode.
 const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 
+/// A write whose time is this far in the future comes from a clock that is ahead. A smaller lead is
+/// ordinary: clocks differ a little, and each write of a key adds at least a millisecond.
+const MIN_AHEAD_MS: u64 = 1000;
+
 impl View {
     /// Returns the copy of a shared key, even if the key is deleted or has expired.
     pub(crate) fn shared_copy(&self, key: &[u8]) -> Option<&Replica> {
         self.at(shared_short_id(self.cluster, key)).filter(|copy| copy.is_shared_key(key))
     }
 
-    /// The current time for shared keys: the wall-clock time of the last tick. A host without a
-    /// clock uses the time of the newest write that it has seen.
+    /// The current wall-clock time, for shared keys. A host without a clock uses the time of the
+    /// newest write that it has seen.
     pub(crate) fn shared_now(&self) -> u64 {
-        self.clock.map_or(time_of(self.newest_shared), |clock| clock.wall_ms)
+        self.current_clock().map_or(time_of(self.newest_shared), |clock| clock.wall_ms)
     }
 
     /// Returns the value of a shared key. `None` if the key was deleted, or has expired.
     pub(crate) fn shared_value<'a>(&self, copy: &'a Replica) -> Option<&'a [u8]> {
-        self.live_value(&copy.shared()?)
+        self.shared_value_at(copy, || self.shared_now())
     }
 
-    /// Returns the value of a write of a shared key, unless it has expired.
-    pub(crate) fn live_value<'a>(&self, write: &SharedValue<'a>) -> Option<&'a [u8]> {
-        write.value.filter(|_| write.end_ms == 0 || self.shared_now() < write.end_ms)
+    /// Like [`shared_value`](View::shared_value), at the time that `now` returns. Only a key with a
+    /// TTL needs the time.
+    pub(crate) fn shared_value_at<'a>(
+        &self,
+        copy: &'a Replica,
+        now: impl FnOnce() -> u64,
+    ) -> Option<&'a [u8]> {
+        // A program that sets the clock itself vouches for it. A node must also work on a machine
+        // that starts with a wrong clock.
+        let is_hidden = copy.withheld == Some(Withheld::Ahead) && self.time_source.is_none();
+        let write = copy.shared().filter(|_| !is_hidden)?;
+        write.value.filter(|_| write.end_ms == 0 || now() < write.end_ms)
     }
 
     /// Returns the value of a shared key.
@@ -49,8 +62,9 @@ impl View {
 
     /// All shared keys that have a value, sorted by key.
     pub fn shared_entries(&self) -> Vec<Update<'_>> {
+        let now = self.shared_now();
         let all = self.shared_copies().filter_map(|(_, copy)| {
-            let value = Some(self.shared_value(copy)?);
+            let value = Some(self.shared_value_at(copy, || now)?);
             Some(Update { version: copy.max_version, key: &copy.id, value })
         });
         let mut all: Vec<Update<'_>> = all.collect();
@@ -60,30 +74,45 @@ impl View {
 
     /// The number of shared keys that have a value.
     pub fn shared_len(&self) -> usize {
-        self.shared_copies().filter(|(_, copy)| self.shared_value(copy).is_some()).count()
+        let now = self.shared_now();
+        self.shared_copies().filter_map(|(_, copy)| self.shared_value_at(copy, || now)).count()
+    }
+
+    /// Whether `version` is in the range of the versions of shared writes so far.
+    pub(crate) const fn could_be_shared(&self, version: u64) -> bool {
+        time_of(version) > 0 && version <= self.newest_shared
     }
 
     /// If the write with `version` is too far in the future to be accepted, returns how many
     /// milliseconds it is ahead of the host's clock.
     pub(crate) fn too_far_ahead(&self, version: u64) -> Option<u64> {
         let time = time_of(version);
-        (time > self.max_accepted_ms(MAX_WRITE_MS)).then(|| time.saturating_sub(self.shared_now()))
+        let is_ahead = |clock| time > self.max_accepted_ms(clock, MAX_WRITE_MS);
+        // The clock may have jumped ahead since the last tick.
+        let is_ahead = is_ahead(self.clock) && is_ahead(self.current_clock());
+        is_ahead.then(|| time.saturating_sub(self.shared_now()))
     }
 }
 
 impl State {
     /// Stores a write of a shared key. The caller has checked that it wins over the current one.
     pub(crate) fn put_shared(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>) {
-        let before = self.shared_now();
+        self.put(short, key, entry, None);
+    }
+
+    fn put(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>, withheld: Option<Withheld>) {
         let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
             copy.set_shared_entry(entry, settings.hasher);
+            copy.withheld = withheld;
         };
         if self.change(short, hold).is_none() {
             self.insert(short, Replica::new_shared(key));
             self.change(short, hold);
         }
         // On a host without a clock, this write can advance the time, so other keys may expire.
-        self.note_expiries(before);
+        if self.clock.is_none() {
+            self.note_expiries();
+        }
         self.forget_shared();
     }
 
@@ -91,13 +120,72 @@ impl State {
     /// have sent that one while the disk was busy.
     pub(crate) fn adopt_shared(&mut self, stored: &Replica) {
         let short = self.short_of(stored);
-        let is_older =
-            |held: &Replica| held.is_shared_key(&stored.id) && held.order() < stored.order();
-        // Also drop a write that is too far ahead because the clock has been set back since.
-        let is_wanted =
-            self.at(short).is_none_or(is_older) && self.too_far_ahead(stored.max_version).is_none();
-        if let Some(entry) = stored.shared_entry().filter(|_| is_wanted) {
-            self.put_shared(short, &stored.id, &entry);
+        let Some(entry) = stored.shared_entry() else {
+            return;
+        };
+        // The clock may have been set back since either write was made.
+        let is_ahead = |copy: &Replica| self.too_far_ahead(copy.max_version).is_some();
+        let is_withheld = is_ahead(stored);
+        if let Some(held) = self.at(short) {
+            if !held.is_shared_key(&stored.id) {
+                return;
+            }
+            let is_absent = held.withheld.is_some() || is_ahead(held);
+            let is_wanted = if is_withheld {
+                held.order() <= stored.order()
+            } else {
+                is_absent || held.order() < stored.order()
+            };
+            if !is_wanted {
+                let winner = held.shared().map_or(&[][..], |held| held.writer);
+                let overruled = self.overruled(stored, held.max_version, winner);
+                return self.note_overruled(overruled);
+            }
+        }
+        self.put(short, &stored.id, &entry, is_withheld.then_some(Withheld::Ahead));
+    }
+
+    /// Returns the details if `lost` is a write of this process, and loses to a write of `winner`
+    /// only because the clock of `winner` is ahead.
+    pub(crate) fn overruled(
+        &self,
+        lost: &Replica,
+        version: u64,
+        winner: &[u8],
+    ) -> Option<Overruled> {
+        let time = time_of(version);
+        let is_own = self.shared_writes > 0
+            && time >= time_of(lost.max_version) + MIN_AHEAD_MS
+            && lost.shared().is_some_and(|lost| lost.writer == self.id());
+        let ahead_ms = is_own.then(|| time.saturating_sub(self.shared_now()))?;
+        let details = || Overruled { key: lost.id.to_vec(), winner: winner.into(), ahead_ms };
+        (ahead_ms >= MIN_AHEAD_MS).then(details)
+    }
+
+    /// Records the result of [`overruled`](State::overruled), for a warning.
+    pub(crate) fn note_overruled(&mut self, overruled: Option<Overruled>) {
+        if let Some(overruled) = overruled {
+            let count = self.losses.overruled.as_ref().map_or(0, |(count, _)| *count);
+            self.losses.overruled = Some((count + 1, overruled));
+        }
+    }
+
+    /// Records that a write with a TTL has arrived from a peer. Resets all readers if the host may
+    /// have missed other such writes for good.
+    pub(crate) fn note_arrival(&mut self, version: u64, short: ShortId) {
+        let (now, max) = (self.shared_now(), self.config.remembered);
+        if self.remembered.note_arrival((version, short), now, max) {
+            self.journal.reset_readers();
+        }
+    }
+
+    /// Records that a write has arrived too late to be stored. If it has a value, readers have
+    /// missed it, and are reset. A reset covers all older writes too.
+    pub(crate) fn note_missed(&mut self, version: u64, write: &SharedValue<'_>) {
+        let is_new = write.value.is_some() && version > self.losses.newest_missed;
+        if is_new && self.shared_now() < write.end_ms {
+            self.losses.newest_missed = version;
+            self.journal.reset_readers();
         }
     }
 
@@ -131,13 +219,6 @@ impl State {
         })
     }
 
-    /// Forgets the oldest deleted keys and the oldest expiring keys beyond `Config::remembered`.
-    pub(crate) fn forget_shared(&mut self) {
-        while let Some(short) = self.remembered.surplus(self.config.remembered) {
-            self.forget(short);
-        }
-    }
-
     /// Removes the copy of a shared key if it has neither an entry nor a partial update.
     pub(crate) fn remove_empty_shared(&mut self, short: ShortId) {
         let is_empty = |copy: &Replica| {
@@ -148,42 +229,15 @@ impl State {
         }
     }
 
-    /// Removes a shared key, and records its removal for the change feed.
-    fn forget(&mut self, short: ShortId) {
-        let Some(copy) = self.view().at(short) else {
-            return;
-        };
-        let writer = copy.shared().map_or_else(Vec::new, |shared| shared.writer.to_vec());
-        let (key, changed_at) = (copy.id.to_vec(), copy.changed_at);
-        if self.shared_value(copy).is_some() {
-            self.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
-        } else {
-            self.journal.note_forgotten_shared(changed_at);
-        }
-        self.remove(short);
-    }
-
-    /// Forgets the shared keys whose write time is too far ahead of the host's clock, and returns
-    /// their short ids. Such keys can exist after the clock was set back.
-    pub(crate) fn forget_future_writes(&mut self) -> Vec<ShortId> {
-        if self.too_far_ahead(self.newest_shared).is_none() {
-            return Vec::new();
-        }
-        let ahead =
-            |(_, copy): &(ShortId, &Replica)| self.too_far_ahead(copy.max_version).is_some();
-        let ahead: Vec<ShortId> =
-            self.shared_copies().filter(ahead).map(|(short, _)| short).collect();
-        ahead.iter().for_each(|short| self.forget(*short));
-        ahead
-    }
-
-    /// Adds the shared keys that have expired since the time `before` to the change feed. If the
-    /// clock was set back, adds those that are visible again.
-    pub(crate) fn note_expiries(&mut self, before: u64) {
-        if before == self.shared_now() {
+    /// Adds the shared keys that have expired since the last call to the change feed. If the clock
+    /// was set back, adds those that are visible again.
+    pub(crate) fn note_expiries(&mut self) {
+        let now = self.shared_now();
+        let before = core::mem::replace(&mut self.feed_ms, now);
+        if before == now {
             return;
         }
-        for short in self.remembered.expiring_between(before, self.shared_now()) {
+        for short in self.remembered.expiring_between(before, now) {
             self.change(short, |_, _, _| {});
         }
     }

@@ -11,6 +11,7 @@ use crate::replica::change::{self, OwnChange};
 use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
+use crate::replica::losses::Losses;
 use crate::replica::member_state::MemberState;
 use crate::replica::refusal::Refusals;
 use crate::replica::remembered::{Remembered, Retention};
@@ -62,7 +63,12 @@ pub(crate) struct State {
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
+    pub(crate) losses: Losses,
+    /// The number of shared sets and deletes that this process has made.
+    pub(crate) shared_writes: u64,
     pub(crate) journal: Journal,
+    /// The time up to which the journal contains the expiries of shared keys.
+    pub(crate) feed_ms: u64,
     /// The value of `Host::member_change_count`.
     pub(crate) member_changes: u64,
     /// The generation of a received eviction of this host, until `Host::learn` handles it.
@@ -89,6 +95,7 @@ impl State {
                 newest_shared: 0,
                 refusals: Refusals::default(),
                 clock: None,
+                time_source: None,
                 elapsed_ms: 0,
                 expiry: Arc::default(),
                 unfinished: Arc::default(),
@@ -101,7 +108,10 @@ impl State {
             refusals: 0,
             departed: BTreeSet::new(),
             remembered: Remembered::default(),
+            losses: Losses::default(),
+            shared_writes: 0,
             journal,
+            feed_ms: 0,
             member_changes: 0,
             own_evicted: None,
         }

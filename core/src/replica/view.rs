@@ -17,6 +17,7 @@ use crate::replica::expiry::Expiry;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
 use crate::replica::table::Table;
+use crate::replica::time_source::TimeSource;
 use crate::sketch::FullSketch;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
@@ -71,6 +72,8 @@ pub struct View {
     pub(crate) refusals: Refusals,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,
+    /// Gives the time between two ticks. Only the host of a node has one.
+    pub(crate) time_source: Option<TimeSource>,
     /// The running time of this host, for backoffs. It follows the clock. Without a clock, each
     /// received message counts as half a second.
     pub(crate) elapsed_ms: u64,
@@ -153,6 +156,14 @@ impl View {
 
     pub(crate) fn now_ms(&self) -> Option<u64> {
         self.clock.map(|clock| clock.now_ms)
+    }
+
+    /// The clock as a tick would set it now. Without a time source, that of the last tick.
+    pub(crate) fn current_clock(&self) -> Option<Clock> {
+        match &self.time_source {
+            Some(source) => Some(Clock::advance(self.clock, source.wall_ms())),
+            None => self.clock,
+        }
     }
 
     pub(crate) fn settings(&self) -> Settings<'_> {
@@ -293,7 +304,7 @@ impl View {
     /// Returns whether a generation is further ahead of the host's clock than `generation_ahead`
     /// allows.
     pub(crate) fn is_too_far_ahead(&self, generation: u64) -> bool {
-        generation >> 16 > self.max_accepted_ms(MAX_GENERATION_MS)
+        generation >> 16 > self.max_accepted_ms(self.clock, MAX_GENERATION_MS)
     }
 
     /// Returns the latest time that the host accepts in a generation or in a write of a shared key.
@@ -301,8 +312,8 @@ impl View {
     ///
     /// The bound must keep rising. Otherwise a forged generation or write exactly at the bound
     /// could never be replaced.
-    pub(super) fn max_accepted_ms(&self, default_ms: u64) -> u64 {
-        match self.clock.zip(self.config.generation_ahead) {
+    pub(super) fn max_accepted_ms(&self, clock: Option<Clock>, default_ms: u64) -> u64 {
+        match clock.zip(self.config.generation_ahead) {
             Some((clock, ahead)) => clock.wall_ms.saturating_add(millis(ahead)),
             None => default_ms + self.elapsed_ms,
         }

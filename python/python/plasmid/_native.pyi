@@ -924,6 +924,9 @@ class SharedMap(MutableMapping[T, T]):
     """
 
     @property
+    def dropped(self) -> int:
+        """x"""
+    @property
     def refusals(self) -> int:
         """The number of times that a write was refused because the writer's clock is too far ahead.
         This counts writes that this host refused, and its own writes that peers refused. One

@@ -3,9 +3,11 @@
 mod cards;
 mod feed;
 mod marks;
+mod node_time;
 mod rename;
 mod rounds;
 mod sealed;
+mod ttl_limit;
 mod views;
 
 use plasmid_core::Host;

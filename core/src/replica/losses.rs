@@ -1,0 +1,96 @@
+//! The shared writes that clocks and limits have cost, and the warnings about them.
+
+use alloc::format;
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use crate::replica::refusal::Refusals;
+
+/// The minimum time between two warnings of one kind.
+const REPEAT_MS: u64 = 60_000;
+
+/// The occurrences of one kind of problem.
+#[derive(Debug, Default)]
+pub(crate) struct Tally {
+    pub(crate) count: u64,
+    /// The count at the last warning.
+    warned: u64,
+    /// The running time of the host before which no further warning is due.
+    quiet_until: u64,
+}
+
+impl Tally {
+    /// If a warning is due, returns the number of occurrences since the last one.
+    fn take(&mut self, elapsed_ms: u64) -> Option<u64> {
+        if self.count == self.warned || elapsed_ms < self.quiet_until {
+            return None;
+        }
+        self.quiet_until = elapsed_ms.saturating_add(REPEAT_MS);
+        Some(self.count - core::mem::replace(&mut self.warned, self.count))
+    }
+}
+
+/// A write of this host that has lost to a write from a clock that is ahead.
+#[derive(Debug, Default)]
+pub(crate) struct Overruled {
+    pub(crate) key: Vec<u8>,
+    /// The writer of the winning write.
+    pub(crate) winner: Vec<u8>,
+    pub(crate) ahead_ms: u64,
+}
+
+/// The problems with shared keys that the program should know of.
+#[derive(Debug, Default)]
+pub(crate) struct Losses {
+    /// The keys that the limit on keys with a TTL has dropped before they expired.
+    pub(crate) dropped: Tally,
+    /// The number of keys that were too far ahead of the host's clock at the last check.
+    ahead: u64,
+    /// A copy of the count in `Refusals`.
+    refused: Tally,
+    /// The number of writes that were overruled since the last warning, and the last of them.
+    pub(crate) overruled: Option<(u64, Overruled)>,
+    /// The highest version of a live key with a TTL that arrived too late to be stored.
+    pub(crate) newest_missed: u64,
+}
+
+impl Losses {
+    /// Returns the warnings that are due. `max` is the limit on keys with a TTL, and `ahead` is the
+    /// number of keys that are too far ahead of the host's clock.
+    pub(crate) fn take_warnings(
+        &mut self,
+        elapsed_ms: u64,
+        max: usize,
+        ahead: u64,
+        refusals: &Refusals,
+    ) -> Vec<String> {
+        let dropped = self.dropped.take(elapsed_ms).map(|count| {
+            format!(
+                "{count} shared keys were dropped from the gossip before they expired, because it \
+                 carries only the {max} most recently written keys with a TTL. Nodes that lack \
+                 these keys will not get them. Write fewer keys with a TTL, or use shorter TTLs"
+            )
+        });
+        let ahead = (ahead > core::mem::replace(&mut self.ahead, ahead)).then(|| {
+            format!(
+                "{ahead} shared keys were written far ahead of this machine's clock, so this node \
+                 keeps them but does not send them. If the clock is behind, correct it. If it was \
+                 ahead and is right now, write the keys again"
+            )
+        });
+        self.refused.count = refusals.count;
+        let refused = self.refused.take(elapsed_ms).and(refusals.last.as_ref());
+        let refused = refused.map(ToString::to_string);
+        let overruled = self.overruled.take().map(|(count, last)| {
+            let (key, winner) = (last.key.escape_ascii(), last.winner.escape_ascii());
+            let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
+            format!(
+                "this node's write of the shared key '{key}'{more} has lost to a write of {winner} \
+                 whose time is {} s ahead of this machine's clock. Check both clocks. Then write \
+                 the key again after `wait_joined`: a write wins over the value that its node holds",
+                last.ahead_ms / 1000
+            )
+        });
+        [dropped, ahead, refused, overruled].into_iter().flatten().collect()
+    }
+}
