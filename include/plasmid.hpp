@@ -790,6 +790,13 @@ class Config {
   }
   [[nodiscard]] Config set_path(View path) && { return std::move(set_path(path)); }
 
+  /// Set the directory in which a node keeps the shared keys. Any number of processes on one
+  /// machine can use the same directory. The keys then survive the end of all of them.
+  Config& set_data_dir(View path) & {
+    return check(plasmid_config_set_data_dir(handle(), path.data(), path.size()));
+  }
+  [[nodiscard]] Config set_data_dir(View path) && { return std::move(set_data_dir(path)); }
+
   /// Add a secret that all hosts of the cluster share: the result of new_secret(), or 32 random
   /// bytes.
   ///
@@ -1621,6 +1628,16 @@ class Node {
   [[nodiscard]] Host& host() noexcept { return host_; }
   /// The node's host, read-only.
   [[nodiscard]] const Host& host() const noexcept { return host_; }
+
+  /// Block until the node has the state of its cluster, and return true. Return false as soon as it
+  /// is clear that nobody has any. By default, there is no timeout.
+  ///
+  /// Throws PLASMID_TIMED_OUT if `timeout` expires. The error text gives the reason.
+  bool wait_ready(std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    uint32_t has_state = 0;
+    check(plasmid_node_wait_ready(handle(), detail::ms(timeout), &has_state));
+    return has_state != 0;
+  }
 
   /// Block until the node has found another node and received that node's entire state. By default,
   /// there is no timeout.

@@ -15,7 +15,8 @@ metadata:
   name: shop
 spec:
   replicas: 3
-  minReadySeconds: 10 # a new pod can join before an old one stops
+  strategy:
+    rollingUpdate: { maxUnavailable: 0 } # an old pod stops only when a new one is ready
   selector:
     matchLabels: { app: shop }
   template:
@@ -32,3 +33,12 @@ spec:
             - name: SECRET
               valueFrom:
                 secretKeyRef: { name: shop-gossip, key: secret }
+            - name: DATA
+              value: /data
+          readinessProbe:
+            exec: { command: [test, -f, ready] }
+            periodSeconds: 1
+          volumeMounts:
+            - { name: data, mountPath: /data }
+      volumes:
+        - { name: data, emptyDir: {} } # keeps the shared keys when the container restarts

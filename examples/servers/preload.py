@@ -3,13 +3,15 @@
 `python -m gunicorn --preload --config python:preload preload:app`
 """
 
-import atexit
 import json
 import os
 from collections.abc import Callable
 from typing import Any
 
 import plasmid
+
+CLUSTER = os.environ.get("CLUSTER", "shop")
+DATA_DIR = os.environ.get("DATA_DIR", "shop-data")
 
 workers = 3
 node: plasmid.Node
@@ -18,9 +20,9 @@ node: plasmid.Node
 def post_fork(_server: object, _worker: object) -> None:
     """Start the node of this worker. Gunicorn calls this after the fork."""
     global node
-    node = plasmid.Node(os.environ.get("CLUSTER", "shop"))
+    node = plasmid.Node(CLUSTER, data_dir=DATA_DIR)
+    node.wait_ready(timeout=20)
     node["pid"] = os.getpid()
-    atexit.register(node.close)
 
 
 def app(request: dict[str, Any], start: Callable[..., object]) -> list[bytes]:

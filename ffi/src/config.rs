@@ -53,6 +53,7 @@ pub(crate) struct Settings {
     pub(crate) cluster: Vec<u8>,
     pub(crate) secrets: Vec<Secret>,
     pub(crate) path: Option<PathBuf>,
+    pub(crate) data_dir: Option<PathBuf>,
     pub(crate) network: Network,
     /// The error of the first setter that failed. It is returned instead of a new host or node,
     /// which would otherwise silently run without the requested option.
@@ -111,8 +112,14 @@ impl Settings {
         Some(if options.is_relaxed { state.relaxed() } else { state })
     }
 
+    fn refuse_data_dir(&self) -> Outcome {
+        let text = "only a node can have a data directory: give a host a path instead";
+        if self.data_dir.is_some() { Err(Failure::invalid(text)) } else { Ok(()) }
+    }
+
     /// Creates a host with these options.
     pub(crate) fn host(&self, id: &[u8]) -> Outcome<Host> {
+        self.refuse_data_dir()?;
         let options = self.options(Config::default())?;
         let process = options.process()?;
         Ok(match self.state(&options) {
@@ -123,6 +130,7 @@ impl Settings {
 
     /// Creates a host from a snapshot.
     pub(crate) fn restore(&self, snapshot: &[u8]) -> Outcome<Host> {
+        self.refuse_data_dir()?;
         if self.path.is_some() {
             let text = "a restored host lives in memory, so the config must not have a path";
             return Err(Failure::invalid(text));

@@ -40,6 +40,28 @@ pub unsafe extern "C" fn plasmid_config_set_path(
     })
 }
 
+/// Set the directory in which a node keeps the shared keys. Default: none. Any number of processes on
+/// one machine can use the same directory. It is created if necessary.
+///
+/// The node starts with the saved keys. A shared write that has returned survives the end of all
+/// processes, even by `kill -9`. It survives a power cut after about a second.
+///
+/// Returns `PLASMID_INVALID_ARGUMENT` if the path is empty, and otherwise as
+/// `plasmid_config_set_path` does.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_config_set_data_dir(
+    config: *mut plasmid_config,
+    path: *const c_void,
+    path_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (config, path) = unsafe { (Ref::new(config), Input::new("path", path, path_len)) };
+    config.set(|settings| match path.bytes()? {
+        [] => Err(Failure::invalid("the path of the data directory is empty")),
+        path => path_of(path).map(|path| settings.data_dir = Some(path)),
+    })
+}
+
 /// Enable (1) or disable (0) relaxed durability. Default: 0. This has no effect without
 /// `plasmid_config_set_path`.
 ///

@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 use std::time::Duration;
 
-use plasmid::{Host, Node, NodeOptions};
+use plasmid::{Host, Node, NodeBuilder, NodeOptions};
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::config::{Settings, create_from_config, plasmid_config};
@@ -47,7 +47,8 @@ impl Settings {
             state: self.state(&options),
             config: options.config,
         };
-        Ok(Node::start(&self.cluster, options)?)
+        let builder = Node::builder(&self.cluster).options(options);
+        Ok(self.data_dir.iter().fold(builder, NodeBuilder::data_dir).start()?)
     }
 }
 

@@ -295,7 +295,7 @@ class Host extends Maps {
     const goal = [checkInteger('version', version), checkInteger('peers', peers)]
     const wait = native.beginWaitSeen(this.#handle.host, ...goal)
     try {
-      await waitUntil((isLast) => native.isSeen(wait, isLast), options)
+      await waitUntil(this.#handle.news, (isLast) => native.isSeen(wait, isLast), options)
     } finally {
       native.freeWaitSeen(wait)
     }

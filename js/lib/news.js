@@ -21,6 +21,8 @@ class News {
    * @type {Buffer | undefined}
    */
   #cursor
+  /** Called whenever the node signals a change or an event. */
+  onSignal = () => {}
 
   /**
    * Open the pipe of a node's host. The pipe keeps the process running while a reader waits.
@@ -30,7 +32,10 @@ class News {
     const { descriptor, news } = native.news(host)
     // Node.js closes the descriptor together with the socket.
     this.#pipe = new Socket({ fd: descriptor, readable: true, writable: false })
-    this.#pipe.on('data', () => this.wake())
+    this.#pipe.on('data', () => {
+      this.wake()
+      this.onSignal()
+    })
     this.#pipe.on('close', () => native.freeNews(news))
     this.#pipe.unref()
   }

@@ -23,6 +23,8 @@ const { waitUntil } = require('./wait.js')
  * @property {string} [advertise] The address that peers should connect to, if the node cannot
  *   detect it, for example behind NAT.
  * @property {string} [path] A file that stores the node's state across restarts.
+ * @property {string} [dataDir] A directory that stores the shared keys, so that they survive the
+ *   end of all processes. Any number of processes on one machine can use the same directory.
  * @property {boolean} [history] Whether to keep replaced values too. Default: `false`.
  * @property {boolean} [relaxed] Whether writes return without waiting for the disk. See
  *   `DurableState`.
@@ -42,9 +44,6 @@ const { waitUntil } = require('./wait.js')
  * @property {'alive' | 'suspect' | 'failed' | 'stopped'} state
  * @property {string} [address]
  */
-
-/** The interval at which a node is polled for new warnings. */
-const WARNING_POLL_MS = 1000
 
 /**
  * Maps the addon handle of each open node to a function that closes the node synchronously.
@@ -81,7 +80,6 @@ class Node extends Host {
   /** @type {any} */
   #node
   #handle
-  #warningTimer
   #lastEvent = 0
 
   /**
@@ -91,11 +89,11 @@ class Node extends Host {
   constructor(cluster, options = {}) {
     const encoding = checkEncoding(checkOptions(options).encoding)
     refuseOptions('a node', options, { state: 'pass path to store its state in a file' })
-    const { id, seeds = [], listen, advertise, path, secrets = [] } = options
-    for (const [name, value] of Object.entries({ listen, advertise, path })) {
+    const { id, seeds = [], listen, advertise, path, dataDir, secrets = [] } = options
+    for (const [name, value] of Object.entries({ listen, advertise, path, dataDir })) {
       if (value !== undefined) checkType(name, value, 'string')
     }
-    const network = { seeds: checkStrings('seeds', seeds), listen, advertise, path }
+    const network = { seeds: checkStrings('seeds', seeds), listen, advertise, path, dataDir }
     const node = native.startNode(
       encodeName(cluster, 'the name of the cluster'),
       encodeOptionalName(id),
@@ -121,7 +119,7 @@ class Node extends Host {
     })
     this.promises.close = () => this.close()
     this.#warn()
-    this.#warningTimer = setInterval(() => this.#warn(), WARNING_POLL_MS).unref()
+    handle.news.onSignal = () => this.#warn()
   }
 
   /**
@@ -175,7 +173,7 @@ class Node extends Host {
       hasState = native.nodeReadiness(this.#node, isLast)
       return hasState !== null
     }
-    await waitUntil(check, checkOptions(options))
+    await waitUntil(this.#handle.news, check, checkOptions(options))
     return hasState === true
   }
 
@@ -188,7 +186,8 @@ class Node extends Host {
    * @returns {Promise<void>}
    */
   async waitJoined(options = {}) {
-    await waitUntil((isLast) => native.nodeHasJoined(this.#node, isLast), checkOptions(options))
+    const check = (/** @type {boolean} */ isLast) => native.nodeHasJoined(this.#node, isLast)
+    await waitUntil(this.#handle.news, check, checkOptions(options))
   }
 
   /**
@@ -204,7 +203,6 @@ class Node extends Host {
       if (openNodes.size === 0) process.off('exit', closeAll)
       this.#handle.news.closePipe()
       this.#warn()
-      clearInterval(this.#warningTimer)
     }
   }
 

@@ -5,7 +5,10 @@ const { native } = require('./native.js')
 
 /** The options of `Host` and `Node` that JavaScript reads. The addon knows the others. */
 const HOST_OPTIONS = ['cluster', 'encoding', 'secrets', 'state']
-const NODE_OPTIONS = ['advertise', 'encoding', 'id', 'listen', 'path', 'secrets', 'seeds']
+const NODE_OPTIONS = [
+  ...['advertise', 'dataDir', 'encoding', 'id', 'listen'],
+  ...['path', 'secrets', 'seeds'],
+]
 
 /** The options of all other calls. */
 const CALL_OPTIONS = [

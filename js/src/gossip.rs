@@ -35,7 +35,7 @@ pub(crate) fn receive(
 }
 
 /// Starts a wait for `peers` hosts to receive this host's own map up to `version`, or its full
-/// state if `version` is `None`. Poll the wait with [`is_seen`].
+/// state if `version` is `None`. Check the wait with [`is_seen`].
 #[napi(catch_unwind)]
 pub fn begin_wait_seen(
     host: Handle<Host>,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use napi::Result;
 use napi::bindgen_prelude::{Env, Object};
 use napi_derive::napi;
-use plasmid::{DurableState, Node, NodeOptions};
+use plasmid::{DurableState, Node, NodeBuilder, NodeOptions};
 
 use crate::error::js_error;
 use crate::handle::Handle;
@@ -14,13 +14,14 @@ use crate::options;
 use crate::promise;
 use crate::value::{Bytes, Count, Name, Number};
 
-/// The node options that are strings: addresses and the path of the state file.
+/// The node options that are strings: addresses and paths.
 #[napi(object, object_to_js = false)]
 pub struct Network {
     pub seeds: Option<Vec<String>>,
     pub listen: Option<String>,
     pub advertise: Option<String>,
     pub path: Option<String>,
+    pub data_dir: Option<String>,
 }
 
 /// Starts a node. If the calling `Worker` ends, the handle is dropped, which closes the node.
@@ -44,7 +45,14 @@ pub fn start_node(
         state: file.map(|file| if options.is_relaxed { file.relaxed() } else { file }),
         config: options.config,
     };
-    Node::start(&*cluster, options).map(Handle::new).map_err(js_error)
+    let builder = Node::builder(&*cluster).options(options);
+    network
+        .data_dir
+        .into_iter()
+        .fold(builder, NodeBuilder::data_dir)
+        .start()
+        .map(Handle::new)
+        .map_err(js_error)
 }
 
 #[napi(catch_unwind)]

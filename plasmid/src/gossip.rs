@@ -49,7 +49,7 @@ impl Host {
     pub fn receive(&self, message: &[u8], budget: usize) -> Result<Answer, Error> {
         let len = budget.max(message.len());
         if let Some(answer) = self.try_fast_path(len, |host| host.receive(message, budget))? {
-            self.waiters().wake();
+            self.wake_waiters();
             return Ok(answer?);
         }
         let terms = self.terms(|view| view.datagram_terms(budget))??;
@@ -137,7 +137,7 @@ impl Host {
             None => lock.read(|host| answer_from(host.view()))?,
         };
         lock.write(|host| host.learn(&message, &answer))?;
-        self.waiters().wake();
+        self.wake_waiters();
         lock.yield_if_contended();
         Ok(answer)
     }

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use plasmid_core::persist;
@@ -13,6 +13,7 @@ use crate::event_loop::EventLoop;
 use crate::lock::Lock;
 use crate::process::{forks, new_process, wall_clock};
 use crate::store::committer::Committer;
+use crate::store::data_dir::DataDir;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
 use crate::waiters::Waiters;
@@ -41,6 +42,8 @@ struct Inner {
     is_relaxed: bool,
     is_closed: AtomicBool,
     waiters: Waiters,
+    /// The directory in which the host's node keeps the shared keys.
+    data_dir: OnceLock<Mutex<DataDir>>,
     /// The event loop of the host's node, if it has one.
     event_loop: OnceLock<Weak<dyn EventLoop>>,
     /// The value of [`forks`] when the host was created. It differs in a forked child.
@@ -121,6 +124,7 @@ impl Host {
             is_relaxed,
             is_closed: AtomicBool::new(false),
             waiters: Waiters::new(),
+            data_dir: OnceLock::new(),
             event_loop: OnceLock::new(),
             forks: forks(),
         };
@@ -270,7 +274,8 @@ impl Host {
             // Another thread may be closing the file. Wait for it.
             return self.with_store(|_, _| Ok(()));
         }
-        let result = self.with_store(Store::close);
+        let saved = self.data_dir().map_or(Ok(()), |mut dir| dir.close(self.lock()));
+        let result = self.with_store(Store::close).and(saved);
         self.lock().wake();
         self.waiters().wake();
         result
@@ -286,6 +291,25 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
+        if self.inner.data_dir.get().is_none() {
+            return self.change_and_commit(work);
+        }
+        let (result, is_shared) = self.change_and_commit(|host| {
+            let before = host.shared_write_count();
+            (work(host), host.shared_write_count() != before)
+        })?;
+        if let Some(mut dir) = is_shared.then(|| self.data_dir()).flatten() {
+            dir.save(self.lock())?;
+        }
+        Ok(result)
+    }
+
+    /// Runs `work`, and stores its changes in the host's file, if it has one.
+    #[inline]
+    fn change_and_commit<R>(
+        &self,
+        work: impl FnOnce(&mut plasmid_core::Host) -> R,
+    ) -> Result<R, Error> {
         self.check_open()?;
         let lock = &self.inner.host;
         let Some(committer) = &self.inner.committer else {
@@ -324,7 +348,8 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
-        if self.inner.committer.is_some() && !self.inner.is_relaxed {
+        let is_durable = self.inner.committer.is_some() && !self.inner.is_relaxed;
+        if is_durable || self.inner.data_dir.get().is_some() {
             return Ok(Err(work));
         }
         self.check_open()?;
@@ -349,6 +374,28 @@ impl Host {
     #[cfg(all(feature = "node", unix))]
     pub(crate) fn file_problem(&self) -> Option<String> {
         self.inner.committer.as_ref()?.problem()
+    }
+
+    /// Adds the shared keys in a data directory to this host, and stores its own there from now on.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn open_data_dir(&self, path: &std::path::Path) -> Result<(), Error> {
+        let dir = DataDir::open(path, self.lock())?;
+        self.inner.data_dir.get_or_init(|| Mutex::new(dir));
+        Ok(())
+    }
+
+    /// Locks the data directory, if the host has one.
+    pub(crate) fn data_dir(&self) -> Option<MutexGuard<'_, DataDir>> {
+        // After a panic, the directory's file counts as outdated, and is replaced.
+        Some(self.inner.data_dir.get()?.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
+    pub(crate) fn wake_waiters(&self) {
+        if self.waiters().is_any() {
+            self.waiters().wake();
+            self.lock().changes.wake();
+        }
     }
 
     pub(crate) fn lock(&self) -> &Lock {

@@ -86,6 +86,8 @@ pub use crate::error::{Error, FileError};
 pub use crate::host::Host;
 pub use crate::news::News;
 #[cfg(all(feature = "node", unix))]
+pub use crate::node::builder::NodeBuilder;
+#[cfg(all(feature = "node", unix))]
 pub use crate::node::{Event, Member, Node, NodeOptions, Stats};
 pub use crate::options::{InvalidOption, Options};
 pub use crate::process::{new_process, was_forked};

@@ -55,6 +55,12 @@ impl Host {
         self.news_of(&self.lock().writes)
     }
 
+    /// Returns a waker for the first change after each `arm` of the host's listeners.
+    #[cfg(feature = "node")]
+    pub(crate) fn waker_for_changes(&self) -> Result<Arc<Waker>, Error> {
+        Ok(self.news()?.waker)
+    }
+
     fn news_of(&self, listeners: &Listeners) -> Result<News, Error> {
         self.check_process()?;
         // Fail early if the lock is poisoned.
@@ -71,7 +77,8 @@ impl Host {
 ///
 /// A `News` starts out signalled. It is signalled again at the first change, local or remote, after
 /// [`Host::changes`] has returned a page without [`more`](crate::Changes::more). Spurious wakeups
-/// are possible.
+/// are possible. A node also signals it for each event and each step towards readiness, so an event
+/// loop needs no other descriptor.
 ///
 /// On Unix, an event loop can poll its file descriptor ([`AsFd`]). When the descriptor is readable,
 /// first drain it, which never blocks, and then read the changes. Each waiting thread or task needs

@@ -1,5 +1,6 @@
 //! The node: a host that discovers its cluster and gossips over TCP in a background thread.
 
+pub(crate) mod builder;
 mod card;
 mod control;
 mod default_id;
@@ -24,7 +25,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use fastrand::Rng;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
@@ -32,13 +32,8 @@ use crate::host::Host;
 use crate::news::News;
 use crate::node::card::Card;
 use crate::node::control::Control;
-use crate::node::engine::io::Now;
-use crate::node::engine::{Engine, Setup};
-use crate::node::net::shared_loop::SharedLoop;
-use crate::node::net::{Driver, address_file, disk_thread};
-use crate::node::network::{Network, parse_seeds};
-use crate::process::{new_process, wall_clock};
-use crate::store::durable_state::Location;
+use crate::node::network::parse_seeds;
+use crate::process::wall_clock;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
@@ -97,67 +92,6 @@ pub struct Member {
 }
 
 impl Node {
-    /// Starts a node. Returns without waiting for other hosts.
-    ///
-    /// # Errors
-    ///
-    /// [`Error::Address`] if `cluster` is empty, the node cannot listen, or a seed is invalid.
-    /// Otherwise the same as [`Host::new`] and [`Host::open`].
-    pub fn start(cluster: impl AsRef<[u8]>, options: NodeOptions) -> Result<Node, Error> {
-        let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
-        config.cluster = cluster.as_ref().to_vec();
-        if config.cluster.is_empty() {
-            // Otherwise unrelated programs that omit the name would join one cluster.
-            return Err(Error::Address("a node needs the name of its cluster".into()));
-        }
-        let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
-        let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
-            network;
-
-        let default_id = default_id::default_id(port);
-        let path = state.as_ref().and_then(|state| match &state.location {
-            Location::Path(path) => Some(address_file::path_beside(path)),
-            Location::Disk(_) => None,
-        });
-        let has_file = state.is_some();
-        let generated_id = if id.is_none() { Some(default_id.clone()) } else { None };
-        let host = match (id, state) {
-            (Some(id), None) => Host::new(id, config)?,
-            (Some(id), Some(state)) => Host::open(id, config, state)?,
-            (None, None) => Host::new(default_id, config)?,
-            (None, Some(state)) => Host::open_any(default_id, config, state)?,
-        };
-        let setup = Setup {
-            own_addresses,
-            seeds,
-            local_ports,
-            former: path.as_deref().map(address_file::read).unwrap_or_default(),
-            has_file,
-            generated_id,
-            rng: Rng::with_seed(new_process()?.seed),
-        };
-        let (control, news) = (Arc::new(Control::default()), Arc::new(host.own_news()?));
-        control.readers.get_or_init(|| host.clone());
-        let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
-        warnings.into_iter().for_each(|text| control.add_event(text, now.wall));
-        host.follow_clock(Arc::new(wall_clock))?;
-        let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
-        let driver = Driver::new(engine, control.clone(), news.clone(), listener, allows_remote);
-        let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
-        let (shared, poll) = shared.map_err(|_| Error::Descriptors)?;
-        let shared = Arc::new(shared);
-        host.set_event_loop(Arc::downgrade(&shared) as _);
-
-        let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
-        let control = node.control.clone();
-        node.spawn("plasmid", move || shared.run(poll, &control))?;
-        if has_file {
-            let (host, control) = (node.host.clone(), node.control.clone());
-            node.spawn("plasmid-disk", move || disk_thread::run(&host, &control, path.as_deref()))?;
-        }
-        Ok(node)
-    }
-
     /// Runs `work` in a background thread. An error or a panic is recorded as the node's failure.
     fn spawn(
         &self,
@@ -252,7 +186,7 @@ impl Node {
         self.host.check_open()?;
         let progress = self.control.wait_progress(timeout, |progress| progress.is_settled)?;
         // Shared keys can also come from the node's file, or from the file of a starting peer.
-        let own = self.host.shared_write_count()?;
+        let own = self.host.shared_write_count();
         Ok(progress.has_synced || self.host.shared().len()? as u64 > own)
     }
 
@@ -319,7 +253,7 @@ impl Node {
         let start = Instant::now();
         // A short-lived program can close its node before it has discovered any peer.
         self.control.wait_discovery(timeout);
-        let writes = self.host.shared_write_count()?;
+        let writes = self.host.shared_write_count();
         let waiting = self.host.begin_wait_seen(None, None)?;
         // Wait in short steps, because the last peer may leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
@@ -341,7 +275,7 @@ impl Node {
             self.warn_of_losses();
         }
         self.control.close();
-        self.news.wake();
+        self.host.lock().wake();
         let threads =
             std::mem::take(&mut *self.threads.lock().unwrap_or_else(PoisonError::into_inner));
         for thread in threads {
@@ -353,10 +287,10 @@ impl Node {
 
     /// Logs the last warnings, among them that of shared writes which die with this process.
     fn warn_of_losses(&self) {
-        let writes = self.host.shared_write_count().unwrap_or(0);
+        let writes = self.host.shared_write_count();
         let lost = writes.saturating_sub(self.control.received_writes());
         let mut warnings = self.host.take_warnings();
-        if lost > 0 && !self.has_file {
+        if lost > 0 && !self.has_file && self.host.data_dir().is_none() {
             let reason = self.control.explain_timeout();
             let what =
                 if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };

@@ -88,6 +88,7 @@ impl Receipts {
             && host.read(|host| host.id() != peer)?
         {
             host.waiters().add_holder(peer, started);
+            host.wake_waiters();
         }
         Ok(())
     }

@@ -27,7 +27,6 @@ impl Host {
 
     /// The number of shared sets and deletes that this host has made.
     #[cfg(all(feature = "node", unix))]
-    #[allow(dead_code)]
     pub(crate) fn shared_write_count(&self) -> u64 {
         self.read(plasmid_core::Host::shared_write_count).unwrap_or(0)
     }

@@ -2,12 +2,11 @@
 //! directory, in which nodes keep the shared keys.
 
 pub(crate) mod committer;
-#[cfg(all(feature = "node", unix))]
+#[cfg_attr(not(all(feature = "node", unix)), expect(dead_code, reason = "only nodes use it"))]
 pub(crate) mod data_dir;
 pub(crate) mod disk;
 pub(crate) mod durable_state;
 mod file;
-#[cfg(all(feature = "node", unix))]
 mod keys_file;
 mod lock_file;
 pub(crate) mod open_store;

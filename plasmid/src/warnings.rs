@@ -9,10 +9,3 @@ impl Host {
         self.lock().write(plasmid_core::Host::take_warnings).unwrap_or_default()
     }
 }
-
-impl Host {
-    /// TEMPORARY
-    pub(crate) fn shared_write_count(&self) -> Result<u64, crate::Error> {
-        Ok(0)
-    }
-}

@@ -56,6 +56,8 @@ use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 /// - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
 ///   anything.
 /// - `path`: a file that stores the state of the node, so that the state survives a restart.
+/// - `data_dir`: a directory that stores the shared keys, so that they survive the end of all
+///   processes. Any number of processes on one machine can use the same directory.
 /// - `history`: whether to keep replaced values too.
 /// - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
 ///   `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
@@ -73,9 +75,9 @@ pub(crate) struct Node {
 impl Node {
     #[new]
     #[pyo3(signature = (cluster, id=None, *, seeds=None, listen=None, advertise=None, secrets=None,
-                        path=None, history=false, **options))]
+                        path=None, data_dir=None, history=false, **options))]
     #[pyo3(text_signature = "(cluster, id=None, *, seeds=(), listen=None, advertise=None, \
-                             secrets=(), path=None, history=False, **options)")]
+                             secrets=(), path=None, data_dir=None, history=False, **options)")]
     #[expect(clippy::too_many_arguments, reason = "Python passes them by name")]
     fn new(
         py: Python<'_>,
@@ -86,6 +88,7 @@ impl Node {
         advertise: Option<String>,
         secrets: Option<Secrets>,
         path: Option<FilePath>,
+        data_dir: Option<FilePath>,
         history: bool,
         options: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<Self> {
@@ -101,7 +104,11 @@ impl Node {
             state: file.as_ref().map(DurableState::file),
             config: options.config,
         };
-        let start = || Ok(plasmid::Node::start(&*cluster, options)?);
+        let mut builder = plasmid::Node::builder(&*cluster).options(options);
+        if let Some(FilePath(path)) = data_dir {
+            builder = builder.data_dir(path);
+        }
+        let start = || Ok(builder.start()?);
         let node = Arc::new(py.detach(|| catch_panic(start))?);
         let state = file.map_or(State::Local(LocalState::new(history)), State::Durable);
         let log = NodeLog::start(py, node.clone())?;

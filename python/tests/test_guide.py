@@ -44,6 +44,7 @@ def seed(cluster: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[plasmid.Node
         assert node.address
         monkeypatch.setenv("SEEDS", node.address.replace("127.0.0.1", "localhost"))
         monkeypatch.setenv("SECRET", secret)
+        monkeypatch.setenv("DATA", "data")
         yield node
 
 
@@ -79,10 +80,15 @@ def test_a_node_joins_its_seed(start: Start, seed: plasmid.Node) -> None:
     assert seed.id in read_lines(start("guide/machines.py"), 1).pop().split()
 
 
-def test_a_pod_receives_the_flag_and_leaves_on_sigterm(start: Start, seed: plasmid.Node) -> None:
+def test_a_pod_receives_the_flag_and_leaves_on_sigterm(
+    start: Start, seed: plasmid.Node, tmp_path: Path
+) -> None:
     seed.shared["sale"] = "on"
     pod = start("guide/pod.py")
     assert read_lines(pod, 1) == {"The sale is on"}
+    probe = re.search(r"\[test, -f, (\w+)\]", (EXAMPLES / "guide/kubernetes.yaml").read_text())
+    assert probe
+    assert (tmp_path / probe[1]).exists()
     pod.terminate()
     assert pod.wait() == 0
     wait_until(lambda: len(seed.host.participants(status="left")) == 1)

@@ -18,6 +18,9 @@ static void check_configs(void) {
   INVALID(plasmid_config_set_listen(config, NULL, 1));
   INVALID(plasmid_config_set_listen(config, "a", TOO_LONG));
   INVALID(plasmid_config_set_listen(config, BYTES("\xff")));
+  INVALID(plasmid_config_set_data_dir(NULL, BYTES("data")));
+  INVALID(plasmid_config_set_data_dir(config, NULL, 0));
+  INVALID(plasmid_config_set_data_dir(config, NULL, 1));
   INVALID(plasmid_config_set_advertise(NULL, BYTES("127.0.0.1")));
   INVALID(plasmid_config_set_advertise(config, NULL, 1));
   INVALID(plasmid_config_set_advertise(config, "a", TOO_LONG));
@@ -55,6 +58,7 @@ static void check_nodes(void) {
   FAILS(host, plasmid_node_host(NULL, &created));
   INVALID(plasmid_node_host(node, NULL));
   INVALID(plasmid_node_wait_joined(NULL, 0));
+  INVALID(plasmid_node_wait_ready(NULL, 0, NULL));
   INVALID(plasmid_node_leave(NULL, 0));
   INVALID(plasmid_node_close(NULL));
   INVALID(plasmid_node_join(NULL, BYTES("127.0.0.1")));

@@ -155,10 +155,30 @@ static void a_node_reports_why_it_is_alone(void) {
   plasmid_node_free(node);
 }
 
+static void a_data_directory_keeps_the_shared_keys(void) {
+  for (uint32_t run = 0; run < 2; run++) {
+    plasmid_config *config = cluster_config();
+    OK(plasmid_config_set_data_dir(config, BYTES("node-data")));
+    plasmid_host *host = NULL;
+    CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_new(BYTES("a"), config, &host));
+    plasmid_host_free(host);
+    plasmid_node *node = start("a", config);
+    uint32_t has_state = 7;
+    OK(plasmid_node_wait_ready(node, TIMEOUT_MS, &has_state));
+    CHECK(has_state == run);
+    host = host_of(node);
+    if (run == 0) OK(plasmid_shared_set(host, BYTES("flag"), BYTES("on"), NULL));
+    OK(plasmid_shared_get(host, BYTES("flag"), out, sizeof out, &len));
+    plasmid_host_free(host);
+    plasmid_node_free(node);
+  }
+}
+
 int main(void) {
   nodes_share_a_key();
   a_node_has_defaults_of_its_own();
   wrong_options();
   a_node_reports_why_it_is_alone();
+  a_data_directory_keeps_the_shared_keys();
   return 0;
 }

@@ -40,9 +40,11 @@ static void parent(int to_main, int from_main) {
   plasmid_stats stats;
   OK(plasmid_node_stats(node, &stats, sizeof stats));
   CHECK(stats.bytes_in == 0);
-  plasmid_node_free(node);
+  // The new node's thread can reuse the memory of a thread that the inherited node had.
   plasmid_node *own = start("child", cluster_config());
+  plasmid_node_free(node);
   OK(plasmid_node_wait_joined(own, TIMEOUT_MS));
+  OK(plasmid_node_close(own));
   plasmid_node_free(own);
   CHECK(write(to_main, "x", 1) == 1);
 }

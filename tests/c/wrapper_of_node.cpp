@@ -17,6 +17,8 @@ const std::string cluster = "test-of-nodes-" + std::to_string(getpid());
 
 void two_nodes() {
   plasmid::Node a(plasmid::Config().set_cluster(cluster), "a"), b(cluster);
+  a.wait_ready();
+  b.wait_ready(1min);
   a.wait_joined();
   b.wait_joined(1min);
   a.host().shared().set("flag", "on");
@@ -57,6 +59,9 @@ void options() {
   CHECK(event && event->number == 1 && !event->text.empty());
   fails_with(PLASMID_ADDRESS, "10.0.0.7", [] {
     plasmid::Node(plasmid::Config().set_cluster(cluster).add_seed("10.0.0.7"));
+  });
+  fails_with(PLASMID_STORE, "directory", [] {
+    plasmid::Node(plasmid::Config().set_cluster(cluster).set_data_dir("/dev/null/data"));
   });
   fails_with(PLASMID_ADDRESS, "advertise", [] {
     plasmid::Node(plasmid::Config().set_cluster(cluster).set_advertise("a name"));

@@ -7,7 +7,7 @@ use crate::generate;
 use crate::toolchain::{Language, compile, repository};
 
 /// The functions under "Start here", sorted by name.
-const START_HERE: [&str; 37] = [
+const START_HERE: [&str; 39] = [
     "plasmid_changes_free",
     "plasmid_changes_next",
     "plasmid_config_add_secret",
@@ -15,6 +15,7 @@ const START_HERE: [&str; 37] = [
     "plasmid_config_free",
     "plasmid_config_new",
     "plasmid_config_set_cluster",
+    "plasmid_config_set_data_dir",
     "plasmid_config_set_path",
     "plasmid_host_changes",
     "plasmid_host_delete",
@@ -38,6 +39,7 @@ const START_HERE: [&str; 37] = [
     "plasmid_node_members",
     "plasmid_node_new",
     "plasmid_node_wait_joined",
+    "plasmid_node_wait_ready",
     "plasmid_shared_delete",
     "plasmid_shared_get",
     "plasmid_shared_set",

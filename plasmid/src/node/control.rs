@@ -70,6 +70,8 @@ struct ControlState {
     new_seeds: Vec<Seed>,
     /// The current error message for each failing seed.
     problems: BTreeMap<String, String>,
+    /// The current error of the data directory.
+    data_problem: Option<String>,
     refusals: RefusalLog,
     events: Events,
     /// The addresses of current and former members, to be saved in the address file.
@@ -80,7 +82,7 @@ struct ControlState {
 impl ControlState {
     fn all_problems(&self) -> Vec<String> {
         let problems = self.problems.values().map(String::as_str).chain(self.refusals.problems());
-        problems.map(str::to_owned).collect()
+        problems.chain(self.data_problem.as_deref()).map(str::to_owned).collect()
     }
 
     /// Says why the node has not found its cluster.
@@ -247,6 +249,12 @@ impl Control {
     pub(crate) fn note_problem(&self, seed: &str, text: String, at: Duration) {
         self.state().problems.insert(seed.to_owned(), text.clone());
         self.add_event(text, at);
+    }
+
+    /// Sets and logs the error of the data directory, or clears it.
+    pub(crate) fn set_data_problem(&self, text: Option<String>, at: Duration) {
+        self.state().data_problem.clone_from(&text);
+        self.add_event(text.unwrap_or_else(|| "the data directory works again".to_owned()), at);
     }
 
     pub(crate) fn clear_problem(&self, seed: &str) {

@@ -3,6 +3,7 @@
 
 pub(crate) mod address_file;
 pub(crate) mod close_on_fork;
+pub(crate) mod data_thread;
 pub(crate) mod disk_thread;
 pub(crate) mod listen;
 mod look_up;

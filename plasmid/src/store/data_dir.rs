@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, ErrorKind, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use plasmid_core::persist::{self, SharedPosition};
@@ -157,8 +156,7 @@ impl DataDir {
         let write = |name: &str| {
             let (new, path) =
                 (self.path.join(name.to_owned() + NEW), self.path.join(name.to_owned() + KEYS));
-            let mut file =
-                OpenOptions::new().append(true).create_new(true).mode(0o600).open(&new)?;
+            let mut file = create_private(&new)?;
             let mut fill = || {
                 file.try_lock()?;
                 file.write_all(&keys_file::header())?;
@@ -253,6 +251,14 @@ impl DataDir {
         }
         result
     }
+}
+
+/// Creates a file that only this user can read.
+fn create_private(path: &Path) -> io::Result<File> {
+    let mut options = OpenOptions::new();
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    options.append(true).create_new(true).open(path)
 }
 
 fn io_error(path: &Path, doing: &'static str, error: &io::Error) -> Error {

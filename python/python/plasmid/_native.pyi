@@ -92,9 +92,9 @@ class Node(Generic[T]):
     Processes with the same `cluster` name find each other on one machine. For several machines,
     list one of them in `seeds`, and give all nodes the same secret (`plasmid.new_secret()`).
 
-    A new node does not have the keys of other nodes yet: `wait_joined` waits for them. At the end
-    of the `with` block, the node sends its state to its peers and closes. A node without a `path`
-    also leaves the cluster permanently.
+    A new node does not have the keys of other nodes yet: `wait_ready` waits for them. At the end
+    of the `with` block, or else of the program, the node sends its state to its peers and closes. A
+    node without a `path` also leaves the cluster permanently.
 
     Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
 
@@ -118,6 +118,8 @@ class Node(Generic[T]):
     - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
       anything.
     - `path`: a file that stores the state of the node, so that the state survives a restart.
+    - `data_dir`: a directory that stores the shared keys, so that they survive the end of all
+      processes. Any number of processes on one machine can use the same directory.
     - `history`: whether to keep replaced values too.
     - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
       `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
@@ -137,6 +139,7 @@ class Node(Generic[T]):
         advertise: str | None = None,
         secrets: Iterable[Buffer | str] | None = (),
         path: str | PathLike[str] | None = None,
+        data_dir: str | PathLike[str] | None = None,
         history: bool = False,
         text: Literal[True] = True,
         **options: Unpack[_NodeOptions],
@@ -152,6 +155,7 @@ class Node(Generic[T]):
         advertise: str | None = None,
         secrets: Iterable[Buffer | str] | None = (),
         path: str | PathLike[str] | None = None,
+        data_dir: str | PathLike[str] | None = None,
         history: bool = False,
         text: Literal[False],
         **options: Unpack[_NodeOptions],
@@ -201,9 +205,16 @@ class Node(Generic[T]):
 
         Raises `AddressError` if any address is invalid. In that case, none is added.
         """
+    def wait_ready(self, timeout: float | None = None) -> bool:
+        """Wait until this node has the state of its cluster, and return True. Return False as soon
+        as it is clear that nobody has any, as for the first node. `timeout` is in seconds, and
+        None waits forever. In asyncio, use `plasmid.aio.wait_ready`.
+
+        Raises `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+        """
     def wait_joined(self, timeout: float | None = None) -> None:
         """Wait until this node has received the full state of one other node. `timeout` is in
-        seconds, and None waits forever.
+        seconds, and None waits forever. Most programs need `wait_ready` instead.
 
         Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
         """
@@ -925,7 +936,10 @@ class SharedMap(MutableMapping[T, T]):
 
     @property
     def dropped(self) -> int:
-        """x"""
+        """The number of keys that this host has dropped from its gossip before they expired,
+        because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not
+        get it. A host that has it keeps it until it expires, up to 65,536 such keys.
+        """
     @property
     def refusals(self) -> int:
         """The number of times that a write was refused because the writer's clock is too far ahead.
@@ -941,11 +955,10 @@ class SharedMap(MutableMapping[T, T]):
         """Set a key. Returns the version of this write.
 
         With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
-        own clock reaches the deadline, even if the writer has crashed. The TTL is counted from the
-        last `Host.tick`, so call `tick` first.
+        own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
+        counted from the last `Host.tick`, so call `tick` first.
 
-        Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
-        and deleted ones. Older ones are silently dropped, even if they have not expired.
+        Hosts gossip only the 65,536 most recently written shared keys with a TTL. See `dropped`.
 
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
@@ -953,8 +966,11 @@ class SharedMap(MutableMapping[T, T]):
         both cases, nothing has changed. Raises `StoreError` as `Host.set` does.
         """
     def delete(self, key: _Key) -> int | None:
-        """Delete a key, and return the version of the deletion. If the key has no value, change
-        nothing and return None.
+        """Delete a key, and return the version of the deletion, or None if the key has no value
+        here.
+
+        A node writes the deletion in either case, because the value may not have arrived yet. So
+        does `del`, before it raises `KeyError`. A host without a node changes nothing.
 
         Raises the errors of `set`.
         """
@@ -979,6 +995,9 @@ class SharedMap(MutableMapping[T, T]):
     def pop(self, key: _Key) -> T:
         """Delete a key, and return the value that it had. If it had none, return `default`, or
         raise `KeyError` if there is no `default`.
+
+        A node also deletes a value that has not arrived yet, if it was written before the node
+        started. A newer value stays, so a loop that polls with `pop` does not lose it.
 
         Raises the errors of `set`.
         """

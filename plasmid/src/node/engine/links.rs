@@ -86,7 +86,7 @@ impl Engine {
 
     fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
         let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
-        link.shared_writes = self.host.shared_write_count().unwrap_or(0);
+        link.shared_writes = self.host.shared_write_count();
         self.links.insert(id, link);
         self.must_plan = true;
     }

@@ -59,7 +59,7 @@ impl Engine {
         });
         let Ok(Some(phase @ (Phase::Unseeded | Phase::Ready))) = phase else { return };
         let peer = peer.to_vec();
-        let writes = self.host.shared_write_count().unwrap_or(0);
+        let writes = self.host.shared_write_count();
         self.control.note_received(std::mem::replace(&mut link.shared_writes, writes));
         if self.peers.phase.is_settled() {
             return;

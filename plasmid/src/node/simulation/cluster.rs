@@ -142,6 +142,14 @@ impl<C> World<C> {
 
     /// Returns the host of a node, or `None` if the node is not running.
     pub(super) fn host(&self, at: usize) -> Option<&Host> {
+        self.set_clock(at);
         self.nodes[at].process.as_ref().map(|process| &process.host)
+    }
+
+    /// Brings the clock of a node's host up to date.
+    pub(super) fn set_clock(&self, at: usize) {
+        if let Some(process) = &self.nodes[at].process {
+            *process.clock.lock().expect("a clock") = self.wall_clock(at);
+        }
     }
 }

@@ -87,6 +87,7 @@ impl Cluster {
     }
 
     fn process(&mut self, at: usize) -> &mut Process {
+        self.set_clock(at);
         self.nodes[at].process.as_mut().expect("a running node")
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -48,6 +48,8 @@ pub(super) struct Process {
     pub(super) paused_until: Duration,
     /// The time for which the engine's next deadline is scheduled.
     pub(super) wakes_at: Duration,
+    /// The time of the machine's clock, for the host. The driver sets it before the node runs.
+    pub(super) clock: Arc<Mutex<Duration>>,
     pub(super) host: Host,
     pub(super) control: Arc<Control>,
     pub(super) engine: Engine,
@@ -75,6 +77,10 @@ impl Node {
             }
             None => plasmid_core::Host::new(&self.id, process, config).expect("an id").into(),
         };
+        let clock = Arc::new(Mutex::new(wall));
+        let shared = clock.clone();
+        host.follow_clock(Arc::new(move || *shared.lock().expect("a clock")))
+            .expect("an open host");
         let others = (FIRST_PORT..FIRST_PORT + ports).filter(|port| Some(*port) != self.port);
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {
@@ -94,6 +100,7 @@ impl Node {
             started_at,
             paused_until: Duration::ZERO,
             wakes_at: Duration::MAX,
+            clock,
             host,
             control,
             engine,

@@ -1,0 +1,88 @@
+"""Nodes that start and end: readiness, the data directory, and warnings about lost writes."""
+
+import asyncio
+import socket
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from common import TIMEOUT, wait_until
+
+import plasmid
+import plasmid.aio
+
+
+def script(cluster: str, code: str, options: str = "") -> "subprocess.CompletedProcess[str]":
+    """Run `code` in a new process that has a `node`."""
+    start = f"import os, threading, time, plasmid\nnode = plasmid.Node({cluster!r}, {options})\n"
+    command = [sys.executable, "-c", start + code]
+    return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT, check=False)
+
+
+def test_the_first_node_finds_no_state_and_the_second_has_it(cluster: str) -> None:
+    with plasmid.Node(cluster) as first:
+        assert first.wait_ready(TIMEOUT) is False
+        first.shared["sale"] = "on"
+        assert first.wait_ready(0) is False
+        with plasmid.Node(cluster) as second:
+            assert asyncio.run(plasmid.aio.wait_ready(second)) is True
+            assert second.shared["sale"] == "on"
+
+
+def test_a_silent_seed_is_named_and_a_sibling_is_no_substitute(cluster: str) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        seed = f"127.0.0.1:{silent.getsockname()[1]}"
+        with plasmid.Node(cluster, seeds=[seed]) as node, plasmid.Node(cluster, seeds=[seed]):
+            wait_until(lambda: node.stats()["rounds"] > 0)
+            for wait in (node.wait_ready, node.wait_joined):
+                with pytest.raises(TimeoutError, match=seed):
+                    wait(0.05)
+            with pytest.raises(TimeoutError, match=seed):
+                asyncio.run(plasmid.aio.wait_ready(node, 0.05))
+            silent.close()
+            assert asyncio.run(plasmid.aio.wait_ready(node, TIMEOUT)) in (True, False)
+
+
+def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path) -> None:
+    options = f"data_dir={str(tmp_path / 'new' / 'data')!r}"
+    for code in ["node.shared.update(a=1, b=2)", "del node.shared['a']"]:
+        assert script(cluster, code + "; os.kill(os.getpid(), 9)", options).returncode == -9
+    with plasmid.Node(cluster, data_dir=tmp_path / "new" / "data") as node:
+        assert dict(node.shared) == {"b": "2"}
+        assert node.wait_ready(TIMEOUT) is True
+
+
+def test_a_data_directory_keeps_the_writes_of_other_nodes(cluster: str, tmp_path: Path) -> None:
+    with plasmid.Node(cluster, data_dir=tmp_path):
+        assert script(cluster, "node.shared['sale'] = 'on'").stderr == ""
+        wait_until(lambda: any(b"sale" in file.read_bytes() for file in tmp_path.glob("*.keys")))
+
+
+def test_a_file_is_refused_as_a_data_directory(cluster: str, tmp_path: Path) -> None:
+    (tmp_path / "file").touch()
+    with pytest.raises(plasmid.errors.Error, match="not a directory"):
+        plasmid.Node(cluster, data_dir=tmp_path / "file")
+
+
+BUSY_THREAD = "threading.Thread(target=lambda: time.sleep(99), daemon=True).start()"
+
+
+@pytest.mark.parametrize("end", ["", "node.close()", "node.close(); os._exit(0)", BUSY_THREAD])
+def test_a_write_that_nobody_has_received_gives_one_warning(cluster: str, end: str) -> None:
+    result = script(cluster, "node.shared['sale'] = 'on'\n" + end)
+    assert result.stderr.count("no other node is known to have received a shared write") == 1
+
+
+def test_a_stored_write_gives_no_warning(cluster: str, tmp_path: Path) -> None:
+    for option in ("data_dir", "path"):
+        result = script(cluster, "node.shared['a'] = 1", f"{option}={str(tmp_path / option)!r}")
+        assert (result.returncode, result.stderr) == (0, "")
+
+
+def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
+    with plasmid.Node(cluster) as watcher:
+        code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
+        assert script(cluster, code, "'script'").stderr == ""
+        assert watcher.shared["last"] == "word"
+        assert watcher.host.participants(status="left") == ["script"]
