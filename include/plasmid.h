@@ -442,11 +442,11 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
  * keys. Each host hides the value when its own clock reaches the deadline. A later write to the
  * key replaces both the value and the deadline.
  *
- * The TTL counts from the latest `plasmid_host_tick`. Without a node, call that function first. If
- * the clock has never been set, the value expires at the first tick.
+ * Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
+ * If the clock has never been set, the value expires at the first tick.
  *
- * Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired and
- * deleted ones. Older ones are silently dropped, even if they have not expired.
+ * Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+ * `plasmid_shared_dropped`.
  *
  * `version` and errors: as for `plasmid_shared_set`.
  */
@@ -461,14 +461,16 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
                                            uint64_t *version);
 
 /**
- * Delete a key from the shared map, at all hosts. If the key has no value, nothing changes.
+ * Delete a key from the shared map, at all hosts. The host of a node writes the deletion even if
+ * the key has no value here, because the value may not have arrived yet. Another host then changes
+ * nothing.
  *
  * Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
  * missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
  * separately: the deletion of such a key is forgotten after 65,536 other keys have been written
  * with a TTL.
  *
- * `version` may be NULL. It receives the version of the deletion, or 0 if nothing changed.
+ * `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
  *
  * Errors: as for `plasmid_shared_set`.
  */
@@ -1315,6 +1317,13 @@ plasmid_status plasmid_shared_entries(const plasmid_host *host,
 
 /** Get the number of keys in the shared map, not counting deleted or expired keys. */
 PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, size_t *count);
+
+/**
+ * Get the number of shared keys that this host has dropped from its gossip before they expired,
+ * because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get
+ * it. A host that has it keeps it until it expires, up to 65,536 such keys.
+ */
+PLASMID_API plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
 
 /**
  * Get the number of times that a write to the shared map was refused because the writer's clock

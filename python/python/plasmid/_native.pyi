@@ -925,7 +925,10 @@ class SharedMap(MutableMapping[T, T]):
 
     @property
     def dropped(self) -> int:
-        """x"""
+        """The number of keys that this host has dropped from its gossip before they expired,
+        because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not
+        get it. A host that has it keeps it until it expires, up to 65,536 such keys.
+        """
     @property
     def refusals(self) -> int:
         """The number of times that a write was refused because the writer's clock is too far ahead.
@@ -941,11 +944,10 @@ class SharedMap(MutableMapping[T, T]):
         """Set a key. Returns the version of this write.
 
         With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
-        own clock reaches the deadline, even if the writer has crashed. The TTL is counted from the
-        last `Host.tick`, so call `tick` first.
+        own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
+        counted from the last `Host.tick`, so call `tick` first.
 
-        Hosts keep only the 65,536 most recently written shared keys with a TTL, counting expired
-        and deleted ones. Older ones are silently dropped, even if they have not expired.
+        Hosts gossip only the 65,536 most recently written shared keys with a TTL. See `dropped`.
 
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
@@ -953,8 +955,11 @@ class SharedMap(MutableMapping[T, T]):
         both cases, nothing has changed. Raises `StoreError` as `Host.set` does.
         """
     def delete(self, key: _Key) -> int | None:
-        """Delete a key, and return the version of the deletion. If the key has no value, change
-        nothing and return None.
+        """Delete a key, and return the version of the deletion, or None if the key has no value
+        here.
+
+        A node writes the deletion in either case, because the value may not have arrived yet. So
+        does `del`, before it raises `KeyError`. A host without a node changes nothing.
 
         Raises the errors of `set`.
         """
@@ -979,6 +984,9 @@ class SharedMap(MutableMapping[T, T]):
     def pop(self, key: _Key) -> T:
         """Delete a key, and return the value that it had. If it had none, return `default`, or
         raise `KeyError` if there is no `default`.
+
+        A node also deletes a value that has not arrived yet, if it was written before the node
+        started. A newer value stays, so a loop that polls with `pop` does not lose it.
 
         Raises the errors of `set`.
         """

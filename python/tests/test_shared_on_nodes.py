@@ -1,0 +1,42 @@
+"""The shared map of a node, which may not have received the cluster's keys yet."""
+
+import contextlib
+import time
+
+import pytest
+from common import TIMEOUT, exchange
+
+import plasmid
+
+
+def delete_item(shared):
+    with contextlib.suppress(KeyError):
+        del shared["sale"]
+
+
+@pytest.mark.parametrize(
+    "delete",
+    [lambda shared: shared.delete("sale"), lambda shared: shared.pop("sale", None), delete_item],
+)
+def test_a_delete_works_before_the_key_has_arrived(cluster, delete):
+    writer = plasmid.Host("writer", cluster=cluster)
+    writer.tick(int(time.time() * 1000) - 1000)
+    writer.shared["sale"] = "on"
+    with plasmid.Node(cluster, listen="") as node:
+        assert delete(node.shared) is None
+        exchange(writer, node.host)
+        assert "sale" not in writer.shared
+
+
+def test_wait_seen_accepts_the_version_of_a_shared_write(cluster):
+    with plasmid.Node(cluster) as a, plasmid.Node(cluster) as b:
+        a.wait_seen(a.shared.set("sale", "on"), timeout=TIMEOUT)
+        assert b.shared["sale"] == "on"
+
+
+def test_dropped_keys_are_counted():
+    host = plasmid.Host("a")
+    host.tick(1000)
+    for key in range(65_536 + 2):
+        host.shared.set(key, "", ttl_ms=60_000)
+    assert host.shared.dropped == 2
