@@ -69,7 +69,7 @@ impl Host {
     }
 
     /// Makes this the host of a node, which must have ticked already. The host then calls `read`
-    /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs its ticks.
+    /// for the time since 1970 whenever it stamps a write or checks a TTL. It still needs ticks.
     #[doc(hidden)]
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
         self.state.view_mut().time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));

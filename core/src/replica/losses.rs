@@ -87,7 +87,8 @@ impl Losses {
             format!(
                 "this node's write of the shared key '{key}'{more} has lost to a write of {winner} \
                  whose time is {} s ahead of this machine's clock. Check both clocks. Then write \
-                 the key again after `wait_joined`: a write wins over the value that its node holds",
+                 the key again after `wait_joined`: a write wins over the value that its node \
+                 holds",
                 last.ahead_ms / 1000
             )
         });
