@@ -377,9 +377,8 @@ plasmid_status plasmid_host_error(const plasmid_host *host,
  * - `PLASMID_CONFLICT`: another process is using this host's id.
  * - `PLASMID_LEFT`: the host has left the cluster.
  * - `PLASMID_CLOSED`: the host is closed.
- * - `PLASMID_STORE`: the file cannot be written, and the host is now permanently read-only. Unlike
- *   with the other errors, the change may have reached the file, and may appear when the file is
- *   reopened.
+ * - `PLASMID_STORE`: the file cannot be written. Unlike with the other errors, the change may
+ *   still appear, when the host recovers or when the file is reopened.
  */
 PLASMID_API
 PLASMID_NODISCARD
@@ -888,8 +887,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
 /**
  * An I/O error occurred on the host's file. The error text includes the operating system's error.
  *
- * A host that was already open becomes permanently read-only, because it cannot tell whether its
- * last change reached the disk. To recover, free the host and open the file again.
+ * A host that was already open refuses writes. After a shortage of space or descriptors, it writes
+ * again by itself. After any other error, free the host and open the file again.
  */
 #define PLASMID_STORE 10
 
@@ -983,8 +982,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  * - Inherited hosts are read-only, because two processes must not write under one id. Functions
  *   that change them, or that produce or receive messages, return `PLASMID_CONFLICT`. Create a new
  *   node or host with a different id instead.
- * - The child should free inherited nodes and hosts, and all handles created from them. Until it
- *   does, their files stay locked, even after the parent exits.
+ * - The child should free inherited nodes and hosts, and all handles created from them. It
+ *   does not keep their files locked.
  * - If another thread was using a handle during the fork, the child must neither use nor free it.
  * - The library detects only fork(), not vfork(), _Fork() or clone().
  *

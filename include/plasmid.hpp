@@ -1035,7 +1035,7 @@ class Host {
   /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
   /// - PLASMID_CONFLICT: another process is using this host's id.
   /// - PLASMID_LEFT: the host has left the cluster.
-  /// - PLASMID_CLOSED, PLASMID_STORE: the host is permanently read-only.
+  /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
     std::uint64_t version = 0;
     check(plasmid_host_set(handle(), key.data(), key.size(), value.data(), value.size(), &version));
@@ -1525,7 +1525,7 @@ class Shared {
   ///
   /// Throws:
   /// - PLASMID_LIMIT: the key is empty, or a limit would be exceeded.
-  /// - PLASMID_CLOSED, PLASMID_STORE: the host is permanently read-only.
+  /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
     std::uint64_t version = 0;
     host_->check(plasmid_shared_set(host_->handle(), key.data(), key.size(), value.data(),

@@ -31,6 +31,7 @@ test-fleets:
 # run sequentially, because some of them need an idle machine.
 test-nodes:
 	DEEP=1 SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
+	SIMULATION_SCALE=15 $(CARGO) test -q -p plasmid --features node --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
 # A fault in 1,000 simulated nodes. Then the real nodes again, with faults that last two minutes.

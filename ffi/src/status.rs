@@ -55,8 +55,8 @@ pub const PLASMID_INTERNAL: plasmid_status = 9;
 
 /// An I/O error occurred on the host's file. The error text includes the operating system's error.
 ///
-/// A host that was already open becomes permanently read-only, because it cannot tell whether its
-/// last change reached the disk. To recover, free the host and open the file again.
+/// A host that was already open refuses writes. After a shortage of space or descriptors, it writes
+/// again by itself. After any other error, free the host and open the file again.
 pub const PLASMID_STORE: plasmid_status = 10;
 
 /// The host has left the cluster (`plasmid_host_leave`), so it refuses writes to its own map.

@@ -27,9 +27,8 @@ pub const PLASMID_ALL: u64 = u64::MAX;
 /// - `PLASMID_CONFLICT`: another process is using this host's id.
 /// - `PLASMID_LEFT`: the host has left the cluster.
 /// - `PLASMID_CLOSED`: the host is closed.
-/// - `PLASMID_STORE`: the file cannot be written, and the host is now permanently read-only. Unlike
-///   with the other errors, the change may have reached the file, and may appear when the file is
-///   reopened.
+/// - `PLASMID_STORE`: the file cannot be written. Unlike with the other errors, the change may
+///   still appear, when the host recovers or when the file is reopened.
 #[must_use]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_set(

@@ -13,7 +13,7 @@ const { isNativeError } = require('node:util').types
 /**
  * The error thrown by a failed call. The call has changed nothing, unless the code is
  * `ERR_PLASMID_STORE`. In that case the last change may or may not be on disk, and the host refuses
- * all further writes. Reopen the file to continue.
+ * writes. It recovers from a shortage of space or descriptors. Otherwise reopen the file.
  *
  * Invalid arguments cause a `TypeError` or a `RangeError` instead.
  */

@@ -21,6 +21,9 @@ const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
 const { waitUntil } = require('./wait.js')
 
+const STREAM_OPTIONS = ['end', 'push', 'signal', 'highWaterMark']
+const FEED_OPTIONS = ['cursor', 'prefix', 'participant']
+
 /** @typedef {import('./encoding.js').Word} Word */
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
@@ -53,7 +56,7 @@ class Host extends Maps {
 
   /**
    * @param {Word} [id] The id of this participant, unique in the cluster. Default: a random one.
-   * @param {import('./options.js').HostOptions<E>} [options] Unknown options are ignored.
+   * @param {import('./options.js').HostOptions<E>} [options] Unknown options get a warning.
    */
   constructor(id = randomUUID(), options = {}) {
     // `Node` and `restore` pass the handle of an open host in place of the id.
@@ -105,7 +108,7 @@ class Host extends Maps {
    * @returns {number}
    */
   set(key, value, options = {}) {
-    const { ttl } = checkOptions(options)
+    const { ttl } = checkOptions(options, ['ttl'])
     const text = encode(value, this.#handle.encoding)
     return ttl === undefined
       ? native.set(this.#handle.forChange(), encodeName(key), text)
@@ -219,7 +222,7 @@ class Host extends Maps {
    * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   exchange(options = {}) {
-    const { end = false, push = false } = checkOptions(options)
+    const { end = false, push = false } = checkOptions(options, STREAM_OPTIONS)
     const exchange = native.exchange(
       this.#handle.host,
       checkType('end', end, 'boolean'),
@@ -245,7 +248,11 @@ class Host extends Maps {
    * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   createStream(options = {}) {
-    const { end = true, mode = 'pull', push = false } = checkOptions(options)
+    const {
+      end = true,
+      mode = 'pull',
+      push = false,
+    } = checkOptions(options, [...STREAM_OPTIONS, 'mode'])
     const isOneRound = checkType('end', end, 'boolean')
     const stream = native.createStream(
       this.#handle.host,
@@ -264,7 +271,7 @@ class Host extends Maps {
    * @returns {Changes<E>}
    */
   changes(options = {}) {
-    return new Changes(this.#handle, checkOptions(options))
+    return new Changes(this.#handle, checkOptions(options, [...FEED_OPTIONS, 'signal']))
   }
 
   /**
@@ -274,7 +281,7 @@ class Host extends Maps {
    * @returns {{ changes: import('./changes.js').Change<E>[], cursor: Buffer }}
    */
   readChanges(options = {}) {
-    const { limit = 1024 } = checkOptions(options)
+    const { limit = 1024 } = checkOptions(options, [...FEED_OPTIONS, 'limit'])
     return readPage(this.#handle, checkSelection(options), checkInteger('limit', limit))
   }
 
@@ -291,7 +298,7 @@ class Host extends Maps {
    * @returns {Promise<void>}
    */
   async waitSeen(options = {}) {
-    const { version, peers } = checkOptions(options)
+    const { version, peers } = checkOptions(options, ['version', 'peers', 'timeout', 'signal'])
     const goal = [checkInteger('version', version), checkInteger('peers', peers)]
     const wait = native.beginWaitSeen(this.#handle.host, ...goal)
     try {

@@ -173,7 +173,7 @@ class Node extends Host {
       hasState = native.nodeReadiness(this.#node, isLast)
       return hasState !== null
     }
-    await waitUntil(this.#handle.news, check, checkOptions(options))
+    await waitUntil(this.#handle.news, check, checkOptions(options, ['timeout', 'signal']))
     return hasState === true
   }
 
@@ -187,7 +187,7 @@ class Node extends Host {
    */
   async waitJoined(options = {}) {
     const check = (/** @type {boolean} */ isLast) => native.nodeHasJoined(this.#node, isLast)
-    await waitUntil(this.#handle.news, check, checkOptions(options))
+    await waitUntil(this.#handle.news, check, checkOptions(options, ['timeout', 'signal']))
   }
 
   /**

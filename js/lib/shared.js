@@ -45,7 +45,7 @@ class SharedMap {
    * @returns {bigint}
    */
   set(key, value, options = {}) {
-    const { ttl } = checkOptions(options)
+    const { ttl } = checkOptions(options, ['ttl'])
     return native.sharedSet(
       this.#handle.forChange(),
       encodeName(key),
@@ -63,7 +63,9 @@ class SharedMap {
    * @returns {Value<F> | undefined}
    */
   get(key, options = {}) {
-    const encoding = checkEncoding(checkOptions(options).encoding ?? this.#handle.encoding)
+    const encoding = checkEncoding(
+      checkOptions(options, ['encoding']).encoding ?? this.#handle.encoding,
+    )
     return decode(
       native.sharedGet(this.#handle.host, encodeName(key), encoding !== 'buffer'),
       encoding,

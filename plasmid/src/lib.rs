@@ -77,7 +77,8 @@ pub mod deprecated;
 pub use plasmid_core::{
     self as core, Answer, Batch, Change, Compression, Config, Digests, Filter, Limit, Limits,
     LocalState, MAX_CURSOR_BYTES, MAX_ID_BYTES, MIN_BUDGET, MemberState, Mode, Ordering, Origin,
-    Participant, Process, Refusal, RefusedMessages, Rounds, Secret, Status, Update, View,
+    Participant, Process, Refusal, RefusedMessages, Rounds, Secret, SecretError, Status, Update,
+    View,
 };
 
 pub use crate::changes::Changes;

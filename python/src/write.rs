@@ -35,7 +35,7 @@ impl Host {
     /// cases, nothing has changed.
     ///
     /// Raises `StoreError` if the file cannot be written, and for every later write. The change is
-    /// not visible. But it may have reached the disk, and then appears when the file is reopened.
+    /// not visible. But it may appear when the host recovers, or when the file is reopened.
     #[pyo3(signature = (key, value, ttl_ms=None))]
     fn set(
         &self,

@@ -101,3 +101,28 @@ with plasmid.Node(cluster, "a", path="state"):
     run(code, tmp_path)
     assert os.listdir(tmp_path / "elsewhere") == []
     assert (tmp_path / "volume/state.peers").stat().st_mode & 0o777 == 0o600
+
+
+def test_a_node_that_cannot_write_notices_a_killed_member(tmp_path: Path) -> None:
+    code = """
+import subprocess, sys
+
+def wait_for(state):
+    end = time.monotonic() + 20
+    while ("b", state) not in [(member.id, member.state) for member in node.members()]:
+        assert time.monotonic() < end, node.members()
+        time.sleep(0.02)
+
+cluster = plasmid.new_secret()
+other = f"import plasmid; node = plasmid.Node({cluster!r}, 'b'); input()"
+peer = subprocess.Popen([sys.executable, "-c", other], stdin=subprocess.PIPE)
+node = plasmid.Node(cluster, "a", path="state")
+wait_for("alive")
+time.sleep(1)  # for the node to connect to its peer
+resource.setrlimit(resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
+peer.kill()
+wait_for("failed")
+print(any("cannot write" in problem for problem in node.report()["problems"]), flush=True)
+os._exit(0)
+"""
+    assert run(code, tmp_path) == "True\n"

@@ -591,7 +591,7 @@ class Host(Generic[T]):
         cases, nothing has changed.
 
         Raises `StoreError` if the file cannot be written, and for every later write. The change is
-        not visible. But it may have reached the disk, and then appears when the file is reopened.
+        not visible. But it may appear when the host recovers, or when the file is reopened.
         """
     def delete(self, key: _Key) -> int:
         """Delete a key of the host's own map. Returns the version of this change. If there is no

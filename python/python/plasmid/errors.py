@@ -137,8 +137,9 @@ class StoreError(Error, OSError):
 
     `filename` is the path of the file. `errno` is the operating system's error code, if any.
 
-    If the file was already open, the host refuses all further writes, because it is unknown which
-    recent changes reached the disk. Reading and gossip still work. Reopen the file to continue.
+    If the file was already open, the host refuses writes. Reading and gossip still work. After a
+    shortage of space or descriptors, the host writes again by itself. After any other error, reopen
+    the file to continue.
     """
 
     code = 10
@@ -149,10 +150,7 @@ class StoreError(Error, OSError):
 
 
 class InUseError(StoreError):
-    """Another host has the file open, in this process or in another one.
-
-    A forked child of the other process can have it open too, until the child ends.
-    """
+    """Another host has the file open, in this process or in another one."""
 
     code = 13
 

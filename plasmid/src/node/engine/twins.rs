@@ -49,7 +49,7 @@ impl Engine {
         if !should_rename && !is_stuck && !is_new_twin {
             return Ok(());
         }
-        let Some(id) = self.generated_id.take() else {
+        let Some(id) = self.generated_id.clone() else {
             if is_stuck {
                 self.report_duplicate_id(None, now);
             }
@@ -57,7 +57,9 @@ impl Engine {
         };
         let number = self.rng.u16(..);
         let new = [&id, format!("-{number:04x}").as_bytes()].concat();
+        // After an error, the next tick tries again.
         self.host.change(|host| host.rename(&new))??;
+        self.generated_id = None;
         // Each peer knows a connection by the id in its first message.
         for link in Vec::from_iter(self.links.keys().copied()) {
             self.close(link, CloseReason::Abandoned, now);

@@ -80,6 +80,10 @@ impl Peers {
     ) -> ScanResult {
         self.scan_at = now + SCAN_INTERVAL;
         self.measure_silence(&mut members, now);
+        // This node's own reports count even while its file keeps it from publishing them.
+        if let Some(own) = members.iter_mut().find(|member| member.id == own) {
+            own.card.to_mut().lost.clone_from(&self.lost);
+        }
         self.set_members(members.iter().filter(|member| member.id != own));
         let witnesses = count_witnesses(&members);
         let Findings { lost, asked, to_probe } =
