@@ -97,8 +97,8 @@ pub fn node_has_joined(node: Handle<Node>, is_last: bool) -> Result<bool> {
     }
 }
 
-/// Returns the result of `wait_ready`, or `None` if it has none yet. If `is_last`, returns a timeout
-/// error instead of `None`.
+/// Returns the result of `wait_ready`, or `None` if it has none yet. If `is_last`, returns a
+/// timeout error instead of `None`.
 #[napi(catch_unwind)]
 pub fn node_readiness(node: Handle<Node>, is_last: bool) -> Result<Option<bool>> {
     match node.wait_ready(Duration::ZERO) {

@@ -48,7 +48,11 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
 
 test('a write in a data directory survives kill -9', (t) => {
   const [cluster, options] = [randomUUID(), { dataDir: tempDir(t) }]
-  const { signal } = script(cluster, options, "node.shared.set('a', 1); process.kill(process.pid, 9)")
+  const { signal } = script(
+    cluster,
+    options,
+    "node.shared.set('a', 1); process.kill(process.pid, 9)",
+  )
   assert.equal(signal, 'SIGKILL')
   const { stdout, stderr } = script(cluster, options, "console.log(node.shared.get('a'))")
   assert.deepEqual([stdout, stderr], ['1\n', ''])

@@ -1,19 +1,18 @@
 //! The thread-safe host: creation, writes and shutdown.
 
 use std::fmt;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use plasmid_core::persist;
 use plasmid_core::{Batch, Config, View};
 
 use crate::error::Error;
-use crate::event_loop::EventLoop;
 use crate::lock::Lock;
+use crate::node_parts::NodeParts;
 use crate::process::{forks, new_process, wall_clock};
 use crate::store::committer::Committer;
-use crate::store::data_dir::DataDir;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
 use crate::waiters::Waiters;
@@ -42,10 +41,7 @@ struct Inner {
     is_relaxed: bool,
     is_closed: AtomicBool,
     waiters: Waiters,
-    /// The directory in which the host's node keeps the shared keys.
-    data_dir: OnceLock<Mutex<DataDir>>,
-    /// The event loop of the host's node, if it has one.
-    event_loop: OnceLock<Weak<dyn EventLoop>>,
+    node_parts: NodeParts,
     /// The value of [`forks`] when the host was created. It differs in a forked child.
     forks: u64,
 }
@@ -124,8 +120,7 @@ impl Host {
             is_relaxed,
             is_closed: AtomicBool::new(false),
             waiters: Waiters::new(),
-            data_dir: OnceLock::new(),
-            event_loop: OnceLock::new(),
+            node_parts: NodeParts::default(),
             forks: forks(),
         };
         Host { inner: Arc::new(inner) }
@@ -274,7 +269,7 @@ impl Host {
             // Another thread may be closing the file. Wait for it.
             return self.with_store(|_, _| Ok(()));
         }
-        let saved = self.data_dir().map_or(Ok(()), |mut dir| dir.close(self.lock()));
+        let saved = self.node_parts().data_dir().map_or(Ok(()), |mut dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
         self.lock().wake();
         self.waiters().wake();
@@ -291,14 +286,14 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
-        if self.inner.data_dir.get().is_none() {
+        if !self.node_parts().has_data_dir() {
             return self.change_and_commit(work);
         }
         let (result, is_shared) = self.change_and_commit(|host| {
             let before = host.shared_write_count();
             (work(host), host.shared_write_count() != before)
         })?;
-        if let Some(mut dir) = is_shared.then(|| self.data_dir()).flatten() {
+        if let Some(mut dir) = is_shared.then(|| self.node_parts().data_dir()).flatten() {
             dir.save(self.lock())?;
         }
         Ok(result)
@@ -349,7 +344,7 @@ impl Host {
         work: W,
     ) -> Result<Result<R, W>, Error> {
         let is_durable = self.inner.committer.is_some() && !self.inner.is_relaxed;
-        if is_durable || self.inner.data_dir.get().is_some() {
+        if is_durable || self.node_parts().has_data_dir() {
             return Ok(Err(work));
         }
         self.check_open()?;
@@ -376,28 +371,6 @@ impl Host {
         self.inner.committer.as_ref()?.problem()
     }
 
-    /// Adds the shared keys in a data directory to this host, and stores its own there from now on.
-    #[cfg(all(feature = "node", unix))]
-    pub(crate) fn open_data_dir(&self, path: &std::path::Path) -> Result<(), Error> {
-        let dir = DataDir::open(path, self.lock())?;
-        self.inner.data_dir.get_or_init(|| Mutex::new(dir));
-        Ok(())
-    }
-
-    /// Locks the data directory, if the host has one.
-    pub(crate) fn data_dir(&self) -> Option<MutexGuard<'_, DataDir>> {
-        // After a panic, the directory's file counts as outdated, and is replaced.
-        Some(self.inner.data_dir.get()?.lock().unwrap_or_else(PoisonError::into_inner))
-    }
-
-    /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
-    pub(crate) fn wake_waiters(&self) {
-        if self.waiters().is_any() {
-            self.waiters().wake();
-            self.lock().changes.wake();
-        }
-    }
-
     pub(crate) fn lock(&self) -> &Lock {
         &self.inner.host
     }
@@ -407,16 +380,8 @@ impl Host {
         &self.inner.waiters
     }
 
-    /// Lets the threads that wait for this host's changes run `event_loop`.
-    #[cfg(all(feature = "node", unix))]
-    pub(crate) fn set_event_loop(&self, event_loop: Weak<dyn EventLoop>) {
-        self.inner.event_loop.get_or_init(|| event_loop);
-    }
-
-    /// The event loop of this host's node, while it runs in this process.
-    pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
-        self.check_open().ok()?;
-        self.inner.event_loop.get()?.upgrade()
+    pub(crate) fn node_parts(&self) -> &NodeParts {
+        &self.inner.node_parts
     }
 
     /// Fails if the host is read-only, because it is closed or was inherited through a fork.

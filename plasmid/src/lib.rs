@@ -61,6 +61,7 @@ mod error;
 mod event_loop;
 mod listeners;
 mod lock;
+mod node_parts;
 mod options;
 mod process;
 mod receipts;

@@ -114,9 +114,9 @@ impl News {
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        while let Some(event_loop) =
-            self.host.event_loop().filter(|_| timeout != Some(Duration::ZERO))
-        {
+        // A forked child must not touch the sockets of its parent.
+        let can_run = || timeout != Some(Duration::ZERO) && self.host.check_open().is_ok();
+        while let Some(event_loop) = self.host.node_parts().event_loop().filter(|_| can_run()) {
             match event_loop.run_until(&self.waker, end) {
                 Outcome::Woken => return Ok(true),
                 Outcome::Interrupted if until_signal => return Ok(false),

@@ -177,7 +177,8 @@ impl Node {
     /// A seed that stays silent may hide the cluster, so the wait continues. After 30 seconds, a
     /// node that holds any shared keys stops waiting for such a seed.
     ///
-    /// An event loop can call this with a timeout of zero whenever the host's [`News`] is signalled.
+    /// An event loop can call this with a timeout of zero whenever the host's [`News`] is
+    /// signalled.
     ///
     /// # Errors
     ///
@@ -290,7 +291,7 @@ impl Node {
         let writes = self.host.shared_write_count();
         let lost = writes.saturating_sub(self.control.received_writes());
         let mut warnings = self.host.take_warnings();
-        if lost > 0 && !self.has_file && self.host.data_dir().is_none() {
+        if lost > 0 && !self.has_file && !self.host.node_parts().has_data_dir() {
             let reason = self.control.explain_timeout();
             let what =
                 if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };

@@ -61,6 +61,14 @@ impl Host {
         Ok(WaitSeen { host: self.clone(), waiter, version, peers })
     }
 
+    /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
+    pub(crate) fn wake_waiters(&self) {
+        if self.waiters().is_any() {
+            self.waiters().wake();
+            self.lock().changes.wake();
+        }
+    }
+
     /// Whether a call of `wait_seen` is pending. If so, rounds should start without delay.
     pub(crate) fn has_waiters(&self) -> bool {
         self.waiters().is_any()

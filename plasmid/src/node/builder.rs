@@ -17,6 +17,7 @@ use crate::node::network::Network;
 use crate::node::options::NodeOptions;
 use crate::node::{Node, default_id};
 use crate::process::{new_process, wall_clock};
+use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
 
 impl Node {
@@ -63,10 +64,10 @@ impl NodeBuilder {
     /// Keeps the shared keys in a directory, which any number of processes on one machine can use
     /// at the same time. The directory is created if necessary.
     ///
-    /// The node starts with the saved keys. A shared write that has returned survives the end of all
-    /// processes, even by `kill -9`. It survives a power cut after about a second. If it returns
-    /// [`Error::File`] instead, it is visible and spreads, but is not stored until the disk works
-    /// again.
+    /// The node starts with the saved keys. A shared write that has returned survives the end of
+    /// all processes, even by `kill -9`. It survives a power cut after about a second. If it
+    /// returns [`Error::File`] instead, it is visible and spreads, but is not stored until the disk
+    /// works again.
     pub fn data_dir(self, path: impl Into<PathBuf>) -> Self {
         NodeBuilder { data_dir: Some(path.into()), ..self }
     }
@@ -103,7 +104,8 @@ impl NodeBuilder {
         };
         host.follow_clock(Arc::new(wall_clock))?;
         if let Some(path) = &data_dir {
-            host.open_data_dir(path)?;
+            let dir = DataDir::open(path, host.lock())?;
+            host.node_parts().data_dir.get_or_init(|| Mutex::new(dir));
         }
         let setup = Setup {
             own_addresses,
@@ -123,7 +125,7 @@ impl NodeBuilder {
         let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
         let (shared, poll) = shared.map_err(|_| Error::Descriptors)?;
         let shared = Arc::new(shared);
-        host.set_event_loop(Arc::downgrade(&shared) as _);
+        host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
 
         let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
         let control = node.control.clone();

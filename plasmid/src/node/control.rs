@@ -93,7 +93,7 @@ impl ControlState {
             _ if is_alone && !problems.is_empty() => problems.join("; "),
             "" => NOBODY.to_owned(),
             _ if is_alone => format!("{NOBODY}; {waits_for}"),
-            _ => [&[waits_for.clone()], &problems[..]].concat().join("; "),
+            _ => [std::slice::from_ref(waits_for), &problems[..]].concat().join("; "),
         }
     }
 }

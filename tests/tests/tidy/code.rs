@@ -60,6 +60,7 @@ fn only_the_listed_files_contain_unsafe_code() {
         // These files cross a foreign function interface, or implement an allocator.
         let allowed = [
             "ffi/",
+            "python/src/node_log.rs",
             "tests/tests/fuzz/",
             "tests/src/memory.rs",
             "js/src/handle.rs",

@@ -8,6 +8,14 @@ const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 /// An id conflict has ended if the host has not detected it again for this long.
 const CONFLICT_RESET_AFTER: Duration = Duration::from_secs(60);
 
+/// The connections from other processes with this node's default id.
+#[derive(Debug, Default)]
+pub(super) struct Twins {
+    pub(super) refusals: u64,
+    /// The earliest time for the next call back.
+    pub(super) call_back_at: Duration,
+}
+
 /// Measures the duration of the current id conflict.
 #[derive(Default)]
 pub(super) struct ConflictTimer {

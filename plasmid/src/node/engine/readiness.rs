@@ -1,10 +1,9 @@
 //! Decides when a starting node has the state of its cluster, or knows that nobody has any.
 //!
 //! Another node proves nothing by itself, because it may be starting too. So each node shows its
-//! [`Phase`] on its card. A node is ready after a round with a settled node. If it has tried all its
-//! seeds and local ports, and so has every member that it knows, they found a new cluster.
+//! [`Phase`] on its card. A node is ready after a round with a settled node. If it has tried all
+//! its seeds and local ports, and so has every member that it knows, they found a new cluster.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plasmid_core::Status;
@@ -21,19 +20,6 @@ const MAX_SEARCH: Duration = Duration::from_secs(30);
 
 /// The number of connections on which a node asks for a round when peers have settled.
 const SYNC_PEERS: usize = 2;
-
-/// What a node has found out about the state of its cluster.
-#[derive(Debug, Default)]
-pub(super) struct Search {
-    started_at: Duration,
-    /// The settled members whose whole state this node has received, with their phases.
-    synced: BTreeMap<Vec<u8>, Phase>,
-    /// The phase of each live member, as of the last scan.
-    pub(super) phases: BTreeMap<Vec<u8>, Phase>,
-    /// The host's count of changes of members at the last scan.
-    pub(super) scanned: u64,
-    pub(super) progress: Progress,
-}
 
 impl Engine {
     /// Searches again after the program has added seeds, unless the node has found a cluster.

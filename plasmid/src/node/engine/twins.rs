@@ -11,14 +11,6 @@ use crate::node::engine::link::CloseReason;
 /// The minimum interval between two calls back to a twin.
 const CALL_BACK_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The connections from other processes with this node's default id.
-#[derive(Debug, Default)]
-pub(super) struct Twins {
-    refusals: u64,
-    /// The earliest time for the next call back.
-    call_back_at: Duration,
-}
-
 impl Engine {
     /// Handles a connection that was refused because its node at `ip` has this node's id.
     ///

@@ -32,7 +32,10 @@ pub(crate) fn run(host: &Host, control: &Control, waker: &Waker) -> Result<(), E
             };
             (result, std::mem::take(&mut dir.warnings))
         };
-        let Some((result, warnings)) = host.data_dir().map(|mut dir| work(&mut dir)) else { break };
+        let Some((result, warnings)) = host.node_parts().data_dir().map(|mut dir| work(&mut dir))
+        else {
+            break;
+        };
         warnings.into_iter().for_each(|text| control.add_event(text, wall_clock()));
         match result {
             Err(error @ (Error::Closed | Error::Panicked)) => return Err(error),

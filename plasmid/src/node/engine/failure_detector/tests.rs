@@ -1,3 +1,5 @@
+//! Tests of the failure detector alone. The simulation tests it in whole clusters.
+
 use super::*;
 use crate::node::engine::member_states::count_witnesses;
 use crate::node::engine::member_states::tests::member;

@@ -37,8 +37,9 @@ impl Peers {
     }
 
     /// Chooses the next address to connect to. Due probes come first, and then the seeds and local
-    /// ports that have not answered. A node that is alone then tries all known addresses. Any other node connects to its overlay, fills up its connections,
-    /// and periodically tries another member, a lost member and a seed.
+    /// ports that have not answered. A node that is alone then tries all known addresses. Any other
+    /// node connects to its overlay, fills up its connections, and periodically tries another
+    /// member, a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
         let is_scanning = !self.phase.is_settled();

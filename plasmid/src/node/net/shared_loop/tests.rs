@@ -54,7 +54,7 @@ impl Bed {
             Driver::new(engine, control, news.clone(), Some(listener), false).expect("a poll");
         let (shared, background) = SharedLoop::new(driver, news).expect("a poll");
         let shared = Arc::new(shared);
-        host.set_event_loop(Arc::downgrade(&shared) as _);
+        host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
         Bed { host, shared, background, peer: TcpStream::connect(address).expect("a listener") }
     }
 
