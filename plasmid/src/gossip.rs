@@ -4,6 +4,7 @@
 //! learn hold the write lock. A message that takes long to build is built from a view, which blocks
 //! no other thread.
 
+use plasmid_core::wire::Message;
 use plasmid_core::{Answer, Terms, View};
 
 use crate::error::Error;
@@ -81,14 +82,14 @@ impl Host {
         Ok(view.map_or(syn, |view| view.syn(&opening, terms)))
     }
 
-    /// Handles a message, and counts it if it is refused. Calls `on_sender` with the sender's id.
+    /// Handles a message, and counts it if it is refused. Calls `on_decoded` if it is valid.
     pub(crate) fn respond(
         &self,
         bytes: &[u8],
         terms: Terms,
-        on_sender: impl FnOnce(&[u8]),
+        on_decoded: impl FnOnce(&Message<'_>),
     ) -> Result<Answer, Error> {
-        let answer = self.handle_message(bytes, terms, on_sender);
+        let answer = self.handle_message(bytes, terms, on_decoded);
         if let Err(Error::Host(error)) = &answer {
             self.lock().write(|host| host.note_refused(error))?;
         }
@@ -100,12 +101,12 @@ impl Host {
         &self,
         bytes: &[u8],
         mut terms: Terms,
-        on_sender: impl FnOnce(&[u8]),
+        on_decoded: impl FnOnce(&Message<'_>),
     ) -> Result<Answer, Error> {
         let lock = self.lock();
         let bytes = terms.unpack(bytes)?;
         let message = terms.decode(&bytes)?;
-        on_sender(message.sender.id);
+        on_decoded(&message);
         if bytes.len() <= SMALL_MESSAGE_BYTES && terms.is_push(&message) {
             return lock.write(|host| {
                 let applied = host.apply(&message);

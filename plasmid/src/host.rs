@@ -15,7 +15,7 @@ use crate::process::{forks, new_process, wall_clock};
 use crate::store::committer::Committer;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
-use crate::waiters::Waiters;
+use crate::wait::waiters::Waiters;
 
 /// The number of unsaved bytes at which a relaxed host writes to its file before the next tick.
 const MAX_UNSAVED: usize = 64 << 10;

@@ -48,8 +48,7 @@ mod gossip;
 mod stream;
 
 mod changes;
-mod news;
-mod wait_seen;
+mod wait;
 
 #[cfg(all(feature = "node", unix))]
 mod node;
@@ -58,17 +57,12 @@ mod node;
 mod clock;
 mod compression;
 mod error;
-mod event_loop;
-mod listeners;
 mod lock;
 mod node_parts;
 mod options;
 mod process;
-mod receipts;
 mod secrets;
 mod store;
-mod waiters;
-mod waker;
 #[cfg(all(feature = "node", unix))]
 mod warnings;
 
@@ -86,7 +80,6 @@ pub use crate::changes::Changes;
 pub use crate::compression::ZSTD;
 pub use crate::error::{Error, FileError};
 pub use crate::host::Host;
-pub use crate::news::News;
 #[cfg(all(feature = "node", unix))]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(all(feature = "node", unix))]
@@ -98,7 +91,8 @@ pub use crate::shared::Shared;
 pub use crate::store::disk::{Disk, FileDisk};
 pub use crate::store::durable_state::DurableState;
 pub use crate::stream::{Exchange, Stream};
-pub use crate::wait_seen::WaitSeen;
+pub use crate::wait::news::News;
+pub use crate::wait::seen::WaitSeen;
 
 #[doc(hidden)]
 #[allow(deprecated)]

@@ -10,7 +10,7 @@ use std::thread;
 use plasmid_core::Host;
 
 use crate::error::Error;
-use crate::listeners::Listeners;
+use crate::wait::listeners::Listeners;
 
 /// A core host behind a fair read-write lock. Changes to the host wake its listeners.
 #[derive(Debug)]

@@ -29,11 +29,11 @@ use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::news::News;
 use crate::node::card::Card;
 use crate::node::control::Control;
 use crate::node::network::parse_seeds;
 use crate::process::wall_clock;
+use crate::wait::news::News;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;

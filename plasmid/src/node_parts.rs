@@ -2,8 +2,8 @@
 
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
-use crate::event_loop::EventLoop;
 use crate::store::data_dir::DataDir;
+use crate::wait::event_loop::EventLoop;
 
 /// A host without a node has none of these. A node sets them once, when it starts.
 #[derive(Debug, Default)]

@@ -4,7 +4,7 @@ use plasmid_core::{Answer, Mode, Rounds, StreamTerms};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::receipts::Receipts;
+use crate::wait::receipts::Receipts;
 
 impl Host {
     /// Creates the initiator's end of a byte stream, such as a TCP connection.
@@ -70,7 +70,7 @@ impl Host {
         let mut respond = |message: &[u8], terms: StreamTerms| {
             let waiters = self.waiters().started();
             let answer = self.terms(|view| view.stream_terms(terms)).and_then(|terms| {
-                let answer = self.respond(message, terms, |id| receipts.set_peer(id))?;
+                let answer = self.respond(message, terms, |message| receipts.set_peer(message))?;
                 receipts.arrivals.add(&answer);
                 // A push confirms nothing, because the peer sends it without waiting for its turn.
                 if !answer.is_for_push() {

@@ -66,7 +66,7 @@ impl Host {
         limit: usize,
         filter: Filter<'_>,
     ) -> Changes<'_> {
-        self.state.note_expiries();
+        self.note_expiries();
         let instance_id = self.instance_id;
         let journal = &self.state.journal;
         let end = journal.end();

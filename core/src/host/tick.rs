@@ -111,6 +111,14 @@ impl Host {
         }
     }
 
+    /// Brings the change feed up to the current time, which on a node passes between ticks too.
+    pub(super) fn note_expiries(&mut self) {
+        self.state.note_expiries();
+        if let Some(clock) = self.state.deadlines().and_then(|_| self.state.current_clock()) {
+            self.delete_expired(clock.now_ms);
+        }
+    }
+
     fn delete_expired(&mut self, now_ms: u64) {
         while let Some(version) = self.own_expiry().due(now_ms) {
             let log = &self.own().log;

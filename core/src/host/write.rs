@@ -67,7 +67,7 @@ impl Host {
     ///
     /// The same as for [`set`](Host::set).
     pub fn set_expiring(&mut self, key: &[u8], value: &[u8], ttl: Duration) -> Result<u64, Error> {
-        let now = self.state.now_ms().unwrap_or(0);
+        let now = self.state.current_clock().map_or(0, |clock| clock.now_ms);
         let version = self.write(&[Op { key, value: Some(value) }])?;
         self.change_own(&OwnChange::Deadline {
             version,

@@ -254,6 +254,8 @@ fn put_outbox(
         let before = out.len();
         let fits = match wants(origin).then(|| view.at(short)).flatten() {
             None => true,
+            // Only the first fragments of the key have arrived.
+            Some(copy) if copy.is_shared && copy.max_version == 0 => true,
             // If the key was written again, a later item stands for it.
             Some(copy) if copy.is_shared => {
                 copy.max_version != version || put_shared(out, copy, &mut free)

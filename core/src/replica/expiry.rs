@@ -4,6 +4,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::replica::clock::Clock;
+use crate::replica::time_source::TimeSource;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::reader::Reader;
 use crate::wire::varint;
@@ -17,6 +19,31 @@ const DEADLINE_BYTES: usize = 64;
 pub(crate) struct Expiry {
     by_version: BTreeMap<u64, u64>,
     by_deadline: BTreeSet<(u64, u64)>,
+}
+
+/// The deadlines of a node's own values, with the current time. A node hides an expired value until
+/// its next tick deletes it.
+#[derive(Clone, Copy)]
+pub(crate) struct Deadlines<'a> {
+    pub(crate) expiry: &'a Expiry,
+    pub(crate) ticked: &'a Option<Clock>,
+    pub(crate) source: &'a TimeSource,
+}
+
+impl Deadlines<'_> {
+    fn now_ms(&self) -> u64 {
+        Clock::advance(*self.ticked, self.source.wall_ms()).now_ms
+    }
+
+    /// Whether the value with `version` has expired. Only a value with a TTL needs the time.
+    pub(crate) fn has_expired(&self, version: u64) -> bool {
+        self.expiry.by_version.get(&version).is_some_and(|deadline| *deadline <= self.now_ms())
+    }
+
+    /// The number of values that have expired.
+    pub(crate) fn expired(&self) -> usize {
+        self.expiry.by_deadline.range(..=(self.now_ms(), u64::MAX)).count()
+    }
 }
 
 impl Expiry {

@@ -7,6 +7,7 @@ use core::time::Duration;
 use crate::log::index::KeyHasher;
 use crate::log::subject::Update;
 use crate::replica::copy::Replica;
+use crate::replica::expiry::Deadlines;
 use crate::replica::member_state::MemberState;
 use crate::replica::status::Status;
 
@@ -19,6 +20,8 @@ pub struct Participant<'a> {
     /// The host's clock, if it has one.
     pub(super) now_ms: Option<u64>,
     pub(super) is_own: bool,
+    /// Set if this is the own participant of a node, and has values with a TTL.
+    pub(super) deadlines: Option<Deadlines<'a>>,
 }
 
 impl<'a> Participant<'a> {
@@ -51,7 +54,8 @@ impl<'a> Participant<'a> {
 
     /// Returns the newest value of a key.
     pub fn get(&self, key: &[u8]) -> Option<&'a [u8]> {
-        self.copy.log.get(key, self.hasher)?.value
+        let update = self.copy.log.get(key, self.hasher)?;
+        update.value.filter(|_| self.deadlines.is_none_or(|all| !all.has_expired(update.version)))
     }
 
     /// Returns all stored changes of a key, newest first.
@@ -64,7 +68,11 @@ impl<'a> Participant<'a> {
 
     /// The newest value of every key that has one, sorted by key.
     pub fn entries(&self) -> Vec<Update<'a>> {
-        self.copy.log.newest()
+        let mut entries = self.copy.log.newest();
+        if let Some(deadlines) = self.deadlines {
+            entries.retain(|entry| !deadlines.has_expired(entry.version));
+        }
+        entries
     }
 
     /// Iterates over all stored changes in version order. The changes of a batch have the same
@@ -75,7 +83,7 @@ impl<'a> Participant<'a> {
 
     /// The number of keys that have a value.
     pub fn len(&self) -> usize {
-        self.copy.log.keys()
+        self.copy.log.keys().saturating_sub(self.deadlines.map_or(0, |all| all.expired()))
     }
 
     /// Whether no key has a value.

@@ -13,7 +13,7 @@ use crate::config::{Config, millis};
 use crate::log::index::KeyHasher;
 use crate::replica::clock::Clock;
 use crate::replica::copy::{Replica, Settings};
-use crate::replica::expiry::Expiry;
+use crate::replica::expiry::{Deadlines, Expiry};
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
 use crate::replica::table::Table;
@@ -99,7 +99,15 @@ impl View {
 
     /// Returns the newest value of one of the host's own keys.
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
-        self.own.log.get(key, &self.hasher)?.value
+        let update = self.own.log.get(key, &self.hasher)?;
+        update.value.filter(|_| self.deadlines().is_none_or(|all| !all.has_expired(update.version)))
+    }
+
+    /// The deadlines that readers of the host's own values must check. `None` if there are none,
+    /// or if only ticks advance the time.
+    pub(crate) fn deadlines(&self) -> Option<Deadlines<'_>> {
+        let source = self.time_source.as_ref().filter(|_| !self.expiry.is_empty())?;
+        Some(Deadlines { expiry: &self.expiry, ticked: &self.clock, source })
     }
 
     /// Returns the newest value of one key from every participant that has this key, as (id, value)
@@ -129,7 +137,8 @@ impl View {
     fn handle<'a>(&'a self, copy: &'a Replica) -> Participant<'a> {
         let is_own = core::ptr::eq(copy, &self.own);
         let copy = self.shown(copy);
-        Participant { copy, hasher: &self.hasher, now_ms: self.now_ms(), is_own }
+        let deadlines = self.deadlines().filter(|_| is_own);
+        Participant { copy, hasher: &self.hasher, now_ms: self.now_ms(), is_own, deadlines }
     }
 
     /// Returns the copy that readers see: the former copy during the grace period of an eviction,

@@ -161,6 +161,11 @@ pub struct Acked {
 }
 
 impl Acked {
+    /// Whether the copy is that of a participant that has not left.
+    pub const fn is_present(&self) -> bool {
+        self.horizon != super::bounds::MAX_VERSION
+    }
+
     pub(crate) fn decode(body: &[u8]) -> Result<Self, Error> {
         let mut reader = Reader::new(body);
         let (generation, version) = (reader.generation()?, reader.version()?);

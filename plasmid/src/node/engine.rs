@@ -122,6 +122,8 @@ impl Engine {
             setup;
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
+        let is_new =
+            host.read(|host| host.participant(host.id()).is_none_or(|own| own.max_version() == 0))?;
         // Rejoin if the file is from a node that left the cluster.
         let status =
             host.read(|host| host.view().participant(host.id()).map(|own| own.status()))?;
@@ -162,7 +164,7 @@ impl Engine {
             has_file,
             generated_id,
             conflict_timer: ConflictTimer::default(),
-            twins: Twins::default(),
+            twins: Twins { is_new, ..Twins::default() },
             rng,
         })
     }

@@ -22,7 +22,6 @@ use mio::net::{TcpListener, TcpStream};
 use mio::{Events, Interest, Poll, Registry, Token};
 
 use crate::error::Error;
-use crate::news::News;
 use crate::node::control::Control;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
@@ -30,6 +29,7 @@ use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
 use crate::node::seeds::Seed;
 use crate::process::wall_clock;
+use crate::wait::news::News;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
 const MAX_READS: usize = 16;

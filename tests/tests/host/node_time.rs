@@ -131,6 +131,27 @@ fn a_shared_ttl_runs_between_two_ticks() {
 }
 
 #[test]
+fn an_own_ttl_runs_between_two_ticks() {
+    let clock = Clock::at(NOW);
+    let mut a = clock.node(b"a");
+    let shown = |host: &Host| {
+        let own = host.participant(b"a").expect("a host knows itself");
+        let found = [host.get(b"lease"), own.get(b"lease")].map(|value| value.iter().count());
+        [found[0], found[1], own.len(), own.entries().len()]
+    };
+    clock.set(NOW + 700);
+    a.set_expiring(b"lease", b"", Duration::from_millis(200)).expect("a small value");
+    clock.set(NOW + 899);
+    a.tick(clock.read());
+    let cursor = a.changes(None, 100, Filter::default()).cursor;
+    assert_eq!(shown(&a), [1; 4]);
+    clock.set(NOW + 900);
+    assert_eq!(shown(&a), [0; 4]);
+    let page = a.changes(Some(&cursor), 100, Filter::default());
+    assert_eq!(Vec::from_iter(page.list.iter().map(|change| change.name())), ["delete"]);
+}
+
+#[test]
 fn keys_without_a_ttl_are_read_without_the_clock() {
     let clock = Clock::at(NOW);
     let mut a = clock.node(b"a");

@@ -8,9 +8,12 @@ const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 /// An id conflict has ended if the host has not detected it again for this long.
 const CONFLICT_RESET_AFTER: Duration = Duration::from_secs(60);
 
-/// The connections from other processes with this node's default id.
+/// What a node knows about other processes with its default id.
 #[derive(Debug, Default)]
 pub(super) struct Twins {
+    /// Whether this node has started without a map, and so has nothing to do with earlier
+    /// processes.
+    pub(super) is_new: bool,
     pub(super) refusals: u64,
     /// The earliest time for the next call back.
     pub(super) call_back_at: Duration,

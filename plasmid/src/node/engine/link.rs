@@ -7,8 +7,8 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::node::engine::io::Ends;
-use crate::receipts::Arrivals;
 use crate::stream::{Exchange, Stream};
+use crate::wait::receipts::Arrivals;
 
 /// The protocol state of this node's end of a connection.
 #[derive(Debug)]
@@ -138,6 +138,14 @@ impl Link {
             _ if self.is_blocked => Ok(Vec::new()),
             Endpoint::Initiator(stream) => Ok(stream.transmit_queued(usize::MAX)?),
             Endpoint::Responder(exchange) => Ok(exchange.exchange.transmit(usize::MAX)),
+        }
+    }
+
+    /// The generation in which the peer knew this node's id when it gave its first answer.
+    pub(super) const fn held_generation(&self) -> Option<u64> {
+        match &self.endpoint {
+            Endpoint::Initiator(stream) => stream.receipts.held_generation,
+            Endpoint::Responder(_) => None,
         }
     }
 

@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Link};
-use crate::receipts::Arrivals;
+use crate::wait::receipts::Arrivals;
 
 /// The time limit for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -115,9 +115,10 @@ impl Engine {
         let rounds = link.rounds();
         let received = link.receive(bytes);
         let arrivals = link.take_arrivals();
+        let held = link.held_generation().filter(|_| self.stats.rounds == 0);
         if let Err(reason) = received {
             self.close(id, reason, now);
-        } else {
+        } else if !self.avoid_taken_id(held, now)? {
             self.on_progress(id, arrivals.has_message(), now);
             self.after_messages(id, rounds, arrivals, now);
         }

@@ -20,7 +20,7 @@ use crate::node::engine::failure_detector::FailureDetector;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::overlay::Overlay;
 use crate::node::engine::pacer::Pacer;
-use crate::receipts::Arrivals;
+use crate::wait::receipts::Arrivals;
 
 /// The number of outbound connections that a node keeps open, unless the overlay needs more.
 pub(crate) const TARGET_CONNECTIONS: usize = 10;
@@ -394,6 +394,7 @@ impl Peers {
         if let Some(connection) = self.connections.remove(&id).filter(|one| one.peer.is_some()) {
             self.try_address(connection.address, Duration::ZERO);
         }
+        self.reconsider();
     }
 
     /// Records that a connection led back to this node. This counts as a failed attempt for any

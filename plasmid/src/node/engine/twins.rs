@@ -1,9 +1,11 @@
-//! Resolves conflicts between nodes with the same default id. Machines can have equal hostnames.
+//! Resolves conflicts between nodes with the same default id. Machines can have equal hostnames,
+//! and a new process can get the port of one that has stopped or crashed.
 
 use std::net::IpAddr;
 use std::time::Duration;
 
 use crate::error::Error;
+use crate::node::control::ignore_nonfatal;
 use crate::node::engine::Engine;
 use crate::node::engine::io::Now;
 use crate::node::engine::link::CloseReason;
@@ -41,12 +43,29 @@ impl Engine {
         if !should_rename && !is_stuck && !is_new_twin {
             return Ok(());
         }
-        let Some(id) = self.generated_id.clone() else {
-            if is_stuck {
-                self.report_duplicate_id(None, now);
-            }
-            return Ok(());
+        if self.generated_id.is_none() && is_stuck {
+            self.report_duplicate_id(None, now);
+        }
+        self.change_default_id(now)
+    }
+
+    /// Changes the default id of a new node, if a peer `held` an earlier process under that id.
+    /// Returns whether it did. This must come before the node sends its map, which would replace
+    /// the keys and the failure of that process.
+    pub(super) fn avoid_taken_id(&mut self, held: Option<u64>, now: Now) -> Result<bool, Error> {
+        let Some(held) = held.filter(|_| self.generated_id.is_some() && self.twins.is_new) else {
+            return Ok(false);
         };
+        if held == self.host.read(|host| host.view().generation())? {
+            return Ok(false);
+        }
+        ignore_nonfatal(self.change_default_id(now))?;
+        Ok(self.generated_id.is_none())
+    }
+
+    /// Adds a random suffix to a default id. A node does so only once.
+    fn change_default_id(&mut self, now: Now) -> Result<(), Error> {
+        let Some(id) = self.generated_id.clone() else { return Ok(()) };
         let number = self.rng.u16(..);
         let new = [&id, format!("-{number:04x}").as_bytes()].concat();
         // After an error, the next tick tries again.

@@ -8,7 +8,7 @@ use crate::host::Host;
 use crate::node::control::Control;
 use crate::process::wall_clock;
 use crate::store::data_dir::DataDir;
-use crate::waker::Waker;
+use crate::wait::waker::Waker;
 
 /// The minimum interval between two saves of received keys, so that a burst needs only a few.
 const SAVE_INTERVAL: Duration = Duration::from_millis(10);

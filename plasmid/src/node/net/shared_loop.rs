@@ -16,11 +16,11 @@ use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Registry, Token};
 
 use crate::error::Error;
-use crate::event_loop::{EventLoop, Outcome};
-use crate::news::News;
 use crate::node::control::Control;
 use crate::node::net::{Causes, Driver};
-use crate::waker::{Sleep, Waker};
+use crate::wait::event_loop::{EventLoop, Outcome};
+use crate::wait::news::News;
+use crate::wait::waker::{Sleep, Waker};
 
 const SOCKETS: Token = Token(0);
 const NEWS: Token = Token(1);

@@ -18,6 +18,8 @@ const SLOTS: usize = 4;
 /// The longest time in which the workers of a pod must become ready, despite all faults.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 
+type Step = fn(&mut Deployment);
+
 pub(super) struct Deployment {
     cluster: Cluster,
     /// The number of workers in each pod.
@@ -49,7 +51,7 @@ impl Deployment {
 
     /// Takes a random step, and checks that all nodes then agree and have all flags.
     pub(super) fn step(&mut self) {
-        let steps: [(&str, fn(&mut Self)); 7] = [
+        let steps: [(&str, Step); 7] = [
             ("rolling update", Self::roll),
             ("reload", Self::reload),
             ("scale out", Self::scale_out),

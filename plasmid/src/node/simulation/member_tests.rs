@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::MemberState;
+use plasmid_core::{MemberState, View};
 
 use crate::node::simulation::checks::{SECOND, converged_cluster, with_seeds};
 use crate::node::simulation::cluster::SEEDS;
@@ -172,4 +172,53 @@ fn a_new_node_confirms_the_report_of_a_lone_survivor_at_once() {
     cluster.start(2);
     cluster.advance(SECOND / 2);
     assert_eq!(cluster.member_state(2, 1), Some(MemberState::Failed));
+}
+
+#[test]
+fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
+    // Node 3 has a file, and node 2 has none.
+    let ends = [
+        (3, true, Some(MemberState::Stopped)),
+        (2, false, Some(MemberState::Failed)),
+        (2, true, None),
+    ];
+    for (at, closes, state) in ends {
+        let mut cluster = converged_cluster(4, 1);
+        cluster.write(at);
+        cluster.advance(SECOND);
+        if closes {
+            cluster.stop(at)
+        } else {
+            cluster.exit(at)
+        }
+        cluster.advance(KILLED);
+        let before = cluster.host(0).expect("a running node").view().expect("an open host");
+        (cluster.nodes[at].has_default_id, cluster.nodes[at].disk) = (true, None);
+        cluster.start(at);
+        cluster.advance(KILLED);
+
+        let (old, new) = (cluster.nodes[at].id.clone(), id_of(&cluster, at));
+        let after = cluster.host(0).expect("a running node").view().expect("an open host");
+        assert_eq!(after.participant(&new).map(|new| new.member_state()), Some(MemberState::Alive));
+        assert_eq!(new == old, state.is_none(), "{state:?}");
+        if state.is_some() {
+            let keys = |view: &View| {
+                view.participant(&old).map(|old| (old.generation(), old.max_version()))
+            };
+            assert_eq!((cluster.member_state(0, at), keys(&after)), (state, keys(&before)));
+        }
+    }
+}
+
+#[test]
+fn a_node_that_reopens_its_file_keeps_its_default_id() {
+    let mut cluster = converged_cluster(4, 1);
+    cluster.nodes[3].has_default_id = true;
+    cluster.host(3).expect("a running node").leave().expect("an open host");
+    // The cluster does not hear of the departure, and the node returns in a new generation.
+    cluster.exit(3);
+    cluster.advance(KILLED);
+    cluster.start(3);
+    cluster.advance(KILLED);
+    assert_eq!((id_of(&cluster, 3), cluster.problem()), (cluster.nodes[3].id.clone(), None));
 }

@@ -16,7 +16,7 @@ use crate::node::options::NodeOptions;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::disk::MemoryDisk;
 use crate::store::durable_state::DurableState;
-use crate::wait_seen::WaitSeen;
+use crate::wait::seen::WaitSeen;
 
 /// The parts of a node that outlive its processes.
 pub(super) struct Node {

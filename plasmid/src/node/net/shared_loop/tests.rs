@@ -13,13 +13,13 @@ use plasmid_core::{Config, Filter, Mode, Rounds};
 use super::{SOCKETS, SharedLoop};
 use crate::error::Error;
 use crate::host::Host;
-use crate::news::News;
 use crate::node::control::Control;
 use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
 use crate::node::net::Driver;
 use crate::process::wall_clock;
+use crate::wait::news::News;
 
 /// A time limit that only a failing test reaches.
 const LONG: Option<Duration> = Some(Duration::from_secs(30));

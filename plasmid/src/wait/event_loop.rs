@@ -3,7 +3,7 @@
 use std::fmt::Debug;
 use std::time::Instant;
 
-use crate::waker::Waker;
+use crate::wait::waker::Waker;
 
 /// The event loop that brings a host its changes. A waiting reader runs it, because a hand-over
 /// from another thread would take longer than receiving the change.

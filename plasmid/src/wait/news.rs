@@ -6,10 +6,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
-use crate::event_loop::Outcome;
 use crate::host::Host;
-use crate::listeners::Listeners;
-use crate::waker::Waker;
+use crate::wait::event_loop::Outcome;
+use crate::wait::listeners::Listeners;
+use crate::wait::waker::Waker;
 
 impl Host {
     /// Returns a handle for waiting until the host changes, without polling. Use it together with

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use crate::error::Error;
-use crate::waker::Waker;
+use crate::wait::waker::Waker;
 
 /// The pending `wait_seen` calls of one host.
 #[derive(Debug)]

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError, Weak};
 
-use crate::waker::Waker;
+use crate::wait::waker::Waker;
 
 /// The wakers to notify when a host changes.
 #[derive(Debug)]

@@ -7,7 +7,7 @@ use plasmid_core::{MemberState, Participant, Status};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::waiters::Waiter;
+use crate::wait::waiters::Waiter;
 
 /// The number of peers that [`Host::wait_seen`] waits for by default.
 const DEFAULT_PEERS: usize = 3;

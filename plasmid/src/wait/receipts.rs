@@ -5,6 +5,7 @@
 //! confirms its receipt, because the two hosts send in turns.
 
 use plasmid_core::Answer;
+use plasmid_core::wire::{Acked, Message};
 
 use crate::error::Error;
 use crate::host::Host;
@@ -18,6 +19,8 @@ pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
+    /// The generation in which the peer knew this host's id as present, by its first message.
+    pub(crate) held_generation: Option<u64>,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     sends: bool,
     /// The round in progress, as the number of `wait_seen` calls that started before it.
@@ -62,9 +65,14 @@ impl Receipts {
         self.peer.as_deref()
     }
 
-    /// Records the peer's id. Only the first call has an effect.
-    pub(crate) fn set_peer(&mut self, id: &[u8]) {
-        self.peer.get_or_insert_with(|| id.to_vec());
+    /// Records the peer's id, and what it knows of this host's id. Only the first call has an
+    /// effect.
+    pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
+        if self.peer.is_none() {
+            self.peer = Some(message.sender.id.to_vec());
+            self.held_generation =
+                message.acked.filter(Acked::is_present).map(|copy| copy.generation);
+        }
     }
 
     /// Records the start of a round, unless one is in progress. `waiters` is the number of

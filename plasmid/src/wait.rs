@@ -1,0 +1,13 @@
+//! Waiting for a host: for its changes, and for the receipts of its peers.
+//!
+//! Every wait rests on a [`Waker`](waker::Waker), which is a descriptor that an event loop can
+//! poll. A [`News`](news::News) is signalled by everything that can end a wait, also by the
+//! readiness and the events of a node. So a binding needs one descriptor, and no timer.
+
+pub(crate) mod event_loop;
+pub(crate) mod listeners;
+pub(crate) mod news;
+pub(crate) mod receipts;
+pub(crate) mod seen;
+pub(crate) mod waiters;
+pub(crate) mod waker;
