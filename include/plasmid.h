@@ -212,8 +212,8 @@ plasmid_status plasmid_config_set_path(plasmid_config *config,
                                        size_t path_len);
 
 /**
- * Set the directory in which a node keeps the shared keys. Default: none. Any number of processes on
- * one machine can use the same directory. It is created if necessary.
+ * Set the directory in which a node keeps the shared keys. Default: none. Any number of processes
+ * on one machine can use the same directory. It is created if necessary.
  *
  * The node starts with the saved keys. A shared write that has returned survives the end of all
  * processes, even by `kill -9`. It survives a power cut after about a second.
