@@ -255,7 +255,8 @@ impl Node {
         // A short-lived program can close its node before it has discovered any peer.
         self.control.wait_discovery(timeout);
         let writes = self.host.shared_write_count();
-        let waiting = self.host.begin_wait_seen(None, None)?;
+        let mut waiting = self.host.begin_wait_seen(None, None)?;
+        waiting.skips_suspects = true;
         // Wait in short steps, because the last peer may leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
             let rest = timeout.saturating_sub(start.elapsed());
@@ -291,7 +292,13 @@ impl Node {
         let writes = self.host.shared_write_count();
         let lost = writes.saturating_sub(self.control.received_writes());
         let mut warnings = self.host.take_warnings();
-        if lost > 0 && !self.has_file && !self.host.node_parts().has_data_dir() {
+        let is_saved = || {
+            self.host
+                .node_parts()
+                .data_dir()
+                .is_some_and(|mut dir| dir.save(self.host.lock()).is_ok())
+        };
+        if lost > 0 && !self.has_file && !is_saved() {
             let reason = self.control.explain_timeout();
             let what =
                 if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };

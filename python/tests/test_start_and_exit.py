@@ -41,7 +41,8 @@ def test_a_silent_seed_is_named_and_a_sibling_is_no_substitute(cluster: str) -> 
             with pytest.raises(TimeoutError, match=seed):
                 asyncio.run(plasmid.aio.wait_ready(node, 0.05))
             silent.close()
-            assert asyncio.run(plasmid.aio.wait_ready(node, TIMEOUT)) in (True, False)
+            asyncio.run(plasmid.aio.wait_ready(node, TIMEOUT))
+            node.wait_joined(0)
 
 
 def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path) -> None:
@@ -86,3 +87,37 @@ def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
         assert script(cluster, code, "'script'").stderr == ""
         assert watcher.shared["last"] == "word"
         assert watcher.host.participants(status="left") == ["script"]
+
+
+def test_the_last_node_does_not_warn_of_writes_that_others_have_received(
+    cluster: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    for _ in range(5):
+        with plasmid.Node(cluster) as last, plasmid.Node(cluster) as other:
+            last.wait_ready(TIMEOUT)
+            other.wait_ready(TIMEOUT)
+            last.wait_seen(timeout=TIMEOUT)
+            last.shared["sale"] = "on"
+            wait_until(lambda: "sale" in other.shared)  # noqa: B023
+    assert "received" not in caplog.text
+
+
+def test_a_node_starts_with_its_saved_keys_on_a_full_disk(cluster: str, tmp_path: Path) -> None:
+    with plasmid.Node(cluster, data_dir=tmp_path) as node:
+        node.shared["sale"] = "on"
+    code = f"""
+import resource, signal, plasmid
+signal.signal(signal.SIGXFSZ, signal.SIG_IGN)
+limit = resource.getrlimit(resource.RLIMIT_FSIZE)
+resource.setrlimit(resource.RLIMIT_FSIZE, (10, limit[1]))
+with plasmid.Node({cluster!r}, data_dir={str(tmp_path)!r}) as node:
+    print(node.shared["sale"])
+    try:
+        node.shared["sale"] = "off"
+    except plasmid.errors.StoreError:
+        resource.setrlimit(resource.RLIMIT_FSIZE, limit)
+        node.shared["new"] = "on"
+"""
+    assert subprocess.check_output([sys.executable, "-c", code], timeout=TIMEOUT) == b"on\n"
+    with plasmid.Node(cluster, data_dir=tmp_path) as node:
+        assert dict(node.shared) == {"sale": "off", "new": "on"}

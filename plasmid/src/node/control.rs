@@ -91,7 +91,8 @@ impl ControlState {
         let is_alone = self.stats.rounds == 0;
         match &waits_for[..] {
             _ if is_alone && !problems.is_empty() => problems.join("; "),
-            "" => NOBODY.to_owned(),
+            "" if is_alone => NOBODY.to_owned(),
+            "" => "the other nodes have ended, or do not answer".to_owned(),
             _ if is_alone => format!("{NOBODY}; {waits_for}"),
             _ => [std::slice::from_ref(waits_for), &problems[..]].concat().join("; "),
         }

@@ -31,8 +31,9 @@ pub(crate) struct DataDir {
     path: PathBuf,
     /// The start of the names of this cluster's files. Clusters can share a directory.
     prefix: String,
-    /// This process's file. `None` only while the directory is being opened, and after `close`.
+    /// This process's file. `None` until the disk has had room for it, and after `close`.
     own: Option<OwnFile>,
+    is_closed: bool,
     /// The messages about damaged files that nobody has taken yet.
     pub(crate) warnings: Vec<String>,
 }
@@ -67,8 +68,13 @@ impl DataDir {
         }
         let path = resolve(path).and_then(|path| fs::create_dir_all(&path).map(|()| path));
         let prefix = format!("{:016x}-", host.read(|host| cluster_hash(&host.config().cluster))?);
-        let mut dir =
-            DataDir { path: path.map_err(failed)?, prefix, own: None, warnings: Vec::new() };
+        let mut dir = DataDir {
+            path: path.map_err(failed)?,
+            prefix,
+            own: None,
+            is_closed: false,
+            warnings: Vec::new(),
+        };
         let (mut seen, mut orphans) = (BTreeSet::new(), Vec::new());
         // Other processes replace files meanwhile. They delete one only when another has its keys,
         // so look again until nothing is new or gone.
@@ -81,8 +87,12 @@ impl DataDir {
                 }
             }
         }
-        dir.rewrite(host)?;
-        dir.remove(orphans);
+        match dir.rewrite(host) {
+            Ok(()) => dir.remove(orphans),
+            // The process can work with the keys that it has read. Each save tries again.
+            Err(error) if error.is_shortage() => dir.warnings.push(error.to_string()),
+            Err(error) => return Err(error),
+        }
         Ok(dir)
     }
 
@@ -196,7 +206,10 @@ impl DataDir {
 
     /// Writes the shared keys that have changed. They then survive the end of the process.
     pub(crate) fn save(&mut self, host: &Lock) -> Result<(), Error> {
-        let own = self.own.as_mut().ok_or(Error::Closed)?;
+        if self.is_closed {
+            return Err(Error::Closed);
+        }
+        let Some(own) = &mut self.own else { return self.rewrite(host) };
         let Some(mut position) = own.position.take() else { return self.rewrite(host) };
         let Some(records) = host.write(|host| persist::shared_since(host, &mut position))? else {
             return self.rewrite(host);
@@ -207,14 +220,19 @@ impl DataDir {
             (own.len, own.is_synced) = (own.len + frame.len() as u64, false);
         }
         own.position = Some(position);
+        if own.len > own.max_len {
+            // The keys are stored, so a failure only postpones the next attempt.
+            own.max_len = own.len + own.len / 4;
+            let _ = self.rewrite(host);
+        }
         Ok(())
     }
 
-    /// Saves, and makes the keys survive a power cut too. Replaces a file that is too long or gone.
+    /// Saves, and makes the keys survive a power cut too. Replaces a file that is gone.
     pub(crate) fn sync(&mut self, host: &Lock) -> Result<(), Error> {
         self.save(host)?;
         let own = self.own.as_mut().ok_or(Error::Closed)?;
-        if own.len > own.max_len || !own.path.exists() {
+        if !own.path.exists() {
             return self.rewrite(host);
         }
         if !own.is_synced
@@ -245,6 +263,7 @@ impl DataDir {
     /// Stores everything, and leaves the file to the other processes.
     pub(crate) fn close(&mut self, host: &Lock) -> Result<(), Error> {
         let result = if self.own.is_some() { self.sync(host) } else { Ok(()) };
+        self.is_closed = true;
         if let Some(own) = self.own.take() {
             // A forked child may keep the descriptor open.
             let _ = own.file.unlock();

@@ -58,7 +58,7 @@ impl Host {
         let waiter = self.waiters().register()?;
         // Wake the thread that gossips for this host, so that it starts rounds now.
         self.lock().wake();
-        Ok(WaitSeen { host: self.clone(), waiter, version, peers })
+        Ok(WaitSeen { host: self.clone(), waiter, version, peers, skips_suspects: false })
     }
 
     /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
@@ -83,6 +83,8 @@ pub struct WaitSeen {
     waiter: Arc<Waiter>,
     version: Option<u64>,
     peers: Option<u64>,
+    /// Whether suspects do not count among the live hosts. A closing node does not wait for them.
+    pub(crate) skips_suspects: bool,
 }
 
 impl WaitSeen {
@@ -135,9 +137,18 @@ impl WaitSeen {
     fn needed(&self) -> Result<usize, Error> {
         let needed = match self.peers {
             Some(peers) => usize::try_from(peers).unwrap_or(usize::MAX),
-            None => self.host.read(plasmid_core::Host::others_alive)?.min(DEFAULT_PEERS),
+            None => self.host.read(|host| self.live_peers(host))?.min(DEFAULT_PEERS),
         };
         Ok(needed.max(1))
+    }
+
+    fn live_peers(&self, host: &plasmid_core::Host) -> usize {
+        if !self.skips_suspects {
+            return host.others_alive();
+        }
+        let others = host.view().participants().into_iter().filter(|peer| peer.id() != host.id());
+        let present = others.filter(|peer| peer.status() == Status::Present);
+        present.filter(|peer| peer.member_state() == MemberState::Alive).count()
     }
 
     /// Builds the [`Error::TimedOut`] for this wait, which describes the missing confirmations.

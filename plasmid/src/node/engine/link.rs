@@ -64,8 +64,8 @@ pub(super) struct Link {
     pub(super) first_byte_at: Option<Duration>,
     /// The number of complete rounds since the peer is known to be settled.
     pub(super) settled_rounds: u8,
-    /// The host's count of shared writes before the current round.
-    pub(super) shared_writes: u64,
+    /// The host's count of shared writes at the start of the current round.
+    pub(super) shared_writes: Option<u64>,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
     /// The peer's short id, once the connection is ready for pushes.
@@ -90,7 +90,7 @@ impl Link {
             drained_at: Duration::ZERO,
             first_byte_at: None,
             settled_rounds: 0,
-            shared_writes: 0,
+            shared_writes: None,
             has_differed,
             push_peer,
             client_peers,

@@ -85,9 +85,7 @@ impl Engine {
     }
 
     fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
-        let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
-        link.shared_writes = self.host.shared_write_count();
-        self.links.insert(id, link);
+        self.links.insert(id, Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT));
         self.must_plan = true;
     }
 
@@ -98,6 +96,7 @@ impl Engine {
         }
         (link.deadline, link.has_differed) = (now.uptime + ROUND_TIMEOUT, false);
         link.asked_at.get_or_insert(now.uptime);
+        link.shared_writes = Some(self.host.shared_write_count());
         self.transmit_round(id, now);
     }
 
@@ -186,6 +185,9 @@ impl Engine {
     fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
         let has_answered = arrivals.has_round_message && self.transmit_round(id, now);
         let Some(link) = self.links.get_mut(&id) else { return };
+        if arrivals.has_round_message {
+            link.shared_writes.get_or_insert_with(|| self.host.shared_write_count());
+        }
         link.has_differed |= arrivals.has_round_news || has_answered;
         self.routes.is_outdated |= link.update_client();
         let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());

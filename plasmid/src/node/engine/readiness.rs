@@ -27,6 +27,7 @@ impl Engine {
         if self.search.synced.is_empty() {
             (self.peers.phase, self.search.started_at) = (Phase::Starting, now.uptime);
             self.search.progress.is_settled = false;
+            self.links.values_mut().for_each(|link| link.settled_rounds = 0);
             self.peers.scan_now();
         }
     }
@@ -43,14 +44,17 @@ impl Engine {
             Some(member) if member.status() != Status::Present => None,
             Some(member) => Some(Card::parse(member.card().unwrap_or_default()).phase),
         });
-        let Ok(Some(phase @ (Phase::Unseeded | Phase::Ready))) = phase else { return };
-        let peer = peer.to_vec();
-        let writes = self.host.shared_write_count();
-        self.control.note_received(std::mem::replace(&mut link.shared_writes, writes));
+        let (peer, writes) = (peer.to_vec(), link.shared_writes.take().unwrap_or(0));
+        let phase = phase.ok().flatten().filter(|phase| phase.is_settled());
+        // A peer that is leaving has no card any more, but has received the writes all the same.
+        if phase.is_some() || link.settled_rounds > 0 {
+            self.control.note_received(writes);
+        }
+        let Some(phase) = phase else { return };
+        link.settled_rounds = link.settled_rounds.saturating_add(1);
         if self.peers.phase.is_settled() {
             return;
         }
-        link.settled_rounds = link.settled_rounds.saturating_add(1);
         if link.settled_rounds >= if link.is_outbound() { 2 } else { 3 } {
             self.search.synced.insert(peer, phase);
         } else if link.is_outbound() {

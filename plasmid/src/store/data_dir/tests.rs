@@ -130,10 +130,7 @@ fn a_file_does_not_grow_with_the_writes_and_returns_if_it_is_deleted() {
     let mut worker = Worker::start(&dir.0, "shop");
     for second in 0..300 {
         worker.write(second, b"key", Some(&[second as u8; 10_000]));
-        if second % 10 == 0 {
-            worker.dir.sync(&worker.host).expect("a working disk");
-        }
-        assert!(fs::metadata(&dir.files()[0]).expect("a file").len() < 250_000);
+        assert!(fs::metadata(&dir.files()[0]).expect("a file").len() < 100_000);
     }
     fs::remove_dir_all(&dir.0).expect("a directory");
     worker.dir.sync(&worker.host).expect("a working disk");
