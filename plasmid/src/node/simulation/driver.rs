@@ -262,15 +262,19 @@ impl Cluster {
     }
 }
 
-/// Returns the frames in `bytes` that are not pushes.
+/// Returns the frames in `bytes`, without the pushes that carry changes. A bare ping or its answer
+/// stays, because a peer that never answers is rightly suspected.
 fn without_pushes(mut bytes: &[u8]) -> Vec<u8> {
     const PUSH_TAG: u64 = 26;
     let mut kept = Vec::new();
     while let Some(last) = bytes.iter().position(|byte| *byte < 0x80) {
         let len = bytes[..=last].iter().rfold(0, |len, byte| len << 7 | usize::from(byte & 0x7f));
         let (frame, rest) = bytes.split_at(last + 1 + len);
-        let sections = Message::decode(&frame[last + 1..]).map(|message| message.skipped);
-        if !sections.is_ok_and(|sections| sections.iter().any(|(tag, _)| *tag == PUSH_TAG)) {
+        let pushes_changes = |message: Message<'_>| {
+            let is_push = message.skipped.iter().any(|(tag, _)| *tag == PUSH_TAG);
+            is_push && (message.delta.is_some() || message.skipped.len() > 1)
+        };
+        if !Message::decode(&frame[last + 1..]).is_ok_and(pushes_changes) {
             kept.extend_from_slice(frame);
         }
         bytes = rest;

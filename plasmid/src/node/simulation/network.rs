@@ -44,7 +44,7 @@ pub(super) struct Network {
     pub(super) lookup_time: Duration,
     /// The machines that DNS lists as seeds, or `None` for the first nodes of the cluster.
     pub(super) records: Option<Vec<usize>>,
-    /// Whether every push is removed from its connection.
+    /// Whether every push with changes is removed from its connection.
     pub(super) drops_pushes: bool,
     by_ip: BTreeMap<IpAddr, usize>,
     next_ip: u32,
