@@ -73,7 +73,8 @@ class End extends Transform {
 
   _read() {
     this.#wantsOutput = true
-    this.#send()
+    // Node.js calls this by itself after each push, also after the last one of a closing node.
+    this.#send(this.#hasPush && !this.#flushCallback)
   }
 
   /**
