@@ -2,6 +2,8 @@
 
 import contextlib
 import time
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 from common import TIMEOUT, exchange
@@ -9,7 +11,7 @@ from common import TIMEOUT, exchange
 import plasmid
 
 
-def delete_item(shared):
+def delete_item(shared: Any) -> None:
     with contextlib.suppress(KeyError):
         del shared["sale"]
 
@@ -18,7 +20,9 @@ def delete_item(shared):
     "delete",
     [lambda shared: shared.delete("sale"), lambda shared: shared.pop("sale", None), delete_item],
 )
-def test_a_delete_works_before_the_key_has_arrived(cluster, delete):
+def test_a_delete_works_before_the_key_has_arrived(
+    cluster: str, delete: Callable[[Any], object]
+) -> None:
     writer = plasmid.Host("writer", cluster=cluster)
     writer.tick(int(time.time() * 1000) - 1000)
     writer.shared["sale"] = "on"
@@ -28,13 +32,13 @@ def test_a_delete_works_before_the_key_has_arrived(cluster, delete):
         assert "sale" not in writer.shared
 
 
-def test_wait_seen_accepts_the_version_of_a_shared_write(cluster):
+def test_wait_seen_accepts_the_version_of_a_shared_write(cluster: str) -> None:
     with plasmid.Node(cluster) as a, plasmid.Node(cluster) as b:
         a.wait_seen(a.shared.set("sale", "on"), timeout=TIMEOUT)
         assert b.shared["sale"] == "on"
 
 
-def test_dropped_keys_are_counted():
+def test_dropped_keys_are_counted() -> None:
     host = plasmid.Host("a")
     host.tick(1000)
     for key in range(65_536 + 2):

@@ -155,10 +155,10 @@ static void a_node_reports_why_it_is_alone(void) {
   plasmid_node_free(node);
 }
 
-static void a_data_directory_keeps_the_shared_keys(void) {
+static void a_data_directory_keeps_the_shared_keys(const char *dir) {
   for (uint32_t run = 0; run < 2; run++) {
     plasmid_config *config = cluster_config();
-    OK(plasmid_config_set_data_dir(config, BYTES("node-data")));
+    OK(plasmid_config_set_data_dir(config, dir, strlen(dir)));
     plasmid_host *host = NULL;
     CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_new(BYTES("a"), config, &host));
     plasmid_host_free(host);
@@ -174,11 +174,12 @@ static void a_data_directory_keeps_the_shared_keys(void) {
   }
 }
 
-int main(void) {
+int main(int argc, char **argv) {
+  CHECK(argc == 2);
   nodes_share_a_key();
   a_node_has_defaults_of_its_own();
   wrong_options();
   a_node_reports_why_it_is_alone();
-  a_data_directory_keeps_the_shared_keys();
+  a_data_directory_keeps_the_shared_keys(argv[1]);
   return 0;
 }
