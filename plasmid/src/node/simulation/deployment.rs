@@ -26,6 +26,8 @@ pub(super) struct Deployment {
     workers: usize,
     /// The shared keys that were confirmed to their writers.
     flags: Vec<String>,
+    /// The former flags whose deletes were confirmed.
+    deleted: Vec<String>,
     /// The steps so far, for the message of a failure.
     steps: Vec<String>,
 }
@@ -36,11 +38,12 @@ impl Deployment {
         let mut cluster = Cluster::switched_off(MACHINES, SLOTS, seed);
         let (workers, pods) = (cluster.rng.usize(1..SLOTS), cluster.rng.usize(1..=3));
         let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
-        let mut deployment = Deployment { cluster, workers, flags: Vec::new(), steps };
+        let (flags, deleted) = (Vec::new(), Vec::new());
+        let mut deployment = Deployment { cluster, workers, flags, deleted, steps };
         let new: Vec<usize> = (0..pods).flat_map(|pod| deployment.start_pod(pod)).collect();
         deployment.wait_ready(&new);
         deployment.converge();
-        deployment.run_script();
+        deployment.set_flag();
         deployment.converge();
         deployment
     }
@@ -51,14 +54,16 @@ impl Deployment {
 
     /// Takes a random step, and checks that all nodes then agree and have all flags.
     pub(super) fn step(&mut self) {
-        let steps: [(&str, Step); 7] = [
+        let steps: [(&str, Step); 9] = [
             ("rolling update", Self::roll),
             ("reload", Self::reload),
             ("scale out", Self::scale_out),
             ("kill", |this| this.scale_in(false)),
             ("vanish", |this| this.scale_in(true)),
             ("crash loop", Self::crash_loop),
-            ("script", Self::run_script),
+            ("equal hostnames", Self::run_twins),
+            ("set", Self::set_flag),
+            ("delete", Self::delete_flag),
         ];
         let (name, step) = steps[self.cluster.rng.usize(..steps.len())];
         self.steps.push(name.into());
@@ -71,6 +76,9 @@ impl Deployment {
         self.cluster.run_until(120 * SECOND, has_converged);
         self.check(self.cluster.problem());
         self.cluster.running().into_iter().for_each(|at| self.check(self.missing_flag(at)));
+        let witness = self.cluster.running()[0];
+        let undead = self.deleted.iter().find(|flag| self.cluster.has_flag(witness, flag));
+        self.check(undead.map(|flag| format!("{flag} exists after its delete")));
         // Let the connections recover from the faults.
         self.cluster.advance(15 * SECOND);
         self.check(self.cluster.problem());
@@ -110,13 +118,19 @@ impl Deployment {
         self.cluster.rng.choice(pods).expect("a pod always runs")
     }
 
-    /// Starts a process with a new id, on the first free port of a machine.
+    /// Starts a process with a new id.
     fn start_process(&mut self, pod: usize, listens: bool) -> usize {
+        self.start_as(pod, listens, None)
+    }
+
+    /// Starts a process on the first free port of a machine.
+    fn start_as(&mut self, pod: usize, listens: bool, default_id: Option<&str>) -> usize {
         let is_free = |at: &usize| self.cluster.host(*at).is_none();
         let at = (pod * SLOTS..(pod + 1) * SLOTS).find(is_free).expect("a free slot");
-        let id = format!("process-{}", self.cluster.rng.u32(..));
+        let new_id = || format!("process-{}", self.cluster.rng.u32(..));
+        let id = default_id.map_or_else(new_id, str::to_owned);
         let node = &mut self.cluster.nodes[at];
-        (node.id, node.former) = (id.into(), Vec::new());
+        (node.id, node.former, node.has_default_id) = (id.into(), Vec::new(), default_id.is_some());
         node.port = listens.then_some(FIRST_PORT + (at % SLOTS) as u16);
         self.cluster.start(at);
         self.cluster.network.records = Some(self.pods());
@@ -126,11 +140,15 @@ impl Deployment {
     }
 
     fn start_pod(&mut self, pod: usize) -> Vec<usize> {
+        self.boot(pod);
+        (0..self.workers).map(|_| self.start_process(pod, true)).collect()
+    }
+
+    fn boot(&mut self, pod: usize) {
         self.cluster.network.renumber(pod);
         self.cluster.nodes[pod * SLOTS..][..SLOTS]
             .iter_mut()
             .for_each(|one| one.is_powered_off = false);
-        (0..self.workers).map(|_| self.start_process(pod, true)).collect()
     }
 
     /// Waits until `wait_ready` would return on all of `nodes`. Each must have all flags then.
@@ -229,20 +247,56 @@ impl Deployment {
         self.cluster.record.is_following = false;
     }
 
-    /// Runs a script that writes a flag at once, and is killed as soon as a peer confirms it.
-    fn run_script(&mut self) {
+    /// Runs a process with the same default id on each free machine. All must become members.
+    fn run_twins(&mut self) {
+        let id = format!("app-{}:{FIRST_PORT}", self.steps.len());
+        let free: Vec<usize> = (0..MACHINES).filter(|at| self.processes(*at).is_empty()).collect();
+        let start = |pod| {
+            self.boot(pod);
+            self.start_as(pod, true, Some(&id))
+        };
+        let twins: Vec<usize> = free.into_iter().map(start).collect();
+        self.wait_ready(&twins);
+        self.cluster.advance(30 * SECOND);
+        for at in &twins {
+            let view = self.cluster.host(*at).expect("a running twin").view();
+            self.cluster.nodes[*at].id = view.expect("an open host").id().to_vec();
+        }
+        self.converge();
+        self.stop(&twins);
+    }
+
+    fn set_flag(&mut self) {
+        let flag = format!("flag-{}", self.steps.len());
+        self.run_script(|cluster, at| cluster.set_flag(at, &flag));
+        self.flags.push(flag);
+    }
+
+    /// Deletes a flag from a script, which usually has not received it yet.
+    fn delete_flag(&mut self) {
+        self.set_flag();
+        self.converge();
+        let flag = self.flags.remove(0);
+        self.run_script(|cluster, at| {
+            let host = cluster.host(at).expect("a running script");
+            host.shared().delete(&flag).expect("an open host");
+        });
+        self.deleted.push(flag);
+    }
+
+    /// Runs a script that writes at once, and is killed as soon as a peer confirms the write.
+    fn run_script(&mut self, write: impl FnOnce(&mut Cluster, usize)) {
         self.add_fault();
         let (pod, listens) = (self.random_pod(), self.cluster.rng.bool());
-        let (at, flag) = (self.start_process(pod, listens), format!("flag-{}", self.flags.len()));
-        self.cluster.set_flag(at, &flag);
+        let at = self.start_process(pod, listens);
+        write(&mut self.cluster, at);
         let host = self.cluster.host(at).expect("a running script");
         let seen = host.begin_wait_seen(None, Some(1)).expect("an open host");
         self.cluster.handle(at, Event::Woken);
         self.cluster.perform_actions(at);
         let is_seen = |_: &Cluster| seen.wait(Some(Duration::ZERO), false).expect("an open host");
         let is_seen = self.cluster.run_until(READY_TIMEOUT, is_seen);
-        self.check((!is_seen).then(|| format!("{flag} was not confirmed")));
+        self.check((!is_seen).then(|| "the write was not confirmed".into()));
         self.cluster.exit(at);
-        self.flags.push(flag);
     }
 }
