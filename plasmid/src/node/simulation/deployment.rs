@@ -40,6 +40,10 @@ impl Deployment {
         let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
         let (flags, deleted) = (Vec::new(), Vec::new());
         let mut deployment = Deployment { cluster, workers, flags, deleted, steps };
+        if deployment.cluster.rng.u8(..8) == 0 {
+            // No other member can tell these processes of their conflict.
+            deployment.run_twins();
+        }
         let new: Vec<usize> = (0..pods).flat_map(|pod| deployment.start_pod(pod)).collect();
         deployment.wait_ready(&new);
         deployment.converge();
