@@ -251,7 +251,7 @@ impl Deployment {
         self.cluster.record.is_following = false;
     }
 
-    /// Runs a process with the same default id on each free machine. All must become members.
+    /// Runs a process with the same default id on each free machine. All must soon be members.
     fn run_twins(&mut self) {
         let id = format!("app-{}:{FIRST_PORT}", self.steps.len());
         let free: Vec<usize> = (0..MACHINES).filter(|at| self.processes(*at).is_empty()).collect();
@@ -260,13 +260,13 @@ impl Deployment {
             self.start_as(pod, true, Some(&id))
         };
         let twins: Vec<usize> = free.into_iter().map(start).collect();
-        self.wait_ready(&twins);
-        self.cluster.advance(30 * SECOND);
+        self.cluster.advance(5 * SECOND);
         for at in &twins {
             let view = self.cluster.host(*at).expect("a running twin").view();
             self.cluster.nodes[*at].id = view.expect("an open host").id().to_vec();
         }
-        self.converge();
+        self.check(self.cluster.problem());
+        self.wait_ready(&twins);
         self.stop(&twins);
     }
 
