@@ -98,7 +98,7 @@ def test_the_last_node_does_not_warn_of_writes_that_others_have_received(
             other.wait_ready(TIMEOUT)
             last.wait_seen(timeout=TIMEOUT)
             last.shared["sale"] = "on"
-            wait_until(lambda: "sale" in other.shared)  # noqa: B023
+            wait_until(lambda: "sale" in other.shared)
     assert "received" not in caplog.text
 
 
