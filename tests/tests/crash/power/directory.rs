@@ -19,7 +19,7 @@ pub(crate) struct Directory {
     last: u64,
 }
 
-/// An atomic change of directory entries: a creation or a rename.
+/// An atomic change of directory entries: a creation, a rename or a removal.
 #[derive(Clone, Debug)]
 struct NameChange {
     /// A name that is removed.
@@ -61,6 +61,13 @@ impl Directory {
             old: Some(old.to_owned()),
             new: Some((new.to_owned(), file)),
         });
+        Some(())
+    }
+
+    /// Removes a name. Returns `None` if it does not exist.
+    pub(crate) fn remove(&mut self, name: &OsStr) -> Option<()> {
+        self.find(name)?;
+        self.change_name(NameChange { old: Some(name.to_owned()), new: None });
         Some(())
     }
 

@@ -184,6 +184,13 @@ impl Filesystem for Shared {
         }
     }
 
+    fn unlink(&self, _: &Request, _: INodeNo, name: &OsStr, reply: ReplyEmpty) {
+        match self.directory().remove(name) {
+            Some(()) => reply.ok(),
+            None => reply.error(Errno::ENOENT),
+        }
+    }
+
     fn rename(
         &self,
         _: &Request,
