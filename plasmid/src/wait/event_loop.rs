@@ -1,13 +1,14 @@
 //! The way in which a thread that waits for a host's changes can receive them itself.
 
 use std::fmt::Debug;
+use std::panic::RefUnwindSafe;
 use std::time::Instant;
 
 use crate::wait::waker::Waker;
 
 /// The event loop that brings a host its changes. A waiting reader runs it, because a hand-over
 /// from another thread would take longer than receiving the change.
-pub(crate) trait EventLoop: Debug + Send + Sync {
+pub(crate) trait EventLoop: Debug + Send + Sync + RefUnwindSafe {
     /// Runs the loop in this thread until `waker` is woken, `end` passes, or a signal handler has
     /// run. Returns at once if another reader runs it.
     fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome;
