@@ -184,7 +184,8 @@ impl FailureDetector {
     /// `ECONNREFUSED`. Returns `false` if another attempt is needed to decide whether it is lost.
     pub(crate) fn on_missed(&mut self, id: &[u8], is_refused: bool) -> bool {
         let suspicion = self.suspicions.entry(id.to_vec()).or_default();
-        suspicion.is_refused = is_refused || suspicion.doubt() == Some(Doubt::Closed);
+        // Live peers also close connections, when they give up on a node whose network is slow.
+        suspicion.is_refused = is_refused;
         if suspicion.grace_until.is_none() {
             suspicion.misses =
                 if is_refused { REQUIRED_MISSES } else { suspicion.misses.saturating_add(1) };

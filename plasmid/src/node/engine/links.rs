@@ -365,8 +365,7 @@ impl Engine {
             if self.links.values().all(|other| other.peer() != Some(peer) || !other.can_check()) {
                 self.peers.linked.remove(peer);
             }
-            // Live peers give up on a slow node, so their closes prove no more than silence does.
-            self.peers.on_broken(peer, timed_out || self.was_slow(now), now.uptime);
+            self.peers.on_broken(peer, timed_out, now.uptime);
         }
         if link.is_outbound() {
             let address = self.peers.on_closed(id, timed_out, has_answered, now.uptime);

@@ -21,15 +21,7 @@ const OVERDUE_AFTER: Duration = Duration::from_secs(1);
 /// The minimum interval between two checks of all members.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(2);
 
-/// After an overdue answer, the node's own network counts as slow for this long.
-const SLOW_FOR: Duration = Duration::from_secs(10);
-
 impl Engine {
-    /// Whether an answer has recently been overdue.
-    pub(super) fn was_slow(&self, now: Now) -> bool {
-        self.swept_at.is_some_and(|at| now.uptime < at + SLOW_FOR)
-    }
-
     /// Chooses the members to watch: all up to the first one to which this node has opened a
     /// connection. That one gets periodic rounds, and the others get pings.
     pub(super) fn watch_successors(&mut self, now: Now) -> Result<(), Error> {

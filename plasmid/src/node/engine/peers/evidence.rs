@@ -28,11 +28,10 @@ impl Peers {
     /// Records that a connection with `peer` has ended, although this node wanted to keep it.
     ///
     /// In a full mesh, no member closes its last connection with another on purpose. So this counts
-    /// even if the member has no address that this node can reach. `is_silence` means that the end
-    /// of the connection is no sign of the end of a process.
-    pub(crate) fn on_broken(&mut self, peer: &[u8], is_silence: bool, now: Duration) {
+    /// even if the member has no address that this node can reach.
+    pub(crate) fn on_broken(&mut self, peer: &[u8], timed_out: bool, now: Duration) {
         if self.overlay.is_in_full_mesh(peer) {
-            let doubt = if is_silence { Doubt::Silent } else { Doubt::Closed };
+            let doubt = if timed_out { Doubt::Silent } else { Doubt::Closed };
             self.detector.expect(peer, now + RECONNECT_TIMEOUT, doubt);
             self.to_check.push(peer.to_vec());
             self.reconsider();
