@@ -81,16 +81,21 @@ impl Peers {
         self.scan_at = now + SCAN_INTERVAL;
         self.measure_silence(&mut members, now);
         // This node's own reports count even while its file keeps it from publishing them.
-        if let Some(own) = members.iter_mut().find(|member| member.id == own) {
-            own.card.to_mut().lost.clone_from(&self.lost);
-        }
+        let set_reports = |members: &mut [MemberInfo<'_>], lost: &[LostMember]| {
+            if let Some(own) = members.iter_mut().find(|member| member.id == own) {
+                own.card.to_mut().lost = lost.to_vec();
+            }
+        };
+        set_reports(&mut members, &self.lost);
         self.set_members(members.iter().filter(|member| member.id != own));
-        let witnesses = count_witnesses(&members);
+        let mut witnesses = count_witnesses(&members);
         let Findings { lost, asked, to_probe } =
             self.detector.update(&members, &witnesses, now, &mut self.rng);
         to_probe.iter().for_each(|id| self.probe(id));
         if lost != self.lost {
-            // Scan again soon, to count the new reports on this node's own card.
+            // A report that this node has just withdrawn must not count any more.
+            set_reports(&mut members, &lost);
+            witnesses = count_witnesses(&members);
             self.lost.clone_from(&lost);
             self.schedule_scan(now);
         }
