@@ -69,12 +69,14 @@ impl Peers {
         };
         let confirmed = || self.book.members().iter().find(is_confirmed);
         let Some(member) = self.book.member_at(address).or_else(confirmed) else { return };
+        let mut next = self.book.viable_addresses(member);
         if self.linked.contains(&member.id) {
-            // The address may only be outdated.
-            self.detector.expect(&member.id, now + CHECK_TIMEOUT, Doubt::Silent);
+            // The address may only be outdated. That is no reason for doubt if another one works.
+            if next.is_empty() {
+                self.detector.expect(&member.id, now + CHECK_TIMEOUT, Doubt::Silent);
+            }
             return self.to_check.push(member.id.clone());
         }
-        let mut next = self.book.viable_addresses(member);
         let was_lost = self.detector.is_lost(&member.id);
         if next.is_empty() && !self.detector.on_missed(&member.id, is_refused) {
             next.push(address);
