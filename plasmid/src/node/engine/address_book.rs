@@ -41,8 +41,8 @@ pub(crate) struct AddressBook {
     pub(crate) seeds: Vec<SocketAddr>,
     /// The addresses at which other nodes on this machine may listen, in the order of the scan.
     pub(crate) local_ports: VecDeque<SocketAddr>,
-    /// The seeds that a live member publishes as its address.
-    pub(crate) known_seeds: BTreeSet<SocketAddr>,
+    /// The seeds and local ports that a live member publishes as its address.
+    pub(crate) known: BTreeSet<SocketAddr>,
     /// The current members, excluding this node.
     members: Vec<Contact>,
     /// Maps a member's id to its index in `members`.
@@ -197,7 +197,7 @@ impl AddressBook {
 
     /// The seeds that have not led to any node so far.
     fn open_seeds(&self) -> impl Iterator<Item = (SocketAddr, Option<&Attempts>)> {
-        let all = self.seeds.iter().filter(|seed| !self.known_seeds.contains(seed));
+        let all = self.seeds.iter().filter(|seed| !self.known.contains(seed));
         let is_open = |one: &Attempts| !one.is_own && one.outcome != Some(Outcome::Answered);
         all.map(|at| (*at, self.attempts(at))).filter(move |(_, one)| one.is_none_or(is_open))
     }
@@ -216,7 +216,7 @@ impl AddressBook {
         })
     }
 
-    /// Returns a seed behind which there may be a node that has not answered.
+    /// Returns a seed behind which there may be a node that this one does not know.
     pub(crate) fn pending_seed(&self) -> Option<SocketAddr> {
         let is_refused = |one: &Attempts| one.outcome == Some(Outcome::Refused);
         self.open_seeds().find(|(_, one)| !one.is_some_and(is_refused)).map(|(at, _)| at)
@@ -229,7 +229,8 @@ impl AddressBook {
             Some(Outcome::Silent) => one.failures < MAX_SILENT_ATTEMPTS,
             outcome => outcome.is_none(),
         };
-        self.local_ports.iter().copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
+        let unknown = self.local_ports.iter().filter(|at| !self.known.contains(at));
+        unknown.copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
     }
 
     /// Whether a seed leads to the member `id`.

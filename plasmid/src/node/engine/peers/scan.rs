@@ -112,11 +112,13 @@ impl Peers {
         others.iter().for_each(|(member, state)| self.follow_state(member, *state, now));
         let is_up = |state| matches!(state, MemberState::Alive | MemberState::Suspect);
         let up = others.iter().filter(|(_, state)| is_up(*state)).map(|(member, _)| member);
-        let seeds: BTreeSet<_> = self.book.seeds.iter().collect();
+        // Without this, all nodes of a machine that start together would connect to each other.
+        let ports = self.book.local_ports.iter().filter(|_| !self.phase.is_settled());
+        let searched: BTreeSet<_> = self.book.seeds.iter().chain(ports).collect();
         let addresses = up.clone().flat_map(|member| &member.card.addresses);
-        let known_seeds = addresses.filter(|at| seeds.contains(at)).copied().collect();
-        if known_seeds != self.book.known_seeds {
-            self.book.known_seeds = known_seeds;
+        let known = addresses.filter(|at| searched.contains(at)).copied().collect();
+        if known != self.book.known {
+            self.book.known = known;
             self.reconsider();
         }
         let phases = up.filter(|_| !self.phase.is_settled());
