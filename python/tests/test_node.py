@@ -69,8 +69,9 @@ def test_a_node_chooses_its_id_and_its_port(cluster: str) -> None:
 
 
 def test_members_have_an_id_a_state_and_an_address(cluster: str) -> None:
-    with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b", listen="") as b:
+    with plasmid.Node(cluster + " alone", "b", listen="") as b:
         assert b.members() == [plasmid.Member("b", "alive", None)]
+    with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b", listen="") as b:
         b.wait_joined(TIMEOUT)
         wait_until(lambda: len(a.members()) == 2)
         assert a.members() == b.members()
