@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use plasmid_core::MemberState;
+
 use crate::node::engine::io::Event;
 use crate::node::seeds::FIRST_PORT;
 use crate::node::simulation::checks::{SECOND, has_converged};
@@ -267,7 +269,21 @@ impl Deployment {
         }
         self.check(self.cluster.problem());
         self.wait_ready(&twins);
+        self.take_id_of_killed(twins[0]);
         self.stop(&twins);
+    }
+
+    /// Kills a process, and starts one with its id as the default. That must not hide the failure.
+    fn take_id_of_killed(&mut self, at: usize) {
+        let id = self.cluster.nodes[at].id.clone();
+        self.cluster.exit(at);
+        self.cluster.advance(15 * SECOND);
+        let witness = self.cluster.running()[0];
+        self.cluster.start(at);
+        self.cluster.advance(5 * SECOND);
+        let state = self.cluster.member_state(witness, at);
+        let is_hidden = state != Some(MemberState::Failed);
+        self.check(is_hidden.then(|| format!("the killed {} is {state:?}", id.escape_ascii())));
     }
 
     fn set_flag(&mut self) {
