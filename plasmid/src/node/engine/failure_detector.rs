@@ -175,7 +175,9 @@ impl FailureDetector {
 
     /// Records that a member has no connection with this node, although it should have one.
     pub(crate) fn on_unconnected(&mut self, id: &[u8], now: Duration) {
-        if !self.vouched.contains(id) && !self.suspicions.contains_key(id) {
+        // A suspicion whose grace period has ended without a verdict would never advance.
+        let is_open = |one: &Suspicion| one.is_lost || one.next_at(now).is_some();
+        if !self.vouched.contains(id) && !self.suspicions.get(id).is_some_and(is_open) {
             self.expect(id, now + ASK_AFTER + ASK_TIMEOUT, Doubt::Unconnected);
         }
     }
