@@ -5,24 +5,20 @@ use std::io::Write as _;
 use std::net::{SocketAddr, TcpStream};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use fastrand::Rng;
 use plasmid::{Config, Host, Mode, Rounds};
 use plasmid_tests::craft::{prefixed, varint};
 
-use crate::cluster::{Cluster, SECRET};
+use crate::cluster::{Cluster, SECRET, assert_none_failed};
 
 /// The number of connections that an attacker keeps open. Each further one replaces the oldest.
 const MAX_OPEN: usize = 300;
 
-/// The number of writes per node, `PAUSE` apart, in one measurement of the round rate.
-const WRITES: u32 = 20;
-const PAUSE: Duration = Duration::from_millis(50);
-
-/// The maximum number of measurements of the round rate. The best one counts, because other
-/// programs can briefly slow the nodes down.
-const TRIES: u32 = 4;
+/// The number of times that all nodes write during one attack, and the pause after each time.
+const WRITES: u64 = 100;
+const PAUSE: Duration = Duration::from_millis(10);
 
 /// The limits on the additional descriptors and memory that a node may use under attack.
 const MAX_EXTRA_DESCRIPTORS: usize = 100;
@@ -73,14 +69,24 @@ fn run(attack: &Attack, address: SocketAddr, end: &Receiver<()>) {
     }
 }
 
-/// Measures the rounds per second of the first node, while all nodes write.
-fn rate(cluster: &mut Cluster) -> f64 {
-    let (start, before) = (Instant::now(), cluster.processes[0].rounds());
+/// Lets all nodes write, and waits until each write has reached every node. Returns the number of
+/// rounds that the first node has completed meanwhile.
+fn deliver_writes(cluster: &mut Cluster) -> u64 {
+    let before = cluster.processes[0].rounds();
     for _ in 0..WRITES {
         cluster.write();
         thread::sleep(PAUSE);
+        cluster.wait_values();
     }
-    (cluster.processes[0].rounds() - before) as f64 / start.elapsed().as_secs_f64()
+    cluster.processes[0].rounds() - before
+}
+
+/// Waits until the first node completes one more round.
+fn wait_for_round(cluster: &mut Cluster) {
+    let (id, before) = (cluster.processes[0].id.clone(), cluster.processes[0].rounds());
+    cluster.wait(Duration::from_secs(30), |node| {
+        if node.id != id || node.rounds() > before { Ok(()) } else { Err("has no round".into()) }
+    });
 }
 
 fn attack(test: &str, arguments: &[&str]) {
@@ -97,21 +103,21 @@ fn attack(test: &str, arguments: &[&str]) {
         (node.descriptors(), node.memory())
     };
     let (descriptors, memory) = usage(&cluster);
-    let normal = (0..TRIES).map(|_| rate(&mut cluster)).fold(0.0, f64::max);
     for attack in &attacks(cluster.name()) {
         thread::scope(|scope| {
             let (_running, end) = mpsc::channel();
             scope.spawn(move || run(attack, address, &end));
-            // Discard the first measurement, while the attack ramps up.
-            rate(&mut cluster);
-            let is_fast = (0..TRIES).any(|_| 2.0 * rate(&mut cluster) >= normal);
+            let rounds = deliver_writes(&mut cluster);
+            wait_for_round(&mut cluster);
             let (name, now) = (attack.name, usage(&cluster));
-            assert!(is_fast, "{name}: less than half of {normal:.0} rounds a second");
+            // Without pushes, each write would need a round of its own.
+            assert!(rounds < WRITES, "{name}: {WRITES} writes needed {rounds} rounds");
             assert!(now.0 <= descriptors + MAX_EXTRA_DESCRIPTORS, "{name}: {} descriptors", now.0);
             assert!(now.1 <= memory + MAX_EXTRA_KIB, "{name}: {} KiB, not {memory}", now.1);
         });
     }
     cluster.wait_converged();
+    assert_none_failed(&mut cluster.processes);
 }
 
 #[test]
