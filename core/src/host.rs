@@ -24,8 +24,10 @@ mod read_ahead;
 pub(crate) mod refused;
 mod secrets;
 mod sent;
+mod visitors;
 
 use alloc::boxed::Box;
+use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
@@ -259,6 +261,18 @@ impl Host {
     /// updates were missing, or a limit was reached. The host asks for them again.
     pub const fn skipped(&self) -> u64 {
         self.skipped
+    }
+
+    /// Returns the limit that has last made the host skip an update, and a message about it.
+    /// Returns `None` if that has not happened since the last call.
+    #[doc(hidden)]
+    pub fn take_excess(&mut self) -> Option<(Limit, String)> {
+        self.state.excess.take().map(|excess| (excess.limit, excess.to_string()))
+    }
+
+    /// The approximate memory of all maps and shared keys, in bytes.
+    pub fn memory(&self) -> u64 {
+        (self.state.others_cost.memory + self.state.own().log.memory()) as u64
     }
 
     /// The number of messages that revealed another process with this host's id.

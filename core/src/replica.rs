@@ -9,6 +9,7 @@ pub(crate) mod change;
 pub(crate) mod clock;
 pub(crate) mod copy;
 pub(crate) mod evidence;
+pub(crate) mod excess;
 pub(crate) mod expiry;
 pub(crate) mod extras;
 pub(crate) mod forget;

@@ -13,7 +13,7 @@ impl Host {
     ///
     /// Pass `None` to start with the host's whole state, and then the cursor of the previous page.
     /// If the host cannot continue from a cursor, the page starts with [`Change::Reset`]. Use
-    /// [`news`](Host::news) to wait for more changes.
+    /// [`news`](Host::news) to wait for more changes, or [`watch`](Host::watch) for the whole loop.
     ///
     /// ```
     /// # use plasmid::{Change, Config, Filter, Host};
@@ -53,6 +53,25 @@ impl Host {
             return self.lock().try_write(|_| true, page)?.map_err(|_| Error::Forked);
         }
         self.lock().write(page)
+    }
+
+    /// Like [`changes`](Host::changes), but skips the pages in which `filter` selects nothing. So
+    /// an empty page is the end of the feed.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`get`](Host::get).
+    pub fn next_changes(
+        &self,
+        cursor: Option<&[u8]>,
+        limit: usize,
+        filter: Filter<'_>,
+    ) -> Result<Changes, Error> {
+        let mut page = self.changes(cursor, limit, filter)?;
+        while page.is_empty() && page.more {
+            page = self.changes(Some(&page.cursor), limit, filter)?;
+        }
+        Ok(page)
     }
 }
 

@@ -1,5 +1,7 @@
 //! The error types.
 
+pub(crate) mod kind;
+
 use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
@@ -43,7 +45,13 @@ pub enum Error {
     Address(String),
     /// A wait timed out. The text describes the condition that was not met.
     TimedOut(String),
+    /// An option or an environment variable is invalid.
+    Option(InvalidOption),
 }
+
+/// The error for an unknown option name or an invalid value. Its message lists the valid choices.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct InvalidOption(pub(crate) String);
 
 /// The reason why a host's file cannot be used. Unless a variant documents otherwise, the file is
 /// unchanged.
@@ -165,6 +173,20 @@ impl From<plasmid_core::Error> for Error {
     }
 }
 
+impl From<InvalidOption> for Error {
+    fn from(error: InvalidOption) -> Self {
+        Error::Option(error)
+    }
+}
+
+impl fmt::Display for InvalidOption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for InvalidOption {}
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -186,6 +208,7 @@ impl fmt::Display for Error {
                 f.write_str("too many threads: stop some, or raise the limit (ulimit -u)")
             }
             Error::Address(text) | Error::TimedOut(text) => f.write_str(text),
+            Error::Option(error) => error.fmt(f),
         }
     }
 }

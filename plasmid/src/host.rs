@@ -294,7 +294,7 @@ impl Host {
             (work(host), host.shared_write_count() != before)
         })?;
         if let Some(mut dir) = is_shared.then(|| self.node_parts().data_dir()).flatten() {
-            dir.save(self.lock())?;
+            dir.save(self.lock()).inspect_err(|error| self.node_parts().count_error(error))?;
         }
         Ok(result)
     }
@@ -312,7 +312,7 @@ impl Host {
         };
         if committer.has_failure() {
             // Accept no change until the earlier ones are stored.
-            committer.with(lock, Store::commit)?;
+            self.with_store(Store::commit)?;
         }
         let (result, made, unsaved) = lock.write(|host| {
             // Another thread may have closed the host since `check_open`.
@@ -323,7 +323,9 @@ impl Host {
             Ok((result, persist::made(host), persist::unsaved_len(host)))
         })??;
         if !self.inner.is_relaxed {
-            committer.commit(lock, made)?;
+            committer
+                .commit(lock, made)
+                .inspect_err(|error| self.node_parts().count_error(error))?;
         } else if unsaved >= MAX_UNSAVED {
             // The change is already visible, so this call must succeed. The next call reports any
             // file error.
@@ -362,7 +364,9 @@ impl Host {
         let Some(committer) = &self.inner.committer else {
             return Ok(());
         };
-        committer.with(&self.inner.host, work)
+        committer
+            .with(&self.inner.host, work)
+            .inspect_err(|error| self.node_parts().count_error(error))
     }
 
     /// Describes the current problem of the host's file, if any. Can block in a forked child.

@@ -49,6 +49,7 @@ mod stream;
 
 mod changes;
 mod wait;
+mod watch;
 
 #[cfg(all(feature = "node", unix))]
 mod node;
@@ -63,6 +64,8 @@ mod options;
 mod process;
 mod secrets;
 mod store;
+mod text_file;
+mod throttle;
 #[cfg(all(feature = "node", unix))]
 mod warnings;
 
@@ -78,21 +81,28 @@ pub use plasmid_core::{
 
 pub use crate::changes::Changes;
 pub use crate::compression::ZSTD;
-pub use crate::error::{Error, FileError};
+pub use crate::error::kind::ErrorKind;
+pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::host::Host;
 #[cfg(all(feature = "node", unix))]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(all(feature = "node", unix))]
 pub use crate::node::{Event, Member, Node, NodeOptions, Stats};
-pub use crate::options::{InvalidOption, Options};
+pub use crate::options::info::OptionInfo;
+pub use crate::options::settings::Settings;
+pub use crate::options::value::{OptionType, OptionValue};
+pub use crate::options::values::Options;
 pub use crate::process::{new_process, was_forked};
 pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
 pub use crate::store::disk::{Disk, FileDisk};
 pub use crate::store::durable_state::DurableState;
 pub use crate::stream::{Exchange, Stream};
+#[doc(hidden)]
+pub use crate::throttle::Throttle;
 pub use crate::wait::news::News;
 pub use crate::wait::seen::WaitSeen;
+pub use crate::watch::{Watch, WatchItem};
 
 #[doc(hidden)]
 #[allow(deprecated)]

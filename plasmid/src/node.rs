@@ -6,11 +6,13 @@ mod control;
 mod default_id;
 mod engine;
 mod events;
+mod limits;
+mod metrics;
 pub(crate) mod net;
 mod network;
 mod options;
 mod own_card;
-mod refusal_log;
+mod refusals;
 mod report;
 mod seeds;
 #[cfg(test)]
@@ -25,6 +27,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
+use log::Level;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
@@ -194,6 +197,8 @@ impl Node {
     /// Returns the recent events with a [`number`](Event::number) greater than `after`. If there
     /// are none, waits for one. The result is empty if `timeout` passes or the node is closed
     /// first.
+    ///
+    /// Each event also goes to the crate `log`, as a warning with the target `plasmid`.
     pub fn events(&self, after: u64, timeout: Duration) -> Vec<Event> {
         if self.is_forked() {
             return Vec::new();
@@ -201,7 +206,7 @@ impl Node {
         self.control.wait_events(after, timeout)
     }
 
-    /// Returns statistics for monitoring.
+    /// Returns the statistics of the network. [`counters`](Node::counters) has these and more.
     pub fn stats(&self) -> Stats {
         if self.is_forked() {
             return Stats::default();
@@ -224,7 +229,10 @@ impl Node {
             return Ok(());
         }
         self.control.announce_close(&self.host, self.has_file);
-        let _ = self.hand_over(CLOSE_TIMEOUT);
+        // A visitor has no departure to announce, and waits for its writes by itself.
+        if !self.control.own_card.is_visitor {
+            let _ = self.hand_over(CLOSE_TIMEOUT);
+        }
         self.stop()
     }
 
@@ -298,7 +306,7 @@ impl Node {
                 .data_dir()
                 .is_some_and(|mut dir| dir.save(self.host.lock()).is_ok())
         };
-        if lost > 0 && !self.has_file && !is_saved() {
+        if lost > 0 && !self.has_file && !self.control.own_card.is_visitor && !is_saved() {
             let reason = self.control.explain_timeout();
             let what =
                 if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };
@@ -307,7 +315,7 @@ impl Node {
             ));
         }
         for text in warnings {
-            if !self.control.has_listener() {
+            if !self.control.has_listener() && !log::log_enabled!(target: "plasmid", Level::Warn) {
                 // Nobody reads the events of this node, and this is the last chance to be heard.
                 let _ = writeln!(std::io::stderr(), "plasmid: {text}");
             }

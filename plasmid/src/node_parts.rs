@@ -1,7 +1,9 @@
 //! The parts of a node that the calls of its host need.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
+use crate::error::Error;
 use crate::store::data_dir::DataDir;
 use crate::wait::event_loop::EventLoop;
 
@@ -12,9 +14,22 @@ pub(crate) struct NodeParts {
     pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
     /// The directory that stores each shared write.
     pub(crate) data_dir: OnceLock<Mutex<DataDir>>,
+    /// The number of failed attempts to write to the state file or the data directory.
+    storage_errors: AtomicU64,
 }
 
 impl NodeParts {
+    /// Counts `error` if it is about a file.
+    pub(crate) fn count_error(&self, error: &Error) {
+        let is_storage = matches!(error, Error::File { .. });
+        self.storage_errors.fetch_add(is_storage.into(), Ordering::Relaxed);
+    }
+
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn storage_errors(&self) -> u64 {
+        self.storage_errors.load(Ordering::Relaxed)
+    }
+
     /// The node's event loop, while it runs.
     pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
         self.event_loop.get()?.upgrade()

@@ -54,6 +54,22 @@ impl Host {
         })
     }
 
+    /// Like [`get_from_all`](Host::get_from_all), but leaves out the members that are suspect,
+    /// failed or stopped.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`get`](Host::get).
+    pub fn get_from_alive(
+        &self,
+        key: impl AsRef<[u8]>,
+    ) -> Result<BTreeMap<Vec<u8>, Vec<u8>>, Error> {
+        self.read(|host| {
+            let all = host.view().get_from_alive(key.as_ref()).into_iter();
+            all.map(|(id, value)| (id.to_vec(), value.to_vec())).collect()
+        })
+    }
+
     /// Returns an immutable view of the host's current state. Later changes do not affect the view.
     ///
     /// While a view exists, the first change to each map copies that map. So drop views soon.

@@ -8,11 +8,13 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
+use crate::error::{Error, Limit};
 use crate::exchange::apply_shared::apply_shared;
 use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::log::memory::Size;
 use crate::replica::catch_up;
 use crate::replica::copy::{Replica, Settings};
+use crate::replica::excess::Excess;
 use crate::replica::fragments;
 use crate::replica::state::{OtherUsage, State};
 use crate::replica::status::Status;
@@ -58,17 +60,26 @@ pub(crate) fn apply(
         let before = state.journal.changes();
         let outcome = apply_shared(state, updates, short);
         applied.is_news |= state.journal.changes() != before;
-        return outcome == Outcome::Complete;
+        return finish(state, updates, outcome);
     }
     let before = state.at(short).map(progress);
-    let is_complete = apply_with_retries(state, updates, short, applied);
+    let outcome = apply_with_retries(state, updates, short, applied);
     applied.is_news |= match (before, state.at(short).map(progress)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
         (before, now) => before.is_none() && now.is_some(),
     };
-    is_complete
+    finish(state, updates, outcome)
+}
+
+/// Returns whether `outcome` is complete. Records the limit that has prevented this, if any.
+#[inline]
+fn finish(state: &mut State, updates: &ParticipantDelta<'_>, outcome: Outcome) -> bool {
+    if let Outcome::Exceeds(limit) = outcome {
+        state.excess = Some(Excess { limit, id: updates.id.into(), is_shared: updates.is_shared });
+    }
+    outcome == Outcome::Complete
 }
 
 /// Returns `(((generation, version), checked_to), bytes received of a partial update)`.
@@ -88,20 +99,18 @@ fn apply_with_retries(
     updates: &ParticipantDelta<'_>,
     short: ShortId,
     applied: &mut Applied,
-) -> bool {
+) -> Outcome {
     let mut replaced = None;
     loop {
         match try_apply(state, updates, short, replaced) {
-            Outcome::Complete => return true,
-            Outcome::Skipped => return false,
             Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
-                return false;
+                return Outcome::Skipped;
             }
             // Retry immediately after freeing memory, before another fragment can use it.
             Outcome::FragmentLimit => {
                 applied.discarded_partials += 1;
                 if !state.discard_partial(short) {
-                    return false;
+                    return Outcome::Skipped;
                 }
             }
             // Only the sender of the message may replace a silent participant.
@@ -109,9 +118,10 @@ fn apply_with_retries(
                 let is_peer = short == applied.peer;
                 replaced = state.pick_silent(&mut Rng::with_seed(applied.seed)).filter(|_| is_peer);
                 if replaced.is_none() {
-                    return false;
+                    return Outcome::Exceeds(Limit::Participants);
                 }
             }
+            outcome => return outcome,
         }
     }
 }
@@ -151,7 +161,7 @@ fn try_apply(
     if is_new && state.at(short).is_some_and(is_empty) {
         // Nothing was applied, so remove the empty copy that was just inserted.
         state.remove(short);
-        return if outcome == Outcome::FragmentLimit { outcome } else { Outcome::Skipped };
+        return if outcome == Outcome::Complete { Outcome::Skipped } else { outcome };
     }
     if let Some(silent) = replaced
         && state.present() as u64 > state.config.limits.participants
@@ -217,7 +227,7 @@ fn accept(
         return Err(Outcome::ParticipantLimit);
     }
     if joins && copy.is_none() && !state.has_space_for(updates.id) {
-        return Err(Outcome::Skipped);
+        return Err(Outcome::Exceeds(Limit::StateBytes));
     }
     Ok((max_version, catch_up))
 }
@@ -300,20 +310,19 @@ impl Target<'_> {
             if is_simple(&entry) {
                 self.copy.log.append(&entry, config.state.history, hasher);
                 self.copy.advance_to(entry.version);
-            } else if !self.append(&entry) {
-                return Outcome::Skipped;
+            } else if let Err(error) = self.append(&entry) {
+                return error.into();
             }
         }
         self.copy.log.release_unused();
         Outcome::Complete
     }
 
-    /// Appends one entry. Returns `false` if it would exceed a limit.
-    fn append(&mut self, entry: &Entry<'_>) -> bool {
+    /// Appends one entry, unless it would exceed a limit.
+    fn append(&mut self, entry: &Entry<'_>) -> Result<(), Error> {
         let limits = &self.settings.config.limits;
-        if entry.ops().any(|op| limits.check_op(op).is_err()) || !self.make_space(entry) {
-            return false;
-        }
+        entry.ops().try_for_each(|op| limits.check_op(op))?;
+        self.make_space(entry)?;
         let Target { copy, settings, evicted, has_card, .. } = self;
         match entry.body {
             Body::Leave => copy.depart(Status::Left),
@@ -326,26 +335,26 @@ impl Target<'_> {
         }
         copy.log.append(entry, settings.config.state.history, settings.hasher);
         copy.advance_to(entry.version);
-        true
+        Ok(())
     }
 
-    /// Frees space for `entry` if necessary, and returns whether it fits. A full copy first drops
+    /// Frees space for `entry` if necessary, and checks that it fits. A full copy first drops
     /// its replaced values, then its suspects (entries that the owner has replaced or deleted,
     /// according to a keep list).
-    fn make_space(&mut self, entry: &Entry<'_>) -> bool {
+    fn make_space(&mut self, entry: &Entry<'_>) -> Result<(), Error> {
         let Target { copy, before, settings, others, .. } = self;
-        let has_space = |copy: &Replica| {
-            copy.check_limits(entry, *settings, others.free_bytes(copy, settings.config), 0).is_ok()
+        let check = |copy: &Replica| {
+            copy.check_limits(entry, *settings, others.free_bytes(copy, settings.config), 0)
         };
-        if has_space(copy) {
-            return true;
+        if check(copy).is_ok() {
+            return Ok(());
         }
         copy.log.drop_superseded(settings.hasher);
-        if has_space(copy) {
-            return true;
+        if check(copy).is_ok() {
+            return Ok(());
         }
         copy.drop_suspects(*before, settings.hasher);
-        has_space(copy)
+        check(copy)
     }
 
     /// Adds a fragment of the next update, and appends the update once it is complete.
@@ -357,8 +366,8 @@ impl Target<'_> {
         };
         let whole = partial.whole();
         let entry = whole.and_then(|bytes| fragments::entry(fragment.version, bytes));
-        let is_applied = entry.is_some_and(|entry| self.append(&entry));
-        if is_applied { Outcome::Complete } else { Outcome::Skipped }
+        let Some(entry) = entry else { return Outcome::Skipped };
+        self.append(&entry).map_or_else(Outcome::from, |()| Outcome::Complete)
     }
 }
 

@@ -46,10 +46,12 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
         }
         return Outcome::Complete;
     }
-    let has_space = state.config.limits.check_op(Op { key, value }).is_ok()
-        && state.check_shared_limits(held, key, entry).is_ok();
+    let fits = state.config.limits.check_op(Op { key, value });
+    if let Err(error) = fits.and_then(|()| state.check_shared_limits(held, key, entry)) {
+        return error.into();
+    }
     let overruled = held.and_then(|held| state.overruled(held, entry.version, writer));
-    if !has_space || state.refuses(entry.version, Some(writer)) {
+    if state.refuses(entry.version, Some(writer)) {
         return Outcome::Skipped;
     }
     state.note_overruled(overruled);
@@ -146,8 +148,9 @@ mod tests {
     fn a_full_host_keeps_its_values_and_accepts_deletes() {
         let mut state = state(Limits { state_bytes: 300, ..Limits::default() });
         assert_eq!(write(&mut state, KEY, 1, Some(b"on")), Outcome::Complete);
-        assert_eq!(write(&mut state, b"other", 2, Some(b"on")), Outcome::Skipped);
-        assert_eq!(write(&mut state, KEY, 3, Some(&[7; 100])), Outcome::Skipped);
+        let full = Outcome::Exceeds(crate::Limit::StateBytes);
+        assert_eq!(write(&mut state, b"other", 2, Some(b"on")), full);
+        assert_eq!(write(&mut state, KEY, 3, Some(&[7; 100])), full);
         assert_eq!(state.get_shared(KEY), Some(&b"on"[..]));
         assert_eq!(write(&mut state, KEY, 4, None), Outcome::Complete);
         assert_eq!(write(&mut state, b"other", 2, Some(b"on")), Outcome::Complete);

@@ -3,6 +3,7 @@
 use alloc::sync::Arc;
 
 use crate::config::Config;
+use crate::error::{Error, Limit};
 use crate::replica::copy::Replica;
 use crate::replica::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
 use crate::replica::state::OtherUsage;
@@ -15,10 +16,21 @@ pub(super) enum Outcome {
     Complete,
     /// Some updates are new but cannot be applied.
     Skipped,
+    /// Likewise, because of this limit.
+    Exceeds(Limit),
     /// The host has no capacity left for the fragment. Everything else was applied.
     FragmentLimit,
     /// The participant is new, and the host has reached its participant limit.
     ParticipantLimit,
+}
+
+impl From<Error> for Outcome {
+    fn from(error: Error) -> Self {
+        match error {
+            Error::Limit { limit, .. } => Outcome::Exceeds(limit),
+            _ => Outcome::Skipped,
+        }
+    }
 }
 
 /// Adds a fragment of the copy's next update. Returns the reassembled update once it is complete,
@@ -43,7 +55,7 @@ pub(super) fn add_fragment(
     };
     match copy.extras.change(|extras| fragments::add(&mut extras.partial, fragment, space)) {
         fragments::Reassembly::Full => return Err(Outcome::FragmentLimit),
-        fragments::Reassembly::TooLarge => return Err(Outcome::Skipped),
+        fragments::Reassembly::TooLarge => return Err(Outcome::Exceeds(Limit::MessageBytes)),
         fragments::Reassembly::Ignored => return Ok(None),
         fragments::Reassembly::Added => {}
     }

@@ -84,6 +84,9 @@ impl Host {
     /// Records up to which version the sender holds this host's map. `own` is the generation and
     /// version that the sender's digest or sketch shows.
     fn note_peer(&mut self, message: &Message<'_>, own: Option<(u64, u64)>) {
+        if self.is_visitor(message.sender.id) {
+            return;
+        }
         let issued = (self.generation(), self.state.own().max_version);
         let acked = message.acked.map(|acked| (acked.generation, acked.version));
         let holds = own.max(acked).filter(|holds| *holds <= issued);

@@ -9,6 +9,7 @@ use crate::config::Config;
 use crate::log::index::KeyHasher;
 use crate::replica::change::{self, OwnChange};
 use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
+use crate::replica::excess::Excess;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
 use crate::replica::losses::Losses;
@@ -64,6 +65,8 @@ pub(crate) struct State {
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
     pub(crate) losses: Losses,
+    /// The last received update that has exceeded a limit.
+    pub(crate) excess: Option<Excess>,
     /// The number of shared sets and deletes that this process has made.
     pub(crate) shared_writes: u64,
     pub(crate) journal: Journal,
@@ -109,6 +112,7 @@ impl State {
             departed: BTreeSet::new(),
             remembered: Remembered::default(),
             losses: Losses::default(),
+            excess: None,
             shared_writes: 0,
             journal,
             feed_ms: 0,

@@ -14,6 +14,7 @@ use crate::log::index::KeyHasher;
 use crate::replica::clock::Clock;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::expiry::{Deadlines, Expiry};
+use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
 use crate::replica::table::Table;
@@ -115,6 +116,14 @@ impl View {
     pub fn get_from_all(&self, key: &[u8]) -> Vec<(&[u8], &[u8])> {
         let all = self.participants().into_iter();
         all.filter_map(|participant| Some((participant.id(), participant.get(key)?))).collect()
+    }
+
+    /// Like [`get_from_all`](View::get_from_all), but only for the participants whose
+    /// [state](Participant::member_state) is alive.
+    pub fn get_from_alive(&self, key: &[u8]) -> Vec<(&[u8], &[u8])> {
+        let all = self.participants().into_iter();
+        let alive = all.filter(|participant| participant.member_state() == MemberState::Alive);
+        alive.filter_map(|participant| Some((participant.id(), participant.get(key)?))).collect()
     }
 
     /// Returns the participant with the given id, which can be the host's own. `None` if the host

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::Secret;
 
-use crate::error::Error;
+use crate::error::{Error, InvalidOption};
 use crate::host::Host;
 use crate::node::control::Control;
 use crate::node::engine::io::Now;
@@ -16,6 +17,10 @@ use crate::node::net::{Driver, address_file, data_thread, disk_thread};
 use crate::node::network::Network;
 use crate::node::options::NodeOptions;
 use crate::node::{Node, default_id};
+use crate::options::info::OptionInfo;
+use crate::options::settings::Settings;
+use crate::options::value::OptionValue;
+use crate::options::values::{Options, Values};
 use crate::process::{new_process, wall_clock};
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
@@ -31,18 +36,34 @@ impl Node {
         Node::builder(cluster).options(options).start()
     }
 
-    /// Returns a builder, for the settings that [`NodeOptions`] does not have.
+    /// Starts a node with the options of the environment variables: `PLASMID_CLUSTER`,
+    /// `PLASMID_SEEDS` and so on. [`Settings::read_env`] has the rules. For defaults in the
+    /// program, use [`NodeBuilder::env`].
+    ///
+    /// # Errors
+    ///
+    /// Same as [`NodeBuilder::start`].
+    pub fn from_env() -> Result<Node, Error> {
+        Node::builder("").env().start()
+    }
+
+    /// Returns a builder for a node of this cluster.
     pub fn builder(cluster: impl AsRef<[u8]>) -> NodeBuilder {
-        let (cluster, options) = (cluster.as_ref().to_vec(), NodeOptions::default());
-        NodeBuilder { cluster, options, data_dir: None }
+        NodeBuilder::from(Settings::new()).option("cluster", cluster.as_ref())
     }
 }
 
 /// The settings of a node that has not started yet. [`Node::builder`] returns it.
 ///
+/// A later call overrides an earlier one. [`start`](NodeBuilder::start) returns the first error.
+///
 /// ```no_run
 /// # fn main() -> Result<(), plasmid::Error> {
-/// let node = plasmid::Node::builder("shop").data_dir("/var/lib/shop").start()?;
+/// let node = plasmid::Node::builder("shop")
+///     .data_dir("/var/lib/shop")
+///     .option("value_bytes", 4096)
+///     .env() // the operator has the last word
+///     .start()?;
 /// node.host().shared().set("sale", "on")?; // survives the end of all processes
 /// # Ok(())
 /// # }
@@ -50,15 +71,76 @@ impl Node {
 #[derive(Debug)]
 #[must_use]
 pub struct NodeBuilder {
-    cluster: Vec<u8>,
-    options: NodeOptions,
-    data_dir: Option<PathBuf>,
+    defaults: NodeOptions,
+    settings: Result<Settings, InvalidOption>,
+    is_visitor: bool,
+}
+
+impl From<Settings> for NodeBuilder {
+    fn from(settings: Settings) -> Self {
+        NodeBuilder { defaults: NodeOptions::default(), settings: Ok(settings), is_visitor: false }
+    }
 }
 
 impl NodeBuilder {
-    /// Replaces the default options.
+    /// Replaces the defaults. The other methods override these, even if they were called before.
     pub fn options(self, options: NodeOptions) -> Self {
-        NodeBuilder { options, ..self }
+        NodeBuilder { defaults: options, ..self }
+    }
+
+    /// Sets any option of the [table](Settings::options) by name.
+    pub fn option(self, name: &str, value: impl Into<OptionValue>) -> Self {
+        self.change(|settings| settings.set(name, value))
+    }
+
+    /// Sets the options whose environment variables are set. See [`Settings::read_env`].
+    pub fn env(self) -> Self {
+        self.change(Settings::read_env)
+    }
+
+    fn change(self, change: impl FnOnce(&mut Settings) -> Result<(), InvalidOption>) -> Self {
+        let settings = self.settings.and_then(|mut all| change(&mut all).map(|()| all));
+        NodeBuilder { settings, ..self }
+    }
+
+    /// Sets [`NodeOptions::id`].
+    pub fn id(self, id: impl AsRef<[u8]>) -> Self {
+        self.option("id", id.as_ref())
+    }
+
+    /// Sets [`NodeOptions::seeds`].
+    pub fn seeds(self, seeds: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        self.option("seeds", OptionValue::List(seeds.into_iter().map(Into::into).collect()))
+    }
+
+    /// Sets [`NodeOptions::listen`].
+    pub fn listen(self, address: impl Into<String>) -> Self {
+        self.option("listen", address.into())
+    }
+
+    /// Sets [`NodeOptions::advertise`].
+    pub fn advertise(self, address: impl Into<String>) -> Self {
+        self.option("advertise", address.into())
+    }
+
+    /// Sets the [secrets](crate::Config::secrets) of the cluster.
+    pub fn secrets(self, secrets: impl IntoIterator<Item = Secret>) -> Self {
+        self.option("secrets", OptionValue::Secrets(secrets.into_iter().collect()))
+    }
+
+    /// Keeps the node's state in a [file](crate::DurableState::new).
+    pub fn path(self, path: impl Into<PathBuf>) -> Self {
+        self.option("path", path.into())
+    }
+
+    /// Makes the node a visitor, for the command `plasmid`. A visitor reads the state and writes
+    /// shared keys, but never becomes a member, and so must not write keys of its own.
+    ///
+    /// It ignores the options that would give it an id, a port or a file. Closing it does not wait
+    /// for its peers, so call [`Host::wait_seen`] after a write.
+    #[doc(hidden)]
+    pub fn visitor(self) -> Self {
+        NodeBuilder { is_visitor: true, ..self }
     }
 
     /// Keeps the shared keys in a directory, which any number of processes on one machine can use
@@ -69,21 +151,47 @@ impl NodeBuilder {
     /// returns [`Error::File`] instead, it is visible and spreads, but is not stored until the disk
     /// works again.
     pub fn data_dir(self, path: impl Into<PathBuf>) -> Self {
-        NodeBuilder { data_dir: Some(path.into()), ..self }
+        self.option("data_dir", path.into())
+    }
+
+    /// Combines the settings with the defaults. Returns the data directory separately.
+    fn resolve(self) -> Result<(NodeOptions, Option<PathBuf>), Error> {
+        let settings = self.settings?;
+        if let Some(name) = settings.misplaced(OptionInfo::is_for_node) {
+            let text = format!("a node has no option {name}, because it generates the value");
+            return Err(InvalidOption(text).into());
+        }
+        let NodeOptions { id, seeds, listen, advertise, state, config } = self.defaults;
+        let host = Options { config, ..Options::default() };
+        let values =
+            settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
+        let (mut config, state) = (values.config(), values.state().or(state));
+        let Values { id, seeds, listen, advertise, data_dir, .. } = values;
+        if !self.is_visitor {
+            return Ok((NodeOptions { id, seeds, listen, advertise, state, config }, data_dir));
+        }
+        // An eviction is a change of the host's own map.
+        config.evict_after = None;
+        let (id, listen) = (Some(default_id::visitor_id()?), Some(String::new()));
+        Ok((NodeOptions { id, seeds, listen, advertise: None, state: None, config }, None))
     }
 
     /// Starts the node. Returns without waiting for other hosts.
     ///
     /// # Errors
     ///
-    /// Same as [`Node::start`]. [`Error::File`] if the data directory cannot be used.
+    /// Same as [`Node::start`]. [`Error::Option`] for an invalid option or variable.
+    /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
-        let NodeBuilder { cluster, options, data_dir } = self;
-        let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
-        config.cluster = cluster;
+        let mut control = Control::default();
+        control.own_card.is_visitor = self.is_visitor;
+        let (NodeOptions { id, seeds, listen, advertise, state, config }, data_dir) =
+            self.resolve()?;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
-            return Err(Error::Address("a node needs the name of its cluster".into()));
+            let text = "a node needs the name of its cluster: pass one, or set PLASMID_CLUSTER for \
+                        a node that reads the environment";
+            return Err(Error::Address(text.into()));
         }
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
@@ -116,7 +224,7 @@ impl NodeBuilder {
             generated_id,
             rng: Rng::with_seed(new_process()?.seed),
         };
-        let (control, news) = (Arc::new(Control::default()), Arc::new(host.own_news()?));
+        let (control, news) = (Arc::new(control), Arc::new(host.own_news()?));
         control.readers.get_or_init(|| host.clone());
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         warnings.into_iter().for_each(|text| control.add_event(text, now.wall));

@@ -7,6 +7,7 @@
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
+//! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! lost 7765622d31 1766558400 17  the node cannot reach the member `web-1`, whose last known update
 //!                                has this generation and version
@@ -66,6 +67,8 @@ pub(crate) struct Card {
     /// The members from which the node wants a sign of life. This does not make them suspect.
     pub(crate) asked: Vec<LostMember>,
     pub(crate) phase: Phase,
+    /// The names and values of the node's limits that differ from the defaults.
+    pub(crate) limits: Vec<(String, u64)>,
 }
 
 /// A report that a member is unreachable.
@@ -89,6 +92,9 @@ impl Card {
                 }
                 ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
+                ["limit", name, value] => {
+                    card.limits.extend(value.parse().map(|value| (name.to_owned(), value)));
+                }
                 ["starting"] => card.phase = Phase::Starting,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
@@ -116,6 +122,9 @@ impl Card {
             text.push_str("stopped\n");
         }
         text.push_str(self.phase.line());
+        for (name, value) in &self.limits {
+            let _ = writeln!(text, "limit {name} {value}");
+        }
         let lost = self.lost.iter().map(|member| ("lost", member));
         let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));
         for (kind, LostMember { id, last: (generation, version) }) in all {
@@ -149,6 +158,7 @@ mod tests {
         let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
         let mut card =
             Card { addresses, accepts_pushes, is_stopped, lost, asked, ..Card::default() };
+        card.limits = vec![("value_bytes".to_owned(), 100)];
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
             card.phase = phase;
             assert_eq!(Card::parse(&card.encode()), card);

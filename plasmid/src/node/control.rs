@@ -10,12 +10,15 @@ use crate::host::Host;
 use crate::node::engine::io::Now;
 use crate::node::events::{Event, Events};
 use crate::node::own_card::OwnCard;
-use crate::node::refusal_log::RefusalLog;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
 
 /// The interval between two ticks of a node's host.
 pub(crate) const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The time for which an incident counts as a current problem. A misconfigured node retries its
+/// seeds more often than this, so its problem stays listed.
+const INCIDENT_LIFETIME: Duration = Duration::from_secs(120);
 
 const NOBODY: &str = "no other node was found: start another one with the same cluster name and \
                       secrets, or add the address of one as a seed";
@@ -72,7 +75,10 @@ struct ControlState {
     problems: BTreeMap<String, String>,
     /// The current error of the data directory.
     data_problem: Option<String>,
-    refusals: RefusalLog,
+    /// For each subject, the uptime and the message of the last refused connection or update.
+    incidents: BTreeMap<String, (Duration, String)>,
+    /// The message about the local nodes that have refused this node, while it is alone.
+    neighbours: Option<String>,
     events: Events,
     /// The addresses of current and former members, to be saved in the address file.
     member_addresses: Vec<SocketAddr>,
@@ -81,19 +87,20 @@ struct ControlState {
 
 impl ControlState {
     fn all_problems(&self) -> Vec<String> {
-        let problems = self.problems.values().map(String::as_str).chain(self.refusals.problems());
-        problems.chain(self.data_problem.as_deref()).map(str::to_owned).collect()
+        let incidents = self.incidents.values().map(|(_, text)| text);
+        self.problems.values().chain(incidents).chain(&self.data_problem).cloned().collect()
     }
 
     /// Says why the node has not found its cluster.
     fn explain_timeout(&self) -> String {
         let (problems, waits_for) = (self.all_problems(), &self.progress.waits_for);
         let is_alone = self.stats.rounds == 0;
+        let nobody = self.neighbours.iter().fold(NOBODY.to_owned(), |all, more| all + "; " + more);
         match &waits_for[..] {
             _ if is_alone && !problems.is_empty() => problems.join("; "),
-            "" if is_alone => NOBODY.to_owned(),
+            "" if is_alone => nobody,
             "" => "the other nodes have ended, or do not answer".to_owned(),
-            _ if is_alone => format!("{NOBODY}; {waits_for}"),
+            _ if is_alone => format!("{nobody}; {waits_for}"),
             _ => [std::slice::from_ref(waits_for), &problems[..]].concat().join("; "),
         }
     }
@@ -114,6 +121,9 @@ impl Control {
     /// Tells the cluster that the node is about to close. A node with a file remains a member, and
     /// any other node leaves.
     pub(crate) fn announce_close(&self, host: &Host, has_file: bool) {
+        if self.own_card.is_visitor {
+            return;
+        }
         // Ignore errors: the node may already be closed, or its file may have failed.
         let _ = if has_file { self.own_card.stop(host) } else { host.leave().map(drop) };
     }
@@ -145,10 +155,8 @@ impl Control {
 
     /// Records the error that stopped a background thread.
     pub(crate) fn fail(&self, error: Error, at: Duration) {
-        let mut state = self.state();
-        state.events.add(format!("the node has stopped: {error}"), at);
-        state.failure = Some(error);
-        drop(state);
+        self.add_event(format!("the node has stopped: {error}"), at);
+        self.state().failure = Some(error);
         self.notify();
     }
 
@@ -262,21 +270,29 @@ impl Control {
         self.state().problems.remove(seed);
     }
 
-    /// Logs the refusal of an inbound connection, subject to a rate limit.
-    pub(crate) fn note_refusal(&self, reason: plasmid_core::Error, text: String, now: Now) {
-        let text = self.state().refusals.record(reason, text, now.uptime);
-        if let Some(text) = text {
-            self.add_event(text, now.wall);
-        }
+    /// Logs a refused connection or update, and lists it as a problem for a while. It replaces the
+    /// earlier incident with the same `subject`, so strangers with many addresses fill no memory.
+    pub(crate) fn note_incident(&self, subject: &str, text: &str, now: Now) {
+        self.state().incidents.insert(subject.to_owned(), (now.uptime, text.to_owned()));
+        self.log(subject, text, now.wall);
     }
 
-    pub(crate) fn expire_refusals(&self, now: Now) {
-        self.state().refusals.expire(now.uptime);
+    pub(crate) fn expire_incidents(&self, now: Now) {
+        self.state().incidents.retain(|_, (at, _)| now.uptime < *at + INCIDENT_LIFETIME);
+    }
+
+    pub(crate) fn set_neighbours(&self, text: Option<String>) {
+        self.state().neighbours = text;
     }
 
     pub(crate) fn add_event(&self, text: String, at: Duration) {
-        let is_new = self.state().events.add(text, at);
+        self.log(&text, &text, at);
+    }
+
+    fn log(&self, subject: &str, text: &str, at: Duration) {
+        let is_new = self.state().events.add(subject, text, at);
         if is_new {
+            log::warn!(target: "plasmid", "{text}");
             self.notify();
         }
     }
@@ -286,9 +302,12 @@ impl Control {
         self.state().problems.retain(|seed, _| seeds.contains(seed));
     }
 
-    /// Returns the current messages about failing seeds and refused connections.
+    /// Returns the current messages about failing seeds, incidents and the data directory.
     pub(crate) fn problems(&self) -> Vec<String> {
-        self.state().all_problems()
+        let state = self.state();
+        let problems = state.all_problems();
+        // Neighbours often belong to other clusters, so any other problem is a better explanation.
+        if problems.is_empty() { state.neighbours.iter().cloned().collect() } else { problems }
     }
 
     /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.

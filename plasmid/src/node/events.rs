@@ -3,11 +3,10 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use crate::throttle::Throttle;
+
 /// The maximum number of events that are kept.
 const MAX_EVENTS: usize = 256;
-
-/// The minimum interval between two events with the same text.
-const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
 /// A log message of a node. It usually describes a problem and how to fix it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,18 +24,17 @@ pub struct Event {
 pub(crate) struct Events {
     events: VecDeque<Event>,
     last: u64,
+    throttle: Throttle,
 }
 
 impl Events {
-    /// Records an event, unless the same text was recorded within `REPEAT_AFTER`. Returns whether
-    /// it did.
-    pub(crate) fn add(&mut self, text: String, at: Duration) -> bool {
-        let is_recent = |event: &Event| at.saturating_sub(event.at) < REPEAT_AFTER;
-        if self.events.iter().any(|event| event.text == text && is_recent(event)) {
+    /// Records an event, unless one about the same `subject` is recent. Returns whether it did.
+    pub(crate) fn add(&mut self, subject: &str, text: &str, at: Duration) -> bool {
+        if !self.throttle.allows(subject, at) {
             return false;
         }
         self.last += 1;
-        self.events.push_back(Event { number: self.last, at, text });
+        self.events.push_back(Event { number: self.last, at, text: text.to_owned() });
         if self.events.len() > MAX_EVENTS {
             self.events.pop_front();
         }

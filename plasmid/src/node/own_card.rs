@@ -7,6 +7,7 @@ use std::sync::{Mutex, PoisonError};
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
+use crate::node::limits;
 
 /// The card that this node has published.
 #[derive(Debug, Default)]
@@ -14,12 +15,18 @@ pub(crate) struct OwnCard {
     card: Mutex<Card>,
     /// The version with which the card was last written.
     version: AtomicU64,
+    /// Whether the node is a visitor. A card would make it a member, so it publishes none.
+    pub(crate) is_visitor: bool,
 }
 
 impl OwnCard {
     /// Publishes `new`, if it differs from the current card or `force` is set. Returns whether it
     /// did. A card that says `stopped` keeps saying so.
     pub(crate) fn update(&self, host: &Host, new: Card, force: bool) -> Result<bool, Error> {
+        if self.is_visitor {
+            return Ok(false);
+        }
+        let limits = host.read(|host| limits::changed(&host.config().limits))?;
         // A card that waits for the disk refutes all reports once it is stored. Further copies
         // would only pile up in memory while the disk is full.
         let force = force && !self.is_waiting(host)?;
@@ -30,7 +37,7 @@ impl OwnCard {
             host.lock().write(|host| host.set_card(card))
         };
         let change = |card: &mut Card| {
-            *card = Card { is_stopped: card.is_stopped, ..new };
+            *card = Card { is_stopped: card.is_stopped, limits, ..new };
         };
         self.change(force, change, write)
     }

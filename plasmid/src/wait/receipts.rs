@@ -93,7 +93,7 @@ impl Receipts {
         };
         if let Some(started) = confirmed
             && let Some(peer) = self.peer().filter(|_| self.sends && host.has_waiters())
-            && host.read(|host| host.id() != peer)?
+            && host.read(|host| host.id() != peer && !host.is_visitor(peer))?
         {
             host.waiters().add_holder(peer, started);
             host.wake_waiters();

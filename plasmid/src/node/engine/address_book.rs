@@ -233,6 +233,13 @@ impl AddressBook {
         unknown.copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
     }
 
+    /// Returns the local ports at which a program has closed the last connection without an answer.
+    pub(crate) fn rejecting_ports(&self) -> Vec<u16> {
+        let rejects = |one: &Attempts| !one.is_own && one.outcome == Some(Outcome::Rejected);
+        let ports = self.local_ports.iter().filter(|at| self.attempts(at).is_some_and(rejects));
+        ports.map(SocketAddr::port).collect()
+    }
+
     /// Whether a seed leads to the member `id`.
     pub(crate) fn is_seed(&self, id: &[u8]) -> bool {
         let addresses = self.member(id).map_or(&[][..], |member| &member.addresses);

@@ -6,16 +6,48 @@ use std::net::{IpAddr, SocketAddr};
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Ends, Now};
 use crate::node::engine::link::CloseReason;
-use crate::node::refusal_log;
+use crate::node::refusals;
 
 impl Engine {
     /// Logs why this node refused an inbound connection.
     pub(super) fn report_refusal(&self, reason: plasmid_core::Error, ends: Ends, now: Now) {
-        let (remote, local) = (ends.remote.ip(), ends.local);
+        let remote = ends.remote.ip();
         if reason == plasmid_core::Error::Conflict {
             self.report_duplicate_id(Some(remote), now);
-        } else if let Some(text) = refusal_log::explain(reason, remote, local) {
-            self.control.note_refusal(reason, text, now);
+        } else if !refusals::is_scan(remote, ends.local) {
+            self.log_refusal(reason, remote, now);
+        }
+    }
+
+    fn log_refusal(&self, reason: plasmid_core::Error, remote: IpAddr, now: Now) {
+        if let Some(text) = refusals::explain(reason, remote) {
+            self.control.note_incident(&format!("{reason:?}"), &text, now);
+        }
+    }
+
+    /// Logs that this node has refused `bytes` for their missing seal, if they come from a local
+    /// node with the same cluster name. Such a node has certainly meant to join.
+    pub(super) fn report_unsealed(&self, bytes: &[u8], ends: Ends, now: Now) {
+        let cluster = || self.host.read(|host| host.config().cluster.clone()).unwrap_or_default();
+        let remote = ends.remote.ip();
+        if refusals::is_scan(remote, ends.local) && refusals::is_from_cluster(bytes, &cluster()) {
+            self.log_refusal(plasmid_core::Error::Unsealed, remote, now);
+        }
+    }
+
+    /// Tells a program that is alone about the local nodes that have refused it.
+    pub(super) fn report_neighbours(&self) {
+        let ports = if self.stats.rounds == 0 { self.peers.book.rejecting_ports() } else { vec![] };
+        let explain =
+            |host: &plasmid_core::Host| refusals::explain_neighbours(&ports, host.config());
+        let text = if ports.is_empty() { None } else { self.host.read(explain).ok() };
+        self.control.set_neighbours(text);
+    }
+
+    /// Logs the limit that has last made the host skip an update.
+    pub(super) fn report_excess(&self, now: Now) {
+        if let Ok(Some((limit, text))) = self.host.lock().write(plasmid_core::Host::take_excess) {
+            self.control.note_incident(limit.name(), &text, now);
         }
     }
 
@@ -23,9 +55,9 @@ impl Engine {
     pub(super) fn report_duplicate_id(&self, other: Option<IpAddr>, now: Now) {
         if self.generated_id.is_none()
             && let Ok(text) =
-                self.host.read(|host| refusal_log::explain_duplicate_id(host.id(), other))
+                self.host.read(|host| refusals::explain_duplicate_id(host.id(), other))
         {
-            self.control.note_refusal(plasmid_core::Error::Conflict, text, now);
+            self.control.note_incident("duplicate id", &text, now);
         }
     }
 
@@ -39,7 +71,7 @@ impl Engine {
     /// Logs that a connection closed before completing a round, if `address` is a seed.
     pub(super) fn report_failed_round(&self, address: SocketAddr, reason: CloseReason, now: Now) {
         if !self.is_seed(address) {
-            return;
+            return self.report_neighbours();
         }
         let text = match reason {
             CloseReason::Disconnected => format!(

@@ -6,6 +6,7 @@ use plasmid_core::Pusher;
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
+use crate::host::Host;
 use crate::node::engine::io::Ends;
 use crate::stream::{Exchange, Stream};
 use crate::wait::receipts::Arrivals;
@@ -74,6 +75,8 @@ pub(super) struct Link {
     pub(super) client_peers: Option<Vec<ShortId>>,
     /// The number of further rounds to ask of the peer while `wait_seen` waits.
     pub(super) rounds_to_ask: u8,
+    /// Whether the peer is a visitor, such as the command `plasmid`.
+    pub(super) is_visitor: bool,
 }
 
 impl Link {
@@ -95,6 +98,7 @@ impl Link {
             push_peer,
             client_peers,
             rounds_to_ask: 0,
+            is_visitor: false,
         }
     }
 
@@ -109,6 +113,17 @@ impl Link {
             Endpoint::Initiator(stream) => stream.peer(),
             Endpoint::Responder(exchange) => exchange.peer(),
         }
+    }
+
+    /// Like [`peer`](Link::peer), but `None` for a visitor.
+    pub(super) fn member(&self) -> Option<&[u8]> {
+        self.peer().filter(|_| !self.is_visitor)
+    }
+
+    /// Whether a visitor has opened this connection.
+    pub(super) fn has_visitor(&self, host: &Host) -> bool {
+        let is_visitor = |peer| host.read(|host| host.is_visitor(peer)) == Ok(true);
+        !self.is_outbound() && self.peer().is_some_and(is_visitor)
     }
 
     /// The number of complete rounds.

@@ -115,7 +115,12 @@ impl Engine {
         let received = link.receive(bytes);
         let arrivals = link.take_arrivals();
         let held = link.held_generation().filter(|_| self.stats.rounds == 0);
+        link.is_visitor = link.is_visitor || rounds == 0 && link.has_visitor(&self.host);
         if let Err(reason) = received {
+            if reason == CloseReason::Refused(plasmid_core::Error::Unsealed) {
+                let ends = link.ends;
+                self.report_unsealed(bytes, ends, now);
+            }
             self.close(id, reason, now);
         } else if !self.avoid_taken_id(held, now)? {
             self.on_progress(id, arrivals.has_message(), now);
@@ -141,7 +146,7 @@ impl Engine {
         link.heard_at = now.uptime;
         let was_asked = link.asked_at.take().is_some();
         self.must_plan |= was_asked;
-        if let Some(peer) = link.peer() {
+        if let Some(peer) = link.member() {
             self.must_plan |= self.peers.on_heard(peer, link.can_check(), now.uptime);
             if was_asked && link.rounds() > 0 {
                 self.peers.on_alive(peer, now.uptime);
@@ -198,7 +203,7 @@ impl Engine {
             if !link.is_outbound() {
                 link.deadline = now.uptime + IDLE_TIMEOUT;
             }
-            link.peer().into_iter().for_each(|peer| self.peers.on_alive(peer, now.uptime));
+            link.member().into_iter().for_each(|peer| self.peers.on_alive(peer, now.uptime));
         }
         if is_complete || needs_round || is_pinged {
             self.push_on(id, now);
@@ -211,7 +216,8 @@ impl Engine {
         let can_push = link.can_push();
         // The routes also list the members that have a connection.
         self.routes.is_outdated |= link.rounds() == 1 || can_push && link.push_peer.is_none();
-        let Some(peer) = link.peer() else { return };
+        // A visitor has no state of its own, and so does not end a node's search or solitude.
+        let Some(peer) = link.member() else { return };
         if link.is_outbound() {
             let first =
                 self.peers.on_round_completed(id, peer, !link.has_differed, can_push, now.uptime);
@@ -236,6 +242,9 @@ impl Engine {
         self.stats.rounds += 1;
         self.end_download(id, now.uptime);
         self.note_sync(id);
+        if self.stats.rounds == 1 {
+            self.report_neighbours();
+        }
         self.must_plan = true;
         if self.host.has_waiters() {
             self.peers.hand_over();
@@ -361,7 +370,7 @@ impl Engine {
             return self.peers.on_abandoned(id);
         }
         let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
-        if let Some(peer) = link.peer().filter(|_| has_answered) {
+        if let Some(peer) = link.member().filter(|_| has_answered) {
             if self.links.values().all(|other| other.peer() != Some(peer) || !other.can_check()) {
                 self.peers.linked.remove(peer);
             }

@@ -98,7 +98,7 @@ impl Engine {
             clients.extend(link.client_peers.clone().map(|direct| (peer, direct)));
         }
         let checkable = self.links.values().filter(|link| link.rounds() > 0 && link.can_check());
-        self.peers.linked = checkable.filter_map(|link| Some(link.peer()?.to_vec())).collect();
+        self.peers.linked = checkable.filter_map(|link| Some(link.member()?.to_vec())).collect();
         let overlay = self.peers.overlay();
         let mesh: BTreeSet<ShortId> = overlay.mesh.iter().map(|id| short_id(cluster, id)).collect();
         let direct: Vec<ShortId> =

@@ -104,7 +104,9 @@ impl Engine {
             self.host.tick_at(now.wall)?;
         }
         self.watch_successors(now)?;
-        self.control.expire_refusals(now);
+        self.control.expire_incidents(now);
+        self.report_neighbours();
+        self.report_excess(now);
         for text in self.host.take_warnings() {
             self.control.add_event(text, now.wall);
         }

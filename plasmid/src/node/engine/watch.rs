@@ -33,7 +33,7 @@ impl Engine {
         // For each member: whether it has an outbound connection, and when it was last heard.
         let mut ring: BTreeMap<(bool, &[u8]), (bool, Duration)> = BTreeMap::new();
         for link in self.links.values().filter(|link| link.rounds() > 0 && link.can_check()) {
-            let Some(peer) = link.peer() else { continue };
+            let Some(peer) = link.member() else { continue };
             let entry = ring.entry((*peer < *own, peer)).or_default();
             *entry = (entry.0 || link.is_outbound(), entry.1.max(link.heard_at));
         }

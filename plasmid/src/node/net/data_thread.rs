@@ -41,6 +41,7 @@ pub(crate) fn run(host: &Host, control: &Control, waker: &Waker) -> Result<(), E
             Err(error @ (Error::Closed | Error::Panicked)) => return Err(error),
             Err(error) => {
                 has_failed = true;
+                host.node_parts().count_error(&error);
                 control.set_data_problem(Some(error.to_string()), wall_clock());
             }
             Ok(()) if is_due && std::mem::take(&mut has_failed) => {

@@ -1,0 +1,5 @@
+//! The command `plasmid`.
+
+#![forbid(unsafe_code)]
+
+fn main() {}

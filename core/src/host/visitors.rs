@@ -1,0 +1,40 @@
+//! Visitors: hosts that read the state and write shared keys, but never write a map of their own.
+//!
+//! No other host learns of a participant without a map, so a visitor leaves nothing behind. It is
+//! about to exit, so its peers must not rely on what it has received.
+
+use crate::error::{Error, Limit};
+use crate::host::Host;
+use crate::wire::bounds::MAX_GENERATION;
+
+impl Host {
+    /// The start of the id of every visitor.
+    #[doc(hidden)]
+    pub const VISITOR_PREFIX: &'static [u8] = b"plasmid-visitor:";
+
+    /// Whether the peer with this id is a visitor.
+    #[doc(hidden)]
+    pub fn is_visitor(&self, id: &[u8]) -> bool {
+        id.starts_with(Host::VISITOR_PREFIX) && self.state.copy(id).is_none()
+    }
+
+    /// Like [`evict`](Host::evict), but without a change of the host's own map. So only rounds
+    /// carry the eviction, and no file stores it before the next tick.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::UnknownParticipant`] and [`Error::OwnParticipant`].
+    #[doc(hidden)]
+    pub fn evict_as_visitor(&mut self, participant: &[u8]) -> Result<(), Error> {
+        if *participant == *self.id() {
+            return Err(Error::OwnParticipant);
+        }
+        let generation = self.state.copy(participant).ok_or(Error::UnknownParticipant)?.generation;
+        let short = self.state.short(participant);
+        let generation = self.state.remembered_generation(generation, short);
+        Limit::Generation.check(generation, 0, MAX_GENERATION)?;
+        self.state.follow_eviction(participant, generation);
+        self.state.show_eviction(short);
+        Ok(())
+    }
+}

@@ -1,0 +1,193 @@
+//! The numbers of a node for monitoring. One table names them for all languages and for Prometheus.
+
+use std::fmt::Write as _;
+
+use plasmid_core::{MemberState, Status};
+
+use crate::node::Node;
+use crate::node::stats::Stats;
+
+/// The state of a node at one moment.
+#[derive(Default)]
+struct Sample {
+    network: Stats,
+    /// The number of members, indexed by their state.
+    members: [u64; 4],
+    own_keys: u64,
+    member_keys: u64,
+    shared_keys: u64,
+    memory: u64,
+    problems: u64,
+    skipped: u64,
+    shared_refusals: u64,
+    shared_dropped: u64,
+    storage_errors: u64,
+}
+
+/// A metric of Prometheus. It is a counter if its name ends in `_total`, and otherwise a gauge.
+struct Metric {
+    /// The name, without `plasmid_`.
+    name: &'static str,
+    help: &'static str,
+    /// The name of the label that tells the series apart. Empty if there is only one.
+    label: &'static str,
+    series: &'static [Series],
+}
+
+/// The name of a number in [`Node::counters`], the value of its label, and how to read it.
+type Series = (&'static str, &'static str, fn(&Sample) -> u64);
+
+const METRICS: &[Metric] = &[
+    Metric {
+        name: "members",
+        help: "The members of the cluster by state, including this node.",
+        label: "state",
+        series: &[
+            ("members_alive", "alive", |s| s.members[MemberState::Alive as usize]),
+            ("members_suspect", "suspect", |s| s.members[MemberState::Suspect as usize]),
+            ("members_failed", "failed", |s| s.members[MemberState::Failed as usize]),
+            ("members_stopped", "stopped", |s| s.members[MemberState::Stopped as usize]),
+        ],
+    },
+    Metric {
+        name: "keys",
+        help: "The keys that have a value: this node's, those of other members, and shared ones.",
+        label: "map",
+        series: &[
+            ("own_keys", "own", |s| s.own_keys),
+            ("member_keys", "members", |s| s.member_keys),
+            ("shared_keys", "shared", |s| s.shared_keys),
+        ],
+    },
+    Metric {
+        name: "memory_bytes",
+        help: "The approximate memory of all maps and shared keys.",
+        label: "",
+        series: &[("memory_bytes", "", |s| s.memory)],
+    },
+    Metric {
+        name: "peers",
+        help: "The connections that this node has opened, and on which a peer has answered.",
+        label: "",
+        series: &[("peers", "", |s| s.network.peers)],
+    },
+    Metric {
+        name: "problems",
+        help: "The current problems, which the node's report describes.",
+        label: "",
+        series: &[("problems", "", |s| s.problems)],
+    },
+    Metric {
+        name: "rounds_total",
+        help: "The complete rounds.",
+        label: "",
+        series: &[("rounds", "", |s| s.network.rounds)],
+    },
+    Metric {
+        name: "received_bytes_total",
+        help: "The bytes that the node has received.",
+        label: "",
+        series: &[("bytes_in", "", |s| s.network.bytes_in)],
+    },
+    Metric {
+        name: "sent_bytes_total",
+        help: "The bytes that the node has sent.",
+        label: "",
+        series: &[("bytes_out", "", |s| s.network.bytes_out)],
+    },
+    Metric {
+        name: "refused_messages_total",
+        help: "The messages that the node has refused, by reason.",
+        label: "reason",
+        series: &[
+            ("refused_malformed", "malformed", |s| s.network.refused.malformed),
+            ("refused_foreign", "foreign", |s| s.network.refused.foreign),
+            ("refused_too_large", "too_large", |s| s.network.refused.too_large),
+            ("refused_unsealed", "unsealed", |s| s.network.refused.unsealed),
+            ("refused_unknown_secret", "unknown_secret", |s| s.network.refused.unknown_secret),
+        ],
+    },
+    Metric {
+        name: "skipped_updates_total",
+        help: "The times that updates could not be applied, for a limit or a missing earlier one.",
+        label: "",
+        series: &[("skipped", "", |s| s.skipped)],
+    },
+    Metric {
+        name: "shared_refusals_total",
+        help: "The shared writes that were refused because a clock is far ahead.",
+        label: "",
+        series: &[("shared_refusals", "", |s| s.shared_refusals)],
+    },
+    Metric {
+        name: "shared_dropped_total",
+        help: "The keys that the limit on keys with a TTL has dropped from the gossip.",
+        label: "",
+        series: &[("shared_dropped", "", |s| s.shared_dropped)],
+    },
+    Metric {
+        name: "storage_errors_total",
+        help: "The failed attempts to write to the state file or the data directory.",
+        label: "",
+        series: &[("storage_errors", "", |s| s.storage_errors)],
+    },
+];
+
+impl Node {
+    /// Returns the names and values of all numbers for monitoring, such as `members_alive` and
+    /// `bytes_in`. These are the `stats()` of the other languages. Later versions can add names.
+    pub fn counters(&self) -> Vec<(&'static str, u64)> {
+        let (sample, series) = (self.sample(), METRICS.iter().flat_map(|metric| metric.series));
+        series.map(|(name, _, read)| (*name, read(&sample))).collect()
+    }
+
+    /// Returns the [`counters`](Node::counters) in the text format of Prometheus. Serve it with the
+    /// content type `text/plain; version=0.0.4`.
+    pub fn metrics(&self) -> String {
+        let (sample, mut text) = (self.sample(), String::new());
+        // Writing to a string cannot fail.
+        for Metric { name, help, label, series } in METRICS {
+            let kind = if name.ends_with("_total") { "counter" } else { "gauge" };
+            let _ = writeln!(text, "# HELP plasmid_{name} {help}\n# TYPE plasmid_{name} {kind}");
+            for (_, value, read) in *series {
+                let labels = if label.is_empty() {
+                    String::new()
+                } else {
+                    format!("{{{label}=\"{value}\"}}")
+                };
+                let _ = writeln!(text, "plasmid_{name}{labels} {}", read(&sample));
+            }
+        }
+        text
+    }
+
+    fn sample(&self) -> Sample {
+        if self.is_forked() {
+            return Sample::default();
+        }
+        Sample {
+            network: self.stats(),
+            problems: self.problems().len() as u64,
+            storage_errors: self.host.node_parts().storage_errors(),
+            ..self.host.read(sample_host).unwrap_or_default()
+        }
+    }
+}
+
+fn sample_host(host: &plasmid_core::Host) -> Sample {
+    let mut sample = Sample {
+        shared_keys: host.view().shared_len() as u64,
+        memory: host.memory(),
+        skipped: host.skipped(),
+        shared_refusals: host.shared_refusals(),
+        shared_dropped: host.shared_dropped(),
+        ..Sample::default()
+    };
+    for member in host.view().participants().iter().filter(|one| one.status() == Status::Present) {
+        sample.members[member.member_state() as usize] += 1;
+        let is_own = member.id() == host.id();
+        let keys = if is_own { &mut sample.own_keys } else { &mut sample.member_keys };
+        *keys += member.len() as u64;
+    }
+    sample
+}

@@ -1,0 +1,91 @@
+//! Diagnostic messages about connections that a node has refused.
+//!
+//! The client may be a stranger, so its connection is closed without an explanation. The refusing
+//! node logs the reason instead.
+
+use std::net::{IpAddr, SocketAddr};
+
+use plasmid_core::{Config, Error, Host, Process, Rounds};
+
+use crate::node::seeds::ports;
+
+/// Whether a connection from `remote` to `local` may belong to a scan of the local ports. The
+/// nodes of all clusters on this machine scan them, so refusals there are normal.
+pub(crate) fn is_scan(remote: IpAddr, local: SocketAddr) -> bool {
+    let is_from_this_machine = local.ip().is_loopback() || remote == local.ip();
+    is_from_this_machine && ports().contains(&local.port())
+}
+
+/// Whether `bytes` are the unsealed start of a connection from a node of `cluster`.
+pub(crate) fn is_from_cluster(bytes: &[u8], cluster: &[u8]) -> bool {
+    let config = Config { cluster: cluster.to_vec(), ..Config::default() };
+    let process = Process { generation: 1, nonce: 0, seed: 0 };
+    Host::new(b"\0", process, config).is_ok_and(|mut host| {
+        let mut exchange = host.exchange(Rounds::Many);
+        exchange.receive(&mut host, bytes).is_ok()
+    })
+}
+
+/// Returns the message of a node that is alone, although programs on the local `ports` have closed
+/// its connections.
+pub(crate) fn explain_neighbours(ports: &[u16], config: &Config) -> String {
+    let who = match ports {
+        [port] => format!("a node on port {port} of this machine has"),
+        _ => format!("{} nodes on this machine have", ports.len()),
+    };
+    let secrets = if config.secrets.is_empty() { "no secret" } else { "a secret" };
+    format!(
+        "{who} refused this node, which has the cluster name '{}' and {secrets}: if it should \
+         join, check both",
+        config.cluster.escape_ascii()
+    )
+}
+
+/// Describes why a connection from `remote` was refused, and how to fix it. Returns `None` if the
+/// client is not a node.
+pub(crate) fn explain(reason: Error, remote: IpAddr) -> Option<String> {
+    let location = location(remote);
+    Some(match reason {
+        Error::Foreign => format!(
+            "a node {location} connected, but it belongs to another cluster: if it should join, \
+             give it the cluster name of this node"
+        ),
+        Error::Unsealed => format!(
+            "a node {location} connected, but it has no secret: if it should join, give it the \
+             secret of this node"
+        ),
+        Error::UnknownSecret => format!(
+            "a node {location} connected, but with a secret that this node does not have: if it \
+             should join, give both the same secret"
+        ),
+        _ => return None,
+    })
+}
+
+/// Returns the message for another process that uses this node's id. `other` is its address, if
+/// known.
+pub(crate) fn explain_duplicate_id(id: &[u8], other: Option<IpAddr>) -> String {
+    let location = other.map(|other| format!(" {}", location(other))).unwrap_or_default();
+    let id = id.escape_ascii();
+    format!("another process{location} has the id {id}, too: give each node an id of its own")
+}
+
+fn location(ip: IpAddr) -> String {
+    if ip.is_loopback() { "on this machine".to_owned() } else { format!("at {ip}") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_local_clients_of_the_discovery_range_scan() {
+        let from_loopback = |local: &str| {
+            is_scan("127.0.0.1".parse().expect("an address"), local.parse().expect("an address"))
+        };
+        assert!(from_loopback("127.0.0.1:7530"));
+        let own: SocketAddr = "10.0.0.7:7530".parse().expect("an address");
+        assert!(is_scan(own.ip(), own));
+        assert!(!from_loopback("127.0.0.1:80") && !from_loopback("10.0.0.7:7530"));
+    }
+}

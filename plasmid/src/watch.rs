@@ -1,0 +1,179 @@
+//! The iterator over the changes of a host, which the bindings wrap too.
+
+use std::fmt;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use plasmid_core::{Change, Filter};
+
+use crate::changes::Changes;
+use crate::error::Error;
+use crate::host::Host;
+use crate::wait::news::News;
+
+/// The number of changes that a reader buffers. Each can hold a value of a megabyte.
+const PAGE_SIZE: usize = 64;
+
+impl Host {
+    /// Returns an iterator that yields the host's current state, and then waits for its changes.
+    /// It ends when the host is closed and all changes are read.
+    ///
+    /// ```
+    /// # use plasmid::{Config, Host};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = Host::new("a", Config::default())?;
+    /// host.shared().set("flags/sale", "on")?;
+    /// # host.close()?;
+    /// for item in host.watch().prefix("flags/") {
+    ///     println!("{:?}", item?.change());
+    /// }
+    /// # Ok(())
+    /// # }
+    /// ```
+    pub fn watch(&self) -> Watch {
+        let (host, prefix) = (self.clone(), Vec::new());
+        let (participant, cursor, page, news) = (None, None, None, None);
+        Watch { host, prefix, participant, cursor, page, position: 0, news, has_failed: false }
+    }
+}
+
+/// An iterator over the changes of a host, returned by [`Host::watch`].
+///
+/// A slow reader costs no memory: if a key changes several times, it gets only the newest value.
+/// The iterator ends after an error.
+#[derive(Debug)]
+#[must_use]
+pub struct Watch {
+    host: Host,
+    prefix: Vec<u8>,
+    participant: Option<Vec<u8>>,
+    /// The position before `page`.
+    cursor: Option<Vec<u8>>,
+    page: Option<Arc<Changes>>,
+    /// The number of changes of `page` that the program has.
+    position: usize,
+    /// Created by the first wait, so a reader that never waits needs no descriptor.
+    news: Option<News>,
+    has_failed: bool,
+}
+
+/// One change, as yielded by a [`Watch`].
+#[derive(Clone)]
+pub struct WatchItem {
+    page: Arc<Changes>,
+    position: usize,
+}
+
+impl WatchItem {
+    /// The change.
+    pub fn change(&self) -> Change<'_> {
+        self.page.get(self.position).expect("a watch yields only positions in its page")
+    }
+}
+
+impl fmt::Debug for WatchItem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.change().fmt(f)
+    }
+}
+
+impl Watch {
+    /// Selects only the keys with this prefix. Changes without a key, such as joins, still appear.
+    pub fn prefix(self, prefix: impl AsRef<[u8]>) -> Self {
+        Watch { prefix: prefix.as_ref().to_vec(), ..self }
+    }
+
+    /// Selects only the changes of this participant, and the shared keys that it wrote last.
+    pub fn participant(self, id: impl AsRef<[u8]>) -> Self {
+        Watch { participant: Some(id.as_ref().to_vec()), ..self }
+    }
+
+    /// Continues from the [`cursor`](Watch::cursor) of an earlier iterator of this host.
+    pub fn resume(self, cursor: impl AsRef<[u8]>) -> Self {
+        Watch { cursor: Some(cursor.as_ref().to_vec()), page: None, ..self }
+    }
+
+    /// The position to [`resume`](Watch::resume) from. It lags behind the last change that was
+    /// yielded, so a resumed reader may get some changes again, but misses none.
+    pub fn cursor(&self) -> Option<&[u8]> {
+        self.cursor.as_deref()
+    }
+
+    /// The number of changes that are read from the host, but not yielded yet. If it is not 0, the
+    /// next call does not touch the host.
+    pub fn buffered(&self) -> usize {
+        self.page.as_ref().map_or(0, |page| page.len() - self.position)
+    }
+
+    /// Returns the next change, or `None` if there is none now. An event loop then waits for a
+    /// [`News`] of the host, which it has created before this call.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`] once the host is closed and all changes are read. [`Error::Forked`]
+    /// likewise in a forked child. Otherwise the same as [`Host::changes`].
+    pub fn try_next(&mut self) -> Result<Option<WatchItem>, Error> {
+        if self.buffered() == 0 {
+            self.read_page()?;
+        }
+        let Some(page) = self.page.clone() else { return Ok(None) };
+        self.position += 1;
+        Ok(Some(WatchItem { page, position: self.position - 1 }))
+    }
+
+    fn read_page(&mut self) -> Result<(), Error> {
+        if let Some(page) = self.page.take() {
+            self.cursor = Some(page.cursor.clone());
+        }
+        // Check first. Otherwise a write and the close could both come after the read.
+        let open = self.host.check_open();
+        let filter = Filter { prefix: &self.prefix, participant: self.participant.as_deref() };
+        let page = self.host.next_changes(self.cursor.as_deref(), PAGE_SIZE, filter)?;
+        if page.is_empty() {
+            self.cursor = Some(page.cursor);
+            return open;
+        }
+        (self.page, self.position) = (Some(Arc::new(page)), 0);
+        Ok(())
+    }
+
+    /// Waits up to `timeout` for the next change.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`try_next`](Watch::try_next) and [`Host::news`].
+    pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<WatchItem>, Error> {
+        let end = Instant::now().checked_add(timeout);
+        loop {
+            if let Some(item) = self.try_next()? {
+                return Ok(Some(item));
+            }
+            let left = end.map(|end| end.saturating_duration_since(Instant::now()));
+            if left.is_some_and(|left| left.is_zero()) {
+                return Ok(None);
+            }
+            let news = match &self.news {
+                Some(news) => news,
+                None => self.news.insert(self.host.news()?),
+            };
+            match news.wait(left) {
+                // The next read yields the last changes, and then reports the close.
+                Ok(_) | Err(Error::Closed) => {}
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}
+
+impl Iterator for Watch {
+    type Item = Result<WatchItem, Error>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        if self.has_failed {
+            return None;
+        }
+        let next = self.next_timeout(Duration::MAX);
+        self.has_failed = next.is_err();
+        next.transpose().filter(|next| !matches!(next, Err(Error::Closed)))
+    }
+}
