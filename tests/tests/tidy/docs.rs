@@ -5,8 +5,6 @@
 
 use std::{env, fs};
 
-use plasmid_core::Limits;
-
 use crate::files::{File, documents, root, sources};
 
 const MARKER: &str = "\n<!-- ";
@@ -52,23 +50,6 @@ fn all_code_in_the_guide_comes_from_a_file() {
         let blocks = text.matches("```").count() / 2;
         let commands = text.matches("```sh\n").count();
         assert_eq!(text.matches(MARKER).count(), blocks - commands, "{name} has untested code");
-    }
-}
-
-#[test]
-fn the_guide_lists_every_limit_with_its_default() {
-    let page = document("docs/limits.md").replace(',', "");
-    let limits = format!("{:#?}", Limits::default());
-    let fields: Vec<_> = limits.lines().filter_map(|line| line.trim().split_once(": ")).collect();
-    assert!(fields.len() > 10, "{limits}");
-    for (name, default) in fields {
-        let default = match default.trim_end_matches(',').parse::<u64>().expect("a number") {
-            bytes if bytes.is_multiple_of(1 << 30) => format!("{} GiB", bytes >> 30),
-            bytes if bytes.is_multiple_of(1 << 20) => format!("{} MiB", bytes >> 20),
-            number => number.to_string(),
-        };
-        let row = format!("| `{name}` | {default} |");
-        assert!(page.contains(&row), "docs/limits.md lacks the row {row}");
     }
 }
 

@@ -3,3 +3,4 @@
 mod code;
 mod docs;
 mod files;
+mod tables;
