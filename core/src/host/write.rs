@@ -127,7 +127,8 @@ impl Host {
     /// evicted already, nothing changes, and this returns the version of the last change.
     ///
     /// A participant that is still running rejoins automatically, in a new generation. So other
-    /// hosts with a recent sign of life from it keep showing its map for a minute.
+    /// hosts with a recent sign of life from it keep showing its map for a minute, unless they
+    /// have marked it as failed or stopped.
     ///
     /// # Errors
     ///

@@ -12,6 +12,7 @@ use crate::config::millis;
 use crate::log::index::KeyHasher;
 use crate::log::subject::Update;
 use crate::replica::copy::Replica;
+use crate::replica::member_state::MemberState;
 use crate::replica::state::State;
 use crate::replica::status::Status;
 use crate::wire::short::ShortId;
@@ -40,14 +41,17 @@ impl State {
     }
 
     /// Returns whether an evicted participant is probably still alive: its last sign of life is
-    /// more recent than half of `evict_after`, or 30 seconds without that option.
+    /// more recent than half of `evict_after`, or 30 seconds without that option. A participant
+    /// that is marked as failed or stopped has given no sign of life since that mark.
     fn seems_alive(&self, short: ShortId, shown: &Replica) -> bool {
         let threshold = self.config.evict_after.map_or(SILENCE_MS, millis) / 2;
         let heard_at = shown.extras.evidence.as_ref().and_then(|evidence| evidence.heard_at);
         let age = self.now_ms().zip(heard_at).map(|(now, at)| now.saturating_sub(at));
         // Signs of life are not recorded for an evicted participant. So if it is evicted again
         // during its grace period, assume that it is still alive.
-        self.former.contains_key(&short) || age.is_some_and(|age| age < threshold)
+        let is_down =
+            matches!(shown.extras.member_state, MemberState::Failed | MemberState::Stopped);
+        self.former.contains_key(&short) || !is_down && age.is_some_and(|age| age < threshold)
     }
 
     /// Ends all grace periods that have expired, so that readers see the evictions.
