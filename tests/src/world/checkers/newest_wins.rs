@@ -58,8 +58,11 @@ impl Checker for NewestWins {
             }
             Event::Started(Source::File, Some(previous)) => {
                 for (key, stored) in &self.stored[&at] {
-                    // A write that was replaced need not be in the file.
+                    // A write that was replaced need not be in the file. That includes one that a
+                    // peer has brought back, after the host has forgotten its delete.
+                    let mut newer = self.writes[key].iter().filter(|write| write.version > *stored);
                     if version(&previous.view(), key) == Some(*stored)
+                        && !newer.any(|write| self.may_be_forgotten(world, key, write))
                         && !self.is_too_new(world, key)
                     {
                         assert!(world.view(at).get_shared(key).is_some(), "{key:?} is lost");
