@@ -33,11 +33,18 @@ nav:
       - docs/changes.md
       - docs/durable-hosts.md
       - docs/secrets.md
+      - docs/recipes.md
+      - docs/testing.md
+      - docs/options.md
       - docs/limits.md
+      - docs/own-transport.md
+  - Run:
+      - docs/command.md
+      - docs/agent.md
+      - docs/monitoring.md
       - docs/operating.md
       - docs/performance.md
       - docs/upgrading.md
-      - docs/own-transport.md
   - Coming from:
       - memberlist or Serf: docs/from-memberlist.md
       - Redis: docs/from-redis.md
