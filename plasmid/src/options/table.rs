@@ -111,6 +111,15 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         text: "Keep and send replaced values too.",
     },
     OptionInfo {
+        name: "ordering",
+        scope: Both,
+        defaults: ("depth", "depth"),
+        setter: Choice(&["depth", "breadth"], |v, at| {
+            v.host.config.ordering = [Ordering::Depth, Ordering::Breadth][at];
+        }),
+        text: "The order in which this host sends updates that need several messages.",
+    },
+    OptionInfo {
         name: "evict_after_ms",
         scope: Both,
         defaults: ("0", "1h"),
@@ -146,15 +155,6 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         defaults: ("off", "off"),
         setter: Flag(|v, on| v.host.config.compression = on.then_some(ZSTD)),
         text: "Compress large messages on streams, if the peer does so too.",
-    },
-    OptionInfo {
-        name: "ordering",
-        scope: Both,
-        defaults: ("depth", "depth"),
-        setter: Choice(&["depth", "breadth"], |v, at| {
-            v.host.config.ordering = [Ordering::Depth, Ordering::Breadth][at];
-        }),
-        text: "The order in which this host sends updates that need several messages.",
     },
     OptionInfo {
         name: "pad_datagrams",
