@@ -239,8 +239,8 @@ typedef struct plasmid_node plasmid_node;
  * succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
  *
  * `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
- * the default: the id stored in the node's file, or else the hostname and port, as in
- * `web-1:7527`.
+ * the default: the option `id`, or else the id stored in the node's file, or else the hostname and
+ * port, as in `web-1:7527`.
  *
  * By default, a node communicates only with nodes on the same machine. To include other machines,
  * give it a secret (`plasmid_config_add_secret`) or a listen address
@@ -258,6 +258,17 @@ plasmid_status plasmid_node_new(const void *id,
                                 size_t id_len,
                                 const plasmid_config *config,
                                 plasmid_node **node);
+
+/**
+ * Start a node with the options of the environment variables: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+ * `PLASMID_SECRETS` and so on. They override the options in `defaults`, which may be NULL, and is
+ * not changed. Free `*node` with `plasmid_node_free`, even on failure.
+ *
+ * The rules and errors are those of `plasmid_config_read_env` and `plasmid_node_new`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
+                                     plasmid_node **node);
 
 /**
  * Free a node. NULL is allowed. If the node is still running, this closes it like
@@ -571,6 +582,13 @@ plasmid_status plasmid_host_get_from_all(const plasmid_host *host,
                                          const void *key,
                                          size_t key_len,
                                          plasmid_values **values);
+
+/** Like `plasmid_host_get_from_all`, but skip the members that are suspect, failed or stopped. */
+PLASMID_API
+plasmid_status plasmid_host_get_from_alive(const plasmid_host *host,
+                                           const void *key,
+                                           size_t key_len,
+                                           plasmid_values **values);
 
 /**
  * Get the next value, and the id of its participant. Both stay valid until the next call on this
@@ -1037,6 +1055,17 @@ plasmid_status plasmid_node_event(const plasmid_node *node,
                                   uint64_t *number);
 
 /**
+ * Copy the node's current problems to `out`, each as one line that ends in a newline. The text is
+ * empty if there are none. A problem is a seed that fails, a file that cannot be written, or a
+ * mismatch of the cluster name, the secrets or the limits.
+ */
+PLASMID_API
+plasmid_status plasmid_node_problems(const plasmid_node *node,
+                                     void *out,
+                                     size_t out_cap,
+                                     size_t *out_len);
+
+/**
  * Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
  * members, current problems and latest events.
  */
@@ -1045,6 +1074,60 @@ plasmid_status plasmid_node_report(const plasmid_node *node,
                                    void *out,
                                    size_t out_cap,
                                    size_t *out_len);
+
+/**
+ * Copy the node's counters to `out`, in the text format of Prometheus. Serve the text with the
+ * content type `text/plain; version=0.0.4`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_metrics(const plasmid_node *node,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+
+/**
+ * Get one counter by name, such as `"members_alive"`. To read several, use
+ * `plasmid_node_counters`, because each call visits all members.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+ */
+PLASMID_API
+plasmid_status plasmid_node_counter(const plasmid_node *node,
+                                    const void *name,
+                                    size_t name_len,
+                                    uint64_t *value);
+
+/** An iterator over the counters of a node. Later changes do not affect it. */
+typedef struct plasmid_counters plasmid_counters;
+
+/** One number for monitoring, as returned by `plasmid_counters_next`. */
+typedef struct {
+  /** The name, such as `members_alive` or `bytes_in`. It is the same in every language. */
+  plasmid_slice name;
+  /** The value. */
+  uint64_t value;
+} plasmid_counter;
+
+/**
+ * Create an iterator over all counters of the node: members by state, keys, memory, traffic,
+ * refusals and errors. Future versions may add names. Free `*counters` with
+ * `plasmid_counters_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_node_counters(const plasmid_node *node,
+                                     plasmid_counters **counters);
+
+/**
+ * Get the next counter. Its name stays valid until the next call on this iterator.
+ *
+ * Returns `PLASMID_NOT_FOUND` at the end.
+ */
+PLASMID_API
+plasmid_status plasmid_counters_next(plasmid_counters *counters,
+                                     plasmid_counter *counter);
+
+/** Free an iterator over counters. NULL is allowed. */
+PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
 
 /**
  * The statistics of a node. All fields except `peers` are cumulative counters. Zero the struct
@@ -1065,7 +1148,7 @@ typedef struct {
  * Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
  * to the struct, and the library writes at most `size` bytes.
  *
- * See also `plasmid_host_refused_messages`.
+ * `plasmid_node_counters` has these numbers and many more.
  */
 PLASMID_API
 plasmid_status plasmid_node_stats(const plasmid_node *node,
@@ -1633,6 +1716,7 @@ plasmid_status plasmid_host_evict(plasmid_host *host,
  *
  * Errors, none of which changes the file:
  * - The error of the first setter that failed on `config`, if any.
+ * - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
  * - `PLASMID_LIMIT`: the id or an option is out of range.
  * - `PLASMID_IN_USE`: another host has the file open.
  * - `PLASMID_STORE`: the file cannot be read or written.
@@ -2050,23 +2134,98 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
                                                   uint32_t accept_unsealed);
 
 /*
- * ---- More options -------------------------------------------------------------------------------
+ * ---- Options by name ----------------------------------------------------------------------------
+ *
+ * These functions can set every option, including those that have no setter of their own:
+ *
+ * - `cluster` (text): The name of the cluster. A host refuses messages from other clusters. A node
+ *   needs a name.
+ * - `id` (text, only for nodes): The id of the node, unique in the cluster. By default, the id in
+ *   its file, or else its hostname and port.
+ * - `seeds` (list, only for nodes): Where to look for the cluster, besides this machine: addresses,
+ *   DNS names, or `file:PATH`.
+ * - `listen` (text, only for nodes): The address to listen on. By default, the first free port from
+ *   7527: on all interfaces with a secret, and otherwise on loopback.
+ * - `advertise` (text, only for nodes): The address that peers connect to, if the node cannot
+ *   detect it.
+ * - `secrets` (list): The secrets of the cluster. The first one seals messages, and any of them
+ *   opens one.
+ * - `secrets_file` (path): A file with one secret on each line, of at most 64 KiB. These follow the
+ *   `secrets`.
+ * - `accept_unsealed` (flag): Accept peers without a secret too, while you introduce secrets in a
+ *   running cluster. Default: off.
+ * - `data_dir` (path, only for nodes): A directory that keeps the shared keys. All processes of a
+ *   machine can use the same one.
+ * - `path` (path): A file that keeps the whole state of one process.
+ * - `relaxed` (flag): Let writes return before they are in the file at `path`. Default: off.
+ * - `history` (flag): Keep and send replaced values too. Default: off for a node, on for a host
+ *   without a node.
+ * - `ordering` (depth or breadth): The order in which this host sends updates that need several
+ *   messages. Default: depth.
+ * - `evict_after_ms` (number): Evict members that have been silent for this long. 0 means never.
+ *   Default: 1h for a node, 0 for a host without a node.
+ * - `auto_compact` (flag): Remove replaced values and old records of deleted keys automatically.
+ *   Default: on.
+ * - `tombstone_age_ms` (number): The age at which `auto_compact` removes the records of deleted own
+ *   keys. 0 means never. Default: 1h.
+ * - `generation_ahead_ms` (number): Refuse members and shared writes whose clock is further ahead
+ *   than this. 0 means never. Default: 365d.
+ * - `compression` (flag): Compress large messages on streams, if the peer does so too. Default:
+ *   off.
+ * - `pad_datagrams` (flag): Answer a datagram with at most three times its size. All hosts must
+ *   agree on this. Default: on.
+ * - `digests` (smallest or plain or sketch, for tests): The form in which the host describes its
+ *   state to peers. Default: smallest.
+ * - `generation` (number, not for nodes, for tests): The generation in which the host starts. By
+ *   default, it comes from the clock.
+ * - `nonce` (number, not for nodes, for tests): The number that tells two processes with one id
+ *   apart. By default, it is random.
+ * - `seed` (number, not for nodes, for tests): The seed of every random choice of the host. By
+ *   default, it is random.
+ * - `key_bytes` (number, a limit): The size of a key. Default: 1024.
+ * - `value_bytes` (number, a limit): The size of a value. A value that does not fit into a message
+ *   is sent in fragments. Default: 1MiB.
+ * - `message_bytes` (number, a limit): The size of a message, and of one update or batch. Default:
+ *   16MiB.
+ * - `participants` (number, a limit): The number of members, including this one. Default: 65536.
+ * - `keys_per_participant` (number, a limit): The number of own keys of one member. Default:
+ *   131072.
+ * - `shared_keys` (number, a limit): The number of shared keys without a TTL. Only local writes are
+ *   refused. Default: 65536.
+ * - `participant_bytes` (number, a limit): The memory for one member's map. An update uses about 35
+ *   bytes besides its key and value. Default: 256MiB.
+ * - `state_bytes` (number, a limit): The memory for the shared keys and the maps of all other
+ *   members. Default: 1GiB.
+ * - `fragment_bytes` (number, a limit): The memory for large updates that have arrived only in
+ *   part. Default: 64MiB.
+ * - `departed` (number, a limit): The number of former members that the host remembers, so that
+ *   stale messages cannot bring them back. Default: 16384.
+ * - `change_records` (number, a limit): The number of changes that a reader can fall behind before
+ *   it gets whole maps again. Default: 65536.
  */
 
-/** Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`. */
+/**
+ * Set any option by name from text, as it is written in a configuration file or a variable. This
+ * replaces the option's earlier value, even if it is a list.
+ *
+ * - A flag is `on` or `off`. `true`, `yes`, `1` and their opposites work too.
+ * - A time can have a unit, as in `30s` or `2h`. So can a size, as in `64KiB`.
+ * - A list has commas between its items.
+ * - With `none` for `listen`, a node does not listen.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if the name is unknown, the text is invalid, or a
+ * `secrets_file` cannot be read. The error text gives the reason.
+ */
 PLASMID_API
-plasmid_status plasmid_config_error(const plasmid_config *config,
-                                    plasmid_status status,
-                                    void *out,
-                                    size_t out_cap,
-                                    size_t *out_len);
+plasmid_status plasmid_config_set_text(plasmid_config *config,
+                                       const void *name,
+                                       size_t name_len,
+                                       const void *text,
+                                       size_t text_len);
 
 /**
- * Set a numeric option by name, such as `"history"` or `"key_bytes"`. This is intended for
- * configuration files and for bindings to other languages.
- *
- * Every config setter that takes a number is shorthand for this function. The name of the option
- * is the part of the setter's name after `set_` or `set_max_`.
+ * Set an option by name to a number. A flag takes 0 or 1, and a choice takes the position of its
+ * word, from 0. Every config setter that takes a number is shorthand for this function.
  *
  * Returns `PLASMID_INVALID_ARGUMENT` if the name is unknown or the value is invalid. The error
  * text lists the valid choices.
@@ -2076,6 +2235,30 @@ plasmid_status plasmid_config_set(plasmid_config *config,
                                   const void *name,
                                   size_t name_len,
                                   uint64_t value);
+
+/**
+ * Set each option whose environment variable is set and not empty: `cluster` from
+ * `PLASMID_CLUSTER`, `seeds` from `PLASMID_SEEDS`, and so on. Options for tests have no variable.
+ * The values have the forms of `plasmid_config_set_text`. Either of `PLASMID_SECRETS` and
+ * `PLASMID_SECRETS_FILE` replaces all earlier secrets.
+ *
+ * As with getenv(), no other thread may change the environment during this call.
+ *
+ * Returns `PLASMID_INVALID_ARGUMENT` if a variable is invalid. The error text names it.
+ */
+PLASMID_API plasmid_status plasmid_config_read_env(plasmid_config *config);
+
+/** Copy the config's latest error text for `status` to `out`. See `plasmid_host_error`. */
+PLASMID_API
+plasmid_status plasmid_config_error(const plasmid_config *config,
+                                    plasmid_status status,
+                                    void *out,
+                                    size_t out_cap,
+                                    size_t *out_len);
+
+/*
+ * ---- More options -------------------------------------------------------------------------------
+ */
 
 /**
  * Enable (1) or disable (0) history. Default: 0 for a node, 1 for a host without a node.
@@ -2240,8 +2423,8 @@ PLASMID_API plasmid_status plasmid_config_set_seed(plasmid_config *config, uint6
  * update from a peer would exceed a limit, the host applies the updates before it and skips the
  * rest (`plasmid_host_skipped`).
  *
- * Give all hosts of a cluster the same limits. Peers do not know each other's limits, so they keep
- * resending refused updates.
+ * Give all hosts of a cluster the same limits, because peers keep resending refused updates. Nodes
+ * report a mismatch in `plasmid_node_problems`.
  */
 
 /** Set the maximum length of a key, in bytes: 1 to 65,535. Default: 1,024. */

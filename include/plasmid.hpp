@@ -722,8 +722,20 @@ class Config {
     check(status);
   }
 
-  /// Set a numeric option by name, such as "history" or "key_bytes". This is intended for
-  /// configuration files. See plasmid_config_set for the names.
+  /// Set any option by name from text, as in `set_text("evict_after_ms", "10m")`. The section
+  /// "Options by name" of plasmid.h lists all options.
+  Config& set_text(View name, View text) & {
+    return check(
+        plasmid_config_set_text(handle(), name.data(), name.size(), text.data(), text.size()));
+  }
+  [[nodiscard]] Config set_text(View name, View text) && { return std::move(set_text(name, text)); }
+
+  /// Set each option whose environment variable, such as PLASMID_SEEDS, is set and not empty.
+  /// Throws PLASMID_INVALID_ARGUMENT, with the name of the variable, if one is invalid.
+  Config& read_env() & { return check(plasmid_config_read_env(handle())); }
+  [[nodiscard]] Config read_env() && { return std::move(read_env()); }
+
+  /// Set an option by name to a number, as in `set("key_bytes", 100)`.
   Config& set(View name, std::uint64_t value) & {
     return check(plasmid_config_set(handle(), name.data(), name.size(), value));
   }
@@ -1149,16 +1161,12 @@ class Host {
 
   /// The value of `key` in every participant's map that contains it, indexed by participant id.
   [[nodiscard]] std::map<std::string, std::string> get_from_all(View key) const {
-    plasmid_values* made = nullptr;
-    const auto status = plasmid_host_get_from_all(handle(), key.data(), key.size(), &made);
-    const detail::Owned<plasmid_values, plasmid_values_free> iterator(made);
-    check(status);
-    std::map<std::string, std::string> values;
-    plasmid_value next;
-    while (plasmid_values_next(made, &next) == PLASMID_OK) {
-      values.emplace(detail::string(next.participant), detail::string(next.value));
-    }
-    return values;
+    return values_of(plasmid_host_get_from_all, key);
+  }
+
+  /// Like get_from_all(), but without the members that are suspect, failed or stopped.
+  [[nodiscard]] std::map<std::string, std::string> get_from_alive(View key) const {
+    return values_of(plasmid_host_get_from_alive, key);
   }
 
   /// Start a round. Returns a message of at most `budget` bytes to send to any peer. Losing the
@@ -1419,6 +1427,21 @@ class Host {
 
  private:
   friend class Shared;
+
+  /// Collect the values of the iterator that `create` makes for `key`.
+  template <typename Create>
+  std::map<std::string, std::string> values_of(Create create, View key) const {
+    plasmid_values* made = nullptr;
+    const auto status = create(handle(), key.data(), key.size(), &made);
+    const detail::Owned<plasmid_values, plasmid_values_free> iterator(made);
+    check(status);
+    std::map<std::string, std::string> values;
+    plasmid_value next;
+    while (plasmid_values_next(made, &next) == PLASMID_OK) {
+      values.emplace(detail::string(next.participant), detail::string(next.value));
+    }
+    return values;
+  }
   explicit Host(plasmid_host* handle) noexcept : handle_(handle) {}
 
   /// Create a host by calling plasmid_host_new with an id, or plasmid_host_restore with a snapshot.
@@ -1615,13 +1638,21 @@ class Node {
   explicit Node(View cluster) : Node(Config().set_cluster(cluster)) {}
 
   /// Start a node, without waiting for other nodes. `config` must have a cluster name. `id` must be
-  /// unique in the cluster. It defaults to the id stored in the node's file, or else the hostname
-  /// and port.
+  /// unique in the cluster. It defaults to the option `id`, or else the id stored in the node's
+  /// file, or else the hostname and port.
   ///
   /// Throws PLASMID_ADDRESS if the node cannot listen on its address or cannot use a seed. Other
   /// errors: as for the constructor of Host.
-  explicit Node(const Config& config, View id = View("", 0))
-      : node_(make(config, id)), host_(make_host(node_.get())) {}
+  explicit Node(const Config& config, View id = View("", 0)) : Node(make(config, id)) {}
+
+  /// Start a node with the options of the environment variables: PLASMID_CLUSTER, PLASMID_SEEDS,
+  /// PLASMID_SECRETS and so on. They override `defaults`. Throws like Config::read_env and like the
+  /// constructor.
+  [[nodiscard]] static Node from_env(const Config& defaults = Config()) {
+    plasmid_node* made = nullptr;
+    const auto status = plasmid_node_from_env(handle_of(defaults), &made);
+    return Node(own(status, made));
+  }
 
   /// The node's host, for reading and writing the cluster's state. The node calls Host::tick
   /// automatically.
@@ -1714,7 +1745,34 @@ class Node {
     return event;
   }
 
-  /// The statistics of the node.
+  /// All numbers for monitoring by name, such as "members_alive" and "bytes_in".
+  [[nodiscard]] std::map<std::string, std::uint64_t> counters() const {
+    plasmid_counters* made = nullptr;
+    const auto status = plasmid_node_counters(handle(), &made);
+    const detail::Owned<plasmid_counters, plasmid_counters_free> iterator(made);
+    check(status);
+    std::map<std::string, std::uint64_t> counters;
+    plasmid_counter next;
+    while (plasmid_counters_next(made, &next) == PLASMID_OK) {
+      counters.emplace(detail::string(next.name), next.value);
+    }
+    return counters;
+  }
+
+  /// The counters in the text format of Prometheus.
+  [[nodiscard]] std::string metrics() const { return text(plasmid_node_metrics); }
+
+  /// A message for each current problem. See plasmid_node_problems.
+  [[nodiscard]] std::vector<std::string> problems() const {
+    const std::string lines = text(plasmid_node_problems);
+    std::vector<std::string> problems;
+    for (std::size_t at = 0; at < lines.size(); at += problems.back().size() + 1) {
+      problems.push_back(lines.substr(at, lines.find('\n', at) - at));
+    }
+    return problems;
+  }
+
+  /// The four counters about the node's traffic.
   [[nodiscard]] Stats stats() const {
     Stats stats{};
     check(plasmid_node_stats(handle(), &stats, sizeof stats));
@@ -1722,13 +1780,7 @@ class Node {
   }
 
   /// A diagnostic report about the node, as JSON. See plasmid_node_report.
-  [[nodiscard]] std::string report() const {
-    std::string report;
-    check(detail::read(report, [&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_node_report(handle(), out, capacity, length);
-    }));
-    return report;
-  }
+  [[nodiscard]] std::string report() const { return text(plasmid_node_report); }
 
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_node* handle() const noexcept { return node_.get(); }
@@ -1736,16 +1788,36 @@ class Node {
  private:
   using Handle = detail::Owned<plasmid_node, plasmid_node_free>;
 
-  static Handle make(const Config& config, View id) {
+  explicit Node(Handle node) : node_(std::move(node)), host_(make_host(node_.get())) {}
+
+  static const plasmid_config* handle_of(const Config& config) {
     // A moved-from config has a null handle, which the C API would treat as the default options.
     if (config.handle() == nullptr) {
       detail::fail(Error(PLASMID_INVALID_ARGUMENT, "this config was moved from"));
     }
-    plasmid_node* made = nullptr;
-    const auto status = plasmid_node_new(id.data(), id.size(), config.handle(), &made);
+    return config.handle();
+  }
+
+  static Handle own(plasmid_status status, plasmid_node* made) {
     Handle node(made);
     detail::check<plasmid_node>(status, made, plasmid_node_error);
     return node;
+  }
+
+  static Handle make(const Config& config, View id) {
+    plasmid_node* made = nullptr;
+    const auto status = plasmid_node_new(id.data(), id.size(), handle_of(config), &made);
+    return own(status, made);
+  }
+
+  /// Return the text that `copy` writes to a buffer.
+  template <typename Copy>
+  std::string text(Copy copy) const {
+    std::string text;
+    check(detail::read(text, [&](void* out, std::size_t capacity, std::size_t* length) {
+      return copy(handle(), out, capacity, length);
+    }));
+    return text;
   }
 
   static Host make_host(const plasmid_node* node) {

@@ -5,7 +5,7 @@
 //! has not been freed.* Each `unsafe` constructor here and in `handle` relies on part of this
 //! contract. Safe code checks everything else, such as NULL pointers and impossible lengths.
 
-use std::ffi::c_void;
+use std::ffi::{OsStr, c_void};
 use std::marker::PhantomData;
 use std::ptr::{self, NonNull};
 use std::slice;
@@ -38,6 +38,15 @@ impl<'a> Input<'a> {
         // SAFETY: `start` is not NULL, `len` is at most `isize::MAX`, and the caller of `new`
         // guarantees the rest.
         Ok(unsafe { slice::from_raw_parts(self.start, self.len) })
+    }
+
+    /// Returns the bytes as a string of the operating system. Only Unix allows invalid UTF-8.
+    pub(crate) fn os_str(&self) -> Outcome<&'a OsStr> {
+        #[cfg(unix)]
+        let text = Some(std::os::unix::ffi::OsStrExt::from_bytes(self.bytes()?));
+        #[cfg(not(unix))]
+        let text = std::str::from_utf8(self.bytes()?).ok().map(OsStr::new);
+        text.ok_or_else(|| Failure::invalid(format!("the {} is not UTF-8", self.name)))
     }
 }
 

@@ -155,32 +155,21 @@ impl Reader {
         Ok(self.page.is_some())
     }
 
-    /// Fetches pages until `page` has an unread change. Sets `page` to `None` at the end of the
-    /// feed.
+    /// Makes `page` a page with an unread change, or `None` at the end of the feed.
     fn advance(&mut self) -> Result<(), Error> {
-        loop {
-            let more = match &self.page {
-                Some(page) if self.next < page.len() => return Ok(()),
-                Some(page) => {
-                    self.cursor.clone_from(&page.cursor);
-                    page.more
-                }
-                None => true,
-            };
-            self.page = None;
-            self.next = 0;
-            if !more {
-                return Ok(());
-            }
-            self.page = Some(self.read()?);
+        let mut more = self.page.is_none();
+        if let Some(page) = self.page.take_if(|page| self.next == page.len()) {
+            (self.cursor, more, self.next) = (page.cursor, page.more, 0);
         }
-    }
-
-    /// Fetches the page that starts at `cursor`.
-    fn read(&self) -> Result<Changes, Error> {
-        let not_empty = |bytes| Some(bytes).filter(|bytes: &&[u8]| !bytes.is_empty());
-        let filter = Filter { prefix: &self.prefix, participant: not_empty(&self.participant) };
-        self.host.changes(not_empty(&self.cursor), self.page_size, filter)
+        if more {
+            let given = |bytes| Some(bytes).filter(|bytes: &&[u8]| !bytes.is_empty());
+            let filter = Filter { prefix: &self.prefix, participant: given(&self.participant) };
+            match self.host.next_changes(given(&self.cursor), self.page_size, filter)? {
+                page if page.is_empty() => self.cursor = page.cursor,
+                page => self.page = Some(page),
+            }
+        }
+        Ok(())
     }
 
     /// The position from which another reader can resume. Cursors exist only between pages, so a

@@ -1,11 +1,9 @@
-//! `plasmid_config`: the options of hosts and nodes, with one setter per option.
+//! `plasmid_config`: the options of hosts and nodes, and the setters for single options.
 
-use std::collections::BTreeMap;
 use std::ffi::c_void;
-use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard};
 
-use plasmid::{Config, DurableState, Host, Options, Secret, core};
+use plasmid::Settings;
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::fork;
@@ -43,116 +41,54 @@ impl_handle!(plasmid_config, LockedSettings);
 /// The object behind a `plasmid_config`. Concurrent calls block instead of returning
 /// `PLASMID_BUSY`.
 #[derive(Default)]
-pub(crate) struct LockedSettings(Mutex<Settings>);
+pub(crate) struct LockedSettings(Mutex<Draft>);
 
 #[derive(Default)]
-pub(crate) struct Settings {
-    /// The numeric options that the program has set, by name. Defaults are filled in later, because
-    /// they differ between hosts and nodes.
-    numbers: BTreeMap<String, u64>,
-    pub(crate) cluster: Vec<u8>,
-    pub(crate) secrets: Vec<Secret>,
-    pub(crate) path: Option<PathBuf>,
-    pub(crate) data_dir: Option<PathBuf>,
-    pub(crate) network: Network,
+pub(crate) struct Draft {
+    settings: Settings,
     /// The error of the first setter that failed. It is returned instead of a new host or node,
     /// which would otherwise silently run without the requested option.
     first_error: Option<Failure>,
 }
 
-/// The options that only nodes have, as in `plasmid::NodeOptions`.
-#[derive(Default)]
-pub(crate) struct Network {
-    pub(crate) seeds: Vec<String>,
-    pub(crate) listen: Option<String>,
-    pub(crate) advertise: Option<String>,
-}
-
 impl Ref<'_, plasmid_config> {
     /// Runs the setter `work`, and records its error if it is the config's first.
     pub(crate) fn set(self, work: impl FnOnce(&mut Settings) -> Outcome) -> plasmid_status {
-        self.call(|mut settings| {
-            work(&mut settings).inspect_err(|failure| {
-                settings.first_error.get_or_insert_with(|| failure.clone());
+        self.call(|mut draft| {
+            work(&mut draft.settings).inspect_err(|failure| {
+                draft.first_error.get_or_insert_with(|| failure.clone());
             })
         })
     }
 }
 
 impl Object for LockedSettings {
-    type Guard<'a> = MutexGuard<'a, Settings>;
+    type Guard<'a> = MutexGuard<'a, Draft>;
 
-    fn acquire(&self) -> Outcome<MutexGuard<'_, Settings>> {
+    fn acquire(&self) -> Outcome<MutexGuard<'_, Draft>> {
         self.0.lock().map_err(|_| Failure::panicked())
     }
 }
 
-impl Settings {
-    fn set_number(&mut self, name: &str, value: u64) -> Outcome {
-        // Validate the name and the value now, by applying them to scratch options.
-        Options::default().set(name, value)?;
-        self.numbers.insert(name.to_owned(), value);
-        Ok(())
-    }
-
-    /// Returns `defaults`, overridden by the options that the program has set.
-    pub(crate) fn options(&self, defaults: Config) -> Outcome<Options> {
-        let mut options = Options { config: defaults, ..Options::default() };
-        for (name, value) in &self.numbers {
-            options.set(name, *value)?;
-        }
-        options.config.cluster.clone_from(&self.cluster);
-        options.config.secrets.clone_from(&self.secrets);
-        Ok(options)
-    }
-
-    /// Returns the settings for the host's file, or `None` if no path is set.
-    pub(crate) fn state(&self, options: &Options) -> Option<DurableState> {
-        let state = DurableState::new(self.path.as_ref()?);
-        Some(if options.is_relaxed { state.relaxed() } else { state })
-    }
-
-    fn refuse_data_dir(&self) -> Outcome {
-        let text = "only a node can have a data directory: give a host a path instead";
-        if self.data_dir.is_some() { Err(Failure::invalid(text)) } else { Ok(()) }
-    }
-
-    /// Creates a host with these options.
-    pub(crate) fn host(&self, id: &[u8]) -> Outcome<Host> {
-        self.refuse_data_dir()?;
-        let options = self.options(Config::default())?;
-        let process = options.process()?;
-        Ok(match self.state(&options) {
-            Some(state) => Host::open(id, options.config, state.with_process(process))?,
-            None => core::Host::new(id, process, options.config)?.into(),
-        })
-    }
-
-    /// Creates a host from a snapshot.
-    pub(crate) fn restore(&self, snapshot: &[u8]) -> Outcome<Host> {
-        self.refuse_data_dir()?;
-        if self.path.is_some() {
-            let text = "a restored host lives in memory, so the config must not have a path";
-            return Err(Failure::invalid(text));
-        }
-        let options = self.options(Config::default())?;
-        Ok(core::Host::restore(snapshot, options.process()?, options.config)?.into())
-    }
+/// Removes the addresses, which a host ignores, so that one config can serve a node and a host.
+pub(crate) fn without_addresses(mut settings: Settings) -> Settings {
+    ["seeds", "listen", "advertise"].into_iter().for_each(|name| settings.unset(name));
+    settings
 }
 
 /// Creates the handle of a host or a node from `config`. A NULL config means the default options.
 pub(crate) fn create_from_config<H: Handle>(
     config: Ref<'_, plasmid_config>,
     out: Out<*mut H>,
-    create: impl FnOnce(&Settings) -> Outcome<H::Object>,
+    create: impl FnOnce(Settings) -> Outcome<H::Object>,
 ) -> plasmid_status {
     fork::register_once();
     if config.is_null() {
-        handle::create(out, || create(&Settings::default()))
+        handle::create(out, || create(Settings::new()))
     } else {
-        config.create(out, |settings| match &settings.first_error {
+        config.create(out, |draft| match &draft.first_error {
             Some(failure) => Err(failure.clone()),
-            None => create(&settings),
+            None => create(draft.settings.clone()),
         })
     }
 }
@@ -186,26 +122,6 @@ pub unsafe extern "C" fn plasmid_config_error(
     config.copy_error(status, out)
 }
 
-/// Set a numeric option by name, such as `"history"` or `"key_bytes"`. This is intended for
-/// configuration files and for bindings to other languages.
-///
-/// Every config setter that takes a number is shorthand for this function. The name of the option
-/// is the part of the setter's name after `set_` or `set_max_`.
-///
-/// Returns `PLASMID_INVALID_ARGUMENT` if the name is unknown or the value is invalid. The error
-/// text lists the valid choices.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn plasmid_config_set(
-    config: *mut plasmid_config,
-    name: *const c_void,
-    name_len: usize,
-    value: u64,
-) -> plasmid_status {
-    // SAFETY: the C program passes valid pointers, as the header requires.
-    let (config, name) = unsafe { (Ref::new(config), Input::new("name", name, name_len)) };
-    config.set(|settings| settings.set_number(&String::from_utf8_lossy(name.bytes()?), value))
-}
-
 /// Set the cluster name, which can contain any bytes. Nodes that have the same cluster name and can
 /// reach each other form one cluster. A host refuses messages from other clusters with
 /// `PLASMID_FOREIGN`.
@@ -219,10 +135,7 @@ pub unsafe extern "C" fn plasmid_config_set_cluster(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (config, name) = unsafe { (Ref::new(config), Input::new("name", name, name_len)) };
-    config.set(|settings| {
-        settings.cluster = name.bytes()?.to_vec();
-        Ok(())
-    })
+    config.set(|settings| Ok(settings.set("cluster", name.bytes()?)?))
 }
 
 /// Set which updates are sent first when not all fit in a message: `PLASMID_ORDERING_DEPTH`
@@ -417,5 +330,5 @@ pub(crate) unsafe fn set(
 ) -> plasmid_status {
     // SAFETY: the caller guarantees that `config` is NULL or a valid handle.
     let config = unsafe { Ref::new(config) };
-    config.set(|settings| settings.set_number(name, value.into()))
+    config.set(|settings| Ok(settings.set(name, value.into())?))
 }

@@ -34,8 +34,10 @@ pub unsafe extern "C" fn plasmid_config_set_path(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (config, path) = unsafe { (Ref::new(config), Input::new("path", path, path_len)) };
     config.set(|settings| {
-        let path = path.bytes()?;
-        settings.path = if path.is_empty() { None } else { Some(path_of(path)?) };
+        match path.bytes()? {
+            [] => settings.unset("path"),
+            _ => settings.set("path", path_of(&path)?)?,
+        }
         Ok(())
     })
 }
@@ -58,7 +60,7 @@ pub unsafe extern "C" fn plasmid_config_set_data_dir(
     let (config, path) = unsafe { (Ref::new(config), Input::new("path", path, path_len)) };
     config.set(|settings| match path.bytes()? {
         [] => Err(Failure::invalid("the path of the data directory is empty")),
-        path => path_of(path).map(|path| settings.data_dir = Some(path)),
+        _ => Ok(settings.set("data_dir", path_of(&path)?)?),
     })
 }
 
@@ -94,20 +96,9 @@ pub unsafe extern "C" fn plasmid_host_close(host: *mut plasmid_host) -> plasmid_
     host.call(|host| Ok(host.close()?))
 }
 
-fn path_of(bytes: &[u8]) -> Outcome<PathBuf> {
-    if bytes.contains(&0) {
+fn path_of(path: &Input<'_>) -> Outcome<PathBuf> {
+    if path.bytes()?.contains(&0) {
         return Err(Failure::invalid("the path contains a zero byte"));
     }
-    system_path(bytes).ok_or_else(|| Failure::invalid("the path is not UTF-8"))
-}
-
-#[cfg(unix)]
-fn system_path(bytes: &[u8]) -> Option<PathBuf> {
-    use std::os::unix::ffi::OsStrExt as _;
-    Some(std::ffi::OsStr::from_bytes(bytes).into())
-}
-
-#[cfg(not(unix))]
-fn system_path(bytes: &[u8]) -> Option<PathBuf> {
-    std::str::from_utf8(bytes).ok().map(PathBuf::from)
+    Ok(path.os_str()?.into())
 }

@@ -5,7 +5,7 @@ use std::ffi::c_void;
 use plasmid::{Answer, Error, Host, core};
 
 use crate::boundary::{Buffer, CheckedBuffer, Input, Out};
-use crate::config::{create_from_config, plasmid_config};
+use crate::config::{create_from_config, plasmid_config, without_addresses};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::status::{Outcome, plasmid_status};
 
@@ -60,6 +60,7 @@ impl Ref<'_, plasmid_host> {
 ///
 /// Errors, none of which changes the file:
 /// - The error of the first setter that failed on `config`, if any.
+/// - `PLASMID_INVALID_ARGUMENT`: the config has an option of nodes, other than their addresses.
 /// - `PLASMID_LIMIT`: the id or an option is out of range.
 /// - `PLASMID_IN_USE`: another host has the file open.
 /// - `PLASMID_STORE`: the file cannot be read or written.
@@ -75,7 +76,9 @@ pub unsafe extern "C" fn plasmid_host_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (id, config, host) =
         unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("host", host)) };
-    create_from_config(config, host, |settings| settings.host(id.bytes()?))
+    create_from_config(config, host, |settings| {
+        Ok(without_addresses(settings).create_host(id.bytes()?)?)
+    })
 }
 
 /// Free a host. NULL is allowed.

@@ -1,5 +1,6 @@
 //! Iterators over participants, over the entries of one participant, and over the values of a key.
 
+use std::collections::BTreeMap;
 use std::ffi::c_void;
 use std::ops::Range;
 use std::sync::Mutex;
@@ -162,14 +163,31 @@ pub unsafe extern "C" fn plasmid_host_get_from_all(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, key, values) =
         unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
-    host.create(values, |host| {
-        let mut rows = Rows::new();
-        for (participant, value) in host.get_from_all(key.bytes()?)? {
-            let row = [rows.copy(&participant), rows.copy(&value)];
-            rows.push(row);
-        }
-        Ok(Mutex::new(rows))
-    })
+    host.create(values, |host| Ok(value_rows(host.get_from_all(key.bytes()?)?)))
+}
+
+/// Like `plasmid_host_get_from_all`, but skip the members that are suspect, failed or stopped.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_get_from_alive(
+    host: *const plasmid_host,
+    key: *const c_void,
+    key_len: usize,
+    values: *mut *mut plasmid_values,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, key, values) =
+        unsafe { (Ref::new(host), Input::new("key", key, key_len), Out::new("values", values)) };
+    host.create(values, |host| Ok(value_rows(host.get_from_alive(key.bytes()?)?)))
+}
+
+/// Copies ids and values into the rows of a `plasmid_values` iterator.
+fn value_rows(values: BTreeMap<Vec<u8>, Vec<u8>>) -> Mutex<Rows<[Range<usize>; 2]>> {
+    let mut rows = Rows::new();
+    for (participant, value) in values {
+        let row = [rows.copy(&participant), rows.copy(&value)];
+        rows.push(row);
+    }
+    Mutex::new(rows)
 }
 
 /// Get the next value, and the id of its participant. Both stay valid until the next call on this

@@ -27,10 +27,13 @@ mod host;
 mod iterate;
 mod limits;
 #[cfg(unix)]
+mod metrics;
+#[cfg(unix)]
 mod monitor;
 mod news;
 #[cfg(unix)]
 mod node;
+mod options;
 mod participant;
 mod read;
 mod rows;
@@ -55,10 +58,13 @@ pub use host::*;
 pub use iterate::*;
 pub use limits::*;
 #[cfg(unix)]
+pub use metrics::*;
+#[cfg(unix)]
 pub use monitor::*;
 pub use news::*;
 #[cfg(unix)]
 pub use node::*;
+pub use options::*;
 pub use participant::*;
 pub use read::*;
 pub use secrets::*;

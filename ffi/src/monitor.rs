@@ -191,10 +191,29 @@ pub unsafe extern "C" fn plasmid_node_report(
     node.call(|node| out.check()?.put(node.report()?.as_bytes()))
 }
 
+/// Copy the node's current problems to `out`, each as one line that ends in a newline. The text is
+/// empty if there are none. A problem is a seed that fails, a file that cannot be written, or a
+/// mismatch of the cluster name, the secrets or the limits.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_problems(
+    node: *const plasmid_node,
+    out: *mut c_void,
+    out_cap: usize,
+    out_len: *mut usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    node.call(|node| {
+        // A problem can quote a path, which can contain a newline.
+        let lines = node.problems().into_iter().map(|text| text.replace('\n', "\\n") + "\n");
+        out.check()?.put(lines.collect::<String>().as_bytes())
+    })
+}
+
 /// Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields
 /// to the struct, and the library writes at most `size` bytes.
 ///
-/// See also `plasmid_host_refused_messages`.
+/// `plasmid_node_counters` has these numbers and many more.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_stats(
     node: *const plasmid_node,

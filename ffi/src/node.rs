@@ -3,10 +3,10 @@
 use std::ffi::c_void;
 use std::time::Duration;
 
-use plasmid::{Host, Node, NodeBuilder, NodeOptions};
+use plasmid::{Host, Node, NodeBuilder, OptionValue, Settings};
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::config::{Settings, create_from_config, plasmid_config};
+use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, plasmid_status};
@@ -26,38 +26,23 @@ impl Object for Node {
     }
 }
 
-impl Settings {
-    /// Starts a node with these options.
-    fn node(&self, id: &[u8]) -> Outcome<Node> {
-        if self.cluster.is_empty() {
-            let text = "a node needs the name of its cluster: call plasmid_config_set_cluster";
-            return Err(Failure::invalid(text));
-        }
-        let defaults = NodeOptions::default();
-        let options = self.options(defaults.config)?;
-        if options.generation.or(options.nonce).or(options.seed).is_some() {
-            let text = "a node chooses its generation, nonce and seed by itself";
-            return Err(Failure::invalid(text));
-        }
-        let options = NodeOptions {
-            id: (!id.is_empty()).then(|| id.to_vec()),
-            seeds: self.network.seeds.clone(),
-            listen: self.network.listen.clone(),
-            advertise: self.network.advertise.clone(),
-            state: self.state(&options),
-            config: options.config,
-        };
-        let builder = Node::builder(&self.cluster).options(options);
-        Ok(self.data_dir.iter().fold(builder, NodeBuilder::data_dir).start()?)
+fn start(settings: Settings) -> Outcome<Node> {
+    // The crate would report `PLASMID_ADDRESS`, and name no C function.
+    if settings.config().cluster.is_empty() {
+        return Err(Failure::invalid(
+            "a node needs the name of its cluster: call plasmid_config_set_cluster, or set \
+             PLASMID_CLUSTER for a node that reads the environment",
+        ));
     }
+    Ok(NodeBuilder::from(settings).start()?)
 }
 
 /// Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
 /// succeeds even if there are none. Free `*node` with `plasmid_node_free`, even on failure.
 ///
 /// `id` must be unique in the cluster, and at most `PLASMID_MAX_ID_BYTES` long. Pass (NULL, 0) for
-/// the default: the id stored in the node's file, or else the hostname and port, as in
-/// `web-1:7527`.
+/// the default: the option `id`, or else the id stored in the node's file, or else the hostname and
+/// port, as in `web-1:7527`.
 ///
 /// By default, a node communicates only with nodes on the same machine. To include other machines,
 /// give it a secret (`plasmid_config_add_secret`) or a listen address
@@ -79,7 +64,30 @@ pub unsafe extern "C" fn plasmid_node_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (id, config, node) =
         unsafe { (Input::new("id", id, id_len), Ref::new(config), Out::new("node", node)) };
-    create_from_config(config, node, |settings| settings.node(id.bytes()?))
+    create_from_config(config, node, |mut settings| {
+        if let id @ [_, ..] = id.bytes()? {
+            settings.set("id", id)?;
+        }
+        start(settings)
+    })
+}
+
+/// Start a node with the options of the environment variables: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+/// `PLASMID_SECRETS` and so on. They override the options in `defaults`, which may be NULL, and is
+/// not changed. Free `*node` with `plasmid_node_free`, even on failure.
+///
+/// The rules and errors are those of `plasmid_config_read_env` and `plasmid_node_new`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_from_env(
+    defaults: *const plasmid_config,
+    node: *mut *mut plasmid_node,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (defaults, node) = unsafe { (Ref::new(defaults), Out::new("node", node)) };
+    create_from_config(defaults, node, |mut settings| {
+        settings.read_env()?;
+        start(settings)
+    })
 }
 
 /// Free a node. NULL is allowed. If the node is still running, this closes it like
@@ -228,8 +236,11 @@ pub unsafe extern "C" fn plasmid_config_add_seed(
     let (config, address) =
         unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
     config.set(|settings| {
-        settings.network.seeds.push(text(&address)?);
-        Ok(())
+        let mut seeds = vec![text(&address)?];
+        if let Some(OptionValue::List(earlier)) = settings.get("seeds") {
+            seeds.splice(..0, earlier.iter().cloned());
+        }
+        Ok(settings.set("seeds", seeds)?)
     })
 }
 
@@ -248,10 +259,7 @@ pub unsafe extern "C" fn plasmid_config_set_listen(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (config, address) =
         unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
-    config.set(|settings| {
-        settings.network.listen = Some(text(&address)?);
-        Ok(())
-    })
+    config.set(|settings| Ok(settings.set("listen", text(&address)?)?))
 }
 
 /// Set the address that other nodes use to connect to this node, such as `203.0.113.7:7527`.
@@ -267,7 +275,10 @@ pub unsafe extern "C" fn plasmid_config_set_advertise(
     let (config, address) =
         unsafe { (Ref::new(config), Input::new("address", address, address_len)) };
     config.set(|settings| {
-        settings.network.advertise = Some(text(&address)?).filter(|text| !text.is_empty());
+        match text(&address)?.as_str() {
+            "" => settings.unset("advertise"),
+            address => settings.set("advertise", address)?,
+        }
         Ok(())
     })
 }

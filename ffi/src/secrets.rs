@@ -2,7 +2,7 @@
 
 use std::ffi::c_void;
 
-use plasmid::{Secret, core, new_secret};
+use plasmid::{OptionValue, Secret, core, new_secret};
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::config::{plasmid_config, set};
@@ -50,8 +50,11 @@ pub unsafe extern "C" fn plasmid_config_add_secret(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (config, secret) = unsafe { (Ref::new(config), Input::new("secret", secret, secret_len)) };
     config.set(|settings| {
-        settings.secrets.push(parse(secret.bytes()?)?);
-        Ok(())
+        let mut secrets = vec![parse(secret.bytes()?)?];
+        if let Some(OptionValue::Secrets(earlier)) = settings.get("secrets") {
+            secrets.splice(..0, earlier.iter().cloned());
+        }
+        Ok(settings.set("secrets", secrets)?)
     })
 }
 

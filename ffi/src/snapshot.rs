@@ -3,7 +3,7 @@
 use std::ffi::c_void;
 
 use crate::boundary::{Input, Out};
-use crate::config::{create_from_config, plasmid_config};
+use crate::config::{create_from_config, plasmid_config, without_addresses};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::slice::plasmid_slice;
@@ -64,7 +64,9 @@ pub unsafe extern "C" fn plasmid_host_restore(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (data, config, host) =
         unsafe { (Input::new("data", data, data_len), Ref::new(config), Out::new("host", host)) };
-    create_from_config(config, host, |settings| settings.restore(data.bytes()?))
+    create_from_config(config, host, |settings| {
+        Ok(without_addresses(settings).restore_host(data.bytes()?)?)
+    })
 }
 
 /// Get the contents of a buffer. The slice stays valid until `plasmid_bytes_free`.

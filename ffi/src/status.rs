@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::ffi::{CStr, c_char};
 
-use plasmid::{Error, FileError, InvalidOption, core};
+use plasmid::{Error, ErrorKind};
 
 /// The result of a function: `PLASMID_OK` or an error code. Future versions may add codes, so treat
 /// an unknown code as an error. The meaning of a code never changes.
@@ -151,52 +151,33 @@ impl Failure {
     }
 }
 
-impl From<InvalidOption> for Failure {
-    fn from(error: InvalidOption) -> Self {
-        Failure::invalid(error.to_string())
+impl<E: Into<Error>> From<E> for Failure {
+    fn from(error: E) -> Self {
+        let error = error.into();
+        Failure::new(status_of_kind(error.kind()), error.to_string())
     }
 }
 
-impl From<Error> for Failure {
-    fn from(error: Error) -> Self {
-        let status = match error {
-            Error::Host(error) => return error.into(),
-            Error::File { ref error, .. } => match error {
-                FileError::Io { .. } => PLASMID_STORE,
-                FileError::InUse => PLASMID_IN_USE,
-                FileError::Foreign => PLASMID_FOREIGN,
-                _ => PLASMID_MALFORMED,
-            },
-            Error::Forked => PLASMID_CONFLICT,
-            Error::Closed => PLASMID_CLOSED,
-            Error::TimedOut(_) => PLASMID_TIMED_OUT,
-            Error::Address(_) => PLASMID_ADDRESS,
-            // `Panicked`, `Entropy`, `Descriptors`, `Threads`, and errors that the library may add.
-            _ => PLASMID_INTERNAL,
-        };
-        Failure::new(status, error.to_string())
-    }
-}
-
-impl From<core::Error> for Failure {
-    fn from(error: core::Error) -> Self {
-        let status = match error {
-            core::Error::Malformed(_) => PLASMID_MALFORMED,
-            core::Error::Foreign => PLASMID_FOREIGN,
-            core::Error::Unsealed => PLASMID_UNSEALED,
-            core::Error::UnknownSecret => PLASMID_UNKNOWN_SECRET,
-            core::Error::Limit { .. } => PLASMID_LIMIT,
-            core::Error::BudgetTooSmall { .. } => PLASMID_BUFFER_TOO_SHORT,
-            core::Error::Conflict => PLASMID_CONFLICT,
-            core::Error::Left => PLASMID_LEFT,
-            core::Error::Store => PLASMID_STORE,
-            core::Error::UnknownParticipant => PLASMID_NOT_FOUND,
-            core::Error::OwnParticipant | core::Error::InvalidSecret | core::Error::NoSecret => {
-                PLASMID_INVALID_ARGUMENT
-            }
-            // `core::Error` is non-exhaustive.
-            _ => PLASMID_INTERNAL,
-        };
-        Failure::new(status, error.to_string())
+const fn status_of_kind(kind: ErrorKind) -> plasmid_status {
+    match kind {
+        ErrorKind::InvalidArgument | ErrorKind::InvalidSecret | ErrorKind::OwnParticipant => {
+            PLASMID_INVALID_ARGUMENT
+        }
+        ErrorKind::Limit => PLASMID_LIMIT,
+        ErrorKind::Budget => PLASMID_BUFFER_TOO_SHORT,
+        ErrorKind::UnknownParticipant => PLASMID_NOT_FOUND,
+        ErrorKind::Malformed | ErrorKind::Damaged => PLASMID_MALFORMED,
+        ErrorKind::Foreign => PLASMID_FOREIGN,
+        ErrorKind::Unsealed => PLASMID_UNSEALED,
+        ErrorKind::UnknownSecret => PLASMID_UNKNOWN_SECRET,
+        ErrorKind::Conflict => PLASMID_CONFLICT,
+        ErrorKind::Left => PLASMID_LEFT,
+        ErrorKind::Closed => PLASMID_CLOSED,
+        ErrorKind::Store => PLASMID_STORE,
+        ErrorKind::InUse => PLASMID_IN_USE,
+        ErrorKind::Address => PLASMID_ADDRESS,
+        ErrorKind::TimedOut => PLASMID_TIMED_OUT,
+        // `System`, `Internal`, and kinds that the library may add.
+        _ => PLASMID_INTERNAL,
     }
 }

@@ -25,6 +25,13 @@ static void check_configs(void) {
   INVALID(plasmid_config_set_advertise(config, NULL, 1));
   INVALID(plasmid_config_set_advertise(config, "a", TOO_LONG));
   INVALID(plasmid_config_set_advertise(config, BYTES("\xff")));
+  INVALID(plasmid_config_set_text(NULL, BYTES("id"), BYTES("a")));
+  INVALID(plasmid_config_set_text(config, NULL, 1, BYTES("a")));
+  INVALID(plasmid_config_set_text(config, BYTES("id"), NULL, 1));
+  INVALID(plasmid_config_set_text(config, BYTES("id"), "a", TOO_LONG));
+  INVALID(plasmid_config_read_env(NULL));
+  INVALID(plasmid_node_from_env(NULL, NULL));
+  FAILS(node, plasmid_node_from_env(config, &created));
   FAILS(node, plasmid_node_new(BYTES("a"), config, &created));
   plasmid_config_free(config);
 
@@ -97,12 +104,44 @@ static void check_monitoring(void) {
   plasmid_members_free(NULL);
 }
 
+static void check_counters(void) {
+  INVALID(plasmid_node_metrics(NULL, out, sizeof out, &len));
+#define METRICS(o, cap, l) plasmid_node_metrics(node, o, cap, l)
+  WRONG_BUFFERS(METRICS);
+  INVALID(plasmid_node_problems(NULL, out, sizeof out, &len));
+#define PROBLEMS(o, cap, l) plasmid_node_problems(node, o, cap, l)
+  WRONG_BUFFERS(PROBLEMS);
+  INVALID(plasmid_node_counter(NULL, BYTES("peers"), &number));
+  INVALID(plasmid_node_counter(node, NULL, 1, &number));
+  INVALID(plasmid_node_counter(node, BYTES("peers"), NULL));
+
+  FAILS(counters, plasmid_node_counters(NULL, &created));
+  INVALID(plasmid_node_counters(node, NULL));
+  plasmid_counters *counters = NULL;
+  plasmid_counter counter;
+  OK(plasmid_node_counters(node, &counters));
+  INVALID(plasmid_counters_next(NULL, &counter));
+  INVALID(plasmid_counters_next(counters, NULL));
+  plasmid_counters_free(counters);
+  plasmid_counters_free(NULL);
+}
+
+static void check_alive(void) {
+  plasmid_host *host = host_of(node);
+  FAILS(values, plasmid_host_get_from_alive(NULL, BYTES("k"), &created));
+  FAILS(values, plasmid_host_get_from_alive(host, NULL, 1, &created));
+  INVALID(plasmid_host_get_from_alive(host, BYTES("k"), NULL));
+  plasmid_host_free(host);
+}
+
 int main(void) {
   node = start("a", cluster_config());
   memset(out, 'x', sizeof out);
   check_configs();
   check_nodes();
   check_monitoring();
+  check_counters();
+  check_alive();
 
   // No output was written, and the node still works.
   CHECK(len == 77 && number == 77);

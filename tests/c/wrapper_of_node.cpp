@@ -72,10 +72,55 @@ void options() {
   fails_with(PLASMID_INVALID_ARGUMENT, "moved from", [&] { plasmid::Node{gone}; });
 }
 
+void environment() {
+  auto defaults = plasmid::Config().set_text("id", "default").set_text("key_bytes", "1KiB");
+  CHECK(setenv("PLASMID_CLUSTER", cluster.c_str(), 1) == 0);
+  CHECK(plasmid::Node::from_env(defaults).host().id() == "default");
+  CHECK(setenv("PLASMID_ID", "variable", 1) == 0);
+  CHECK(plasmid::Node::from_env().host().id() == "variable");
+  CHECK(plasmid::Node(defaults.read_env()).host().id() == "variable");
+  CHECK(setenv("PLASMID_KEY_BYTES", "many", 1) == 0);
+  fails_with(PLASMID_INVALID_ARGUMENT, "PLASMID_KEY_BYTES",
+             [] { (void)plasmid::Node::from_env(); });
+  fails_with(PLASMID_INVALID_ARGUMENT, "PLASMID_KEY_BYTES", [&] { defaults.read_env(); });
+}
+
+void monitoring(const std::string& dir) {
+  plasmid::Node a(plasmid::Config().set_cluster(cluster), "a");
+  plasmid::Node b(plasmid::Config().set_cluster(cluster).set_path(dir + "/state"), "b");
+  for (auto* node : {&a, &b}) {
+    node->host().set("load", "17");
+    node->wait_joined(1min);
+  }
+  b.close();
+  const auto news = a.host().news();
+  auto changes = a.host().changes();
+  for (bool has_stopped = false; !has_stopped;) {
+    CHECK(news.wait(1min));
+    for (const auto& change : changes) has_stopped |= change.kind == plasmid::ChangeKind::stop;
+  }
+  CHECK(a.host().get_from_all("load").size() == 2);
+  CHECK((a.host().get_from_alive("load") == std::map<std::string, std::string>{{"a", "17"}}));
+  CHECK(a.counters().at("members_stopped") == 1);
+  CHECK(a.metrics().find("plasmid_members{state=\"stopped\"} 1\n") != std::string::npos);
+
+  // Nothing listens on these ports.
+  CHECK(a.problems().empty());
+  a.join("127.0.0.1:1,127.0.0.1:2");
+  for (std::uint64_t last = 0; a.problems().size() < 2;) last = a.event(last, 1min).value().number;
+  for (const auto& problem : a.problems()) {
+    CHECK(problem.find("127.0.0.1:") != std::string::npos);
+    CHECK(problem.find('\n') == std::string::npos);
+  }
+}
+
 }  // namespace
 
-int main() {
+int main(int argc, char** argv) {
+  CHECK(argc == 2);
   two_nodes();
   options();
+  monitoring(argv[1]);
+  environment();
   return 0;
 }

@@ -3,13 +3,17 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use plasmid::{OptionInfo, OptionType, Settings};
+
 use crate::toolchain::repository;
 
 /// Expands the template. A line `@name` is replaced by the declaration of `name` and its
 /// documentation. A line `@ path` is replaced by that file, formatted as part of a block comment.
+/// The line `@options` is replaced by the list of all options.
 pub(crate) fn header() -> String {
     let read = |path| fs::read_to_string(repository().join(path)).expect(path);
     let mut declarations = declarations();
+    declarations.insert("options".to_owned(), Settings::options().iter().map(describe).collect());
     let mut header = String::new();
     for line in read("ffi/plasmid.h.in").lines() {
         if let Some(path) = line.strip_prefix("@ ") {
@@ -28,6 +32,41 @@ pub(crate) fn header() -> String {
     let missing: Vec<&String> = declarations.keys().collect();
     assert!(missing.is_empty(), "plasmid.h.in has no @ line for {missing:?}");
     header
+}
+
+/// Describes an option, as an item of a list in a block comment.
+fn describe(option: &OptionInfo) -> String {
+    let kind = match option.value_type() {
+        OptionType::Flag => "flag".to_owned(),
+        OptionType::Number => "number".to_owned(),
+        OptionType::Choice(words) => words.join(" or "),
+        OptionType::Path => "path".to_owned(),
+        OptionType::List | OptionType::Secrets => "list".to_owned(),
+        _ => "text".to_owned(),
+    };
+    let scope = match (option.is_for_host(), option.is_for_node()) {
+        (true, false) => ", not for nodes",
+        (false, true) => ", only for nodes",
+        _ if option.is_limit() => ", a limit",
+        _ => "",
+    };
+    let tests = if option.is_for_tests() { ", for tests" } else { "" };
+    let default = match (option.host_default(), option.node_default()) {
+        (Some(host), Some(node)) if host != node => {
+            format!("Default: {node} for a node, {host} for a host without a node.")
+        }
+        (host, node) => node.or(host).map(|text| format!("Default: {text}.")).unwrap_or_default(),
+    };
+    let (name, description) = (option.name(), option.description());
+    let text = format!("`{name}` ({kind}{scope}{tests}): {description} {default}");
+    let (mut lines, mut line) = (String::new(), " * -".to_owned());
+    for word in text.split_whitespace() {
+        if line.len() + 1 + word.len() > 100 {
+            lines += &(std::mem::replace(&mut line, " *  ".to_owned()) + "\n");
+        }
+        line.extend([" ", word]);
+    }
+    lines + &line + "\n"
 }
 
 /// Runs cbindgen, and returns its C declarations by name.

@@ -7,7 +7,7 @@ use crate::generate;
 use crate::toolchain::{Language, compile, repository};
 
 /// The functions under "Start here", sorted by name.
-const START_HERE: [&str; 39] = [
+const START_HERE: [&str; 41] = [
     "plasmid_changes_free",
     "plasmid_changes_next",
     "plasmid_config_add_secret",
@@ -23,6 +23,7 @@ const START_HERE: [&str; 39] = [
     "plasmid_host_free",
     "plasmid_host_get",
     "plasmid_host_get_from",
+    "plasmid_host_get_from_alive",
     "plasmid_host_get_from_all",
     "plasmid_host_set",
     "plasmid_host_set_expiring",
@@ -35,6 +36,7 @@ const START_HERE: [&str; 39] = [
     "plasmid_node_close",
     "plasmid_node_error",
     "plasmid_node_free",
+    "plasmid_node_from_env",
     "plasmid_node_host",
     "plasmid_node_members",
     "plasmid_node_new",

@@ -15,7 +15,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 30] = [
+const PROGRAMS: [(&str, Language); 32] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -28,12 +28,14 @@ const PROGRAMS: [(&str, Language); 30] = [
     ("tests/c/failed.c", C99),
     ("tests/c/fork.c", C99),
     ("tests/c/host.c", C99),
+    ("tests/c/monitoring.c", C99),
     ("tests/c/news.c", C99),
     ("tests/c/node.c", C99),
     ("tests/c/node_exit.c", C99),
     ("tests/c/node_fork.c", C99),
     ("tests/c/node_signals.c", C99),
     ("tests/c/node_starts.c", C99),
+    ("tests/c/options.c", C99),
     ("tests/c/presence.c", C99),
     ("tests/c/push.c", C99),
     ("tests/c/secrets.c", C99),

@@ -1,0 +1,105 @@
+//! The numbers of a node for monitoring: by name, and as text for Prometheus.
+
+use std::ffi::c_void;
+use std::sync::Mutex;
+use std::vec;
+
+use crate::boundary::{Buffer, Input, Out};
+use crate::handle::{Inner, Ref, free, impl_handle};
+use crate::iterate::exhausted;
+use crate::node::plasmid_node;
+use crate::slice::plasmid_slice;
+use crate::status::{Failure, PLASMID_NOT_FOUND, plasmid_status};
+
+/// An iterator over the counters of a node. Later changes do not affect it.
+pub struct plasmid_counters {
+    inner: Inner<Mutex<vec::IntoIter<(&'static str, u64)>>>,
+}
+impl_handle!(plasmid_counters, Mutex<vec::IntoIter<(&'static str, u64)>>);
+
+/// One number for monitoring, as returned by `plasmid_counters_next`.
+#[repr(C)]
+pub struct plasmid_counter {
+    /// The name, such as `members_alive` or `bytes_in`. It is the same in every language.
+    pub name: plasmid_slice,
+    /// The value.
+    pub value: u64,
+}
+
+/// Copy the node's counters to `out`, in the text format of Prometheus. Serve the text with the
+/// content type `text/plain; version=0.0.4`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_metrics(
+    node: *const plasmid_node,
+    out: *mut c_void,
+    out_cap: usize,
+    out_len: *mut usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
+    node.call(|node| out.check()?.put(node.metrics().as_bytes()))
+}
+
+/// Get one counter by name, such as `"members_alive"`. To read several, use
+/// `plasmid_node_counters`, because each call visits all members.
+///
+/// Returns `PLASMID_NOT_FOUND` if the name is unknown. The error text lists all names.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_counter(
+    node: *const plasmid_node,
+    name: *const c_void,
+    name_len: usize,
+    value: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, name, value) =
+        unsafe { (Ref::new(node), Input::new("name", name, name_len), Out::new("value", value)) };
+    node.call(|node| {
+        let (wanted, place) = (String::from_utf8_lossy(name.bytes()?), value.required()?);
+        let (names, values): (Vec<_>, Vec<_>) = node.counters().into_iter().unzip();
+        let Some(at) = names.iter().position(|name| *name == wanted) else {
+            let text = format!("there is no counter {wanted:?}; there are {}", names.join(", "));
+            return Err(Failure::new(PLASMID_NOT_FOUND, text));
+        };
+        place.put(values[at]);
+        Ok(())
+    })
+}
+
+/// Create an iterator over all counters of the node: members by state, keys, memory, traffic,
+/// refusals and errors. Future versions may add names. Free `*counters` with
+/// `plasmid_counters_free`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_counters(
+    node: *const plasmid_node,
+    counters: *mut *mut plasmid_counters,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, counters) = unsafe { (Ref::new(node), Out::new("counters", counters)) };
+    node.create(counters, |node| Ok(Mutex::new(node.counters().into_iter())))
+}
+
+/// Get the next counter. Its name stays valid until the next call on this iterator.
+///
+/// Returns `PLASMID_NOT_FOUND` at the end.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_counters_next(
+    counters: *mut plasmid_counters,
+    counter: *mut plasmid_counter,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (counters, counter) = unsafe { (Ref::new(counters), Out::new("counter", counter)) };
+    counters.call(|mut counters| {
+        let place = counter.required()?;
+        let (name, value) = counters.next().ok_or_else(exhausted)?;
+        place.put(plasmid_counter { name: plasmid_slice::lend(Some(name.as_bytes())), value });
+        Ok(())
+    })
+}
+
+/// Free an iterator over counters. NULL is allowed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_counters_free(counters: *mut plasmid_counters) {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    unsafe { free(counters) };
+}
