@@ -62,11 +62,11 @@ function checkSecrets(given) {
  * silently ignore the id. Warns about unknown options.
  * @template {object} T
  * @param {T} given
- * @param {string[]} [known] The options of the call. Default: those of all calls.
+ * @param {string[]} [known] The options of the call. Without them, the caller must warn.
  */
 function checkOptions(given, known) {
   if (typeName(given) !== 'object') throw wrongType('options', 'an object', given)
-  warnOfUnknown(given, known)
+  if (known) warnOfUnknown(given, known)
   return given
 }
 

@@ -2,7 +2,8 @@
 
 const { setImmediate } = require('node:timers/promises')
 const { checkBytes, checkSignal } = require('./arguments.js')
-const { decode, encodeOptionalName } = require('./encoding.js')
+const { parseJson } = require('./decode.js')
+const { encodeOptionalName } = require('./encoding.js')
 const { throwIfAborted } = require('./errors.js')
 const { native, toBuffer } = require('./native.js')
 
@@ -40,7 +41,8 @@ const PAGE_SIZE = 64
  *   follows.
  *
  * @template {Encoding} [E='utf8']
- * @typedef {Origin<E> & (KeySet<E> | KeyDeleted<E> | ParticipantChanged)} Change
+ * @typedef {Origin<E> & import('./encoding.js').Invalid &
+ *   (KeySet<E> | KeyDeleted<E> | ParticipantChanged)} Change
  */
 
 /**
@@ -100,10 +102,10 @@ function checkSelection({ cursor, prefix, participant }) {
  * @param {number | bigint | undefined} limit
  * @returns {{ changes: any[], cursor: Buffer }}
  */
-function readPage({ host, encoding }, { cursor, prefix, participant }, limit) {
-  const page = native.changes(host, cursor, limit, prefix, participant)
+function readPage(handle, { cursor, prefix, participant }, limit) {
+  const page = native.changes(handle.host, cursor, limit, prefix, participant)
   for (const change of page.changes) {
-    if (change.kind === 'set') change.value = decode(change.value, encoding)
+    if (handle.encoding === 'json' && change.kind === 'set') parseJson(handle, change)
   }
   return { changes: page.changes, cursor: toBuffer(page.cursor) }
 }

@@ -1,5 +1,5 @@
 'use strict'
-// Converts ids, keys and values between the types of JavaScript and the bytes that a host stores.
+// Converts ids, keys and values from the types of JavaScript to the bytes that a host stores.
 
 const { isUint8Array } = require('node:util').types
 const { checkBytes, typeName, wrongType } = require('./arguments.js')
@@ -97,37 +97,18 @@ function encode(given, encoding) {
 }
 
 /**
- * Convert a stored value to a JavaScript value. With `'json'`, invalid JSON is returned as a string
- * instead of throwing, because peers can write any text.
- * @param {string | Buffer | undefined | null} stored
- * @param {Encoding} encoding
- * @returns {any}
+ * The fields that mark a value as invalid JSON. The `value` is then the stored text, or a `Buffer`
+ * if the bytes are not UTF-8.
+ * @typedef {object} Invalid
+ * @property {Buffer} [raw] The stored bytes, only if they are not valid JSON.
+ * @property {Error} [error] Why the bytes are not valid JSON.
  */
-function decode(stored, encoding) {
-  if (encoding !== 'json' || typeof stored !== 'string') return stored ?? undefined
-  try {
-    return JSON.parse(stored)
-  } catch {
-    return stored
-  }
-}
 
 /**
  * An update of a key. `value` is `undefined` for a delete.
  * @template {Encoding} [E='utf8']
- * @typedef {{ version: number, key: Name<E>, value?: Value<E> }} Update
+ * @typedef {{ version: number, key: Name<E>, value?: Value<E> } & Invalid} Update
  */
-
-/**
- * Decode the value of each update in place.
- * @param {any[]} updates
- * @param {Encoding} encoding
- * @returns {any[]}
- */
-function decodeAll(updates, encoding) {
-  for (const update of updates) update.value = decode(update.value, encoding)
-  return updates
-}
 
 /**
  * Check the option `encoding`, which defaults to `'utf8'`.
@@ -144,8 +125,6 @@ function checkEncoding(given) {
 }
 
 exports.checkEncoding = checkEncoding
-exports.decode = decode
-exports.decodeAll = decodeAll
 exports.encode = encode
 exports.encodeName = encodeName
 exports.encodeOptionalName = encodeOptionalName

@@ -29,8 +29,9 @@ const { Exchange, GossipStream } = require('./streams.js')
  */
 /**
  * @template {Encoding} [E='utf8']
- * @typedef {import('./node.js').NodeOptions<E>} NodeOptions
+ * @typedef {import('./options.js').NodeOptions<E>} NodeOptions
  */
+/** @typedef {import('./generated.js').Stats} Stats */
 /**
  * @template {Encoding} [E='utf8']
  * @typedef {import('./options.js').HostOptions<E>} HostOptions

@@ -3,13 +3,8 @@
 const { EventEmitter } = require('node:events')
 const { inspect } = require('node:util')
 const { checkInteger, checkOptions, checkType } = require('./arguments.js')
-const {
-  checkEncoding,
-  decode,
-  decodeAll,
-  encodeName,
-  encodeOptionalName,
-} = require('./encoding.js')
+const { decode, decodeAll } = require('./decode.js')
+const { checkEncoding, encodeName, encodeOptionalName } = require('./encoding.js')
 const { native, toBuffer } = require('./native.js')
 
 const GET_OPTIONS = ['participant', 'encoding']
@@ -89,7 +84,7 @@ class Maps extends EventEmitter {
       participant === undefined
         ? native.get(this.#handle.host, name)
         : native.getFrom(this.#handle.host, encodeName(participant), name)
-    return decode(value, form)
+    return decode(this.#handle, key, value, form)
   }
 
   /**
@@ -98,9 +93,26 @@ class Maps extends EventEmitter {
    * @returns {Map<Name<E>, Value<E>>}
    */
   getFromAll(key) {
+    return this.#getFromMany(key, false)
+  }
+
+  /**
+   * Like `getFromAll`, but without the members that are suspect, failed or stopped.
+   * @param {Word} key
+   * @returns {Map<Name<E>, Value<E>>}
+   */
+  getFromAlive(key) {
+    return this.#getFromMany(key, true)
+  }
+
+  /**
+   * @param {Word} key
+   * @param {boolean} onlyAlive
+   */
+  #getFromMany(key, onlyAlive) {
     /** @type {any[]} */
-    const all = native.getFromAll(this.#handle.host, encodeName(key))
-    return new Map(all.map(([id, value]) => [id, decode(value, this.#handle.encoding)]))
+    const all = native.getFromAll(this.#handle.host, encodeName(key), onlyAlive)
+    return new Map(all.map(([id, value]) => [id, decode(this.#handle, key, value)]))
   }
 
   /**
@@ -111,8 +123,8 @@ class Maps extends EventEmitter {
    */
   history(key, participant) {
     return decodeAll(
+      this.#handle,
       native.history(this.#handle.host, encodeName(key), encodeOptionalName(participant)),
-      this.#handle.encoding,
     )
   }
 
@@ -124,8 +136,8 @@ class Maps extends EventEmitter {
    */
   entries(participant) {
     const rows = decodeAll(
+      this.#handle,
       native.entries(this.#handle.host, encodeOptionalName(participant)),
-      this.#handle.encoding,
     )
     return rows.map(({ key, value }) => [key, value])
   }
@@ -137,8 +149,8 @@ class Maps extends EventEmitter {
    */
   updates(participant) {
     return decodeAll(
+      this.#handle,
       native.updates(this.#handle.host, encodeOptionalName(participant)),
-      this.#handle.encoding,
     )
   }
 

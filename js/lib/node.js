@@ -1,39 +1,19 @@
 'use strict'
 
-const { checkOptions, checkSecrets, checkStrings, checkType } = require('./arguments.js')
-const { checkEncoding, encodeName, encodeOptionalName } = require('./encoding.js')
+const { checkOptions, checkStrings, typeName } = require('./arguments.js')
+const { checkEncoding } = require('./encoding.js')
 const { Handle } = require('./handle.js')
 const { Host } = require('./host.js')
 const { native } = require('./native.js')
-const { refuseOptions } = require('./options.js')
+const { camelCase } = require('./option-table.js')
+const { nodeSettings } = require('./options.js')
 const { waitUntil } = require('./wait.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
-
-/**
- * @typedef {object} OwnOptions
- * @property {Word} [id] The id of this node, unique in the cluster. Default: the one in the file at
- *   `path`, or the name of the machine and the port, as in `'web-1:7527'`.
- * @property {string[]} [seeds] Where to look for the cluster, besides this machine: addresses
- *   (`'10.0.0.7:7527'`), DNS names (`'plasmid.default.svc'`; every resolved address is used), or
- *   files that list seeds (`'file:/etc/plasmid/seeds'`). The default port is 7527.
- * @property {string} [listen] The address to listen on, such as `'0.0.0.0'`. Default: all
- *   interfaces if there are secrets and `acceptUnsealed` is off, and otherwise only loopback. With
- *   `''`, the node makes only outbound connections.
- * @property {string} [advertise] The address that peers should connect to, if the node cannot
- *   detect it, for example behind NAT.
- * @property {string} [path] A file that stores the node's state across restarts.
- * @property {string} [dataDir] A directory that stores the shared keys, so that they survive the
- *   end of all processes. Any number of processes on one machine can use the same directory.
- * @property {boolean} [history] Whether to keep replaced values too. Default: `false`.
- * @property {boolean} [relaxed] Whether writes return without waiting for the disk. See
- *   `DurableState`.
- */
-
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /**
- * @template {Encoding} [E='utf8']
- * @typedef {import('./options.js').CommonOptions<E> & OwnOptions} NodeOptions
+ * @template {Encoding} E
+ * @typedef {import('./options.js').NodeOptions<E>} NodeOptions
  */
 
 /**
@@ -50,6 +30,27 @@ const { waitUntil } = require('./wait.js')
  * @type {Map<unknown, () => void>}
  */
 const openNodes = new Map()
+
+/** The first argument of the constructor for a node that reads the environment. */
+class FromEnvironment {
+  /** @param {unknown} cluster The default name of the cluster. */
+  constructor(cluster) {
+    this.cluster = cluster
+  }
+}
+
+/**
+ * Start a node in the addon.
+ * @param {unknown} cluster
+ * @param {NodeOptions<Encoding>} options
+ */
+function startNode(cluster, options) {
+  if (!(cluster instanceof FromEnvironment))
+    return native.startNode(nodeSettings(cluster, options), [])
+  // The addon cannot read the variables itself, because a `Worker` has its own copy of them.
+  const variables = Object.entries(process.env).map(([name, value]) => [name, `${value ?? ''}`])
+  return native.startNode(nodeSettings(cluster.cluster, options), variables)
+}
 
 /** Close all nodes synchronously. This runs when the process exits. */
 function closeAll() {
@@ -88,19 +89,7 @@ class Node extends Host {
    */
   constructor(cluster, options = {}) {
     const encoding = checkEncoding(checkOptions(options).encoding)
-    refuseOptions('a node', options, { state: 'pass path to store its state in a file' })
-    const { id, seeds = [], listen, advertise, path, dataDir, secrets = [] } = options
-    for (const [name, value] of Object.entries({ listen, advertise, path, dataDir })) {
-      if (value !== undefined) checkType(name, value, 'string')
-    }
-    const network = { seeds: checkStrings('seeds', seeds), listen, advertise, path, dataDir }
-    const node = native.startNode(
-      encodeName(cluster, 'the name of the cluster'),
-      encodeOptionalName(id),
-      checkSecrets(secrets),
-      network,
-      options,
-    )
+    const node = startNode(cluster, options)
     const handle = new Handle(native.nodeHost(node, encoding !== 'buffer'), encoding)
     try {
       handle.news.openPipe(handle.host)
@@ -120,6 +109,24 @@ class Node extends Host {
     this.promises.close = () => this.close()
     this.#warn()
     handle.news.onSignal = () => this.#warn()
+  }
+
+  /**
+   * Start a node with the options of the environment variables: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+   * `PLASMID_SECRETS` and so on. They override the arguments. An empty variable counts as unset. An
+   * invalid one causes a `RangeError` that names it.
+   * @template {Encoding} [E='utf8']
+   * @param {Word | (NodeOptions<E> & { cluster?: Word })} [cluster] The default name of the
+   *   cluster. Without a name, the defaults can come first.
+   * @param {NodeOptions<E>} [defaults]
+   * @returns {Node<E>}
+   */
+  static fromEnv(cluster, defaults) {
+    const hasOnlyDefaults = typeName(cluster) === 'object' && defaults === undefined
+    /** @type {any} */
+    const options = checkOptions(hasOnlyDefaults ? Object(cluster) : (defaults ?? {}))
+    const name = hasOnlyDefaults || cluster === undefined ? (options.cluster ?? '') : cluster
+    return new Node(/** @type {any} */ (new FromEnvironment(name)), options)
   }
 
   /**
@@ -207,12 +214,24 @@ class Node extends Host {
   }
 
   /**
-   * Statistics for monitoring. `peers` is the number of open outbound connections. The completed
-   * `rounds` and the byte counts are totals since the node started.
-   * @returns {{ peers: number, rounds: number, bytesIn: number, bytesOut: number }}
+   * The numbers for monitoring: members by state, keys, memory, traffic, refusals and errors. Later
+   * versions can add names.
+   * @returns {import('./generated.js').Stats}
    */
   stats() {
-    return native.nodeStats(this.#node)
+    /** @type {[string, number][]} */
+    const counters = native.nodeCounters(this.#node)
+    const named = counters.map(([name, value]) => [camelCase(name), value])
+    return Object.fromEntries(named)
+  }
+
+  /**
+   * The `stats` in the text format of Prometheus. Serve it with the content type
+   * `text/plain; version=0.0.4`.
+   * @returns {string}
+   */
+  metrics() {
+    return native.nodeMetrics(this.#node)
   }
 
   /**

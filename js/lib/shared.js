@@ -1,7 +1,8 @@
 'use strict'
 
 const { checkInteger, checkOptions } = require('./arguments.js')
-const { checkEncoding, decode, decodeAll, encode, encodeName } = require('./encoding.js')
+const { decode, decodeAll } = require('./decode.js')
+const { checkEncoding, encode, encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -66,10 +67,8 @@ class SharedMap {
     const encoding = checkEncoding(
       checkOptions(options, ['encoding']).encoding ?? this.#handle.encoding,
     )
-    return decode(
-      native.sharedGet(this.#handle.host, encodeName(key), encoding !== 'buffer'),
-      encoding,
-    )
+    const value = native.sharedGet(this.#handle.host, encodeName(key), encoding !== 'buffer')
+    return decode(this.#handle, key, value, encoding)
   }
 
   /**
@@ -100,10 +99,11 @@ class SharedMap {
 
   /**
    * A snapshot of the keys with their values and versions, sorted by key.
-   * @returns {{ version: bigint, key: Name<E>, value: Value<E> }[]}
+   * @returns {({ version: bigint, key: Name<E>, value: Value<E> } &
+   *   import('./encoding.js').Invalid)[]}
    */
   updates() {
-    return decodeAll(native.sharedEntries(this.#handle.host), this.#handle.encoding)
+    return decodeAll(this.#handle, native.sharedEntries(this.#handle.host))
   }
 
   /**

@@ -1,23 +1,6 @@
 'use strict'
 // Warnings about unknown options. They are no errors, because earlier releases accept them.
 
-const { native } = require('./native.js')
-
-/** The options of `Host` and `Node` that JavaScript reads. The addon knows the others. */
-const HOST_OPTIONS = ['cluster', 'encoding', 'secrets', 'state']
-const NODE_OPTIONS = [
-  ...['advertise', 'dataDir', 'encoding', 'id', 'listen'],
-  ...['path', 'secrets', 'seeds'],
-]
-
-/** The options of all other calls. */
-const CALL_OPTIONS = [
-  ...['cursor', 'encoding', 'end', 'highWaterMark', 'limit', 'mode', 'participant', 'peers'],
-  ...['prefix', 'push', 'signal', 'timeout', 'ttl', 'version'],
-]
-
-const ALL_OPTIONS = [...HOST_OPTIONS, ...NODE_OPTIONS, ...CALL_OPTIONS]
-
 /** The maximum number of warnings in a process. A program may pass data as options by mistake. */
 const MAX_WARNINGS = 100
 
@@ -30,15 +13,12 @@ const warned = new Set()
 /**
  * Warn about each option in `given` that is not in `known`, once for each name.
  * @param {object} given
- * @param {string[]} [known] Default: the options of all calls.
- * @param {boolean} [hasAddonOptions] Whether the addon reads `given` too. Default: whether `known`
- *   is left out.
+ * @param {string[]} known
  */
-function warnOfUnknown(given, known = ALL_OPTIONS, hasAddonOptions = known === ALL_OPTIONS) {
+function warnOfUnknown(given, known) {
   for (const name in given) {
     if (known.includes(name) || warned.has(name) || warned.size >= MAX_WARNINGS) continue
     if (Reflect.get(given, name) === undefined) continue
-    if (hasAddonOptions && native.isOption(name)) continue
     warned.add(name)
     const text = `the unknown option ${JSON.stringify(name)} is ignored${advice(name, known)}`
     process.emitWarning(text, 'PlasmidWarning')
@@ -60,6 +40,4 @@ function advice(name, known) {
   return meant === undefined ? '' : `: did you mean ${meant}?`
 }
 
-exports.HOST_OPTIONS = HOST_OPTIONS
-exports.NODE_OPTIONS = NODE_OPTIONS
 exports.warnOfUnknown = warnOfUnknown

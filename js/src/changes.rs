@@ -43,7 +43,7 @@ pub fn changes(
         prefix: prefix.as_deref().unwrap_or_default(),
         participant: participant.as_deref(),
     };
-    let page = read(&host, cursor.as_deref(), limit.size(), filter)?;
+    let page = host.host.next_changes(cursor.as_deref(), limit.size(), filter).map_err(js_error)?;
     let change = |change: plasmid::Change<'_>| {
         let origin = change.origin();
         Change {
@@ -65,22 +65,8 @@ pub fn changes(
 pub fn latest_cursor(host: Handle<Host>, cursor: Option<BufferSlice<'_>>) -> Result<Raw> {
     // No participant has an empty id, so this selects nothing.
     let nothing = Filter { participant: Some(&[]), ..Filter::default() };
-    Ok(Raw(read(&host, cursor.as_deref(), usize::MAX, nothing)?.cursor))
-}
-
-/// Returns the next non-empty page of changes, or an empty page at the end of the feed. Skips pages
-/// in which no change matches the filter.
-fn read(
-    host: &Host,
-    cursor: Option<&[u8]>,
-    limit: usize,
-    filter: Filter<'_>,
-) -> Result<plasmid::Changes> {
-    let mut page = host.host.changes(cursor, limit, filter).map_err(js_error)?;
-    while page.is_empty() && page.more {
-        page = host.host.changes(Some(&page.cursor), limit, filter).map_err(js_error)?;
-    }
-    Ok(page)
+    let end = host.host.next_changes(cursor.as_deref(), usize::MAX, nothing).map_err(js_error)?;
+    Ok(Raw(end.cursor))
 }
 
 /// A pipe that wakes the event loop when the host has new changes.

@@ -1,10 +1,13 @@
 //! Opening and closing a host. The other host functions are in [`write`](crate::write),
 //! [`read`](crate::read), [`gossip`](crate::gossip) and [`shared`](crate::shared).
 
+use std::sync::{Mutex, PoisonError};
+use std::time::UNIX_EPOCH;
+
 use napi::Result;
 use napi::bindgen_prelude::Object;
 use napi_derive::napi;
-use plasmid::{Config, DurableState, core};
+use plasmid::{Throttle, core};
 
 use crate::error::js_error;
 use crate::handle::Handle;
@@ -18,11 +21,12 @@ pub struct Host {
     /// Whether ids, keys and values go to JavaScript as strings.
     pub(crate) is_text: bool,
     pub(crate) queue: Queue,
+    warnings: Mutex<Throttle>,
 }
 
 impl Host {
     pub(crate) fn new(host: plasmid::Host, is_text: bool) -> Self {
-        Host { host, is_text, queue: Queue::default() }
+        Host { host, is_text, queue: Queue::default(), warnings: Mutex::default() }
     }
 
     /// Applies all queued asynchronous writes, and returns the host.
@@ -51,46 +55,24 @@ impl Host {
     }
 }
 
-/// Creates a host in memory, or opens the file at `path`.
+/// Creates a host in memory, or opens the file at the option `path`.
 #[napi(catch_unwind)]
-pub fn open_host(
-    id: Bytes,
-    path: Option<String>,
-    cluster: Bytes,
-    secrets: Vec<Bytes>,
-    is_text: bool,
-    given: Object<'_>,
-) -> Result<Handle<Host>> {
-    let options = options::read(config(&cluster, &secrets)?, &given)?;
-    let process = options.process().map_err(js_error)?;
-    let host = match path {
-        None => core::Host::new(&id, process, options.config).map_err(js_error)?.into(),
-        Some(path) => {
-            let state = DurableState::new(path).with_process(process);
-            let state = if options.is_relaxed { state.relaxed() } else { state };
-            plasmid::Host::open(&*id, options.config, state).map_err(js_error)?
-        }
-    };
+pub fn open_host(id: Bytes, given: Object<'_>, is_text: bool) -> Result<Handle<Host>> {
+    let host = options::read(&given)?.create_host(&*id).map_err(js_error)?;
     Ok(Handle::new(Host::new(host, is_text)))
 }
 
 #[napi(catch_unwind)]
-pub fn restore_host(
-    snapshot: Bytes,
-    cluster: Bytes,
-    secrets: Vec<Bytes>,
-    is_text: bool,
-    given: Object<'_>,
-) -> Result<Handle<Host>> {
-    let options = options::read(config(&cluster, &secrets)?, &given)?;
-    let process = options.process().map_err(js_error)?;
-    let host = core::Host::restore(&snapshot, process, options.config).map_err(js_error)?.into();
+pub fn restore_host(snapshot: Bytes, given: Object<'_>, is_text: bool) -> Result<Handle<Host>> {
+    let host = options::read(&given)?.restore_host(&snapshot).map_err(js_error)?;
     Ok(Handle::new(Host::new(host, is_text)))
 }
 
-fn config(cluster: &Bytes, secrets: &[Bytes]) -> Result<Config> {
-    let secrets = options::secrets(secrets)?;
-    Ok(Config { cluster: cluster.to_vec(), secrets, ..Config::default() })
+/// Whether a warning about `subject` is due. A host allows one a minute for each subject.
+#[napi(catch_unwind)]
+pub fn may_warn(host: Handle<Host>, subject: String) -> bool {
+    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+    host.warnings.lock().unwrap_or_else(PoisonError::into_inner).allows(&subject, now)
 }
 
 #[napi(catch_unwind)]

@@ -5,54 +5,22 @@ use std::time::Duration;
 use napi::Result;
 use napi::bindgen_prelude::{Env, Object};
 use napi_derive::napi;
-use plasmid::{DurableState, Node, NodeBuilder, NodeOptions};
+use plasmid::{Node, NodeBuilder};
 
 use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options;
 use crate::promise;
-use crate::value::{Bytes, Count, Name, Number};
+use crate::value::{Count, Name, Number};
 
-/// The node options that are strings: addresses and paths.
-#[napi(object, object_to_js = false)]
-pub struct Network {
-    pub seeds: Option<Vec<String>>,
-    pub listen: Option<String>,
-    pub advertise: Option<String>,
-    pub path: Option<String>,
-    pub data_dir: Option<String>,
-}
-
-/// Starts a node. If the calling `Worker` ends, the handle is dropped, which closes the node.
+/// Starts a node. The environment `variables` override the options in `given`. If the calling
+/// `Worker` ends, the handle is dropped, which closes the node.
 #[napi(catch_unwind)]
-pub fn start_node(
-    cluster: Bytes,
-    id: Option<Bytes>,
-    secrets: Vec<Bytes>,
-    network: Network,
-    given: Object<'_>,
-) -> Result<Handle<Node>> {
-    let mut config = NodeOptions::default().config;
-    config.secrets = options::secrets(&secrets)?;
-    let options = options::read(config, &given)?;
-    let file = network.path.map(DurableState::new);
-    let options = NodeOptions {
-        id: id.map(|id| id.to_vec()),
-        seeds: network.seeds.unwrap_or_default(),
-        listen: network.listen,
-        advertise: network.advertise,
-        state: file.map(|file| if options.is_relaxed { file.relaxed() } else { file }),
-        config: options.config,
-    };
-    let builder = Node::builder(&*cluster).options(options);
-    network
-        .data_dir
-        .into_iter()
-        .fold(builder, NodeBuilder::data_dir)
-        .start()
-        .map(Handle::new)
-        .map_err(js_error)
+pub fn start_node(given: Object<'_>, variables: Vec<(String, String)>) -> Result<Handle<Node>> {
+    let mut settings = options::read(&given)?;
+    settings.read_variables(variables).map_err(js_error)?;
+    NodeBuilder::from(settings).start().map(Handle::new).map_err(js_error)
 }
 
 #[napi(catch_unwind)]
@@ -124,24 +92,15 @@ pub fn node_end(node: Handle<Node>, host: Handle<Host>) {
     let _ = node.close();
 }
 
-/// A node's statistics, for monitoring.
-#[napi(object, object_from_js = false)]
-pub struct Stats {
-    pub peers: Count,
-    pub rounds: Count,
-    pub bytes_in: Count,
-    pub bytes_out: Count,
+/// Returns the names and values of the node's numbers for monitoring.
+#[napi(catch_unwind)]
+pub fn node_counters(node: Handle<Node>) -> Vec<(&'static str, Count)> {
+    node.counters().into_iter().map(|(name, value)| (name, Count(value))).collect()
 }
 
 #[napi(catch_unwind)]
-pub fn node_stats(node: Handle<Node>) -> Stats {
-    let stats = node.stats();
-    Stats {
-        peers: Count(stats.peers),
-        rounds: Count(stats.rounds),
-        bytes_in: Count(stats.bytes_in),
-        bytes_out: Count(stats.bytes_out),
-    }
+pub fn node_metrics(node: Handle<Node>) -> String {
+    node.metrics()
 }
 
 /// Returns the node's diagnostic report as JSON.

@@ -1,52 +1,77 @@
 //! The options of hosts and nodes, which JavaScript passes in an object.
 
-use napi::bindgen_prelude::{BigInt, Either4, Object};
+use napi::bindgen_prelude::Object;
 use napi::{Error, Result, Status};
 use napi_derive::napi;
-use plasmid::{Config, Mode, Options, Rounds, Secret};
+use plasmid::{Mode, OptionInfo, OptionType, OptionValue, Rounds, Secret, Settings};
 
-use crate::value::Bytes;
+use crate::error::js_error;
+use crate::value::{Bytes, Number};
 
-/// Applies the numeric, boolean and enumerated options in `given` to `config`. Ignores unknown
-/// options, about which `../lib/unknown.js` warns.
-#[expect(
-    clippy::cast_possible_truncation,
-    clippy::cast_sign_loss,
-    reason = "the number is a non-negative integer"
-)]
-pub(crate) fn read(config: Config, given: &Object<'_>) -> Result<Options> {
-    let mut options = Options { config, ..Options::default() };
-    for name in Object::keys(given)? {
-        let Some((library_name, words)) = find(&name) else { continue };
-        let number = match given.get::<Either4<bool, String, f64, BigInt>>(&name) {
-            Ok(None) => continue,
-            Ok(Some(Either4::A(is_on))) if !words.is_empty() => u64::from(is_on),
-            Ok(Some(Either4::B(word))) if !words.is_empty() => {
-                position(&name, words, &word)? as u64
-            }
-            Ok(Some(Either4::C(number))) if number >= 0.0 && number.fract() == 0.0 => number as u64,
-            Ok(Some(Either4::D(number))) if matches!(number.get_u64(), (false, _, true)) => {
-                number.get_u64().1
-            }
-            _ => return Err(invalid(&format!("{name} must be {}", choices(words)))),
-        };
-        options.set(&library_name, number).map_err(|error| invalid(&error.to_string()))?;
-    }
-    Ok(options)
+/// A row of the table of options. `../lib/option-table.js` documents the fields.
+#[napi(object, object_from_js = false)]
+pub struct OptionRow {
+    pub library_name: &'static str,
+    pub kind: &'static str,
+    pub words: Vec<&'static str>,
+    pub description: &'static str,
+    pub host_default: Option<&'static str>,
+    pub node_default: Option<&'static str>,
+    pub scopes: Vec<&'static str>,
 }
 
-/// Maps a JavaScript option name to the library's name: `evictAfter` to `evict_after_ms`. Also
-/// returns the option's allowed strings, which are empty for a numeric option.
-fn find(name: &str) -> Option<(String, &'static [&'static str])> {
-    let mut library_name = String::new();
-    for letter in name.chars() {
-        if letter.is_ascii_uppercase() {
-            library_name.push('_');
+#[napi(catch_unwind)]
+pub fn option_table() -> Vec<OptionRow> {
+    let row = |option: &OptionInfo| {
+        let (kind, words): (_, &[_]) = match option.value_type() {
+            OptionType::Flag => ("flag", &["off", "on"]),
+            OptionType::Choice(words) => ("choice", words),
+            OptionType::Number => ("number", &[]),
+            OptionType::Bytes => ("bytes", &[]),
+            OptionType::List => ("list", &[]),
+            OptionType::Secrets => ("secrets", &[]),
+            _ => ("text", &[]),
+        };
+        let scopes = [
+            option.is_for_host().then_some("host"),
+            option.is_for_node().then_some("node"),
+            option.is_limit().then_some("limit"),
+            option.is_for_tests().then_some("tests"),
+        ];
+        OptionRow {
+            library_name: option.name(),
+            kind,
+            words: words.to_vec(),
+            description: option.description(),
+            host_default: option.host_default(),
+            node_default: option.node_default(),
+            scopes: scopes.into_iter().flatten().collect(),
         }
-        library_name.push(letter.to_ascii_lowercase());
+    };
+    Settings::options().iter().map(row).collect()
+}
+
+/// Reads the options that `../lib/option-table.js` has checked, and given the library's names.
+pub(crate) fn read(given: &Object<'_>) -> Result<Settings> {
+    let mut settings = Settings::new();
+    for option in Settings::options() {
+        let name = option.name();
+        let value: Option<OptionValue> = match option.value_type() {
+            OptionType::Flag | OptionType::Choice(_) | OptionType::Number => {
+                given.get::<Number>(name)?.map(|number| number.0.into())
+            }
+            OptionType::Bytes => given.get::<Bytes>(name)?.map(|bytes| bytes.to_vec().into()),
+            OptionType::List => given.get::<Vec<String>>(name)?.map(Into::into),
+            OptionType::Secrets => {
+                given.get::<Vec<Bytes>>(name)?.as_deref().map(secrets).transpose()?.map(Into::into)
+            }
+            _ => given.get::<String>(name)?.map(Into::into),
+        };
+        if let Some(value) = value {
+            settings.set(name, value).map_err(js_error)?;
+        }
     }
-    let names = [library_name.clone(), library_name + "_ms"];
-    names.into_iter().find_map(|name| Options::words(&name).map(|words| (name, words)))
+    Ok(settings)
 }
 
 pub(crate) fn secrets(given: &[Bytes]) -> Result<Vec<Secret>> {
@@ -60,12 +85,6 @@ pub(crate) fn secrets(given: &[Bytes]) -> Result<Vec<Secret>> {
 #[napi(catch_unwind)]
 pub fn secret_warning(secret: Bytes) -> Option<&'static str> {
     Secret::parse(&*secret).ok()?.warning()
-}
-
-/// Whether [`read`] knows an option of this name.
-#[napi(catch_unwind)]
-pub fn is_option(name: String) -> bool {
-    find(&name).is_some()
 }
 
 pub(crate) const fn rounds(one_round: bool) -> Rounds {
@@ -86,17 +105,9 @@ pub(crate) fn mode(name: &str) -> Result<Mode> {
 
 /// Returns the index of `chosen` in `words`, or an error that lists the valid choices.
 pub(crate) fn position(option: &str, words: &[&str], chosen: &str) -> Result<usize> {
-    let found = words.iter().position(|word| *word == chosen);
-    found.ok_or_else(|| invalid(&format!("{option} must be {}, not '{chosen}'", choices(words))))
-}
-
-/// Describes the valid values of an option for an error message.
-fn choices(words: &[&str]) -> String {
-    match words {
-        [] => "a non-negative integer".to_owned(),
-        ["off", "on"] => "true or false".to_owned(),
-        words => words.iter().map(|word| format!("'{word}'")).collect::<Vec<_>>().join(" or "),
-    }
+    words.iter().position(|word| *word == chosen).ok_or_else(|| {
+        invalid(&format!("{option} must be '{}', not '{chosen}'", words.join("' or '")))
+    })
 }
 
 /// Creates an invalid-argument error, which becomes a `RangeError` in JavaScript.

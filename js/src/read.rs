@@ -79,8 +79,10 @@ pub(crate) fn get_raw(
 
 /// Returns the id and the value of each participant that has `key`.
 #[napi(catch_unwind)]
-pub fn get_from_all(host: Handle<Host>, key: Bytes) -> Result<Vec<(Name, Data)>> {
-    let all = host.host.get_from_all(&*key).map_err(js_error)?;
+pub fn get_from_all(host: Handle<Host>, key: Bytes, only_alive: bool) -> Result<Vec<(Name, Data)>> {
+    let all =
+        if only_alive { host.host.get_from_alive(&*key) } else { host.host.get_from_all(&*key) };
+    let all = all.map_err(js_error)?;
     Ok(all.iter().map(|(id, value)| (host.name(id), host.data(value))).collect())
 }
 

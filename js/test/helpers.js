@@ -7,7 +7,7 @@ const { mkdtempSync, rmSync } = require('node:fs')
 const { createServer, connect } = require('node:net')
 const { tmpdir } = require('node:os')
 const { join } = require('node:path')
-const { setTimeout: sleep } = require('node:timers/promises')
+const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises')
 const { once } = require('node:events')
 
 /** Poll `condition` until it returns a truthy value, and return that value. */
@@ -68,7 +68,20 @@ async function run(work, { argument, flags = [] } = {}) {
     .trim()
 }
 
+/** Return the messages of the warnings that `work` causes. */
+async function warningsOf(work) {
+  // Let the warnings of earlier work pass.
+  await nextTurn()
+  const messages = []
+  const listener = ({ name, message }) => name === 'PlasmidWarning' && messages.push(message)
+  process.on('warning', listener)
+  await work()
+  await nextTurn()
+  process.off('warning', listener)
+  return messages
+}
+
 /** Return a cluster name with the process id, so that concurrent test runs stay separate. */
 const clusterName = (name) => `test-${name}-${process.pid}`
 
-module.exports = { clusterName, tempDir, gossip, listen, programOf, run, until }
+module.exports = { clusterName, tempDir, gossip, listen, programOf, run, until, warningsOf }

@@ -10,6 +10,9 @@ const { inspect } = require('node:util')
 const plasmid = require('../lib/index.js')
 const { clusterName, gossip, tempDir } = require('./helpers.js')
 
+// Remove the default listener, which prints warnings to stderr.
+process.removeAllListeners('warning')
+
 const { DurableState, Host } = plasmid
 const BYTES = Buffer.from([0xff, 0x00])
 

@@ -2,24 +2,14 @@
 // Options and secrets as people type them.
 
 const assert = require('node:assert/strict')
+const { writeFileSync } = require('node:fs')
+const { join } = require('node:path')
 const { test } = require('node:test')
-const { setImmediate: nextTurn } = require('node:timers/promises')
-const { Host, LocalState, Node } = require('../lib/index.js')
-const { clusterName, gossip } = require('./helpers.js')
+const { Host, LocalState, Node, newSecret } = require('../lib/index.js')
+const { clusterName, gossip, tempDir, warningsOf } = require('./helpers.js')
 
 // Remove the default listener, which prints warnings to stderr.
 process.removeAllListeners('warning')
-
-/** Return the messages of the warnings that `work` causes. */
-async function warningsOf(work) {
-  const messages = []
-  const listener = ({ name, message }) => name === 'PlasmidWarning' && messages.push(message)
-  process.on('warning', listener)
-  await work()
-  await nextTurn()
-  process.off('warning', listener)
-  return messages
-}
 
 const useNode = (options) => new Node(clusterName('input'), { listen: '', ...options }).close()
 
@@ -34,6 +24,10 @@ test('an unknown option gets one warning, and the call works', async () => {
     [() => new Host('b', { seeds: [] }), 'seeds', ''],
     [() => new LocalState({ relaxed: true }), 'relaxed', ''],
     [() => useNode({ cluster: 'shop' }), 'cluster', ''],
+    [() => useNode({ seed: 7 }), 'seed', ''],
+    [() => useNode({ nonce: 7 }), 'nonce', ''],
+    [() => useNode({ generation: 7 }), 'generation', ''],
+    [() => new Host('b', { valuebytes: 9 }), 'valuebytes', ': did you mean valueBytes?'],
     [
       () => useNode({ port: 9000 }),
       'port',
@@ -56,9 +50,35 @@ test('known options get no warning', async () => {
     host.createStream({ end: false, mode: 'push-pull', push: true, highWaterMark: 1 }).destroy()
     const seen = host.waitSeen({ version: 1, peers: 1, timeout: 0 })
     await assert.rejects(seen, { code: 'ERR_PLASMID_TIMED_OUT' })
-    await useNode({ ...common, tombstoneAgeMs: 0, seed: 7 })
+    await useNode({ ...common, tombstoneAgeMs: 0, digests: 'plain' })
   })
   assert.deepEqual(warnings, [])
+})
+
+test('an option works in each spelling, and as a getter of a class', () => {
+  class Options {
+    get keyBytes() {
+      return 3
+    }
+  }
+  for (const options of [{ key_bytes: 3 }, { keyBytes: 3n }, new Options()]) {
+    assert.throws(() => new Host('a', options).set('long', 1), { limit: 'keyBytes', max: 3 })
+  }
+  for (const history of [false, 'off', 0]) {
+    const host = new Host('a', { history })
+    for (const value of [1, 2]) host.set('key', value)
+    assert.equal(host.history('key').length, 1)
+  }
+})
+
+test('secrets can come from a file', (t) => {
+  const [secret, secretsFile] = [newSecret(), join(tempDir(t), 'secrets')]
+  assert.throws(() => new Host('a', { secretsFile }), { name: 'RangeError', message: /be read/ })
+  writeFileSync(secretsFile, `${secret}\n`)
+  const [a, b] = [new Host('a', { secretsFile }), new Host('b', { secrets: [secret] })]
+  b.set('color', 'red')
+  gossip(a, b)
+  assert.equal(a.get('color', { participant: 'b' }), 'red')
 })
 
 test('an address as seed points to seeds', () => {

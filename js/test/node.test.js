@@ -137,3 +137,20 @@ test('a node with a file leaves permanently with leave and close', async (t) => 
   await node.close()
   assert.equal(other.status('a'), 'left')
 })
+
+test('getFromAlive, stats and metrics tell a stopped member from one that is alive', async (t) => {
+  const a = start(t, 'alive', { id: 'a', encoding: 'json' })
+  const b = start(t, 'alive', { id: 'b', path: join(tempDir(t), 'state') })
+  a.set('load', 1)
+  b.set('load', 2)
+  await until(() => a.getFromAlive('load').size === 2 && b.members().length === 2)
+  await b.close()
+  await until(() => a.members()[1].state === 'stopped')
+  assert.deepEqual(Object.fromEntries(a.getFromAll('load')), { a: 1, b: 2 })
+  assert.deepEqual(Object.fromEntries(a.getFromAlive('load')), { a: 1 })
+
+  const { membersAlive, membersStopped, refusedUnknownSecret } = a.stats()
+  assert.deepEqual([membersAlive, membersStopped, refusedUnknownSecret], [1, 1, 0])
+  assert.match(a.metrics(), /^plasmid_members\{state="stopped"\} 1$/m)
+  assert.equal(Object.keys(a.stats()).length, a.metrics().match(/^plasmid_/gm).length)
+})

@@ -40,6 +40,12 @@ node.on('change', show).once('change', ({ kind }) => console.log(kind === 'set')
 const alive: Member<'json'>[] = node.members().filter(({ state }) => state === 'alive')
 console.log(alive.length, node.address?.length)
 
+const configured: Node<'json'> = Node.fromEnv({ cluster: 'shop', encoding: 'json' })
+const loads: Map<string, Load> = configured.getFromAlive('load')
+const members: number = Node.fromEnv('shop', { secretsFile: 'secrets' }).stats().membersAlive
+console.log(loads.size, members, Node.fromEnv().metrics().length)
+configured.on('change', ({ error, raw }) => console.log(error?.message, raw?.length))
+
 async function main(signal: AbortSignal): Promise<void> {
   await node.waitJoined({ timeout: 5_000, signal })
   await once(node, 'change', { signal })
@@ -77,6 +83,12 @@ gossip(AbortSignal.timeout(1000)).catch(console.error)
 // Each of the following statements must fail to type-check.
 // @ts-expect-error
 new Node()
+// @ts-expect-error
+Node.fromEnv({ seeds: 'localhost' })
+// @ts-expect-error
+new Host(1, { listen: '' })
+// @ts-expect-error
+node.stats().bytes_in
 // @ts-expect-error
 new Host(1, { ordering: 'random' })
 // @ts-expect-error
