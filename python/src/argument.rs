@@ -78,7 +78,7 @@ impl FromPyObject<'_, '_> for Key {
 }
 
 /// A value: any type that [`Key`] accepts, or a `float` or a `bool` as text.
-pub(crate) struct Value(Key);
+pub(crate) struct Value(pub(crate) Key);
 
 impl Deref for Value {
     type Target = [u8];
@@ -108,7 +108,7 @@ impl FromPyObject<'_, '_> for Value {
         let hint = if object.is_none() {
             ": to delete a key, call delete(key)"
         } else {
-            ": convert it to text, as with json.dumps() or str()"
+            ": convert it to text, as with json.dumps() or str(), or use encoding='json'"
         };
         Err(type_error_with_hint(&object, "str, bytes, int, float or bool", hint))
     }
@@ -138,7 +138,7 @@ fn int_or_bytes(object: &Bound<'_, PyAny>) -> PyResult<Option<Key>> {
 
 /// Formats a number with the `__repr__` of its base class `T`. The object's own `__repr__` is not
 /// used, because a subclass such as `IntEnum` returns a name.
-fn number<T: PyTypeInfo>(object: &Bound<'_, PyAny>) -> PyResult<Key> {
+pub(crate) fn number<T: PyTypeInfo>(object: &Bound<'_, PyAny>) -> PyResult<Key> {
     let text = object.py().get_type::<T>().call_method1("__repr__", (object,))?;
     text.extract().map(Key::Text)
 }
@@ -275,4 +275,10 @@ pub(crate) fn given_twice(call: &str, name: &str, other: &str) -> PyErr {
     PyTypeError::new_err(format!(
         "{call}() got both '{name}' and '{other}', which are the same option: pass only '{name}'"
     ))
+}
+
+/// Names the argument in a note (`__notes__`), as PyO3 does for those that it converts itself.
+pub(crate) fn with_note(py: Python<'_>, error: PyErr, argument: &str) -> PyErr {
+    let note = format!("while processing '{argument}'");
+    error.value(py).call_method1("add_note", (note,)).err().unwrap_or(error)
 }

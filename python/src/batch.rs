@@ -3,7 +3,7 @@
 use pyo3::exceptions::PyRuntimeError;
 use pyo3::prelude::*;
 
-use crate::argument::{Key, Value};
+use crate::argument::Key;
 use crate::error::CallError;
 use crate::threads::{HostHandle, Locked};
 
@@ -57,7 +57,8 @@ impl Batch {
     /// Set one of the host's own keys when the block ends.
     ///
     /// Raises `RuntimeError` outside of the block. Limits are checked at the end of the block.
-    fn set(&self, py: Python<'_>, key: Key, value: Value) -> PyResult<()> {
+    fn set(&self, py: Python<'_>, key: Key, value: &Bound<'_, PyAny>) -> PyResult<()> {
+        let value = self.host.encode("value", value)?;
         self.add(py, |changes| {
             changes.set(&*key, &*value);
         })

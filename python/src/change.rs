@@ -6,11 +6,11 @@ use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{PyString, PyTuple, PyType};
 
-use crate::text::OutputType;
+use crate::threads::HostHandle;
 
 pub(crate) fn object<'py>(
     py: Python<'py>,
-    output: OutputType,
+    host: &HostHandle,
     change: &Change<'_>,
 ) -> PyResult<Bound<'py, PyAny>> {
     static SET: PyOnceLock<Py<PyType>> = PyOnceLock::new();
@@ -24,11 +24,12 @@ pub(crate) fn object<'py>(
     };
     let class = class.import(py, "plasmid._change", name)?;
     let origin = change.origin();
+    let value = change.key().zip(change.value());
     let fields = (
         PyString::intern(py, change.name()),
-        output.object(py, origin.participant)?,
-        change.key().map(|key| output.copy(key)),
-        change.value().map(|value| output.copy(value)),
+        host.output.object(py, origin.participant)?,
+        change.key().map(|key| host.output.copy(key)),
+        value.map(|(key, value)| host.decode_or_mark(py, key, value)).transpose()?,
         origin.version,
         origin.generation,
         origin.is_shared,

@@ -9,14 +9,14 @@ use pyo3::pybacked::PyBackedStr;
 use pyo3::types::{PyDict, PyTuple};
 
 use crate::argument::{Key, Unsigned, given_twice, repr};
-use crate::error::LimitError;
+use crate::error::{CallError, LimitError};
 
 /// If `name` is a deprecated option of a host, applies it and returns `true`. `all` holds all
 /// keyword arguments of the Python function named `call`.
 pub(crate) fn set_option(
     call: &str,
-    all: Option<&Bound<'_, PyDict>>,
-    options: &mut plasmid::Options,
+    all: &Bound<'_, PyDict>,
+    settings: &mut plasmid::Settings,
     name: &str,
     value: &Bound<'_, PyAny>,
 ) -> PyResult<bool> {
@@ -31,12 +31,12 @@ pub(crate) fn set_option(
         }
         _ => return Ok(false),
     };
-    if all.map_or(Ok(false), |all| all.contains(current))? {
+    if all.contains(current)? {
         return Err(given_twice(call, current, name));
     }
     let shown = repr(is_on);
     warn(py, &format!("{name} is deprecated: use {current}={shown}"))?;
-    options.set(current, is_on.into()).map_err(|error| PyValueError::new_err(error.to_string()))?;
+    settings.set(current, is_on).map_err(CallError::from)?;
     Ok(true)
 }
 

@@ -1,9 +1,7 @@
 //! Conversion of errors to Python exceptions. The classes are defined in Python
 //! (`plasmid/errors.py`), because some have a second base class such as `ValueError`.
 
-use std::path::PathBuf;
-
-use plasmid::{Error, FileError, core};
+use plasmid::{Error, ErrorKind, InvalidOption, core};
 use pyo3::exceptions::{PyOSError, PyValueError};
 use pyo3::import_exception;
 use pyo3::prelude::*;
@@ -46,55 +44,46 @@ impl From<core::Error> for CallError {
     }
 }
 
-impl From<CallError> for PyErr {
-    fn from(error: CallError) -> Self {
-        let error = match error {
-            CallError::Host(Error::Host(error)) => return core_exception(error),
-            CallError::Host(error) => error,
-            CallError::Busy => {
-                return BusyError::new_err(
-                    "another thread is using this stream: use it in one thread",
-                );
-            }
-        };
-        let text = error.to_string();
-        match error {
-            Error::File { path, error } => {
-                let path = path.map(PathBuf::into_os_string);
-                match error {
-                    FileError::Io { code, .. } => StoreError::new_err((code, text, path)),
-                    FileError::InUse => InUseError::new_err((None::<i32>, text, path)),
-                    FileError::Foreign => ForeignError::new_err(text),
-                    _ => DamagedError::new_err((None::<i32>, text, path)),
-                }
-            }
-            Error::Forked => ConflictError::new_err(text),
-            Error::Closed => ClosedError::new_err(text),
-            Error::Entropy | Error::Descriptors | Error::Threads => PyOSError::new_err(text),
-            Error::Address(_) => AddressError::new_err(text),
-            Error::TimedOut(_) => TimedOutError::new_err(text),
-            _ => InternalError::new_err(text),
-        }
+impl From<InvalidOption> for CallError {
+    fn from(error: InvalidOption) -> Self {
+        CallError::Host(error.into())
     }
 }
 
-fn core_exception(error: core::Error) -> PyErr {
-    let text = error.to_string();
-    match error {
-        core::Error::Malformed(_) => DecodeError::new_err(text),
-        core::Error::Foreign => ForeignError::new_err(text),
-        core::Error::Unsealed => UnsealedError::new_err(text),
-        core::Error::UnknownSecret => UnknownSecretError::new_err(text),
-        core::Error::InvalidSecret | core::Error::NoSecret => PyValueError::new_err(text),
-        core::Error::Limit { limit, value, max } => {
-            LimitError::new_err((text, limit.name(), value, max))
+impl From<CallError> for PyErr {
+    fn from(error: CallError) -> Self {
+        let CallError::Host(error) = error else {
+            return BusyError::new_err("another thread is using this stream: use it in one thread");
+        };
+        let text = error.to_string();
+        let os_error =
+            |text| (error.os_code(), text, error.path().map(|path| path.as_os_str().to_owned()));
+        match (error.kind(), &error) {
+            (_, &Error::Host(core::Error::Limit { limit, value, max })) => {
+                LimitError::new_err((text, limit.name(), value, max))
+            }
+            (_, &Error::Host(core::Error::BudgetTooSmall { needed })) => {
+                BudgetError::new_err((text, needed))
+            }
+            (ErrorKind::InvalidArgument | ErrorKind::InvalidSecret, _) => {
+                PyValueError::new_err(text)
+            }
+            (ErrorKind::UnknownParticipant, _) => UnknownParticipantError::new_err(text),
+            (ErrorKind::OwnParticipant, _) => OwnParticipantError::new_err(text),
+            (ErrorKind::Malformed, _) => DecodeError::new_err(text),
+            (ErrorKind::Foreign, _) => ForeignError::new_err(text),
+            (ErrorKind::Unsealed, _) => UnsealedError::new_err(text),
+            (ErrorKind::UnknownSecret, _) => UnknownSecretError::new_err(text),
+            (ErrorKind::Conflict, _) => ConflictError::new_err(text),
+            (ErrorKind::Left, _) => LeftError::new_err(text),
+            (ErrorKind::Closed, _) => ClosedError::new_err(text),
+            (ErrorKind::Store, _) => StoreError::new_err(os_error(text)),
+            (ErrorKind::InUse, _) => InUseError::new_err(os_error(text)),
+            (ErrorKind::Damaged, _) => DamagedError::new_err(os_error(text)),
+            (ErrorKind::Address, _) => AddressError::new_err(text),
+            (ErrorKind::TimedOut, _) => TimedOutError::new_err(text),
+            (ErrorKind::System, _) => PyOSError::new_err(text),
+            _ => InternalError::new_err(text),
         }
-        core::Error::BudgetTooSmall { needed } => BudgetError::new_err((text, needed)),
-        core::Error::Conflict => ConflictError::new_err(text),
-        core::Error::Left => LeftError::new_err(text),
-        core::Error::UnknownParticipant => UnknownParticipantError::new_err(text),
-        core::Error::OwnParticipant => OwnParticipantError::new_err(text),
-        core::Error::Store => StoreError::new_err(text),
-        _ => InternalError::new_err(text),
     }
 }

@@ -1,24 +1,22 @@
 //! The class `Host`: its constructors, `close` and basic attributes. The other methods are in
 //! [`write`](crate::write), [`read`](crate::read) and [`gossip`](crate::gossip).
 
-use plasmid::Status;
+use plasmid::{Settings, Status};
 use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyDict;
 
-use crate::argument::{Bytes, Key};
-use crate::config::{Options, with_note};
+use crate::argument::{Bytes, Key, with_note};
 use crate::error::CallError;
+use crate::options::Options;
 use crate::state::State;
-use crate::text::OutputType;
 use crate::threads::{HostHandle, catch_panic};
 
 /// One participant's map, and copies of the maps of all other participants.
 ///
 /// A host owns one map, which only it can write (`host[key] = value`). It receives the maps of the
-/// other participants from its peers (`host.get(key, participant=id)`). Ids, keys and values are
-/// strings. Numbers and bools are converted to strings (`"17"`, `"0.5"`, `"true"`). To test a bool,
-/// compare it with `"true"`, because the string `"false"` is truthy.
+/// other participants from its peers (`host.get(key, participant=id)`). Ids and keys are strings.
+/// So are values, unless you choose another `encoding`.
 ///
 /// The host of a `plasmid.Node` gossips automatically. For any other host, your program transports
 /// the messages. Two hosts bring each other up to date in a round of two to four messages. Continue
@@ -49,63 +47,39 @@ use crate::threads::{HostHandle, catch_panic};
 /// Arguments:
 ///
 /// - `id`: the id of this participant: 1 to 128 bytes, unique in the cluster.
-/// - `text`: whether the host returns ids, keys and values as `str` (the default) or as `bytes`.
-///   Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str` back
-///   preserves its bytes. But `print(value)` and `value.encode()` can raise `UnicodeEncodeError`
-///   for it. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do. Messages,
-///   cursors and snapshots are always `bytes`.
-/// - `cluster`: the name of the cluster. A host refuses messages from other clusters.
-/// - `secrets`: a list of secrets that the hosts of the cluster share. Each is a string from
-///   `plasmid.new_secret()`, or 32 bytes. The host seals (encrypts and authenticates) its messages
-///   with the first secret, and accepts only messages sealed with one of the secrets. With secrets,
-///   the minimum budget is 545 bytes.
-/// - `accept_unsealed`: whether a host with secrets also accepts unsealed messages. Its answers to
-///   them are unsealed too, so senders without the secret can still read and write everything. Use
-///   this while you introduce secrets in a running cluster.
+/// - `encoding`: the types that the host returns. Messages, cursors and snapshots are always bytes.
+///   - `"utf8"`, the default: `str`. Numbers and bools become strings (`"17"`, `"0.5"`, `"true"`).
+///     Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str`
+///     back preserves its bytes. But `print(value)` and `value.encode()` can raise
+///     `UnicodeEncodeError` for it. `repr(value)` never does.
+///   - `"bytes"`: ids, keys and values are `bytes`. `text=False` has the same effect.
+///   - `"json"`: a value is None, a bool, a finite number, a `str`, or a list or `dict` of these. A
+///     tuple comes back as a list. If a stored value is not JSON, a read of that key raises
+///     `DecodeError`. `items`, `values`, `get_from_all` and `get_from_alive` skip it, and log a
+///     warning. Changes, `history`, `updates` and `popitem` have a `plasmid.InvalidValue` instead.
 /// - `state`: `LocalState(history=False)` keeps only the newest value of each key.
 ///   `DurableState(path)` keeps the host in a file.
-/// - `ordering`: which updates go first when a message cannot hold all of them: those of the
-///   participant with the most pending updates (`"depth"`), or the oldest one of every participant
-///   (`"breadth"`).
-/// - `compression`: whether large messages on streams are compressed. Both ends must enable it. Do
-///   not use it if an attacker can choose some of the values: the size of a sealed message then
-///   reveals whether another value in it resembles the attacker's.
-/// - `pad_datagrams`: whether the answer to a datagram is limited to three times the datagram's
-///   size, which prevents amplification attacks. A message is a datagram if its budget is at most
-///   65,535 bytes. If true (the default), hosts pad their requests to at most a third of the
-///   budget, and do not answer requests that are too short. All hosts of the cluster must use the
-///   same value.
-/// - `auto_compact`: whether the host removes its own tombstones (records of deleted keys) and
-///   replaced values automatically. It does so when they use more than half of its map and no peer
-///   needs them, when they use four times as much space as the live values, or when tombstones
-///   reach `tombstone_age_ms`. If false, only `compact` removes them.
-/// - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones. The default is
-///   3,600,000 (an hour). 0 means never.
-/// - `evict_after_ms`: the host evicts participants that no host has heard from for this long. The
-///   default is 0, which means never. Eviction needs at least four ticks in that period, and can
-///   take up to four periods. With N hosts that each start a round every R ms, the last sign of
-///   life of a running host is about N/4 × R ms old. Choose at least ten times that.
-/// - `generation_ahead_ms`: the host refuses generations that are further ahead of its clock than
-///   this. The default is 31,536,000,000 (a year). With 0, it refuses only generations after the
-///   year 4199.
-/// - limits, with their defaults: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16
-///   MiB), `participants` (65,536), `keys_per_participant` (131,072), `participant_bytes` (256
-///   MiB), `state_bytes` (1 GiB), `fragment_bytes` (64 MiB of partly received updates), `departed`
-///   (16,384 participants that left or were evicted), `shared_keys` (65,536 shared keys without a
-///   TTL), and `change_records` (65,536 changes remembered for readers of `changes`). Give all
-///   hosts of a cluster the same limits.
 ///
-/// These arguments are for tests:
+/// Some of the options below need care:
 ///
-/// - `digests`: how the host describes its state to peers: as a digest or as a sketch, whichever is
-///   smaller (`"smallest"`), always as a digest (`"plain"`), or as a sketch whenever one fits
-///   (`"sketch"`). Every host can read both.
-/// - `seed`: the seed of every random choice in the host. By default, a random number.
-/// - `nonce`: a number that distinguishes this process from others with the same id. By default, a
-///   random number.
-/// - `generation`: a number below 2**63 that grows each time the participant starts without its
-///   earlier state. By default, the milliseconds since 1970 × 2**16, plus 16 random bits. A host
-///   that continues from its file keeps its earlier generation.
+/// - A secret is a string from `plasmid.new_secret()`, or 32 bytes. With secrets, the minimum
+///   budget is 545 bytes. With `accept_unsealed`, senders without a secret can still read and write
+///   everything.
+/// - The `ordering` `"depth"` prefers the participant with the most pending updates. `"breadth"`
+///   sends the oldest update of every participant.
+/// - Do not use `compression` if an attacker can choose some of the values: the size of a sealed
+///   message then reveals whether another value in it resembles the attacker's.
+/// - `pad_datagrams` prevents amplification attacks. A message is a datagram if its budget is at
+///   most 65,535 bytes. Hosts pad their requests to at most a third of the budget, and do not
+///   answer requests that are too short.
+/// - `auto_compact` removes tombstones (records of deleted keys) and replaced values when they use
+///   more than half of the map and no peer needs them, or four times the space of the live values.
+/// - Eviction needs at least four ticks within `evict_after_ms`, and can take up to four such
+///   periods. With N hosts that each start a round every R ms, the last sign of life of a running
+///   host is about N/4 × R ms old. Choose at least ten times that.
+/// - With `generation_ahead_ms=0`, the host still refuses generations after the year 4199.
+/// - A `generation` is below 2**63. By default, it is the milliseconds since 1970 × 2**16, plus 16
+///   random bits. A host that continues from its file keeps its earlier generation.
 ///
 /// Raises `LimitError` if the id, the generation or a limit is out of range, and `OSError` if the
 /// operating system provides no random numbers. With a file, it also raises `InUseError` (another
@@ -115,8 +89,15 @@ use crate::threads::{HostHandle, catch_panic};
 #[pyclass(frozen, generic, mapping, module = "plasmid._native")]
 pub(crate) struct Host {
     pub(crate) host: HostHandle,
-    pub(crate) state: State,
-    pub(crate) output: OutputType,
+    state: State,
+}
+
+impl Host {
+    /// Wraps a host that was created with these settings.
+    pub(crate) fn wrap(py: Python<'_>, host: HostHandle, settings: &Settings) -> PyResult<Self> {
+        let history = host.read(py, |host| host.config().state.history)?;
+        Ok(Host { host, state: State::of(settings, history) })
+    }
 }
 
 #[pymethods]
@@ -124,20 +105,13 @@ impl Host {
     #[new]
     #[pyo3(signature = (id, **options))]
     // help() shows these defaults.
-    #[pyo3(text_signature = "(id, *, text=True, cluster='', state=None, **options)")]
+    #[pyo3(
+        text_signature = "(id, *, encoding='utf8', text=True, cluster='', state=None, **options)"
+    )]
     fn new(py: Python<'_>, id: Key, options: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
-        let Options { config, process, state, output } = Options::new("Host", options)?;
-        let host = match &state {
-            State::Local(_) => {
-                catch_panic(|| Ok(plasmid::core::Host::new(&id, process, config)?.into()))?
-            }
-            State::Durable(file) => {
-                let open =
-                    || Ok(plasmid::Host::open(&*id, config, file.file().with_process(process))?);
-                py.detach(|| catch_panic(open))?
-            }
-        };
-        Ok(Host { host: host.into(), state, output })
+        let Options { settings, output } = Options::new("Host", options)?;
+        let host = py.detach(|| catch_panic(|| Ok(settings.create_host(&*id)?)))?;
+        Host::wrap(py, HostHandle::new(host, None, output), &settings)
     }
 
     /// Create a host from a `snapshot`. It has the id, the map and the copies of the earlier host,
@@ -152,19 +126,14 @@ impl Host {
     #[staticmethod]
     #[pyo3(signature = (data, **options))]
     fn restore(py: Python<'_>, data: Bytes, options: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
-        let Options { config, process, state, output } = Options::new("Host.restore", options)?;
-        if matches!(state, State::Durable(_)) {
+        let Options { settings, output } = Options::new("Host.restore", options)?;
+        if settings.get("path").is_some() {
             let text = "a restored host is in memory: to have a file, write the snapshot to it and \
                         open it with Host(id, state=DurableState(path))";
-            return Err(with_note(
-                py,
-                PyTypeError::new_err(text),
-                "while processing 'state'".into(),
-            ));
+            return Err(with_note(py, PyTypeError::new_err(text), "state"));
         }
-        let restore = || Ok(plasmid::core::Host::restore(&data, process, config)?.into());
-        let host: plasmid::Host = py.detach(|| catch_panic(restore))?;
-        Ok(Host { host: host.into(), state, output })
+        let host = py.detach(|| catch_panic(|| Ok(settings.restore_host(&data)?)))?;
+        Host::wrap(py, HostHandle::new(host, None, output), &settings)
     }
 
     /// Close the host, and its node if it has one. A second call does nothing.
@@ -202,7 +171,7 @@ impl Host {
     /// The id of the host's own participant.
     #[getter]
     pub(crate) fn id<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.output.object(py, &self.host.read(py, |host| host.id().to_vec())?)
+        self.host.output.object(py, &self.host.read(py, |host| host.id().to_vec())?)
     }
 
     /// The generation of the host's own participant. It grows with `renew`, when the host comes
@@ -237,7 +206,7 @@ impl Host {
             let present = all.iter().filter(|one| one.status() == Status::Present);
             (host.id().to_vec(), version, present.count())
         })?;
-        let id = self.output.object(py, &id)?.repr()?.to_string();
+        let id = self.host.output.object(py, &id)?.repr()?.to_string();
         Ok(format!("plasmid.Host({id}, max_version={version}, participants={participants})"))
     }
 

@@ -14,9 +14,12 @@ mod deprecated;
 mod error;
 mod gossip;
 mod host;
+mod json;
 mod news;
 mod node;
 mod node_log;
+mod option_docs;
+mod options;
 mod read;
 mod secrets;
 mod shared_map;
@@ -24,7 +27,8 @@ mod state;
 mod stream;
 mod text;
 mod threads;
-mod warning;
+mod value;
+mod watch;
 mod write;
 
 /// The extension module of the package `plasmid`. Import the package instead.
@@ -42,6 +46,8 @@ mod _native {
     #[pymodule_export]
     use crate::node::Node;
     #[pymodule_export]
+    use crate::option_docs::option_types;
+    #[pymodule_export]
     use crate::secrets::new_secret;
     #[pymodule_export]
     use crate::shared_map::SharedMap;
@@ -49,6 +55,8 @@ mod _native {
     use crate::state::{DurableState, LocalState};
     #[pymodule_export]
     use crate::stream::{Exchange, Stream};
+    #[pymodule_export]
+    use crate::watch::Watch;
 
     /// The version of the package. All parts of plasmid have the same version.
     #[pymodule_export]
@@ -58,6 +66,7 @@ mod _native {
     #[pymodule_init]
     fn init(module: &Bound<'_, PyModule>) -> PyResult<()> {
         let py = module.py();
+        crate::option_docs::document(&py.get_type::<Host>(), &py.get_type::<Node>())?;
         // Make `isinstance(host.shared, MutableMapping)` true.
         let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
         mapping.call_method1("register", (py.get_type::<SharedMap>(),))?;

@@ -3,21 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid::{Error, NodeOptions};
+use plasmid::{Error, NodeBuilder};
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 
-use crate::argument::{FilePath, Key, Seconds, StringList, Unsigned, Value};
-use crate::config;
+use crate::argument::{Key, Seconds, StringList, Unsigned};
 use crate::error::CallError;
 use crate::host::Host;
 use crate::news::wait;
 use crate::node_log::NodeLog;
-use crate::secrets::Secrets;
+use crate::options::Options;
 use crate::shared_map::SharedMap;
-use crate::state::{DurableState, LocalState, State};
-use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
+use crate::threads::{HostHandle, SIGNAL_INTERVAL, catch_panic, interruptible};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
 ///
@@ -34,33 +32,14 @@ use crate::threads::{SIGNAL_INTERVAL, catch_panic, interruptible};
 /// of the `with` block, or else of the program, the node sends its state to its peers and closes. A
 /// node without a `path` also leaves the cluster permanently.
 ///
-/// Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
+/// Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 ///
 /// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
 /// `plasmid`. In a forked child, the node is read-only, and its statistics are zero. Start a new
 /// node there.
 ///
-/// Arguments:
-///
-/// - `cluster`: the name of the cluster.
-/// - `id`: the id of this node, unique in the cluster. By default, the id stored in the file at
-///   `path`, or else the hostname and the port, as in `"web-1:7527"`.
-/// - `seeds`: where to look for the cluster, besides this machine: addresses (`"10.0.0.7:7527"`),
-///   DNS names with any number of addresses (`"plasmid.default.svc"`), or files that list seeds
-///   (`"file:/etc/plasmid/seeds"`). The default port is 7527.
-/// - `listen`: the address to listen on, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. The default is
-///   all interfaces if there are secrets and `accept_unsealed` is off, and otherwise only loopback.
-///   The default port is the first free one from 7527 up. With `""`, the node only opens outbound
-///   connections.
-/// - `advertise`: the address that peers connect to, if the node cannot detect it (behind NAT).
-/// - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
-///   anything.
-/// - `path`: a file that stores the state of the node, so that the state survives a restart.
-/// - `data_dir`: a directory that stores the shared keys, so that they survive the end of all
-///   processes. Any number of processes on one machine can use the same directory.
-/// - `history`: whether to keep replaced values too.
-/// - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
-///   `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
+/// An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
+/// connections. Only `from_env` reads environment variables.
 ///
 /// Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
 /// `plasmid.Host`. The constructor never waits for other nodes.
@@ -74,46 +53,40 @@ pub(crate) struct Node {
 #[pymethods]
 impl Node {
     #[new]
-    #[pyo3(signature = (cluster, id=None, *, seeds=None, listen=None, advertise=None, secrets=None,
-                        path=None, data_dir=None, history=false, **options))]
+    #[pyo3(signature = (cluster, id=None, **options))]
     #[pyo3(text_signature = "(cluster, id=None, *, seeds=(), listen=None, advertise=None, \
                              secrets=(), path=None, data_dir=None, history=False, **options)")]
-    #[expect(clippy::too_many_arguments, reason = "Python passes them by name")]
     fn new(
         py: Python<'_>,
         cluster: Key,
         id: Option<Key>,
-        seeds: Option<StringList>,
-        listen: Option<String>,
-        advertise: Option<String>,
-        secrets: Option<Secrets>,
-        path: Option<FilePath>,
-        data_dir: Option<FilePath>,
-        history: bool,
         options: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<Self> {
-        let (mut options, output) = config::node_options(options)?;
-        options.config.secrets = secrets.map_or_else(Vec::new, |secrets| secrets.0);
-        options.config.state.history = history;
-        let file = path.map(|path| DurableState::new(path, history, options.is_relaxed));
-        let options = NodeOptions {
-            id: id.map(|id| id.to_vec()),
-            seeds: seeds.map_or_else(Vec::new, |seeds| seeds.0),
-            listen,
-            advertise,
-            state: file.as_ref().map(DurableState::file),
-            config: options.config,
-        };
-        let mut builder = plasmid::Node::builder(&*cluster).options(options);
-        if let Some(FilePath(path)) = data_dir {
-            builder = builder.data_dir(path);
+        let mut options = Options::new("Node", options)?;
+        options.settings.set("cluster", &*cluster).map_err(CallError::from)?;
+        if let Some(id) = id {
+            options.settings.set("id", &*id).map_err(CallError::from)?;
         }
-        let start = || Ok(builder.start()?);
-        let node = Arc::new(py.detach(|| catch_panic(start))?);
-        let state = file.map_or(State::Local(LocalState::new(history)), State::Durable);
-        let log = NodeLog::start(py, node.clone())?;
-        let host = Py::new(py, Host { host: log.into(), state, output })?;
-        Ok(Node { node, host })
+        Node::start(py, &options)
+    }
+
+    /// Start a node with the options of the environment: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+    /// `PLASMID_SECRETS` and so on. A variable overrides the argument of its name, unless it is
+    /// empty. Raises `ValueError` for an invalid variable, and names it.
+    #[staticmethod]
+    #[pyo3(signature = (cluster=None, **defaults))]
+    fn from_env(
+        py: Python<'_>,
+        cluster: Option<Key>,
+        defaults: Option<&Bound<'_, PyDict>>,
+    ) -> PyResult<Self> {
+        let mut options = Options::new("Node.from_env", defaults)?;
+        let cluster = cluster.as_deref().unwrap_or_default();
+        options.settings.set("cluster", cluster).map_err(CallError::from)?;
+        // Copy the variables with the GIL, because `os.environ` changes them under it.
+        let variables: Vec<_> = std::env::vars_os().collect();
+        py.detach(|| options.settings.read_variables(variables)).map_err(CallError::from)?;
+        Node::start(py, &options)
     }
 
     /// The `plasmid.Host` of this node. All its methods can be used, from any thread.
@@ -153,6 +126,11 @@ impl Node {
         self.host.get().get(py, key, default, participant)
     }
 
+    /// Return a `dict` from id to the value of `key`, for the members that are alive.
+    fn get_from_alive<'py>(&self, py: Python<'py>, key: Key) -> PyResult<Bound<'py, PyDict>> {
+        self.host.get().get_from_alive(py, key)
+    }
+
     /// Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts with
     /// the current state, and ends when the node is closed. It also reports members that join,
     /// leave, fail or recover, so check `change.kind`. `prefix` filters by key, and `participant`
@@ -176,7 +154,7 @@ impl Node {
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
-        let output = self.host.get().output;
+        let output = self.host.get().host.output;
         let members = py.detach(|| catch_panic(|| Ok(self.node.members()?)))?;
         let member = |member: plasmid::Member| {
             let address = member.addresses.first().map(ToString::to_string);
@@ -245,22 +223,15 @@ impl Node {
         self.host.get().host.close(py)
     }
 
-    /// Return metrics. `peers` is the number of open outbound connections. The others are totals
-    /// since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by reason
-    /// (`refused_malformed`, `refused_foreign` and so on).
+    /// Return the numbers for monitoring by name, such as `members_alive`, `shared_keys` and
+    /// `bytes_in`. All languages use the same names, and later versions can add some.
     fn stats<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
-        let stats = py.detach(|| self.node.stats());
-        let numbers = [
-            ("peers", stats.peers),
-            ("rounds", stats.rounds),
-            ("bytes_in", stats.bytes_in),
-            ("bytes_out", stats.bytes_out),
-        ];
-        let numbers = numbers.into_py_dict(py)?;
-        for (reason, count) in self.host.get().refused_messages(py)? {
-            numbers.set_item(format!("refused_{reason}"), count)?;
-        }
-        Ok(numbers)
+        py.detach(|| catch_panic(|| Ok(self.node.counters())))?.into_py_dict(py)
+    }
+
+    /// Return the numbers of `stats` as text for Prometheus (`text/plain; version=0.0.4`).
+    fn metrics(&self, py: Python<'_>) -> Result<String, CallError> {
+        py.detach(|| catch_panic(|| Ok(self.node.metrics())))
     }
 
     /// Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
@@ -278,7 +249,7 @@ impl Node {
         self.host.get().__getitem__(py, key)
     }
 
-    fn __setitem__(&self, py: Python<'_>, key: Key, value: Value) -> Result<(), CallError> {
+    fn __setitem__(&self, py: Python<'_>, key: Key, value: &Bound<'_, PyAny>) -> PyResult<()> {
         self.host.get().__setitem__(py, key, value)
     }
 
@@ -312,6 +283,16 @@ impl Node {
         let id = self.id(py)?.repr()?;
         let address = self.address(py).into_pyobject(py)?.repr()?;
         Ok(format!("plasmid.Node({id}, address={address})"))
+    }
+}
+
+impl Node {
+    fn start(py: Python<'_>, Options { settings, output }: &Options) -> PyResult<Self> {
+        let start = || Ok(NodeBuilder::from(settings.clone()).start()?);
+        let node = Arc::new(py.detach(|| catch_panic(start))?);
+        let log = NodeLog::start(py, node.clone())?;
+        let host = HostHandle::new(node.host().clone(), Some(log), *output);
+        Ok(Node { node, host: Py::new(py, Host::wrap(py, host, settings)?)? })
     }
 }
 

@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex, Once, PoisonError, Weak};
 use std::time::Duration;
 
 use plasmid::Event;
+use pyo3::call::PyCallArgs;
 use pyo3::prelude::*;
-use pyo3::types::{PyCFunction, PyDict, PyTuple};
+use pyo3::sync::PyOnceLock;
 
-use crate::text::OutputType;
-use crate::warning::warn;
+use crate::text::{OutputType, Text};
 
 /// The logs of all nodes. A node's logging thread keeps its log until it has written every event.
 static LOGS: Mutex<Vec<Weak<NodeLog>>> = Mutex::new(Vec::new());
@@ -18,7 +18,7 @@ static LOGS: Mutex<Vec<Weak<NodeLog>>> = Mutex::new(Vec::new());
 /// A node, and how many of its events are logged.
 pub(crate) struct NodeLog {
     pub(crate) node: Arc<plasmid::Node>,
-    /// The number of the last event that the logger has.
+    /// The number of the last event that a thread has taken for the log.
     logged: AtomicU64,
 }
 
@@ -31,30 +31,19 @@ impl NodeLog {
     /// abort.
     pub(crate) fn start(py: Python<'_>, node: Arc<plasmid::Node>) -> PyResult<Arc<NodeLog>> {
         let log = Arc::new(NodeLog { node, logged: AtomicU64::new(0) });
-        log.flush(py);
         register(&log);
-        let (own, taken) = (log.clone(), AtomicU64::new(0));
-        let wait = move |arguments: &Bound<'_, PyTuple>, _: Option<&Bound<'_, PyDict>>| {
-            // The thread asks for more only after it has logged the previous events.
-            own.logged.fetch_max(taken.load(Ordering::Relaxed), Ordering::Relaxed);
-            // This blocks until there are events. The result is empty only if the node is closed.
-            let events = arguments.py().detach(|| own.unlogged(Duration::MAX));
-            taken.store(events.last().map_or(0, |event| event.number), Ordering::Relaxed);
-            let id = own.id();
-            let event = |event: Event| (OutputType::Text.copy(&id), event.text);
-            events.into_iter().map(event).collect::<Vec<_>>()
-        };
-        let wait = PyCFunction::new_closure(py, None, None, wait)?;
-        py.import("plasmid._log")?.getattr("follow")?.call1((wait,))?;
+        let reader = Bound::new(py, Reader(log.clone()))?;
+        let (wait, take) = (reader.getattr("wait")?, reader.getattr("take")?);
+        // The warnings about the options are logged before the constructor returns.
+        call(py, "flush", (&take,));
+        log_module(py)?.call_method1("follow", (wait, take))?;
         Ok(log)
     }
 
-    /// Logs the remaining events in this thread. The logger drops those that come twice.
-    pub(crate) fn flush(&self, py: Python<'_>) {
-        for event in self.unlogged(Duration::ZERO) {
-            warn(py, &self.id(), &event.text);
-            self.logged.fetch_max(event.number, Ordering::Relaxed);
-        }
+    /// Logs the remaining events in this thread, after the one that the logging thread has taken.
+    pub(crate) fn flush(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
+        call(py, "flush", (Bound::new(py, Reader(self))?.getattr("take")?,));
+        Ok(())
     }
 
     fn unlogged(&self, timeout: Duration) -> Vec<Event> {
@@ -63,6 +52,38 @@ impl NodeLog {
 
     fn id(&self) -> Vec<u8> {
         self.node.host().read(|host| host.id().to_vec()).unwrap_or_default()
+    }
+}
+
+/// The events of a node, for `plasmid/_log.py`.
+#[pyclass(frozen)]
+struct Reader(Arc<NodeLog>);
+
+#[pymethods]
+impl Reader {
+    /// Wait for an event. Returns False once the node is closed and all events are taken.
+    fn wait(&self, py: Python<'_>) -> bool {
+        py.detach(|| !self.0.unlogged(Duration::MAX).is_empty())
+    }
+
+    /// Return the node's id and the oldest event that no thread has taken yet.
+    fn take(&self) -> Option<(Text, String)> {
+        let log = &self.0;
+        let claim = |one: &Event| log.logged.fetch_max(one.number, Ordering::Relaxed) < one.number;
+        let event = log.unlogged(Duration::ZERO).into_iter().find(claim)?;
+        Some((OutputType::Text.copy(&log.id()), event.text))
+    }
+}
+
+fn log_module(py: Python<'_>) -> PyResult<&Bound<'_, PyModule>> {
+    static MODULE: PyOnceLock<Py<PyModule>> = PyOnceLock::new();
+    Ok(MODULE.get_or_try_init(py, || py.import("plasmid._log").map(Bound::unbind))?.bind(py))
+}
+
+/// Calls a function of `plasmid/_log.py`. A failure to log must not replace the caller's result.
+pub(crate) fn call<'py>(py: Python<'py>, name: &str, arguments: impl PyCallArgs<'py>) {
+    if let Err(error) = log_module(py).and_then(|module| module.call_method1(name, arguments)) {
+        error.write_unraisable(py, None);
     }
 }
 

@@ -1,5 +1,6 @@
 //! The methods of `Host` that only read. They also work on a closed host, and in a forked child.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plasmid::{Filter, Participant, Update, core};
@@ -14,13 +15,14 @@ use crate::deprecated;
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
+use crate::value::Pair;
 
 /// A key and its value.
-type Item = (Text, Text);
+type Item<'py> = (Text, Bound<'py, PyAny>);
 /// A version, and the value. `None`: the key was deleted.
-type HistoryTuple = (u64, Option<Text>);
+type HistoryTuple<'py> = (u64, Option<Bound<'py, PyAny>>);
 /// A version, a key, and the value. `None`: the key was deleted.
-type UpdateTuple = (u64, Text, Option<Text>);
+type UpdateTuple<'py> = (u64, Text, Option<Bound<'py, PyAny>>);
 
 #[pymethods]
 impl Host {
@@ -42,7 +44,7 @@ impl Host {
             value.map(<[u8]>::to_vec)
         })?;
         match value {
-            Some(value) => self.output.object(py, &value).map(Some),
+            Some(value) => self.host.decode(py, &key, &value).map(Some),
             None => Ok(default),
         }
     }
@@ -50,32 +52,41 @@ impl Host {
     /// Return a `dict` from participant id to the newest value of `key`, for all participants that
     /// have this key.
     fn get_from_all<'py>(&self, py: Python<'py>, key: Key) -> PyResult<Bound<'py, PyDict>> {
-        let values = PyDict::new(py);
-        for (id, value) in self.host.detached(py, |host| Ok(host.get_from_all(&*key)?))? {
-            values.set_item(self.output.object(py, &id)?, self.output.object(py, &value)?)?;
-        }
-        Ok(values)
+        self.by_id(py, &key, self.host.detached(py, |host| Ok(host.get_from_all(&*key)?))?)
+    }
+
+    /// Like `get_from_all`, but leave out the members that are suspect, failed or stopped.
+    pub(crate) fn get_from_alive<'py>(
+        &self,
+        py: Python<'py>,
+        key: Key,
+    ) -> PyResult<Bound<'py, PyDict>> {
+        self.by_id(py, &key, self.host.detached(py, |host| Ok(host.get_from_alive(&*key)?))?)
     }
 
     /// Return the stored values of a key of `participant` (by default, this host) as
-    /// `(version, value)`, newest first. For a deletion, the value is None.
+    /// `(version, value)`, newest first. For a deletion, the value is None, or `plasmid.DELETED`
+    /// with JSON.
     ///
     /// A host without history forwards only the newest value. So the history of another participant
     /// can be incomplete.
     #[pyo3(signature = (key, *rest, participant=None))]
     #[pyo3(text_signature = "($self, key, participant=None)")]
-    fn history(
+    fn history<'py>(
         &self,
-        py: Python<'_>,
+        py: Python<'py>,
         key: Key,
         rest: &Bound<'_, PyTuple>,
         participant: Option<Key>,
-    ) -> PyResult<Vec<HistoryTuple>> {
+    ) -> PyResult<Vec<HistoryTuple<'py>>> {
         let participant = deprecated::history_participant(rest, participant)?;
-        Ok(self.scan_participant(py, participant, |one| {
-            let history = one.history(&key);
-            history.iter().map(|update| (update.version, self.value(update))).collect()
-        })?)
+        let history: Vec<_> = self.scan_participant(py, participant, |one| {
+            one.history(&key).iter().map(|update| (update.version, value(update))).collect()
+        })?;
+        let decode = |(version, value): (u64, Option<Vec<u8>>)| {
+            Ok((version, self.host.decode_update(py, &key, value.as_deref())?))
+        };
+        history.into_iter().map(decode).collect()
     }
 
     /// Return the sorted ids of all participants with this status, including the host's own.
@@ -89,7 +100,7 @@ impl Host {
             let view = host.view()?;
             let mut all = view.participants();
             all.retain(|one| status.is_none_or(|status| one.status() == status));
-            Ok(all.iter().map(|one| self.output.copy(one.id())).collect())
+            Ok(all.iter().map(|one| self.host.output.copy(one.id())).collect())
         })?)
     }
 
@@ -102,16 +113,18 @@ impl Host {
     #[pyo3(signature = (participant=None))]
     fn keys(&self, py: Python<'_>, participant: Option<Key>) -> Result<Vec<Text>, CallError> {
         self.scan_participant(py, participant, |one| {
-            one.entries().iter().map(|update| self.output.copy(update.key)).collect()
+            one.entries().iter().map(|update| self.host.output.copy(update.key)).collect()
         })
     }
 
     /// Return the newest values of `participant` (by default, this host), sorted by key.
     #[pyo3(signature = (participant=None))]
-    fn values(&self, py: Python<'_>, participant: Option<Key>) -> Result<Vec<Text>, CallError> {
-        self.scan_participant(py, participant, |one| {
-            one.entries().iter().filter_map(|update| self.value(update)).collect()
-        })
+    fn values<'py>(
+        &self,
+        py: Python<'py>,
+        participant: Option<Key>,
+    ) -> PyResult<Vec<Bound<'py, PyAny>>> {
+        Ok(self.items(py, participant)?.into_iter().map(|(_, value)| value).collect())
     }
 
     /// Return the `(key, value)` pairs of `participant` (by default, this host), sorted by key.
@@ -119,29 +132,36 @@ impl Host {
     /// `dict(host.items())` copies the map atomically. `dict(host)` reads one key at a time, and
     /// raises `KeyError` if a key disappears meanwhile.
     #[pyo3(signature = (participant=None))]
-    fn items(&self, py: Python<'_>, participant: Option<Key>) -> Result<Vec<Item>, CallError> {
-        self.scan_participant(py, participant, |one| {
-            let item =
-                |update: &Update<'_>| Some((self.output.copy(update.key), self.value(update)?));
-            one.entries().iter().filter_map(item).collect()
-        })
+    fn items<'py>(&self, py: Python<'py>, participant: Option<Key>) -> PyResult<Vec<Item<'py>>> {
+        let pairs: Vec<Pair> = self.scan_participant(py, participant, |one| {
+            let pair = |update: &Update<'_>| Some((update.key.to_vec(), value(update)?));
+            one.entries().iter().filter_map(pair).collect()
+        })?;
+        let mut items = Vec::with_capacity(pairs.len());
+        for (key, value) in pairs {
+            let value = self.host.decode_or_skip(py, &key, &value)?;
+            items.extend(value.map(|value| (self.host.output.wrap(key), value)));
+        }
+        Ok(items)
     }
 
     /// Return the stored updates of `participant` (by default, this host) as
-    /// `(version, key, value)`, sorted by version. For a deletion, the value is None. The updates
-    /// of a batch have the same version.
+    /// `(version, key, value)`, sorted by version. For a deletion, the value is as in `history`.
+    /// The updates of a batch have the same version.
     #[pyo3(signature = (participant=None))]
-    fn updates(
+    fn updates<'py>(
         &self,
-        py: Python<'_>,
+        py: Python<'py>,
         participant: Option<Key>,
-    ) -> Result<Vec<UpdateTuple>, CallError> {
-        self.scan_participant(py, participant, |one| {
-            let update = |update: Update<'_>| {
-                (update.version, self.output.copy(update.key), self.value(&update))
-            };
-            one.updates().map(update).collect()
-        })
+    ) -> PyResult<Vec<UpdateTuple<'py>>> {
+        let updates: Vec<_> = self.scan_participant(py, participant, |one| {
+            one.updates().map(|one| (one.version, one.key.to_vec(), value(&one))).collect()
+        })?;
+        let decode = |(version, key, value): (u64, Vec<u8>, Option<Vec<u8>>)| {
+            let value = self.host.decode_update(py, &key, value.as_deref())?;
+            Ok((version, self.host.output.wrap(key), value))
+        };
+        updates.into_iter().map(decode).collect()
     }
 
     /// Return the highest known version of `participant` (by default, this host), or 0 if the
@@ -236,15 +256,9 @@ impl Host {
             participant: participant.as_deref(),
         };
         let page = self.host.detached(py, |host| {
-            let mut page = host.changes(cursor.as_deref(), limit.size(), filter)?;
-            // An empty list means "no changes" to the caller, so skip pages that the filter
-            // emptied.
-            while page.is_empty() && page.more {
-                page = host.changes(Some(&page.cursor), limit.size(), filter)?;
-            }
-            Ok(page)
+            Ok(host.next_changes(cursor.as_deref(), limit.size(), filter)?)
         })?;
-        let changes = page.iter().map(|change| change::object(py, self.output, &change));
+        let changes = page.iter().map(|change| change::object(py, &self.host, &change));
         Ok((changes.collect::<PyResult<_>>()?, page.cursor))
     }
 
@@ -271,8 +285,20 @@ impl Host {
 }
 
 impl Host {
-    fn value(&self, update: &Update<'_>) -> Option<Text> {
-        update.value.map(|value| self.output.copy(value))
+    /// Converts the values of `key`, by participant, to a `dict`.
+    fn by_id<'py>(
+        &self,
+        py: Python<'py>,
+        key: &[u8],
+        all: BTreeMap<Vec<u8>, Vec<u8>>,
+    ) -> PyResult<Bound<'py, PyDict>> {
+        let values = PyDict::new(py);
+        for (id, value) in all {
+            if let Some(value) = self.host.decode_or_skip(py, key, &value)? {
+                values.set_item(self.host.output.wrap(id), value)?;
+            }
+        }
+        Ok(values)
     }
 
     /// Runs a quick read of a participant (by default, the host's own) under the host's lock.
@@ -302,6 +328,10 @@ impl Host {
             Ok(view.participant(id).map(work).unwrap_or_default())
         })
     }
+}
+
+fn value(update: &Update<'_>) -> Option<Vec<u8>> {
+    update.value.map(<[u8]>::to_vec)
 }
 
 fn millis(duration: Duration) -> u64 {

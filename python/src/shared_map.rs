@@ -5,13 +5,14 @@ use std::time::Duration;
 use plasmid::core;
 use pyo3::exceptions::PyKeyError;
 use pyo3::prelude::*;
-use pyo3::types::{PyDict, PyIterator, PyTuple};
+use pyo3::types::{IntoPyDict, PyDict, PyIterator, PyTuple};
 
 use crate::argument::{Key, Omittable, Unsigned, Value};
 use crate::error::CallError;
 use crate::host::Host;
 use crate::text::{OutputType, Text};
 use crate::threads::HostHandle;
+use crate::value::Pair;
 
 /// The map that all hosts of a cluster share: `host.shared`. Every host can write every key, and
 /// the newest write wins at every host. A value stays when its writer leaves:
@@ -37,7 +38,6 @@ use crate::threads::HostHandle;
 #[pyclass(frozen, generic, mapping, module = "plasmid._native")]
 pub(crate) struct SharedMap {
     host: HostHandle,
-    output: OutputType,
 }
 
 #[pymethods]
@@ -45,7 +45,7 @@ impl Host {
     /// The map that all hosts of the cluster share.
     #[getter]
     pub(crate) fn shared(&self) -> SharedMap {
-        SharedMap { host: self.host.clone(), output: self.output }
+        SharedMap { host: self.host.clone() }
     }
 }
 
@@ -68,11 +68,12 @@ impl SharedMap {
         &self,
         py: Python<'_>,
         key: Key,
-        value: Value,
+        value: &Bound<'_, PyAny>,
         ttl_ms: Option<Unsigned>,
-    ) -> Result<u64, CallError> {
+    ) -> PyResult<u64> {
+        let value = self.host.encode("value", value)?;
         let ttl = ttl_ms.map(|ttl| Duration::from_millis(ttl.0));
-        self.host.change(py, |host| host.set_shared(&key, &value, ttl))
+        Ok(self.host.change(py, |host| host.set_shared(&key, &value, ttl))?)
     }
 
     /// Delete a key, and return the version of the deletion, or None if the key has no value here.
@@ -94,14 +95,14 @@ impl SharedMap {
         default: Option<Bound<'py, PyAny>>,
     ) -> PyResult<Option<Bound<'py, PyAny>>> {
         match self.host.read(py, |host| value(host, &key))? {
-            Some(value) => self.output.object(py, &value).map(Some),
+            Some(value) => self.host.decode(py, &key, &value).map(Some),
             None => Ok(default),
         }
     }
 
     /// Return the sorted keys. Later changes do not affect the result.
     fn keys<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.to_dict_with(py, |_| None)?.call_method0("keys")
+        self.key_dict(py)?.call_method0("keys")
     }
 
     /// Return the values, sorted by key. Later changes do not affect the result.
@@ -132,21 +133,27 @@ impl SharedMap {
         default: Omittable<'py>,
     ) -> PyResult<Bound<'py, PyAny>> {
         let bytes: Key = key.extract()?;
+        if self.host.output == OutputType::Json {
+            // Raise the error for an invalid value before anything changes.
+            self.get(py, key.extract()?, None)?;
+        }
         match self.host.change(py, |host| take(host, &bytes))? {
-            Some(value) => self.output.object(py, &value),
+            Some(value) => self.host.decode_or_mark(py, &bytes, &value),
             None => default.0.ok_or_else(|| PyKeyError::new_err(key.unbind())),
         }
     }
 
     /// Delete the first key in sorted order, and return `(key, value)`. Raises `KeyError` if the
     /// map is empty, and the errors of `set`.
-    fn popitem(&self, py: Python<'_>) -> PyResult<(Text, Text)> {
+    fn popitem<'py>(&self, py: Python<'py>) -> PyResult<(Text, Bound<'py, PyAny>)> {
         let first = self.host.change_detached(py, |host| {
             let key = host.view().shared_entries().first().map(|entry| entry.key.to_vec());
             let Some(key) = key else { return Ok(None) };
-            Ok(take(host, &key)?.map(|value| (self.output.copy(&key), self.output.copy(&value))))
+            Ok(take(host, &key)?.map(|value| (key, value)))
         })?;
-        first.ok_or_else(|| PyKeyError::new_err("popitem(): the shared map is empty"))
+        let (key, value) =
+            first.ok_or_else(|| PyKeyError::new_err("popitem(): the shared map is empty"))?;
+        Ok((self.host.output.copy(&key), self.host.decode_or_mark(py, &key, &value)?))
     }
 
     /// Return the value of a key. If the key has none, set it to `default` first.
@@ -156,14 +163,18 @@ impl SharedMap {
     /// not seen yet. `get(key, default)` writes nothing.
     ///
     /// Raises the errors of `set`.
-    fn setdefault(&self, py: Python<'_>, key: Key, default: Value) -> Result<Text, CallError> {
-        self.host.change(py, |host| {
-            if let Some(value) = value(host, &key) {
-                return Ok(self.output.copy(&value));
-            }
-            host.set_shared(&key, &default, None)?;
-            Ok(self.output.copy(&default))
-        })
+    fn setdefault<'py>(
+        &self,
+        py: Python<'py>,
+        key: Key,
+        default: &Bound<'py, PyAny>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        let default = self.host.encode("default", default)?;
+        let value = self.host.change(py, |host| match value(host, &key) {
+            Some(value) => Ok(value),
+            None => host.set_shared(&key, &default, None).map(|_| default.to_vec()),
+        })?;
+        self.host.decode(py, &key, &value)
     }
 
     /// Set several keys, from the arguments of `dict.update`. A host with a file writes to the disk
@@ -180,7 +191,8 @@ impl SharedMap {
     ) -> PyResult<()> {
         let all = PyDict::new(py);
         all.call_method("update", other, more)?;
-        let pairs = all.iter().map(|(key, value)| Ok((key.extract()?, value.extract()?)));
+        let pairs =
+            all.iter().map(|(key, value)| Ok((key.extract()?, self.host.encode("other", &value)?)));
         let pairs: Vec<(Key, Value)> = pairs.collect::<PyResult<_>>()?;
         Ok(self.host.change_detached(py, |host| {
             pairs.iter().try_for_each(|(key, value)| host.set_shared(key, value, None).map(drop))
@@ -230,7 +242,7 @@ impl SharedMap {
         value.ok_or_else(|| PyKeyError::new_err(key.unbind()))
     }
 
-    fn __setitem__(&self, py: Python<'_>, key: Key, value: Value) -> Result<(), CallError> {
+    fn __setitem__(&self, py: Python<'_>, key: Key, value: &Bound<'_, PyAny>) -> PyResult<()> {
         self.set(py, key, value, None).map(drop)
     }
 
@@ -250,7 +262,7 @@ impl SharedMap {
     }
 
     fn __iter__<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyIterator>> {
-        self.to_dict_with(py, |_| None)?.try_iter()
+        self.key_dict(py)?.try_iter()
     }
 
     /// Whether the other object is a mapping with the same keys and values.
@@ -270,25 +282,29 @@ impl SharedMap {
 impl SharedMap {
     /// Copies the map into a `dict`.
     fn to_dict<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
-        self.to_dict_with(py, |value| Some(self.output.copy(value)))
+        let copy = PyDict::new(py);
+        for (key, value) in self.pairs(py, <[u8]>::to_vec)? {
+            if let Some(value) = self.host.decode_or_skip(py, &key, &value)? {
+                copy.set_item(self.host.output.wrap(key), value)?;
+            }
+        }
+        Ok(copy)
     }
 
-    /// Copies the map into a `dict`, converting each value with `value`. This reads from a view, so
-    /// other threads can use the host meanwhile.
-    fn to_dict_with<'py>(
-        &self,
-        py: Python<'py>,
-        value: impl Fn(&[u8]) -> Option<Text> + Send + Sync,
-    ) -> PyResult<Bound<'py, PyDict>> {
-        let all = self.host.detached(py, |host| {
+    /// Copies the keys into a `dict`, whose values are `None`.
+    fn key_dict<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
+        let keys = self.pairs(py, |_| Vec::new())?.into_iter();
+        keys.map(|(key, _)| (self.host.output.wrap(key), py.None())).into_py_dict(py)
+    }
+
+    /// Returns all keys, and what `copy` returns for their values. This reads from a view, so other
+    /// threads can use the host meanwhile.
+    fn pairs(&self, py: Python<'_>, copy: fn(&[u8]) -> Vec<u8>) -> Result<Vec<Pair>, CallError> {
+        self.host.detached(py, |host| {
             let view = host.view()?;
             let all = view.shared_entries().into_iter();
-            let all = all.map(|entry| (self.output.copy(entry.key), entry.value.and_then(&value)));
-            Ok(all.collect::<Vec<_>>())
-        })?;
-        let copy = PyDict::new(py);
-        all.into_iter().try_for_each(|(key, value)| copy.set_item(key, value))?;
-        Ok(copy)
+            Ok(all.filter_map(|entry| Some((entry.key.to_vec(), copy(entry.value?)))).collect())
+        })
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::ffi::OsString;
 
+use plasmid::{InvalidOption, OptionValue, Settings};
 use pyo3::prelude::*;
 
 use crate::argument::{FilePath, repr, type_error};
@@ -21,7 +22,7 @@ pub(crate) struct LocalState {
 impl LocalState {
     #[new]
     #[pyo3(signature = (history=true))]
-    pub(crate) fn new(history: bool) -> Self {
+    fn new(history: bool) -> Self {
         LocalState { history }
     }
 
@@ -78,7 +79,7 @@ pub(crate) struct DurableState {
 impl DurableState {
     #[new]
     #[pyo3(signature = (path, history=true, relaxed=false))]
-    pub(crate) fn new(path: FilePath, history: bool, relaxed: bool) -> Self {
+    fn new(path: FilePath, history: bool, relaxed: bool) -> Self {
         DurableState { path: path.0, history, relaxed }
     }
 
@@ -112,13 +113,6 @@ impl DurableState {
     }
 }
 
-impl DurableState {
-    pub(crate) fn file(&self) -> plasmid::DurableState {
-        let state = plasmid::DurableState::new(&self.path);
-        if self.relaxed { state.relaxed() } else { state }
-    }
-}
-
 /// The argument `state` of a host.
 #[derive(Clone, IntoPyObject)]
 pub(crate) enum State {
@@ -127,16 +121,27 @@ pub(crate) enum State {
 }
 
 impl State {
-    pub(crate) const fn local(&self) -> plasmid::LocalState {
-        let (State::Local(LocalState { history }) | State::Durable(DurableState { history, .. })) =
-            *self;
-        plasmid::LocalState { history }
+    /// Sets the options that this state stands for.
+    pub(crate) fn apply(self, settings: &mut Settings) -> Result<(), InvalidOption> {
+        match self {
+            State::Local(LocalState { history }) => settings.set("history", history),
+            State::Durable(DurableState { path, history, relaxed }) => {
+                settings.set("path", OptionValue::Path(path.into()))?;
+                settings.set("history", history)?;
+                settings.set("relaxed", relaxed)
+            }
+        }
     }
-}
 
-impl Default for State {
-    fn default() -> Self {
-        State::Local(LocalState { history: plasmid::LocalState::default().history })
+    /// Returns the state of a host that was created with these settings.
+    pub(crate) fn of(settings: &Settings, history: bool) -> State {
+        let relaxed = matches!(settings.get("relaxed"), Some(OptionValue::Flag(true)));
+        match settings.get("path") {
+            Some(OptionValue::Path(path)) => {
+                State::Durable(DurableState { path: path.into(), history, relaxed })
+            }
+            _ => State::Local(LocalState { history }),
+        }
     }
 }
 

@@ -11,10 +11,11 @@ pub(crate) enum OutputType {
     Text,
     /// `bytes`.
     Bytes,
+    /// Ids and keys as for `Text`. Values are JSON, which [`value`](crate::value) converts.
+    Json,
 }
 
-/// An id, a key or a value that is not yet converted to a Python object. It can be created without
-/// the GIL.
+/// An id or a key that is not yet converted to a Python object. It can be created without the GIL.
 pub(crate) struct Text {
     output: OutputType,
     bytes: Vec<u8>,
@@ -22,12 +23,16 @@ pub(crate) struct Text {
 
 impl OutputType {
     pub(crate) fn copy(self, bytes: &[u8]) -> Text {
-        Text { output: self, bytes: bytes.to_vec() }
+        self.wrap(bytes.to_vec())
+    }
+
+    pub(crate) const fn wrap(self, bytes: Vec<u8>) -> Text {
+        Text { output: self, bytes }
     }
 
     pub(crate) fn object<'py>(self, py: Python<'py>, bytes: &[u8]) -> PyResult<Bound<'py, PyAny>> {
         match self {
-            OutputType::Text => decode(py, bytes),
+            OutputType::Text | OutputType::Json => decode(py, bytes),
             OutputType::Bytes => Ok(PyBytes::new(py, bytes).into_any()),
         }
     }

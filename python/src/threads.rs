@@ -12,28 +12,32 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, LockResult, Mutex, MutexGuard, PoisonError, TryLockError};
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use plasmid::core;
+use plasmid::{Throttle, core};
 use pyo3::prelude::*;
 use pyo3::sync::MutexExt;
 
 use crate::error::CallError;
-use crate::node_log::NodeLog;
-use crate::warning::warn;
+use crate::node_log::{self, NodeLog};
+use crate::text::OutputType;
 
 /// The interval at which a waiting thread lets Python handle signals such as Ctrl-C.
 pub(crate) const SIGNAL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
-pub(crate) struct HostHandle(Arc<HostOwner>);
+pub(crate) struct HostHandle {
+    owner: Arc<HostOwner>,
+    pub(crate) output: OutputType,
+}
 
 struct HostOwner {
     host: plasmid::Host,
     /// The node that gossips for the host. It is closed together with the host.
     node: Option<Arc<NodeLog>>,
     warned: Mutex<Warned>,
+    created: Instant,
 }
 
 /// The problems that have already been logged, so that none is logged twice.
@@ -43,8 +47,7 @@ struct Warned {
     conflicts: u64,
     /// The number of refused writes of shared keys.
     refusals: u64,
-    /// The last warning about a refused write.
-    refusal: String,
+    throttle: Throttle,
 }
 
 impl Drop for HostOwner {
@@ -106,41 +109,38 @@ impl HostOwner {
             warned.conflicts = conflicts;
             "another process uses the id of this host: give each its own id".into()
         });
-        if refusals == warned.refusals {
-            return [conflict, None];
-        }
+        let refusal = host.last_shared_refusal().filter(|_| refusals > warned.refusals);
         warned.refusals = refusals;
-        // The same write can be refused in every round, so only log a text that has changed.
-        let refusal = host.last_shared_refusal().map(ToString::to_string);
-        let refusal = refusal.filter(|text| *text != warned.refusal);
-        if let Some(text) = &refusal {
-            warned.refusal.clone_from(text);
-        }
-        [conflict, refusal]
+        [conflict, refusal.map(ToString::to_string)]
     }
 
     fn warn(&self, py: Python<'_>, text: &str) {
+        self.warn_about(py, text, text);
+    }
+
+    fn warn_about(&self, py: Python<'_>, subject: &str, text: &str) {
+        let mut warned = self.warned.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_allowed = warned.throttle.allows(subject, self.created.elapsed());
+        // A log handler can call the host, so no lock may be held.
+        drop(warned);
         // The id cannot be read if a panic has poisoned the host.
-        if let Ok(id) = self.host.read(|host| host.id().to_vec()) {
-            warn(py, &id, text);
+        if is_allowed && let Ok(id) = self.host.read(|host| host.id().to_vec()) {
+            node_log::call(py, "warn", (OutputType::Text.copy(&id), text));
         }
-    }
-}
-
-impl From<plasmid::Host> for HostHandle {
-    fn from(host: plasmid::Host) -> Self {
-        HostHandle(Arc::new(HostOwner { host, node: None, warned: Mutex::default() }))
-    }
-}
-
-impl From<Arc<NodeLog>> for HostHandle {
-    fn from(log: Arc<NodeLog>) -> Self {
-        let (host, warned) = (log.node.host().clone(), Mutex::default());
-        HostHandle(Arc::new(HostOwner { host, node: Some(log), warned }))
     }
 }
 
 impl HostHandle {
+    pub(crate) fn new(host: plasmid::Host, node: Option<Arc<NodeLog>>, output: OutputType) -> Self {
+        let owner = HostOwner { host, node, warned: Mutex::default(), created: Instant::now() };
+        HostHandle { owner: Arc::new(owner), output }
+    }
+
+    /// Logs a warning, unless one about the same `subject` is recent.
+    pub(crate) fn warn_about(&self, py: Python<'_>, subject: &str, text: &str) {
+        self.owner.warn_about(py, subject, text);
+    }
+
     /// Runs a quick read. Keeps the GIL unless the host is locked, because releasing the GIL would
     /// take longer than the read.
     pub(crate) fn read<R: Send>(
@@ -191,28 +191,30 @@ impl HostHandle {
         py: Python<'_>,
         result: Result<R, CallError>,
     ) -> Result<R, CallError> {
-        result.inspect_err(|error| self.0.log_error(py, error))
+        result.inspect_err(|error| self.owner.log_error(py, error))
     }
 
     /// Logs a warning if a received message has revealed another process using the host's id, or a
     /// refused write of a shared key.
     pub(crate) fn log_new_warnings(&self, py: Python<'_>) {
         // If another thread has locked the host, the warning is logged after the next message.
-        let Ok(Ok(texts)) = self.inner().try_read(|host| self.0.new_warnings(host)) else { return };
+        let Ok(Ok(texts)) = self.inner().try_read(|host| self.owner.new_warnings(host)) else {
+            return;
+        };
         for text in texts.into_iter().flatten() {
-            self.0.warn(py, &text);
+            self.owner.warn(py, &text);
         }
     }
 
     /// Closes the host, and its node if it has one.
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
-        let result = match self.0.node.clone() {
+        let result = match self.owner.node.clone() {
             // Closing a node can wait for peers, so allow Ctrl-C.
             Some(log) if !self.is_forked() => {
                 let node = log.node.clone();
                 let result = interruptible(py, move || Ok(node.close()?))?;
                 // The process may end at once, before the logging thread has run.
-                log.flush(py);
+                log.flush(py)?;
                 result
             }
             _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
@@ -232,7 +234,7 @@ impl HostHandle {
 
     /// The underlying host. Release the GIL before any call that can block.
     pub(crate) fn inner(&self) -> &plasmid::Host {
-        &self.0.host
+        &self.owner.host
     }
 
     /// Returns an error if the host is closed, or belongs to the parent process.

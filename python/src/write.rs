@@ -8,7 +8,7 @@ use plasmid::core::{self, persist};
 use pyo3::exceptions::{PyKeyError, PyValueError};
 use pyo3::prelude::*;
 
-use crate::argument::{Key, Unsigned, Value};
+use crate::argument::{Key, Unsigned};
 use crate::batch::Batch;
 use crate::error::{CallError, UnknownParticipantError};
 use crate::host::Host;
@@ -41,13 +41,14 @@ impl Host {
         &self,
         py: Python<'_>,
         key: Key,
-        value: Value,
+        value: &Bound<'_, PyAny>,
         ttl_ms: Option<Unsigned>,
-    ) -> Result<u64, CallError> {
-        self.host.change(py, |host| match ttl_ms {
+    ) -> PyResult<u64> {
+        let value = self.host.encode("value", value)?;
+        Ok(self.host.change(py, |host| match ttl_ms {
             Some(ttl) => host.set_expiring(&key, &value, Duration::from_millis(ttl.0)),
             None => host.set(&key, &value),
-        })
+        })?)
     }
 
     /// Delete a key of the host's own map. Returns the version of this change. If there is no such
@@ -151,7 +152,7 @@ impl Host {
     fn evict(&self, py: Python<'_>, participant: Key) -> PyResult<u64> {
         let evicted = self.host.change_detached(py, |host| host.evict(&participant));
         if let Err(CallError::Host(Error::Host(core::Error::UnknownParticipant))) = evicted {
-            let id = self.output.object(py, &participant)?.repr()?;
+            let id = self.host.output.object(py, &participant)?.repr()?;
             let text = format!("this host has never heard of the participant {id}");
             return Err(UnknownParticipantError::new_err(text));
         }
@@ -162,8 +163,8 @@ impl Host {
         &self,
         py: Python<'_>,
         key: Key,
-        value: Value,
-    ) -> Result<(), CallError> {
+        value: &Bound<'_, PyAny>,
+    ) -> PyResult<()> {
         self.set(py, key, value, None).map(drop)
     }
 

@@ -1,8 +1,16 @@
 """Fixtures that several tests use."""
 
+import os
 import uuid
 
 import pytest
+
+
+@pytest.fixture(autouse=True)
+def without_inherited_options(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Keep the variables of the developer's shell away from `Node.from_env`."""
+    for name in [name for name in os.environ if name.startswith("PLASMID_")]:
+        monkeypatch.delenv(name)
 
 
 @pytest.fixture

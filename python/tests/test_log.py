@@ -10,7 +10,6 @@ import pytest
 from common import exchange, pump
 
 import plasmid
-from plasmid._log import MIN_INTERVAL, Log
 
 OTHER_CLUSTER = "refused a message of another cluster: check the option `cluster`"
 DUPLICATE_ID = "another process uses the id of this host: give each its own id"
@@ -27,25 +26,17 @@ class ReentrantHandler(logging.Handler):
         self.host["warnings"] = int(self.host.get("warnings", "0")) + 1
 
 
-def test_a_warning_is_repeated_after_a_minute(caplog: pytest.LogCaptureFixture) -> None:
-    now = 100.0
-    log = Log(lambda: now)
-    for _ in range(1000):
-        log.warn("a", "text")
-    log.warn("b", "text")
-    log.warn("a", "other")
-    assert caplog.messages == ["host 'a': text", "host 'b': text", "host 'a': other"]
-    now += MIN_INTERVAL - 1
-    log.warn("a", "text")
-    assert len(caplog.messages) == 3
-    now += 1
-    log.warn("a", "text")
-    assert caplog.messages[3:] == ["host 'a': text"]
-    assert {record.name for record in caplog.records} == {"plasmid"}
-    assert {record.levelname for record in caplog.records} == {"WARNING"}
-
-
-# The rate limit for identical warnings is global, so each test below uses its own host ids.
+def test_each_host_throttles_each_warning(caplog: pytest.LogCaptureFixture) -> None:
+    foreign = plasmid.Host("foreign", cluster="other").initiate()
+    sealed = plasmid.Host("sealed", secrets=[plasmid.new_secret()]).initiate()
+    for host in (plasmid.Host("a"), plasmid.Host("b")):
+        for message in [foreign, sealed] * 100:
+            with pytest.raises(plasmid.Error):
+                host.receive(message)
+    assert len(set(caplog.messages)) == len(caplog.messages) == 4
+    assert {(record.name, record.levelname) for record in caplog.records} == {
+        ("plasmid", "WARNING")
+    }
 
 
 def test_a_message_of_another_cluster_is_reported(caplog: pytest.LogCaptureFixture) -> None:

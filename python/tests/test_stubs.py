@@ -1,11 +1,13 @@
 """The stubs contain the docstrings of the extension module, because editors read them there.
 
-The docstrings are written in the Rust source. UPDATE=1 copies them to the stubs.
+The docstrings are written in the Rust source. The options and their types come from the crate's
+table. UPDATE=1 copies both to the stubs.
 """
 
 import ast
 import inspect
 import os
+import re
 import textwrap
 from collections.abc import Iterator
 
@@ -70,9 +72,35 @@ def definitions(stubs: ast.Module) -> Iterator[tuple[ast.ClassDef | ast.Function
                     yield method, getattr(native, method.name)
 
 
+def with_options(source: str) -> str:
+    """Return the stubs with today's options between the two comments that mark them."""
+
+    def typed_dict(name: str, base: str, types: dict[str, str]) -> str:
+        fields = "".join(f"    {option}: {annotation}\n" for option, annotation in types.items())
+        return f"class {name}({base}, total=False):\n{fields}\n"
+
+    def unnamed(cls: type, types: dict[str, str]) -> dict[str, str]:
+        named = inspect.signature(cls).parameters
+        return {option: types[option] for option in types if option not in named}
+
+    host = unnamed(_native.Host, dict(_native._option_types("Host")))
+    node = dict(_native._option_types("Node"))
+    rest = unnamed(_native.Node, node)
+    keywords = {name: node[name] for name in node if name not in (*rest, "cluster", "id")}
+    classes = (
+        typed_dict("_Options", "TypedDict", host)
+        + typed_dict("_NodeOptions", "TypedDict", rest)
+        + typed_dict("_AllNodeOptions", "_NodeOptions", keywords)
+    )
+    pattern = r"(?<=# Generated: start\n).*(?=# Generated: end\n)"
+    source, count = re.subn(pattern, classes, source, flags=re.DOTALL)
+    assert count == 1
+    return source
+
+
 def test_the_stubs_contain_the_documentation() -> None:
     source = STUBS.read_text()
-    expected = documented(source)
+    expected = documented(with_options(source))
     if os.environ.get("UPDATE"):
         STUBS.write_text(expected)
     else:

@@ -35,6 +35,22 @@ def a_node() -> None:
     assert_type(plasmid.Node("shop", text=False).members()[0].id, bytes)
 
 
+def json_and_the_environment() -> None:
+    assert_type(plasmid.Node.from_env(), plasmid.Node[str])
+    assert_type(plasmid.Node.from_env("shop", encoding="bytes", seeds=[]), plasmid.Node[bytes])
+    plasmid.Node.from_env(colour="red")  # type: ignore[call-overload]
+    plasmid.Node("shop", encoding="xml")  # type: ignore[call-overload]
+    assert_type(plasmid.Node("shop", secrets_file=Path()).get_from_alive("k"), dict[str, str])
+    assert_type(plasmid.Host.restore(b"", encoding="json"), plasmid.Host[Any])
+    node = plasmid.Node("shop", encoding="json", data_dir="data")
+    node["k"] = node.shared["k"] = {"a": [None]}
+    node.shared.set("k", None)
+    with node.host.batch() as batch:
+        batch.set("k", {"a": 1})
+    assert_type(node.shared["k"], Any)
+    assert_type(node.metrics(), str)
+
+
 def a_host() -> None:
     state = plasmid.LocalState(history=False)
     host = plasmid.Host(

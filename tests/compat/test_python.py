@@ -7,7 +7,7 @@ import sys
 import left_out
 import pytest
 import python_api
-from commands import ROOT, run
+from commands import HERE, ROOT, run
 from releases import FULL_RELEASES
 from remote import Remote
 
@@ -106,9 +106,9 @@ def test_typed_programs_still_pass_mypy(release):
 @pytest.mark.parametrize(("release", "name"), TEST_FILES)
 def test_file(release, name):
     flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON]
-    printed = run(
-        sys.executable, "-m", "pytest", "-q", *flags, f"python/tests/{name}", cwd=release.mixed
-    )
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "private_names", *flags]
+    path = {"PYTHONPATH": str(HERE / "programs")}
+    printed = run(*command, f"python/tests/{name}", cwd=release.mixed, env=path)
     if reasons := re.findall(r"^SKIPPED (.*)", printed, re.MULTILINE):
         pytest.skip("; ".join(reasons))
 

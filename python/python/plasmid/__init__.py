@@ -57,6 +57,8 @@ from ._native import SharedMap as SharedMap
 from ._native import Stream as Stream
 from ._native import __version__ as __version__
 from ._native import new_secret as new_secret
+from ._value import DELETED as DELETED
+from ._value import InvalidValue as InvalidValue
 from .errors import AddressError as AddressError
 from .errors import BudgetError as BudgetError
 from .errors import BusyError as BusyError

@@ -1,17 +1,13 @@
 """The iterator over the change feed of a host."""
 
-from collections import deque
 from typing import Generic, Self
 
 from ._change import Change, T
-from ._native import Host, _News
+from ._native import Host, _News, _Watch
 from .errors import ClosedError
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 Id = bytes | bytearray | memoryview | str | int
-
-# The maximum number of changes that a reader buffers. Each can hold a value of a megabyte.
-_PAGE_SIZE = 64
 
 
 class Changes(Generic[T]):
@@ -34,9 +30,6 @@ class Changes(Generic[T]):
     Raises the errors of `Host.changes`, and `OSError` if the process has too many open files.
     """
 
-    cursor: bytes | None
-    """The position to resume from: `plasmid.Changes(host, cursor)`."""
-
     def __init__(
         self,
         host: Host[T],
@@ -44,25 +37,24 @@ class Changes(Generic[T]):
         prefix: Id | None = None,
         participant: Id | None = None,
     ) -> None:
-        self.cursor = cursor
-        self._host: Host[T] = host
-        self._prefix = prefix
-        self._participant = participant
+        self._watch: _Watch[T] = _Watch(host, cursor, prefix, participant)
         self._news = _News(host)
-        self._page: deque[Change[T]] = deque()
-        # The value of `cursor` once all buffered changes are consumed.
-        self._next_cursor = cursor
+
+    @property
+    def cursor(self) -> bytes | None:
+        """The position to resume from: `plasmid.Changes(host, cursor)`."""
+        return self._watch.cursor
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Change[T]:
         try:
-            while not self._read():
+            while (change := self._watch.try_next()) is None:
                 self._news.wait()
         except ClosedError:
             raise StopIteration from None
-        return self._page.popleft()
+        return change
 
     def __aiter__(self) -> Self:
         return self
@@ -71,28 +63,16 @@ class Changes(Generic[T]):
         # Imported lazily, because importing asyncio is slow.
         import asyncio
 
-        if not self._page:
+        if not self._watch.buffered:
             # Let other tasks run between two pages.
             await asyncio.sleep(0)
         try:
-            while not self._read():
+            while (change := self._watch.try_next()) is None:
                 while not self._news.wait(0):
                     await readable(self._news)
         except ClosedError:
             raise StopAsyncIteration from None
-        return self._page.popleft()
-
-    def _read(self) -> bool:
-        """Fetch the next page if the buffer is empty. Return whether a change is available."""
-        if not self._page:
-            self.cursor = self._next_cursor
-            page, self._next_cursor = self._host.changes(
-                self.cursor, _PAGE_SIZE, self._prefix, self._participant
-            )
-            self._page.extend(page)
-            if not page:
-                self.cursor = self._next_cursor
-        return bool(self._page)
+        return change
 
 
 async def readable(news: _News) -> None:

@@ -1,48 +1,50 @@
-"""Rate-limited warnings for the logger `plasmid`."""
+"""Writes warnings to the logger `plasmid`. The extension module has throttled them already."""
 
+import atexit
 import logging
+import os
 import threading
-import time
 from collections.abc import Callable
 
 _logger = logging.getLogger("plasmid")
 
-# The minimum number of seconds between two identical warnings.
-MIN_INTERVAL = 60.0
+# A thread holds this lock from taking an event of a node until it has logged the event.
+_writing = threading.RLock()
+
+# The seconds to wait for that lock. Its holder can be waiting for a handler that the caller holds.
+_PATIENCE = 5
 
 
-class Log:
-    """Logs warnings about hosts. Identical warnings are logged at most once a minute.
-
-    `clock` is a monotonic clock in seconds.
-    """
-
-    def __init__(self, clock: Callable[[], float]) -> None:
-        self._clock = clock
-        self._written: dict[tuple[str, str], float] = {}
-
-    def warn(self, host: str, text: str) -> None:
-        """Write a warning about the host with this id."""
-        now = self._clock()
-        recent = {key: at for key, at in self._written.items() if now - at < MIN_INTERVAL}
-        if (host, text) not in recent:
-            self._written = {**recent, (host, text): now}
-            _logger.warning("host %r: %s", host, text)
+def warn(host: str, text: str) -> None:
+    """Write a warning about the host with this id."""
+    _logger.warning("host %r: %s", host, text)
 
 
-warn = Log(time.monotonic).warn
+def flush(take: Callable[[], tuple[str, str] | None]) -> None:
+    """Log a node's remaining events. `take` returns each one once, as `(node id, text)`."""
+    lock = _writing
+    is_locked = lock.acquire(timeout=_PATIENCE)
+    try:
+        while event := take():
+            warn(*event)
+    finally:
+        if is_locked:
+            lock.release()
 
 
-def follow(wait: Callable[[], list[tuple[str, str]]]) -> None:
-    """Start a daemon thread that logs the events of a node as warnings.
-
-    `wait` blocks until there are events, and returns them as `(node id, text)`. It returns an empty
-    list once the node is closed, which ends the thread.
-    """
+def follow(wait: Callable[[], bool], take: Callable[[], tuple[str, str] | None]) -> None:
+    """Start a daemon thread that logs a node's events. `wait` returns False after the last one."""
 
     def write() -> None:
-        while events := wait():
-            for host, text in events:
-                warn(host, text)
+        while wait():
+            with _writing:
+                flush(take)
 
     threading.Thread(target=write, name="plasmid-log", daemon=True).start()
+
+
+# Python is about to kill the daemon threads, so they must not take another event.
+atexit.register(lambda: _writing.acquire(timeout=_PATIENCE))
+# A forked child lacks the thread that may hold the lock.
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=lambda: globals().update(_writing=threading.RLock()))

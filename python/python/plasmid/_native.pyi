@@ -1,4 +1,5 @@
-# Type stubs of the extension module. test_stubs.py copies the docstrings here from the Rust source.
+# Type stubs of the extension module. test_stubs.py copies the docstrings here from the Rust source,
+# and generates the types of the options from the crate's table.
 
 from collections.abc import ItemsView, Iterable, Iterator, KeysView, MutableMapping, ValuesView
 from os import PathLike
@@ -15,8 +16,9 @@ from ._member import Member
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 _Key: TypeAlias = Buffer | str | int
-# A value can also be a float or a bool.
+# A value can also be a float or a bool. With JSON, `T` is `Any`, so `_Value | T` allows anything.
 _Value: TypeAlias = Buffer | str | int | float
+_Json: TypeAlias = dict[str, Any] | list[Any] | tuple[Any, ...] | None
 
 _D = TypeVar("_D")
 
@@ -32,7 +34,9 @@ __all__ = [
     "SharedMap",
     "Stream",
     "_News",
+    "_Watch",
     "__version__",
+    "_option_types",
     "new_secret",
 ]
 
@@ -43,36 +47,71 @@ def new_secret() -> str:
     hosts, for example in an environment variable.
     """
 
-class _CommonOptions(TypedDict, total=False):
+def _option_types(name: str) -> list[tuple[str, str]]:
+    """Return the name and the type annotation of each option of `"Host"` or `"Node"`."""
+
+# Generated: start
+class _Options(TypedDict, total=False):
+    secrets: Iterable[Buffer | str] | None
+    secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
-    pad_datagrams: bool
-    ordering: Literal["depth", "breadth"]
-    compression: bool
+    evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
-    evict_after_ms: int
     generation_ahead_ms: int
+    compression: bool
+    ordering: Literal["depth", "breadth"]
+    pad_datagrams: bool
+    digests: Literal["smallest", "plain", "sketch"]
+    generation: int | None
+    nonce: int | None
+    seed: int | None
     key_bytes: int
     value_bytes: int
     message_bytes: int
     participants: int
     keys_per_participant: int
+    shared_keys: int
     participant_bytes: int
     state_bytes: int
-    departed: int
     fragment_bytes: int
-    shared_keys: int
+    departed: int
     change_records: int
-    digests: Literal["smallest", "plain", "sketch"]
 
-class _NodeOptions(_CommonOptions, total=False):
+class _NodeOptions(TypedDict, total=False):
+    secrets_file: str | PathLike[str] | None
+    accept_unsealed: bool
     relaxed: bool
+    evict_after_ms: int
+    auto_compact: bool
+    tombstone_age_ms: int
+    generation_ahead_ms: int
+    compression: bool
+    ordering: Literal["depth", "breadth"]
+    pad_datagrams: bool
+    digests: Literal["smallest", "plain", "sketch"]
+    key_bytes: int
+    value_bytes: int
+    message_bytes: int
+    participants: int
+    keys_per_participant: int
+    shared_keys: int
+    participant_bytes: int
+    state_bytes: int
+    fragment_bytes: int
+    departed: int
+    change_records: int
 
-class _Options(_CommonOptions, total=False):
+class _AllNodeOptions(_NodeOptions, total=False):
+    seeds: Iterable[str] | None
+    listen: str | None
+    advertise: str | None
     secrets: Iterable[Buffer | str] | None
-    seed: int | None
-    nonce: int | None
-    generation: int | None
+    data_dir: str | PathLike[str] | None
+    path: str | PathLike[str] | None
+    history: bool
+
+# Generated: end
 
 class _DeprecatedOptions(_Options, total=False):
     compress: bool
@@ -96,36 +135,32 @@ class Node(Generic[T]):
     of the `with` block, or else of the program, the node sends its state to its peers and closes. A
     node without a `path` also leaves the cluster permanently.
 
-    Values are strings: `17` is read as `"17"`, and `False` as `"false"`, which is truthy.
+    Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 
     The node gossips in its own thread, which does not need the GIL. Problems go to the logger
     `plasmid`. In a forked child, the node is read-only, and its statistics are zero. Start a new
     node there.
 
-    Arguments:
-
-    - `cluster`: the name of the cluster.
-    - `id`: the id of this node, unique in the cluster. By default, the id stored in the file at
-      `path`, or else the hostname and the port, as in `"web-1:7527"`.
-    - `seeds`: where to look for the cluster, besides this machine: addresses (`"10.0.0.7:7527"`),
-      DNS names with any number of addresses (`"plasmid.default.svc"`), or files that list seeds
-      (`"file:/etc/plasmid/seeds"`). The default port is 7527.
-    - `listen`: the address to listen on, such as `"0.0.0.0"` or `"10.0.0.7:7527"`. The default is
-      all interfaces if there are secrets and `accept_unsealed` is off, and otherwise only loopback.
-      The default port is the first free one from 7527 up. With `""`, the node only opens outbound
-      connections.
-    - `advertise`: the address that peers connect to, if the node cannot detect it (behind NAT).
-    - `secrets`: the secrets of the cluster. Nodes without one of them cannot read or write
-      anything.
-    - `path`: a file that stores the state of the node, so that the state survives a restart.
-    - `data_dir`: a directory that stores the shared keys, so that they survive the end of all
-      processes. Any number of processes on one machine can use the same directory.
-    - `history`: whether to keep replaced values too.
-    - the options of `plasmid.Host`, such as `text` and the limits, and `relaxed` as for
-      `plasmid.DurableState`. Silent nodes are evicted after an hour (`evict_after_ms`).
+    An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
+    connections. Only `from_env` reads environment variables.
 
     Raises `AddressError` if the node cannot listen or a seed is invalid, and the errors of
     `plasmid.Host`. The constructor never waits for other nodes.
+
+    Options, besides those of `plasmid.Host`:
+
+    - `id`: The id of the node, unique in the cluster. By default, the id in its file, or else its
+      hostname and port.
+    - `seeds`: Where to look for the cluster, besides this machine: addresses, DNS names, or
+      `file:PATH`.
+    - `listen`: The address to listen on. By default, the first free port from 7527: on all
+      interfaces with a secret, and otherwise on loopback.
+    - `advertise`: The address that peers connect to, if the node cannot detect it.
+    - `data_dir`: A directory that keeps the shared keys. All processes of a machine can use the
+      same one.
+    - `path`: A file that keeps the whole state of one process.
+    - `relaxed`: Let writes return before they are in the file at `path`. Default: False.
+    - `history`: Keep and send replaced values too. Default: False.
     """
 
     @overload
@@ -141,6 +176,7 @@ class Node(Generic[T]):
         path: str | PathLike[str] | None = None,
         data_dir: str | PathLike[str] | None = None,
         history: bool = False,
+        encoding: Literal["utf8"] = "utf8",
         text: Literal[True] = True,
         **options: Unpack[_NodeOptions],
     ) -> Node[str]: ...
@@ -160,6 +196,55 @@ class Node(Generic[T]):
         text: Literal[False],
         **options: Unpack[_NodeOptions],
     ) -> Node[bytes]: ...
+    @overload
+    def __new__(
+        cls,
+        cluster: _Key,
+        id: _Key | None = None,
+        *,
+        encoding: Literal["bytes"],
+        **options: Unpack[_AllNodeOptions],
+    ) -> Node[bytes]: ...
+    @overload
+    def __new__(
+        cls,
+        cluster: _Key,
+        id: _Key | None = None,
+        *,
+        encoding: Literal["json"],
+        **options: Unpack[_AllNodeOptions],
+    ) -> Node[Any]: ...
+    @overload
+    @staticmethod
+    def from_env(
+        cluster: _Key | None = None,
+        *,
+        id: _Key | None = None,
+        encoding: Literal["utf8"] = "utf8",
+        **defaults: Unpack[_AllNodeOptions],
+    ) -> Node[str]:
+        """Start a node with the options of the environment: `PLASMID_CLUSTER`, `PLASMID_SEEDS`,
+        `PLASMID_SECRETS` and so on. A variable overrides the argument of its name, unless it is
+        empty. Raises `ValueError` for an invalid variable, and names it.
+        """
+    @overload
+    @staticmethod
+    def from_env(
+        cluster: _Key | None = None,
+        *,
+        id: _Key | None = None,
+        encoding: Literal["bytes"],
+        **defaults: Unpack[_AllNodeOptions],
+    ) -> Node[bytes]: ...
+    @overload
+    @staticmethod
+    def from_env(
+        cluster: _Key | None = None,
+        *,
+        id: _Key | None = None,
+        encoding: Literal["json"],
+        **defaults: Unpack[_AllNodeOptions],
+    ) -> Node[Any]: ...
     @property
     def host(self) -> Host[T]:
         """The `plasmid.Host` of this node. All its methods can be used, from any thread."""
@@ -183,6 +268,8 @@ class Node(Generic[T]):
     def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
     def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
+    def get_from_alive(self, key: _Key) -> dict[T, T]:
+        """Return a `dict` from id to the value of `key`, for the members that are alive."""
     def changes(
         self,
         cursor: bytes | None = None,
@@ -239,17 +326,18 @@ class Node(Generic[T]):
         A closed node is read-only. A second call does nothing.
         """
     def stats(self) -> dict[str, int]:
-        """Return metrics. `peers` is the number of open outbound connections. The others are totals
-        since the start: completed `rounds`, `bytes_in`, `bytes_out`, and refused messages by
-        reason (`refused_malformed`, `refused_foreign` and so on).
+        """Return the numbers for monitoring by name, such as `members_alive`, `shared_keys` and
+        `bytes_in`. All languages use the same names, and later versions can add some.
         """
+    def metrics(self) -> str:
+        """Return the numbers of `stats` as text for Prometheus (`text/plain; version=0.0.4`)."""
     def report(self) -> dict[str, Any]:
         """Return a diagnostic report as a JSON-serialisable `dict`: addresses, metrics, members,
         problems and recent events.
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...
-    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __setitem__(self, key: _Key, value: _Value | T, /) -> None: ...
     def __delitem__(self, key: _Key, /) -> None: ...
     def __contains__(self, key: _Key, /) -> bool: ...
     def __enter__(self) -> Node[T]: ...
@@ -333,9 +421,8 @@ class Host(Generic[T]):
     """One participant's map, and copies of the maps of all other participants.
 
     A host owns one map, which only it can write (`host[key] = value`). It receives the maps of the
-    other participants from its peers (`host.get(key, participant=id)`). Ids, keys and values are
-    strings. Numbers and bools are converted to strings (`"17"`, `"0.5"`, `"true"`). To test a bool,
-    compare it with `"true"`, because the string `"false"` is truthy.
+    other participants from its peers (`host.get(key, participant=id)`). Ids and keys are strings.
+    So are values, unless you choose another `encoding`.
 
     The host of a `plasmid.Node` gossips automatically. For any other host, your program transports
     the messages. Two hosts bring each other up to date in a round of two to four messages. Continue
@@ -366,69 +453,97 @@ class Host(Generic[T]):
     Arguments:
 
     - `id`: the id of this participant: 1 to 128 bytes, unique in the cluster.
-    - `text`: whether the host returns ids, keys and values as `str` (the default) or as `bytes`.
-      Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str` back
-      preserves its bytes. But `print(value)` and `value.encode()` can raise `UnicodeEncodeError`
-      for it. `repr(value)` and `value.encode("utf-8", "surrogateescape")` never do. Messages,
-      cursors and snapshots are always `bytes`.
-    - `cluster`: the name of the cluster. A host refuses messages from other clusters.
-    - `secrets`: a list of secrets that the hosts of the cluster share. Each is a string from
-      `plasmid.new_secret()`, or 32 bytes. The host seals (encrypts and authenticates) its messages
-      with the first secret, and accepts only messages sealed with one of the secrets. With secrets,
-      the minimum budget is 545 bytes.
-    - `accept_unsealed`: whether a host with secrets also accepts unsealed messages. Its answers to
-      them are unsealed too, so senders without the secret can still read and write everything. Use
-      this while you introduce secrets in a running cluster.
+    - `encoding`: the types that the host returns. Messages, cursors and snapshots are always bytes.
+      - `"utf8"`, the default: `str`. Numbers and bools become strings (`"17"`, `"0.5"`, `"true"`).
+        Invalid UTF-8 is decoded with `surrogateescape`, like file names, so passing such a `str`
+        back preserves its bytes. But `print(value)` and `value.encode()` can raise
+        `UnicodeEncodeError` for it. `repr(value)` never does.
+      - `"bytes"`: ids, keys and values are `bytes`. `text=False` has the same effect.
+      - `"json"`: a value is None, a bool, a finite number, a `str`, or a list or `dict` of these. A
+        tuple comes back as a list. If a stored value is not JSON, a read of that key raises
+        `DecodeError`. `items`, `values`, `get_from_all` and `get_from_alive` skip it, and log a
+        warning. Changes, `history`, `updates` and `popitem` have a `plasmid.InvalidValue` instead.
     - `state`: `LocalState(history=False)` keeps only the newest value of each key.
       `DurableState(path)` keeps the host in a file.
-    - `ordering`: which updates go first when a message cannot hold all of them: those of the
-      participant with the most pending updates (`"depth"`), or the oldest one of every participant
-      (`"breadth"`).
-    - `compression`: whether large messages on streams are compressed. Both ends must enable it. Do
-      not use it if an attacker can choose some of the values: the size of a sealed message then
-      reveals whether another value in it resembles the attacker's.
-    - `pad_datagrams`: whether the answer to a datagram is limited to three times the datagram's
-      size, which prevents amplification attacks. A message is a datagram if its budget is at most
-      65,535 bytes. If true (the default), hosts pad their requests to at most a third of the
-      budget, and do not answer requests that are too short. All hosts of the cluster must use the
-      same value.
-    - `auto_compact`: whether the host removes its own tombstones (records of deleted keys) and
-      replaced values automatically. It does so when they use more than half of its map and no peer
-      needs them, when they use four times as much space as the live values, or when tombstones
-      reach `tombstone_age_ms`. If false, only `compact` removes them.
-    - `tombstone_age_ms`: the age at which `auto_compact` removes tombstones. The default is
-      3,600,000 (an hour). 0 means never.
-    - `evict_after_ms`: the host evicts participants that no host has heard from for this long. The
-      default is 0, which means never. Eviction needs at least four ticks in that period, and can
-      take up to four periods. With N hosts that each start a round every R ms, the last sign of
-      life of a running host is about N/4 × R ms old. Choose at least ten times that.
-    - `generation_ahead_ms`: the host refuses generations that are further ahead of its clock than
-      this. The default is 31,536,000,000 (a year). With 0, it refuses only generations after the
-      year 4199.
-    - limits, with their defaults: `key_bytes` (1,024), `value_bytes` (1 MiB), `message_bytes` (16
-      MiB), `participants` (65,536), `keys_per_participant` (131,072), `participant_bytes` (256
-      MiB), `state_bytes` (1 GiB), `fragment_bytes` (64 MiB of partly received updates), `departed`
-      (16,384 participants that left or were evicted), `shared_keys` (65,536 shared keys without a
-      TTL), and `change_records` (65,536 changes remembered for readers of `changes`). Give all
-      hosts of a cluster the same limits.
 
-    These arguments are for tests:
+    Some of the options below need care:
 
-    - `digests`: how the host describes its state to peers: as a digest or as a sketch, whichever is
-      smaller (`"smallest"`), always as a digest (`"plain"`), or as a sketch whenever one fits
-      (`"sketch"`). Every host can read both.
-    - `seed`: the seed of every random choice in the host. By default, a random number.
-    - `nonce`: a number that distinguishes this process from others with the same id. By default, a
-      random number.
-    - `generation`: a number below 2**63 that grows each time the participant starts without its
-      earlier state. By default, the milliseconds since 1970 × 2**16, plus 16 random bits. A host
-      that continues from its file keeps its earlier generation.
+    - A secret is a string from `plasmid.new_secret()`, or 32 bytes. With secrets, the minimum
+      budget is 545 bytes. With `accept_unsealed`, senders without a secret can still read and write
+      everything.
+    - The `ordering` `"depth"` prefers the participant with the most pending updates. `"breadth"`
+      sends the oldest update of every participant.
+    - Do not use `compression` if an attacker can choose some of the values: the size of a sealed
+      message then reveals whether another value in it resembles the attacker's.
+    - `pad_datagrams` prevents amplification attacks. A message is a datagram if its budget is at
+      most 65,535 bytes. Hosts pad their requests to at most a third of the budget, and do not
+      answer requests that are too short.
+    - `auto_compact` removes tombstones (records of deleted keys) and replaced values when they use
+      more than half of the map and no peer needs them, or four times the space of the live values.
+    - Eviction needs at least four ticks within `evict_after_ms`, and can take up to four such
+      periods. With N hosts that each start a round every R ms, the last sign of life of a running
+      host is about N/4 × R ms old. Choose at least ten times that.
+    - With `generation_ahead_ms=0`, the host still refuses generations after the year 4199.
+    - A `generation` is below 2**63. By default, it is the milliseconds since 1970 × 2**16, plus 16
+      random bits. A host that continues from its file keeps its earlier generation.
 
     Raises `LimitError` if the id, the generation or a limit is out of range, and `OSError` if the
     operating system provides no random numbers. With a file, it also raises `InUseError` (another
     host has the file open), `ForeignError` (the file belongs to another participant or cluster),
     `DamagedError` (the file is damaged, or not a plasmid file) and `StoreError` (an I/O error).
     These errors leave the file unchanged.
+
+    Options:
+
+    - `cluster`: The name of the cluster. A host refuses messages from other clusters. A node needs
+      a name.
+    - `secrets`: The secrets of the cluster. The first one seals messages, and any of them opens
+      one.
+    - `secrets_file`: A file with one secret on each line, of at most 64 KiB. These follow the
+      `secrets`.
+    - `accept_unsealed`: Accept peers without a secret too, while you introduce secrets in a running
+      cluster. Default: False.
+    - `evict_after_ms`: Evict members that have been silent for this long. 0 means never. Default:
+      0. For a node: 3600000 (1h).
+    - `auto_compact`: Remove replaced values and old records of deleted keys automatically. Default:
+      True.
+    - `tombstone_age_ms`: The age at which `auto_compact` removes the records of deleted own keys. 0
+      means never. Default: 3600000 (1h).
+    - `generation_ahead_ms`: Refuse members and shared writes whose clock is further ahead than
+      this. 0 means never. Default: 31536000000 (365d).
+    - `compression`: Compress large messages on streams, if the peer does so too. Default: False.
+    - `ordering`: The order in which this host sends updates that need several messages. Default:
+      "depth".
+    - `pad_datagrams`: Answer a datagram with at most three times its size. All hosts must agree on
+      this. Default: True.
+
+    Limits, which all hosts of a cluster should share:
+
+    - `key_bytes`: The size of a key. Default: 1024.
+    - `value_bytes`: The size of a value. A value that does not fit into a message is sent in
+      fragments. Default: 1048576 (1MiB).
+    - `message_bytes`: The size of a message, and of one update or batch. Default: 16777216 (16MiB).
+    - `participants`: The number of members, including this one. Default: 65536.
+    - `keys_per_participant`: The number of own keys of one member. Default: 131072.
+    - `shared_keys`: The number of shared keys without a TTL. Only local writes are refused.
+      Default: 65536.
+    - `participant_bytes`: The memory for one member's map. An update uses about 35 bytes besides
+      its key and value. Default: 268435456 (256MiB).
+    - `state_bytes`: The memory for the shared keys and the maps of all other members. Default:
+      1073741824 (1GiB).
+    - `fragment_bytes`: The memory for large updates that have arrived only in part. Default:
+      67108864 (64MiB).
+    - `departed`: The number of former members that the host remembers, so that stale messages
+      cannot bring them back. Default: 16384.
+    - `change_records`: The number of changes that a reader can fall behind before it gets whole
+      maps again. Default: 65536.
+
+    Options for tests:
+
+    - `digests`: The form in which the host describes its state to peers. Default: "smallest".
+    - `generation`: The generation in which the host starts. By default, it comes from the clock.
+    - `nonce`: The number that tells two processes with one id apart. By default, it is random.
+    - `seed`: The seed of every random choice of the host. By default, it is random.
     """
 
     @overload
@@ -436,6 +551,7 @@ class Host(Generic[T]):
         cls,
         id: _Key,
         *,
+        encoding: Literal["utf8"] = "utf8",
         text: Literal[True] = True,
         cluster: _Key | None = "",
         state: LocalState | DurableState | None = None,
@@ -462,11 +578,32 @@ class Host(Generic[T]):
         **options: Unpack[_Options],
     ) -> Host[Any]: ...
     @overload
+    def __new__(
+        cls,
+        id: _Key,
+        *,
+        encoding: Literal["bytes"],
+        cluster: _Key | None = "",
+        state: LocalState | DurableState | None = None,
+        **options: Unpack[_Options],
+    ) -> Host[bytes]: ...
+    @overload
+    def __new__(
+        cls,
+        id: _Key,
+        *,
+        encoding: Literal["json"],
+        cluster: _Key | None = "",
+        state: LocalState | DurableState | None = None,
+        **options: Unpack[_Options],
+    ) -> Host[Any]: ...
+    @overload
     @deprecated("use compression and auto_compact, and remove remembered_deletes")
     def __new__(
         cls,
         id: _Key,
         *,
+        encoding: Literal["utf8"] = "utf8",
         text: Literal[True] = True,
         cluster: _Key | None = "",
         state: LocalState | DurableState | None = None,
@@ -488,6 +625,7 @@ class Host(Generic[T]):
     def restore(
         data: Buffer,
         *,
+        encoding: Literal["utf8"] = "utf8",
         text: Literal[True] = True,
         cluster: _Key | None = "",
         state: LocalState | None = None,
@@ -525,10 +663,31 @@ class Host(Generic[T]):
     ) -> Host[Any]: ...
     @overload
     @staticmethod
+    def restore(
+        data: Buffer,
+        *,
+        encoding: Literal["bytes"],
+        cluster: _Key | None = "",
+        state: LocalState | None = None,
+        **options: Unpack[_Options],
+    ) -> Host[bytes]: ...
+    @overload
+    @staticmethod
+    def restore(
+        data: Buffer,
+        *,
+        encoding: Literal["json"],
+        cluster: _Key | None = "",
+        state: LocalState | None = None,
+        **options: Unpack[_Options],
+    ) -> Host[Any]: ...
+    @overload
+    @staticmethod
     @deprecated("use compression and auto_compact, and remove remembered_deletes")
     def restore(
         data: Buffer,
         *,
+        encoding: Literal["utf8"] = "utf8",
         text: Literal[True] = True,
         cluster: _Key | None = "",
         state: LocalState | None = None,
@@ -574,7 +733,7 @@ class Host(Generic[T]):
         """The number of departed (left or evicted) participants that the host has forgotten to stay
         within the limit `departed`.
         """
-    def set(self, key: _Key, value: _Value, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
         """Set a key of the host's own map, and return the version of this change. Versions start at
         1 and increase by 1, even if the key already has this value.
 
@@ -682,10 +841,12 @@ class Host(Generic[T]):
         """Return a `dict` from participant id to the newest value of `key`, for all participants
         that have this key.
         """
+    def get_from_alive(self, key: _Key) -> dict[T, T]:
+        """Like `get_from_all`, but leave out the members that are suspect, failed or stopped."""
     @overload
     def history(self, key: _Key, *, participant: _Key | None = None) -> list[tuple[int, T | None]]:
         """Return the stored values of a key of `participant` (by default, this host) as `(version,
-        value)`, newest first. For a deletion, the value is None.
+        value)`, newest first. For a deletion, the value is None, or `plasmid.DELETED` with JSON.
 
         A host without history forwards only the newest value. So the history of another participant
         can be incomplete.
@@ -713,8 +874,8 @@ class Host(Generic[T]):
         """
     def updates(self, participant: _Key | None = None) -> list[tuple[int, T, T | None]]:
         """Return the stored updates of `participant` (by default, this host) as `(version, key,
-        value)`, sorted by version. For a deletion, the value is None. The updates of a batch
-        have the same version.
+        value)`, sorted by version. For a deletion, the value is as in `history`. The updates of
+        a batch have the same version.
         """
     def max_version(self, participant: _Key | None = None) -> int:
         """Return the highest known version of `participant` (by default, this host), or 0 if the
@@ -893,7 +1054,7 @@ class Host(Generic[T]):
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...
-    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __setitem__(self, key: _Key, value: _Value | T, /) -> None: ...
     def __delitem__(self, key: _Key, /) -> None: ...
     def __contains__(self, key: _Key, /) -> bool: ...
     def __len__(self, /) -> int: ...
@@ -951,7 +1112,7 @@ class SharedMap(MutableMapping[T, T]):
         """A description of the last refusal that `refusals` counts, with advice on how to fix it.
         None if there was no refusal.
         """
-    def set(self, key: _Key, value: _Value, ttl_ms: int | None = None) -> int:
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
         """Set a key. Returns the version of this write.
 
         With `ttl_ms`, the value expires after that many milliseconds. Each host hides it when its
@@ -1009,7 +1170,7 @@ class SharedMap(MutableMapping[T, T]):
         """Delete the first key in sorted order, and return `(key, value)`. Raises `KeyError` if the
         map is empty, and the errors of `set`.
         """
-    def setdefault(self, key: _Key, default: _Value) -> T:
+    def setdefault(self, key: _Key, default: _Value | T) -> T:
         """Return the value of a key. If the key has none, set it to `default` first.
 
         Another host can do the same at the same time. Then one of the two values wins everywhere.
@@ -1020,9 +1181,9 @@ class SharedMap(MutableMapping[T, T]):
         """
     def update(
         self,
-        other: SupportsKeysAndGetItem[Any, _Value] | Iterable[tuple[_Key, _Value]] = (),
+        other: SupportsKeysAndGetItem[Any, _Value | T] | Iterable[tuple[_Key, _Value | T]] = (),
         /,
-        **more: _Value,
+        **more: _Value | T,
     ) -> None:
         """Set several keys, from the arguments of `dict.update`. A host with a file writes to the
         disk only once.
@@ -1037,7 +1198,7 @@ class SharedMap(MutableMapping[T, T]):
         """
     def __class_getitem__(cls, key: object) -> GenericAlias: ...
     def __getitem__(self, key: _Key, /) -> T: ...
-    def __setitem__(self, key: _Key, value: _Value, /) -> None: ...
+    def __setitem__(self, key: _Key, value: _Value | T, /) -> None: ...
     def __delitem__(self, key: _Key, /) -> None: ...
     def __contains__(self, key: object, /) -> bool: ...
     def __len__(self, /) -> int: ...
@@ -1059,7 +1220,7 @@ class Batch:
 
         Raises `RuntimeError` before the block has ended, and if the batch was not written.
         """
-    def set(self, key: _Key, value: _Value) -> None:
+    def set(self, key: _Key, value: _Value | _Json) -> None:
         """Set one of the host's own keys when the block ends.
 
         Raises `RuntimeError` outside of the block. Limits are checked at the end of the block.
@@ -1147,3 +1308,15 @@ class _News:
     def __new__(cls, host: Host[Any]) -> _News: ...
     def wait(self, timeout: float | None = None) -> bool: ...
     def fileno(self) -> int: ...
+
+@final
+class _Watch(Generic[T]):
+    def __new__(
+        cls, host: Host[T], cursor: Buffer | None, prefix: _Key | None, participant: _Key | None
+    ) -> _Watch[T]: ...
+    def __class_getitem__(cls, key: object) -> GenericAlias: ...
+    def try_next(self) -> Change[T] | None: ...
+    @property
+    def buffered(self) -> int: ...
+    @property
+    def cursor(self) -> bytes | None: ...

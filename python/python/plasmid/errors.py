@@ -21,6 +21,8 @@ class DecodeError(Error, ValueError):
     """The bytes are not a valid message, or not a complete snapshot.
 
     The peer, the network or the program's own store has damaged them.
+
+    A host with `encoding="json"` also raises this when it reads a value that is not JSON.
     """
 
     code = 4

@@ -70,17 +70,25 @@ class Changes(plasmid.Changes[T]):
     ) -> None:
         plasmid.Changes.__init__(self, host, cursor, prefix, participant)
         self._wait = news
+        self._was_reset = False
 
     async def __anext__(self) -> Change[T]:
-        if not self._page:
+        if not self._watch.buffered:
             # Let other tasks run between two pages.
             await asyncio.sleep(0)
-        while not self._read():
-            if not await self._wait():
-                raise StopAsyncIteration
-        if self._page[0].kind == "reset":
-            raise cursor_error()("the host cannot resume from this cursor: start again without one")
-        return self._page.popleft()
+        while not self._was_reset:
+            try:
+                change = self._watch.try_next()
+            except plasmid.ClosedError:
+                change = None
+            if change is None:
+                if not await self._wait():
+                    raise StopAsyncIteration
+            elif change.kind == "reset":
+                self._was_reset = True
+            else:
+                return change
+        raise cursor_error()("the host cannot resume from this cursor: start again without one")
 
 
 class _Driver(Traffic, ABC, Generic[T]):

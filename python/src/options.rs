@@ -1,0 +1,118 @@
+//! Converts the keyword arguments of hosts and nodes, by the types in the crate's table of options.
+
+use plasmid::{OptionInfo, OptionType, OptionValue, Settings};
+use pyo3::exceptions::PyTypeError;
+use pyo3::prelude::*;
+use pyo3::pybacked::PyBackedStr;
+use pyo3::types::PyDict;
+
+use crate::argument::{FilePath, Key, StringList, Unsigned, given_twice, with_note};
+use crate::config::position;
+use crate::deprecated;
+use crate::error::CallError;
+use crate::secrets::Secrets;
+use crate::state::State;
+use crate::text::OutputType;
+
+/// The options of the table that a `Host` takes through its argument `state`.
+const IN_STATE: [&str; 3] = ["path", "history", "relaxed"];
+
+/// The keyword arguments of a constructor.
+pub(crate) struct Options {
+    pub(crate) settings: Settings,
+    pub(crate) output: OutputType,
+}
+
+/// Whether the Python function named `call` has this option as a keyword argument.
+pub(crate) fn takes(call: &str, option: &OptionInfo) -> bool {
+    if call.starts_with("Node") {
+        return option.is_for_node();
+    }
+    option.is_for_host() && !IN_STATE.contains(&option.name())
+}
+
+impl Options {
+    /// Parses the keyword arguments of the Python function named `call`.
+    pub(crate) fn new(call: &str, arguments: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
+        let mut options = Options { settings: Settings::new(), output: OutputType::Text };
+        let Some(arguments) = arguments else { return Ok(options) };
+        if arguments.contains("encoding")? && arguments.contains("text")? {
+            return Err(given_twice(call, "encoding", "text"));
+        }
+        for (name, value) in arguments {
+            let name: PyBackedStr = name.extract()?;
+            let note = |error| with_note(value.py(), error, &name);
+            if !options.set(call, arguments, &name, &value).map_err(note)? {
+                return Err(unknown(call, &name));
+            }
+        }
+        Ok(options)
+    }
+
+    /// Applies one of `all` keyword arguments. Returns `false` if `call` has no such argument.
+    fn set(
+        &mut self,
+        call: &str,
+        all: &Bound<'_, PyDict>,
+        name: &str,
+        value: &Bound<'_, PyAny>,
+    ) -> PyResult<bool> {
+        let is_host = call.starts_with("Host");
+        match (name, Settings::option(name)) {
+            ("text", _) if value.extract()? => self.output = OutputType::Text,
+            ("text", _) => self.output = OutputType::Bytes,
+            ("encoding", _) => {
+                let word = value.extract::<PyBackedStr>()?;
+                let at = position(name, &["utf8", "bytes", "json"], &word)?;
+                self.output = [OutputType::Text, OutputType::Bytes, OutputType::Json][at];
+            }
+            ("state", _) if is_host => {
+                if let Some(state) = value.extract::<Option<State>>()? {
+                    state.apply(&mut self.settings).map_err(CallError::from)?;
+                }
+            }
+            (_, Ok(option)) if takes(call, option) => {
+                if !(value.is_none() && is_optional(option)) {
+                    self.settings.set(name, convert(option, value)?).map_err(CallError::from)?;
+                }
+            }
+            _ if is_host => {
+                return deprecated::set_option(call, all, &mut self.settings, name, value);
+            }
+            _ => return Ok(false),
+        }
+        Ok(true)
+    }
+}
+
+/// Whether `None` selects the default. It does for the options that have no fixed default.
+pub(crate) fn is_optional(option: &OptionInfo) -> bool {
+    option.host_default().is_none()
+}
+
+fn convert(option: &OptionInfo, value: &Bound<'_, PyAny>) -> PyResult<OptionValue> {
+    Ok(match option.value_type() {
+        OptionType::Flag => value.extract::<bool>()?.into(),
+        OptionType::Number => value.extract::<Unsigned>()?.0.into(),
+        OptionType::Choice(words) => {
+            words[position(option.name(), words, &value.extract::<PyBackedStr>()?)?].into()
+        }
+        OptionType::Bytes => value.extract::<Key>()?.to_vec().into(),
+        OptionType::Path => OptionValue::Path(value.extract::<FilePath>()?.0.into()),
+        OptionType::List => value.extract::<StringList>()?.0.into(),
+        OptionType::Secrets => value.extract::<Secrets>()?.0.into(),
+        _ => value.extract::<String>()?.into(),
+    })
+}
+
+/// Returns the `TypeError` for an unknown keyword argument.
+fn unknown(call: &str, name: &str) -> PyErr {
+    let hint = match name {
+        "state" => ": pass path=...",
+        _ if IN_STATE.contains(&name) => {
+            ": pass state=LocalState(history=...) or DurableState(path, ...)"
+        }
+        _ => "; see help(plasmid.Host)",
+    };
+    PyTypeError::new_err(format!("{call}() got an unexpected keyword argument '{name}'{hint}"))
+}

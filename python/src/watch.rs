@@ -1,0 +1,58 @@
+//! The crate's iterator over changes. `plasmid.Changes` adds Python's two ways to wait.
+
+use pyo3::prelude::*;
+
+use crate::argument::{Bytes, Key};
+use crate::change;
+use crate::error::CallError;
+use crate::host::Host;
+use crate::threads::{HostHandle, Locked};
+
+/// Reads the changes of a host for a `plasmid.Changes`, without waiting.
+#[pyclass(frozen, generic, name = "_Watch", module = "plasmid._native")]
+pub(crate) struct Watch {
+    host: HostHandle,
+    watch: Locked<plasmid::Watch>,
+}
+
+#[pymethods]
+impl Watch {
+    #[new]
+    fn new(
+        host: &Host,
+        cursor: Option<Bytes>,
+        prefix: Option<Key>,
+        participant: Option<Key>,
+    ) -> Self {
+        let mut watch = host.host.inner().watch().prefix(prefix.as_deref().unwrap_or_default());
+        if let Some(cursor) = cursor {
+            watch = watch.resume(&*cursor);
+        }
+        if let Some(id) = participant {
+            watch = watch.participant(&*id);
+        }
+        Watch { host: host.host.clone(), watch: Locked::new(watch) }
+    }
+
+    /// Return the next change, or None if there is none now. Raises `ClosedError` at the end.
+    fn try_next<'py>(&self, py: Python<'py>) -> PyResult<Option<Bound<'py, PyAny>>> {
+        // Release the GIL only to read from the host, which can be locked.
+        let buffered =
+            |watch: &mut plasmid::Watch| (watch.buffered() > 0).then(|| watch.try_next());
+        let item = match self.watch.attached(py, buffered)? {
+            Some(item) => item.map_err(CallError::from)?,
+            None => self.watch.detached(py, |watch| Ok(watch.try_next()?))?,
+        };
+        item.map(|item| change::object(py, &self.host, &item.change())).transpose()
+    }
+
+    #[getter]
+    fn buffered(&self, py: Python<'_>) -> Result<usize, CallError> {
+        self.watch.attached(py, |watch| watch.buffered())
+    }
+
+    #[getter]
+    fn cursor(&self, py: Python<'_>) -> Result<Option<Vec<u8>>, CallError> {
+        self.watch.attached(py, |watch| watch.cursor().map(<[u8]>::to_vec))
+    }
+}

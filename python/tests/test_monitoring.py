@@ -1,0 +1,64 @@
+"""The numbers, the problems and the log of a node."""
+
+import logging
+import shutil
+import subprocess
+import time
+from pathlib import Path
+
+import pytest
+from common import TIMEOUT, wait_until
+
+import plasmid
+
+
+def test_stats_and_metrics_count_members_and_keys(cluster: str, tmp_path: Path) -> None:
+    with plasmid.Node(cluster, "a") as a:
+        a["load"] = a.shared["sale"] = 1
+        with plasmid.Node(cluster, "b", path=tmp_path / "b") as b:
+            b["load"] = b["other"] = 2
+            b.wait_seen(timeout=TIMEOUT)
+            assert a.get_from_alive("load") == {"a": "1", "b": "2"}
+        wait_until(lambda: a.stats()["members_stopped"] == 1)
+        assert a.get_from_alive("load") == a.host.get_from_alive("load") == {"a": "1"}
+        assert a.host.get_from_all("load") == {"a": "1", "b": "2"}
+
+        stats, lines = a.stats(), a.metrics().splitlines()
+        counts = {"members_alive": 1, "own_keys": 1, "member_keys": 2, "shared_keys": 1}
+        assert counts.items() < stats.items()
+        assert stats.keys() == a.report()["stats"].keys() - {"refused"}
+        assert {'plasmid_members{state="stopped"} 1', 'plasmid_keys{map="members"} 2'} < set(lines)
+        assert len([line for line in lines if not line.startswith("#")]) == len(stats)
+
+
+@pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not installed")
+def test_promtool_accepts_the_metrics(cluster: str) -> None:
+    with plasmid.Node(cluster) as node:
+        text = node.metrics()
+    assert "plasmid_members" in text
+    command = ["promtool", "check", "metrics"]
+    run = subprocess.run(command, input=text, capture_output=True, text=True, timeout=TIMEOUT)
+    assert (run.returncode, run.stdout, run.stderr) == (0, "", "")
+
+
+def test_different_limits_are_a_problem(cluster: str) -> None:
+    with plasmid.Node(cluster) as node, plasmid.Node(cluster, value_bytes=10):
+        wait_until(lambda: "value_bytes" in str(node.report()["problems"]))
+
+
+class SlowHandler(logging.Handler):
+    """Makes the logging thread lag behind, so that `close` finds events that are not logged."""
+
+    def emit(self, record: logging.LogRecord) -> None:
+        time.sleep(0.005)
+
+
+def test_each_event_is_logged_once_before_close_returns(
+    cluster: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(logging.getLogger("plasmid"), "handlers", [SlowHandler()])
+    with plasmid.Node(cluster, "slow") as node:
+        node.join(*(f"file:/nowhere/{number}" for number in range(50)))
+        wait_until(lambda: len(node.report()["events"]) >= 50)
+    logged = [text for text in caplog.messages if text.startswith("host 'slow'")]
+    assert logged == [f"host 'slow': {event['text']}" for event in node.report()["events"]]
