@@ -28,12 +28,12 @@ spec:
           image: shop:1.0 # your image
           command: [python, pod.py]
           env:
-            - name: SEEDS
+            - name: PLASMID_SEEDS
               value: shop-gossip
-            - name: SECRET
+            - name: PLASMID_SECRETS
               valueFrom:
                 secretKeyRef: { name: shop-gossip, key: secret }
-            - name: DATA
+            - name: PLASMID_DATA_DIR
               value: /data
           readinessProbe:
             exec: { command: [test, -f, ready] }

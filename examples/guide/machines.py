@@ -1,9 +1,6 @@
-import os
-
 import plasmid
 
-seeds = os.environ["SEEDS"].split()  # for example "10.0.0.7 10.0.0.8"
-with plasmid.Node("shop", seeds=seeds, secrets=[os.environ["SECRET"]]) as node:
+with plasmid.Node.from_env("shop") as node:
     node.wait_joined(timeout=60)  # raises TimeoutError, with the reason, if no node answers
     print("The members are", *sorted(member.id for member in node.members()))
 

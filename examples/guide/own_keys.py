@@ -3,7 +3,7 @@ import plasmid
 with plasmid.Node("guide", "web-1") as node:
     node["load"] = 17
     assert node["load"] == "17"
-    assert node.host.get_from_all("load") == {"web-1": "17"}  # this key of every member
+    assert node.get_from_alive("load") == {"web-1": "17"}  # this key of every live member
     del node["load"]
 
     node.host.set("ready", True, ttl_ms=10_000)  # the node deletes this key after 10 seconds

@@ -9,14 +9,11 @@ from fastapi import FastAPI
 
 import plasmid.aio
 
-CLUSTER = os.environ.get("CLUSTER", "shop")
-DATA_DIR = os.environ.get("DATA_DIR", "shop-data")
-
 
 @asynccontextmanager
 async def run_node(app: FastAPI) -> AsyncIterator[None]:
     """Run the node of this worker as long as the worker itself."""
-    with plasmid.Node(CLUSTER, data_dir=DATA_DIR) as node:
+    with plasmid.Node.from_env("shop", data_dir="shop-data") as node:
         await plasmid.aio.wait_ready(node, timeout=20)
         node["pid"] = os.getpid()
         app.state.node = node

@@ -10,9 +10,6 @@ from typing import Any
 
 import plasmid
 
-CLUSTER = os.environ.get("CLUSTER", "shop")
-DATA_DIR = os.environ.get("DATA_DIR", "shop-data")
-
 workers = 3
 node: plasmid.Node
 
@@ -20,7 +17,7 @@ node: plasmid.Node
 def post_fork(_server: object, _worker: object) -> None:
     """Start the node of this worker. Gunicorn calls this after the fork."""
     global node
-    node = plasmid.Node(CLUSTER, data_dir=DATA_DIR)
+    node = plasmid.Node.from_env("shop", data_dir="shop-data")
     node.wait_ready(timeout=20)
     node["pid"] = os.getpid()
 

@@ -6,12 +6,10 @@ import sys
 
 import plasmid
 
-CLUSTER = os.environ.get("CLUSTER", "shop")
-
 
 def work() -> None:
     """Wait for the flag in another process."""
-    with plasmid.Node(CLUSTER) as node:
+    with plasmid.Node.from_env("shop") as node:
         node["pid"] = os.getpid()
         for change in node.changes(prefix="sale"):
             if change.value == "on":
@@ -24,7 +22,7 @@ if __name__ == "__main__":
     processes = [multiprocessing.Process(target=work) for _ in range(3)]
     for process in processes:
         process.start()
-    with plasmid.Node(CLUSTER) as node:
+    with plasmid.Node.from_env("shop") as node:
         for _ in node.changes(prefix="pid"):
             pids = node.host.get_from_all("pid")
             if len(pids) == len(processes):

@@ -1,5 +1,6 @@
 """Runs the Python programs that the README and the guide show."""
 
+import os
 import re
 import sys
 from collections.abc import Callable, Iterator
@@ -25,7 +26,7 @@ def start(cluster: str, tmp_path: Path) -> Iterator[Start]:
 
     def start(name: str, *arguments: str) -> Popen[str]:
         code = re.sub('"shop"|"guide"', repr(cluster), (EXAMPLES / name).read_text())
-        assert cluster in code or "Node(" not in code, "the example has another cluster name"
+        assert cluster in code or "plasmid.Node" not in code, "the example has another cluster name"
         command = [sys.executable, "-u", "-c", code, *arguments]
         processes.append(Popen(command, cwd=tmp_path, stdout=PIPE, text=True))
         return processes[-1]
@@ -42,9 +43,9 @@ def seed(cluster: str, monkeypatch: pytest.MonkeyPatch) -> Iterator[plasmid.Node
     secret = plasmid.new_secret()
     with plasmid.Node(cluster, "seed", listen="127.0.0.1:0", secrets=[secret]) as node:
         assert node.address
-        monkeypatch.setenv("SEEDS", node.address.replace("127.0.0.1", "localhost"))
-        monkeypatch.setenv("SECRET", secret)
-        monkeypatch.setenv("DATA", "data")
+        monkeypatch.setenv("PLASMID_SEEDS", node.address.replace("127.0.0.1", "localhost"))
+        monkeypatch.setenv("PLASMID_SECRETS", secret)
+        monkeypatch.setenv("PLASMID_DATA_DIR", "data")
         yield node
 
 
@@ -94,8 +95,10 @@ def test_a_pod_receives_the_flag_and_leaves_on_sigterm(
     wait_until(lambda: len(seed.host.participants(status="left")) == 1)
 
 
+@pytest.mark.usefixtures("seed")
 def test_the_manifest_gives_a_pod_its_variables() -> None:
     service, deployment = (EXAMPLES / "guide/kubernetes.yaml").read_text().split("---")
-    variables = re.findall(r'environ\["(\w+)"\]', (EXAMPLES / "guide/pod.py").read_text())
-    assert re.findall(r"- name: ([A-Z]+)", deployment) == variables
+    variables = re.findall(r"- name: ([A-Z_]+)", deployment)
+    # The fixture has set the variables with which the tests run the program.
+    assert variables == [name for name in os.environ if name.startswith("PLASMID_")]
     assert re.findall(r"SEEDS\s+value: (\S+)", deployment) == re.findall(r"name: (\S+)", service)

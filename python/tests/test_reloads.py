@@ -93,7 +93,7 @@ def test_no_request_misses_the_flag(
     cluster: str, tmp_path: Path, options: str, reloads: int
 ) -> None:
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        site = Site(listener, {"CLUSTER": cluster, "DATA_DIR": str(tmp_path)})
+        site = Site(listener, {"PLASMID_CLUSTER": cluster, "PLASMID_DATA_DIR": str(tmp_path)})
         with site.server(options):
             site.request("PUT", "/on")
         with site.server(options) as server, site.load():

@@ -33,7 +33,8 @@ SUPERVISORD = "supervisor.supervisord --nodaemon --configuration supervisord.con
 def node(cluster: str, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Iterator[plasmid.Node]:
     """Return a node of the cluster that the programs join."""
     monkeypatch.setenv("CLUSTER", cluster)
-    monkeypatch.setenv("DATA_DIR", str(tmp_path / "data"))
+    monkeypatch.setenv("PLASMID_CLUSTER", cluster)
+    monkeypatch.setenv("PLASMID_DATA_DIR", str(tmp_path / "data"))
     with plasmid.Node(cluster, "test") as node:
         yield node
 

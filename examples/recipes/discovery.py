@@ -1,0 +1,18 @@
+"""Backends publish their URL and their load. Clients choose the least loaded one that is alive."""
+
+import plasmid
+
+
+class Services:
+    """Create one in each backend and in each client."""
+
+    def __init__(self) -> None:
+        self.node = plasmid.Node.from_env("shop", encoding="json")
+        self.node.wait_ready(timeout=20)
+
+    def offer(self, service: str, url: str, load: float) -> None:
+        self.node[f"services/{service}"] = {"url": url, "load": load}
+
+    def choose(self, service: str) -> str | None:
+        backends = self.node.get_from_alive(f"services/{service}").values()
+        return min(backends, key=lambda backend: backend["load"])["url"] if backends else None
