@@ -34,6 +34,7 @@ pub(crate) mod reader;
 pub(crate) mod shared;
 pub(crate) mod short;
 pub(crate) mod sketch;
+pub(crate) mod time;
 pub(crate) mod varint;
 pub(crate) mod want;
 

@@ -18,6 +18,7 @@ use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message, More, Writer, tag};
 use crate::wire::short::ShortId;
+use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
 
 /// The minimum budget at which space is always reserved for the status sections (`heard` and
 /// `acked`). With a smaller budget, only the request has reserved space.
@@ -45,6 +46,7 @@ impl View {
             shared_first: true,
             until: None,
             announces: terms.stream.is_some_and(|stream| stream.pushes == Pushes::Offered),
+            time_ms: None,
             progress: terms.stream.map(|_| Progress::default()),
             request,
         };
@@ -178,8 +180,21 @@ impl AnswerBuilder<'_, '_> {
         let progress =
             terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
         let announces = accepts_pushes && kind == Kind::SynAck;
-        let contents =
-            Draft { kind, peer, missing, shared_first, until, announces, progress, request };
+        let shows_time = kind == Kind::SynAck
+            && terms.is_stream()
+            && message.sender.id.starts_with(VISITOR_PREFIX);
+        let time_ms = shows_time.then(|| Some(view.current_clock()?.wall_ms)).flatten();
+        let contents = Draft {
+            kind,
+            peer,
+            missing,
+            shared_first,
+            until,
+            announces,
+            time_ms,
+            progress,
+            request,
+        };
         let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
             write(view, contents, applied.seed, terms);
         let own = view.own();
@@ -263,6 +278,8 @@ struct Draft<'a> {
     until: Option<ShortId>,
     /// Whether to announce that this host accepts pushes.
     announces: bool,
+    /// The time to show to a visitor.
+    time_ms: Option<u64>,
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
     request: Request<'a>,
@@ -283,14 +300,16 @@ struct EncodedMessage {
 
 /// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, announces, progress, request } = contents;
+    let Draft { kind, peer, missing, shared_first, until, announces, time_ms, progress, request } =
+        contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
         out.flag(tag::PULL);
     }
-    let space = out.remaining() - MORE_LEN - if announces { FEATURES_LEN } else { 0 };
+    let trailers = if announces { FEATURES_LEN } else { 0 } + time_ms.map_or(0, |_| TIME_LEN);
+    let space = out.remaining() - MORE_LEN - trailers;
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
     let max_delta = space - reserved;
@@ -322,6 +341,9 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     }
     if announces {
         section::announce(&mut out);
+    }
+    if let Some(time_ms) = time_ms {
+        put_time(&mut out, time_ms);
     }
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;

@@ -6,11 +6,12 @@
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::wire::bounds::MAX_GENERATION;
+use crate::wire::time::VISITOR_PREFIX;
 
 impl Host {
     /// The start of the id of every visitor.
     #[doc(hidden)]
-    pub const VISITOR_PREFIX: &'static [u8] = b"plasmid-visitor:";
+    pub const VISITOR_PREFIX: &'static [u8] = VISITOR_PREFIX;
 
     /// Whether the peer with this id is a visitor.
     #[doc(hidden)]

@@ -36,6 +36,8 @@ pub(crate) mod tag {
     /// The decoder skips these two as well. Only a stream that accepts pushes reads them.
     pub(crate) const FEATURES: u64 = 24;
     pub(crate) const PUSH: u64 = 26;
+    /// The decoder skips this one too. Only a visitor reads it.
+    pub(crate) const TIME: u64 = 28;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.
