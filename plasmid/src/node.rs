@@ -18,6 +18,7 @@ mod seeds;
 #[cfg(test)]
 mod simulation;
 mod stats;
+mod survey;
 
 use std::fmt;
 use std::io::Write as _;

@@ -6,7 +6,7 @@ pub(crate) mod close_on_fork;
 pub(crate) mod data_thread;
 pub(crate) mod disk_thread;
 pub(crate) mod listen;
-mod look_up;
+pub(crate) mod look_up;
 pub(crate) mod shared_loop;
 mod socket;
 pub(crate) mod spawn;

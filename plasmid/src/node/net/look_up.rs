@@ -9,7 +9,7 @@ use crate::node::seeds::Seed;
 
 /// Resolves a name, or reads a file. This can block for half a minute. `allows_remote` is whether
 /// the node may talk to other machines.
-pub(super) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
+pub(crate) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
     let (name, port) = match seed {
         Seed::File(path) => return seeds_file::look_up(path, allows_remote),
         Seed::Address(_) => return Found { seeds: vec![seed.clone()], ..Found::default() },

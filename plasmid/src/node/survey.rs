@@ -1,0 +1,65 @@
+//! What the command `plasmid` needs to contact seeds and members by itself.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+use plasmid_core::Limits;
+
+use crate::error::Error;
+use crate::node::Node;
+use crate::node::card::Card;
+use crate::node::net::look_up::look_up;
+use crate::node::network::parse_seeds;
+use crate::node::seeds::{Seed, ports};
+use crate::options::values::Options;
+
+impl Node {
+    /// Looks up an item of the option `seeds`, which can block for half a minute. Returns its
+    /// addresses, and a message for each name, file or line that has none.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Address`] if the item is invalid.
+    #[doc(hidden)]
+    pub fn look_up_seed(item: &str) -> Result<(Vec<SocketAddr>, Vec<String>), Error> {
+        let (mut addresses, mut problems) = (Vec::new(), Vec::new());
+        let (mut pending, mut seen) = (parse_seeds(&[item], true)?, Vec::new());
+        while let Some(seed) = pending.pop() {
+            if let Seed::Address(address) = seed {
+                addresses.push(address);
+            } else if !seen.contains(&seed) {
+                let found = look_up(&seed, true);
+                pending.extend(found.seeds);
+                problems.extend(found.problems);
+                seen.push(seed);
+            }
+        }
+        addresses.sort_unstable();
+        addresses.dedup();
+        Ok((addresses, problems))
+    }
+
+    /// The addresses at which nodes look for each other on one machine.
+    #[doc(hidden)]
+    pub fn local_ports() -> impl Iterator<Item = SocketAddr> {
+        ports().map(|port| (Ipv4Addr::LOCALHOST, port).into())
+    }
+
+    /// Returns the limits that a member publishes. `None` if it publishes none, like the nodes of
+    /// release 737c5e8.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`](crate::Host::get).
+    #[doc(hidden)]
+    pub fn limits_of(&self, member: &[u8]) -> Result<Option<Limits>, Error> {
+        let card = self.host.read(|host| host.participant(member)?.card().map(Card::parse))?;
+        Ok(card.filter(|card| card.accepts_pushes).map(|card| {
+            let mut options = Options::default();
+            for (name, value) in &card.limits {
+                // A later version can have more limits.
+                let _ = options.set(name, *value);
+            }
+            options.config.limits
+        }))
+    }
+}
