@@ -85,6 +85,8 @@ pub use push::pusher::Pusher;
 pub use replica::member_state::MemberState;
 pub use replica::participant::Participant;
 pub use replica::refusal::Refusal;
+#[doc(hidden)]
+pub use replica::shared_write::SharedWrite;
 pub use replica::status::Status;
 pub use replica::view::View;
 pub use seal::Secret;

@@ -53,4 +53,4 @@ pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,
 };
 pub use shared_keys::{SharedPosition, adopt_shared, all_shared, shared_since};
-pub use snapshot::{is_snapshot, snapshot};
+pub use snapshot::{is_snapshot, restore_any_cluster, snapshot};

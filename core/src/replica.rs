@@ -24,6 +24,7 @@ pub(crate) mod refusal;
 pub(crate) mod remembered;
 pub(crate) mod shared;
 pub(crate) mod shared_map;
+pub(crate) mod shared_write;
 pub(crate) mod state;
 pub(crate) mod status;
 pub(crate) mod stored;

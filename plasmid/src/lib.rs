@@ -97,6 +97,8 @@ pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
 pub use crate::store::disk::{Disk, FileDisk};
 pub use crate::store::durable_state::DurableState;
+#[doc(hidden)]
+pub use crate::store::inspect::Inspection;
 pub use crate::stream::{Exchange, Stream};
 #[doc(hidden)]
 pub use crate::throttle::Throttle;

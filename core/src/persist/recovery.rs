@@ -17,6 +17,7 @@ use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
 use crate::replica::id::Id;
 use crate::replica::state::State;
+use crate::replica::view::View;
 use crate::wire::entries::Entries;
 use crate::wire::entry::Body;
 use crate::wire::reader::Reader;
@@ -132,6 +133,39 @@ impl Recovery {
             self.read_next(&mut reader)?;
         }
         Ok(())
+    }
+
+    /// Like [`read`](Recovery::read), but for a store of any cluster, from which chunks can be
+    /// missing. Use only the [`view`](Recovery::view) afterwards.
+    ///
+    /// # Errors
+    ///
+    /// The first error. The records after it are applied if they can be parsed.
+    pub fn salvage(&mut self, records: &[u8]) -> Result<(), Error> {
+        let (mut reader, mut result) = (Reader::new(records), Ok(()));
+        while !reader.is_empty() {
+            let record = Record::read(&mut Reader::new(reader.rest()))?;
+            match (&record, self.last) {
+                (Record::Process(first), None) => {
+                    self.host.state.view_mut().adopt_cluster(first.cluster);
+                }
+                (Record::Process(_), Some(_)) => {}
+                // The first chunk is missing, and with it the host's id and its own copy.
+                (_, None) => (self.last, self.has_own) = (Some(Durability::Full), true),
+                (_, Some(_)) => self.has_ended = false,
+            }
+            match self.read_next(&mut reader) {
+                // The end of an invalid copy is unknown.
+                Err(error) if matches!(record, Record::Copy) => return Err(error),
+                next => result = result.and(next),
+            }
+        }
+        result
+    }
+
+    /// The state that the records so far describe.
+    pub const fn view(&self) -> &View {
+        self.host.view()
     }
 
     fn read_next(&mut self, reader: &mut Reader<'_>) -> Result<(), Error> {

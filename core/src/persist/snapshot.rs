@@ -42,6 +42,15 @@ pub fn snapshot(view: &View) -> Vec<u8> {
     out
 }
 
+/// Like [`Host::restore`], but ignores the name of the cluster in `config`.
+///
+/// # Errors
+///
+/// The same as for [`Host::restore`].
+pub fn restore_any_cluster(bytes: &[u8], process: Process, config: Config) -> Result<Host, Error> {
+    Host::restore_from(bytes, process, config, true)
+}
+
 const MALFORMED: Error = Error::Malformed("the bytes are not a whole snapshot");
 
 impl Host {
@@ -81,6 +90,15 @@ impl Host {
     /// from another cluster, and otherwise the same as for [`Host::new`]. The limits in `config`
     /// apply only to later changes.
     pub fn restore(snapshot: &[u8], process: Process, config: Config) -> Result<Host, Error> {
+        Host::restore_from(snapshot, process, config, false)
+    }
+
+    fn restore_from(
+        snapshot: &[u8],
+        process: Process,
+        config: Config,
+        is_any_cluster: bool,
+    ) -> Result<Host, Error> {
         let (body, crc) = snapshot.split_last_chunk::<4>().ok_or(MALFORMED)?;
         if crc32c(body) != u32::from_le_bytes(*crc) {
             return Err(MALFORMED);
@@ -91,6 +109,9 @@ impl Host {
         let now_ms = reader.varint()?;
         let count = reader.varint()?;
         let mut host = Host::new(Reader::new(reader.rest()).id()?, process, config)?;
+        if is_any_cluster {
+            host.state.view_mut().adopt_cluster(cluster);
+        }
         let own = Replica::read(&mut reader, host.state.settings())?;
         if cluster != host.state.cluster {
             return Err(Error::Foreign);

@@ -220,6 +220,12 @@ impl View {
         &self.own
     }
 
+    /// Moves a new host into the cluster with this hash. Files have the hash, but not the name.
+    pub(crate) fn adopt_cluster(&mut self, cluster: u64) {
+        self.cluster = cluster;
+        self.own_short = self.short(&self.own.id);
+    }
+
     /// Returns the copy of the participant with the given id.
     pub(crate) fn copy(&self, id: &[u8]) -> Option<&Replica> {
         if *id == *self.own.id {

@@ -280,6 +280,36 @@ impl<'a> Contents<'a> {
     }
 }
 
+/// Returns the format that the header of a file states, or 0 if the file is too short.
+pub(crate) fn format_of(bytes: &[u8]) -> u32 {
+    bytes.get(..20).map_or(0, |start| read_le(start, 16) as u32)
+}
+
+/// Returns the payloads of all frames of a damaged file whose checksums are correct.
+pub(crate) fn intact_payloads(bytes: &[u8]) -> Vec<&[u8]> {
+    let Some((header, _)) = bytes.split_first_chunk::<HEADER_LEN>() else { return Vec::new() };
+    let search = |header: u32| {
+        let (mut payloads, mut at) = (Vec::new(), HEADER_LEN);
+        // The number of bytes that may be checked in vain, so that the search takes linear time.
+        let mut allowance = bytes.len().saturating_mul(MAX_OVERLAP);
+        while at < bytes.len() && allowance > 0 {
+            if let Some(frame) = Frame::at(bytes, at, header) {
+                payloads.push(frame.payload);
+                at += FRAME_HEADER_LEN + frame.payload.len();
+            } else {
+                let claimed = Frame::parts(bytes, at).map_or(0, |(_, payload)| payload.len());
+                (allowance, at) = (allowance.saturating_sub(claimed), at + 1);
+            }
+        }
+        payloads
+    };
+    // The damage can be in the header or in its checksum. The first frame repeats the checksum.
+    let stored = [HEADER_LEN - 4, HEADER_LEN + 24].map(|at| bytes.get(at..at + 4));
+    let stored = stored.into_iter().flatten().map(|field| read_le(field, 0) as u32);
+    let mut results = stored.chain([checksum(&[&header[..HEADER_LEN - 4]])]).map(search);
+    results.find(|payloads| !payloads.is_empty()).unwrap_or_default()
+}
+
 /// A frame with a correct checksum.
 struct Frame<'a> {
     synced: u64,

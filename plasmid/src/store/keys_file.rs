@@ -11,7 +11,7 @@
 use crate::error::FileError;
 
 const MAGIC: &[u8] = b"plasmid shared keys\n";
-const FORMAT: u32 = 1;
+pub(super) const FORMAT: u32 = 1;
 
 /// The size of the three numbers of a frame.
 const HEAD_LEN: usize = 12;
@@ -19,6 +19,11 @@ const HEAD_LEN: usize = 12;
 /// The bytes at the start of a file.
 pub(super) fn header() -> Vec<u8> {
     [MAGIC, &FORMAT.to_le_bytes()].concat()
+}
+
+/// Whether `bytes` start like a file of a data directory.
+pub(super) fn is_keys_file(bytes: &[u8]) -> bool {
+    bytes.starts_with(MAGIC)
 }
 
 /// Wraps records in a frame. They come from memory that is limited to far less than 4 GiB.

@@ -1,0 +1,43 @@
+//! Read access to the writes of shared keys, for tools that need more than the values.
+
+use crate::replica::copy::Replica;
+use crate::replica::view::View;
+use crate::wire::shared::{SharedValue, time_of};
+
+/// The newest write of a shared key. It can be a delete, and its value can have expired.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SharedWrite<'a> {
+    /// The key.
+    pub key: &'a [u8],
+    /// The value, or `None` for a delete.
+    pub value: Option<&'a [u8]>,
+    /// The id of the host that made the write.
+    pub writer: &'a [u8],
+    /// The version of the write.
+    pub version: u64,
+    /// The time of the write, in milliseconds since 1970.
+    pub time_ms: u64,
+    /// The time at which the value expires, if it has a TTL.
+    pub end_ms: Option<u64>,
+}
+
+fn write_of(copy: &Replica) -> Option<SharedWrite<'_>> {
+    let SharedValue { writer, end_ms, value } = copy.shared()?;
+    let (version, end_ms) = (copy.max_version, Some(end_ms).filter(|end_ms| *end_ms > 0));
+    Some(SharedWrite { key: &copy.id, value, writer, version, time_ms: time_of(version), end_ms })
+}
+
+impl View {
+    /// Returns the newest write of a shared key.
+    #[doc(hidden)]
+    pub fn shared_write(&self, key: &[u8]) -> Option<SharedWrite<'_>> {
+        write_of(self.shared_copy(key)?)
+    }
+
+    /// Returns the newest write of each shared key, in no particular order.
+    #[doc(hidden)]
+    pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
+        self.shared_copies().filter_map(|(_, copy)| write_of(copy))
+    }
+}
