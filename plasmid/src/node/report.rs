@@ -16,8 +16,14 @@ impl Node {
         if self.is_forked() {
             return Vec::new();
         }
-        let limits = limits::disagreements(&self.published_limits().unwrap_or_default());
+        let limits = self.limit_disagreements();
         self.host.file_problem().into_iter().chain(self.control.problems()).chain(limits).collect()
+    }
+
+    /// Returns a message for each limit on which the live members disagree.
+    #[doc(hidden)]
+    pub fn limit_disagreements(&self) -> Vec<String> {
+        limits::disagreements(&self.published_limits().unwrap_or_default())
     }
 
     /// Returns the id and the changed limits of each live member that publishes them.
