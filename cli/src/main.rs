@@ -1,43 +1,111 @@
 //! The command `plasmid`.
+//!
+//! A short command joins the cluster as a visitor (`visit.rs`), does its work (`commands/`), and
+//! waits until members hold its writes (`confirm.rs`). `agent.rs` runs a long-lived node instead.
 
 #![forbid(unsafe_code)]
 
 mod agent;
+mod args;
+mod commands;
+mod confirm;
+mod connection;
+mod document;
+mod entries;
+mod failure;
 mod flags;
+mod input;
+mod limits;
+mod output;
+mod parallel;
+mod progress;
+mod text;
+mod visit;
 
-use std::error::Error;
+use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 
-/// Reads, writes and diagnoses a plasmid cluster.
-#[derive(Debug, Parser)]
-#[command(name = "plasmid", version)]
-struct Program {
-    #[command(subcommand)]
-    command: Command,
-}
-
-#[derive(Debug, Subcommand)]
-enum Command {
-    /// Run a long-lived node, as a seed and keeper of the shared keys
-    Agent(agent::Args),
-}
-
-fn run() -> Result<(), Box<dyn Error>> {
-    let matches = flags::add(Program::command()).get_matches();
-    let settings = flags::settings(matches.subcommand().map_or(&matches, |(_, own)| own))?;
-    match Program::from_arg_matches(&matches)?.command {
-        Command::Agent(args) => agent::run(args, settings.into()),
-    }
-}
+use crate::args::{Command, Program};
+use crate::commands::{doctor, inspect, members, read, watch, write};
+use crate::failure::{Code, Failure, Result};
+use crate::output::{Output, tell};
+use crate::text::{count, quoted};
+use crate::visit::Visit;
 
 fn main() -> ExitCode {
-    match run() {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            eprintln!("plasmid: {error}");
-            ExitCode::from(2)
+    let matches = flags::add(Program::command()).get_matches();
+    let program = Program::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let mut out = Output::new(program.json);
+    let result = run(&mut out, program, matches.subcommand().map_or(&matches, |(_, own)| own));
+    let flushed = out.flush();
+    match result.and(flushed) {
+        Ok(()) | Err(Failure { code: Code::ClosedPipe, .. }) => ExitCode::SUCCESS,
+        Err(Failure { code, message }) => {
+            tell(&message);
+            ExitCode::from(code as u8)
         }
     }
+}
+
+fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
+    let Program { command, timeout, .. } = program;
+    let settings = || flags::settings(matches).map_err(Failure::usage);
+    let join = || Visit::join(settings()?, timeout);
+    let view = || -> Result<_> { Ok(join()?.host().view()?) };
+    match command {
+        Command::Get { key, owner } => read::get(out, &view()?, owner.id(), key.as_encoded_bytes()),
+        Command::List { prefix, owner } => read::list(
+            out,
+            entries::list(&view()?, owner.id(), bytes(&prefix).unwrap_or_default())?,
+        ),
+        Command::Export { prefix, owner } => {
+            let entries = entries::list(&view()?, owner.id(), bytes(&prefix).unwrap_or_default())?;
+            document::print(out, &entries)
+        }
+        Command::Set { key, value, ttl, quorum } => {
+            let key = shared_key(&key)?;
+            let confirmed = write::set(&join()?, key, &value, ttl, quorum)?;
+            write::report(out, &format!("Set {}", quoted(key)), confirmed)
+        }
+        Command::Delete { key, quorum } => {
+            let key = shared_key(&key)?;
+            let confirmed = write::delete(&join()?, key, quorum)?;
+            write::report(out, &format!("Deleted {}", quoted(key)), confirmed)
+        }
+        Command::Import { file, quorum } => {
+            let document = write::load(&file)?;
+            let confirmed = write::import(&join()?, &file, &document, quorum)?;
+            write::report(out, &format!("Set {}", count(document.entries.len(), "key")), confirmed)
+        }
+        Command::Watch(args) => watch::run(out, &join()?, &args),
+        Command::Members { state } => members::list(out, &join()?, state.as_deref()),
+        Command::Evict { member, quorum } => {
+            let id = member.as_encoded_bytes();
+            let confirmed = members::evict(&join()?, id, quorum)?;
+            write::report(out, &format!("Evicted {}", quoted(id)), confirmed)
+        }
+        Command::Doctor { key } => doctor::run(out, settings()?, timeout, bytes(&key)),
+        Command::Inspect { file, export, owner } => inspect::run(out, &file, owner.id(), export),
+        Command::Agent(args) => agent::run(args, settings()?.into()).map_err(Failure::usage),
+        Command::Secret => match plasmid::new_secret()? {
+            secret if out.is_json => out.json(&secret.into()),
+            secret => out.line(&secret),
+        },
+        Command::Completions { shell } => {
+            let (mut program, mut script) = (flags::add(Program::command()), Vec::new());
+            clap_complete::generate(shell, &mut program, "plasmid", &mut script);
+            out.bytes(&script)
+        }
+    }
+}
+
+fn bytes(argument: &Option<OsString>) -> Option<&[u8]> {
+    argument.as_ref().map(|text| text.as_encoded_bytes())
+}
+
+fn shared_key(argument: &OsString) -> Result<&[u8]> {
+    let key = argument.as_encoded_bytes();
+    limits::check_key(key).map(|()| key).map_err(Failure::usage)
 }

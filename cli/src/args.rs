@@ -1,0 +1,169 @@
+//! The subcommands and their arguments. `flags.rs` adds the options of the node.
+
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::{Args, Parser, Subcommand};
+
+use crate::agent;
+
+const EXIT_CODES: &str =
+    "Exit codes: 0 done, 1 no such key, 2 usage, 3 no cluster, 4 not confirmed.
+Secrets come from PLASMID_SECRETS or --secrets-file.";
+
+/// Read, write and diagnose a plasmid cluster
+#[derive(Debug, Parser)]
+#[command(name = "plasmid", version, after_help = EXIT_CODES)]
+pub(crate) struct Program {
+    #[command(subcommand)]
+    pub(crate) command: Command,
+    /// Print JSON
+    #[arg(long, global = true, display_order = 100)]
+    pub(crate) json: bool,
+    /// How long to wait for the cluster, and then for confirmations
+    #[arg(long, global = true, display_order = 100, value_name = "TIME")]
+    #[arg(default_value = "10s", value_parser = parse_time)]
+    pub(crate) timeout: Duration,
+}
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Command {
+    /// Print the value of a shared key
+    Get {
+        /// The key
+        key: OsString,
+        #[command(flatten)]
+        owner: Owner,
+    },
+    /// Set a shared key, and wait until members have confirmed it
+    #[command(allow_negative_numbers = true)]
+    Set {
+        /// The key, of 1 to 128 bytes
+        key: OsString,
+        /// The value, or - for the exact bytes of standard input
+        value: OsString,
+        /// Let the key expire after this time, such as 30s or 2h
+        #[arg(long, value_name = "TIME", value_parser = parse_time)]
+        ttl: Option<Duration>,
+        #[command(flatten)]
+        quorum: Quorum,
+    },
+    /// Delete a shared key, and wait until members have confirmed it
+    Delete {
+        /// The key
+        key: OsString,
+        #[command(flatten)]
+        quorum: Quorum,
+    },
+    /// List the shared keys with their values
+    List {
+        /// Only the keys that start with this
+        prefix: Option<OsString>,
+        #[command(flatten)]
+        owner: Owner,
+    },
+    /// Print a line for each change, or run a command for it
+    Watch(Watch),
+    /// List the members with their states and addresses
+    Members {
+        /// Only the members in this state
+        #[arg(long, value_parser = ["alive", "suspect", "failed", "stopped"])]
+        state: Option<String>,
+    },
+    /// Remove a dead member and its keys
+    Evict {
+        /// The id of the member
+        #[arg(value_name = "ID")]
+        member: OsString,
+        #[command(flatten)]
+        quorum: Quorum,
+    },
+    /// Print the shared keys as JSON, for `import`
+    Export {
+        /// Only the keys that start with this
+        prefix: Option<OsString>,
+        #[command(flatten)]
+        owner: Owner,
+    },
+    /// Set the shared keys of a JSON file, such as {"sale": "on"}
+    Import {
+        /// The file, of at most 256 MiB, or - for standard input
+        file: PathBuf,
+        #[command(flatten)]
+        quorum: Quorum,
+    },
+    /// Try each seed and member, and name what is wrong
+    Doctor {
+        /// Also name the members that lack this shared key
+        key: Option<OsString>,
+    },
+    /// Check and print a stored file without changing it
+    Inspect {
+        /// A state file, a snapshot, or a file of a data directory
+        file: PathBuf,
+        /// Print only the readable keys, as JSON for `import`
+        #[arg(long)]
+        export: bool,
+        #[command(flatten)]
+        owner: Owner,
+    },
+    /// Run a long-lived node, as a seed and keeper of the shared keys
+    Agent(agent::Args),
+    /// Print a new secret
+    Secret,
+    /// Print the completions for a shell
+    Completions {
+        /// The shell
+        shell: clap_complete::Shell,
+    },
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Owner {
+    /// Read the own keys of this member, instead of the shared keys
+    #[arg(long, value_name = "ID")]
+    member: Option<OsString>,
+}
+
+impl Owner {
+    pub(crate) fn id(&self) -> Option<&[u8]> {
+        self.member.as_ref().map(|id| id.as_encoded_bytes())
+    }
+}
+
+#[derive(Args, Clone, Copy, Debug)]
+pub(crate) struct Quorum {
+    /// Wait until every live member has confirmed
+    #[arg(long)]
+    pub(crate) all: bool,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Watch {
+    /// Only the keys that start with this
+    pub(crate) prefix: Option<OsString>,
+    /// Only the shared keys
+    #[arg(long, conflicts_with = "member")]
+    pub(crate) shared: bool,
+    /// Only the own keys and the state of this member
+    #[arg(long, value_name = "ID")]
+    pub(crate) member: Option<OsString>,
+    /// Skip the current state
+    #[arg(long)]
+    pub(crate) updates: bool,
+    /// The command. It gets PLASMID_CHANGE, PLASMID_KEY, PLASMID_VALUE and PLASMID_MEMBER
+    #[arg(last = true)]
+    pub(crate) command: Vec<OsString>,
+}
+
+/// Parses a time. It needs a unit, because other tools read a plain number as seconds, and the
+/// options of a node as milliseconds.
+fn parse_time(text: &str) -> Result<Duration, &'static str> {
+    const CENTURY: Duration = Duration::from_secs(100 * 366 * 24 * 3600);
+    match humantime::parse_duration(text.trim()) {
+        Ok(time) if (Duration::from_millis(1)..=CENTURY).contains(&time) => Ok(time),
+        Ok(_) => Err("the time must be between 1ms and 100years"),
+        Err(_) => Err("give a time with its unit, such as 500ms, 30s or 2h"),
+    }
+}

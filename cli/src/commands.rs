@@ -1,0 +1,8 @@
+//! The short commands.
+
+pub(crate) mod doctor;
+pub(crate) mod inspect;
+pub(crate) mod members;
+pub(crate) mod read;
+pub(crate) mod watch;
+pub(crate) mod write;

@@ -1,0 +1,56 @@
+//! Asks one seed or member for its state and its clock. This changes nothing.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use plasmid::{Config, Host, Mode};
+
+use crate::connection::{Connection, Fault};
+use crate::text::now_ms;
+
+/// The newest write of a shared key at one node.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Held {
+    pub(super) version: u64,
+    pub(super) writer: Vec<u8>,
+    /// The size of the value. `None` if the key was deleted or has expired.
+    pub(super) len: Option<usize>,
+}
+
+/// What a node has answered.
+#[derive(Clone, Debug)]
+pub(super) struct Examined {
+    pub(super) id: Vec<u8>,
+    pub(super) clock_ahead_ms: Option<i64>,
+    pub(super) held: Option<Held>,
+}
+
+#[derive(Clone)]
+pub(super) struct Examiner {
+    /// The visitor's host.
+    pub(super) host: Host,
+    pub(super) key: Option<Vec<u8>>,
+    pub(super) timeout: Duration,
+}
+
+impl Examiner {
+    pub(super) fn examine(&self, address: SocketAddr) -> Result<Examined, Fault> {
+        // Only an empty host learns exactly what the node holds. Without a key, the visitor's host
+        // saves the transfer.
+        let host = if self.key.is_some() { self.empty_host()? } else { self.host.clone() };
+        let round = Connection::open(&host, address, Mode::Pull, self.timeout)?.round()?;
+        let held = host.read(|host| {
+            let write = host.view().shared_write(self.key.as_ref()?)?;
+            let value = write.value.filter(|_| write.end_ms.is_none_or(|end| now_ms() < end));
+            let (version, writer) = (write.version, write.writer.to_vec());
+            Some(Held { version, writer, len: value.map(<[u8]>::len) })
+        })?;
+        Ok(Examined { id: round.peer, clock_ahead_ms: round.clock_ahead_ms, held })
+    }
+
+    fn empty_host(&self) -> Result<Host, plasmid::Error> {
+        let (id, config): (_, Config) =
+            self.host.read(|host| (host.id().to_vec(), host.config().clone()))?;
+        Host::new(id, config)
+    }
+}

@@ -1,0 +1,42 @@
+//! `plasmid members` and `plasmid evict`.
+
+use plasmid::{Member, MemberState};
+
+use crate::args::Quorum;
+use crate::confirm::confirm;
+use crate::connection::Subject;
+use crate::entries;
+use crate::failure::{Failure, Result};
+use crate::output::Output;
+use crate::text::{self, quoted};
+use crate::visit::Visit;
+
+pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Result {
+    let mut members = visit.members()?;
+    members.retain(|member| state.is_none_or(|state| member.state.name() == state));
+    let addresses =
+        |member: &Member| member.addresses.iter().map(ToString::to_string).collect::<Vec<_>>();
+    if out.is_json {
+        let objects = members.iter().map(|member| {
+            let state = member.state.name().as_bytes();
+            let mut object = text::object([("id", &*member.id), ("state", state)]);
+            object["addresses"] = addresses(member).into();
+            object
+        });
+        return out.json(&objects.collect());
+    }
+    let rows = members.iter().map(|member| {
+        [member.id.clone(), member.state.name().into(), addresses(member).join(",").into()]
+    });
+    out.table(["ID", "STATE", "ADDRESSES"], rows)
+}
+
+/// Evicts a member. Returns the number of members that have confirmed it.
+pub(crate) fn evict(visit: &Visit, id: &[u8], quorum: Quorum) -> Result<usize> {
+    if entries::member(&visit.host().view()?, id)?.member_state() == MemberState::Alive {
+        let id = quoted(id);
+        return Err(Failure::usage(format!("{id} is alive, and would come back: stop it first")));
+    }
+    visit.host().change(|host| host.evict_as_visitor(id))?.map_err(Failure::usage)?;
+    confirm(visit, [(Subject::Member(id.to_vec()), 0)].into(), quorum)
+}

@@ -1,0 +1,175 @@
+//! A direct connection to one node. Unlike the visitor's own connections, it shows what happens in
+//! each round.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::io::{self, ErrorKind, Read as _, Write as _};
+use std::net::{SocketAddr, TcpStream};
+use std::time::Duration;
+
+use plasmid::core::wire::Message;
+use plasmid::core::{self, StreamTerms};
+use plasmid::{Answer, Host, Mode, Node, Rounds};
+
+use crate::text::now_ms;
+
+/// The reason why a round has failed.
+#[derive(Debug)]
+pub(crate) enum Fault {
+    Network(io::Error),
+    /// The peer has closed the connection before its first message. A node does that to strangers.
+    Rejected,
+    Protocol(plasmid::Error),
+}
+
+impl From<io::Error> for Fault {
+    fn from(error: io::Error) -> Self {
+        Fault::Network(error)
+    }
+}
+
+impl From<plasmid::Error> for Fault {
+    fn from(error: plasmid::Error) -> Self {
+        Fault::Protocol(error)
+    }
+}
+
+impl fmt::Display for Fault {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Fault::Network(error) => match error.kind() {
+                ErrorKind::ConnectionRefused => {
+                    f.write_str("refuses connections: check that a node listens on this port")
+                }
+                ErrorKind::TimedOut | ErrorKind::WouldBlock => f.write_str(
+                    "does not answer: check that the node runs, and that no firewall blocks the \
+                     port",
+                ),
+                _ => write!(f, "cannot be reached: {error}"),
+            },
+            Fault::Rejected => f.write_str(
+                "closes the connection: a node does that if its secret or its cluster name is \
+                 another, and its log says which",
+            ),
+            Fault::Protocol(plasmid::Error::Host(
+                core::Error::Malformed(_) | core::Error::Limit { .. },
+            )) => f.write_str("does not answer like a node: check the port"),
+            Fault::Protocol(error) => write!(f, "has answered, but {error}"),
+        }
+    }
+}
+
+/// What a key or an id in a message names.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subject {
+    SharedKey(Vec<u8>),
+    Member(Vec<u8>),
+}
+
+/// The observations of a complete round.
+#[derive(Debug, Default)]
+pub(crate) struct Round {
+    pub(crate) peer: Vec<u8>,
+    /// Everything of which the peer lacked the newest state, so that the host had to send it.
+    pub(crate) sent: BTreeSet<Subject>,
+    /// The least amount by which the peer's clock is ahead, or behind if negative. `None` if the
+    /// peer does not show its clock.
+    pub(crate) clock_ahead_ms: Option<i64>,
+}
+
+pub(crate) struct Connection {
+    host: Host,
+    socket: TcpStream,
+    stream: core::Stream,
+}
+
+impl Connection {
+    /// Connects. `timeout` limits this, and each later wait for the peer.
+    pub(crate) fn open(
+        host: &Host,
+        address: SocketAddr,
+        mode: Mode,
+        timeout: Duration,
+    ) -> Result<Connection, Fault> {
+        let socket = TcpStream::connect_timeout(&address, timeout)?;
+        socket.set_nodelay(true)?;
+        socket.set_read_timeout(Some(timeout))?;
+        socket.set_write_timeout(Some(timeout))?;
+        let stream = host.read(|host| host.create_stream(Rounds::Many, mode))?;
+        Ok(Connection { host: host.clone(), socket, stream })
+    }
+
+    pub(crate) fn round(&mut self) -> Result<Round, Fault> {
+        let Connection { host, socket, stream } = self;
+        let (mut round, mut buffer) = (Round::default(), vec![0; 64 << 10]);
+        let (before, started_ms) = (stream.rounds(), now_ms());
+        stream.gossip();
+        loop {
+            loop {
+                let bytes = host.change(|host| stream.transmit(host, 1 << 20))?;
+                if bytes.is_empty() {
+                    break;
+                }
+                socket.write_all(&bytes)?;
+            }
+            if stream.rounds() > before {
+                return Ok(round);
+            }
+            let len = match socket.read(&mut buffer) {
+                Err(error) if error.kind() == ErrorKind::Interrupted => continue,
+                Err(error) if error.kind() == ErrorKind::ConnectionReset => 0,
+                other => other?,
+            };
+            if len == 0 {
+                let is_first = before == 0 && round.peer.is_empty();
+                let closed = io::Error::other("it has closed the connection");
+                return Err(if is_first { Fault::Rejected } else { closed.into() });
+            }
+            let received = host.change(|host| {
+                stream.receive_with(&buffer[..len], |bytes, terms| {
+                    respond(host, bytes, terms, started_ms, &mut round)
+                })
+            });
+            received?.map_err(plasmid::Error::from)?;
+        }
+    }
+}
+
+/// Takes the four steps of the protocol for one message, and records the observations.
+fn respond(
+    host: &mut core::Host,
+    bytes: &[u8],
+    terms: StreamTerms,
+    started_ms: u64,
+    round: &mut Round,
+) -> Result<Answer, core::Error> {
+    let mut terms = host.view().stream_terms(terms);
+    let bytes = terms.unpack(bytes)?;
+    let message = terms.decode(&bytes)?;
+    round.peer = message.sender.id.to_vec();
+    if let Some(time_ms) = message.time_ms() {
+        // The peer has read its clock between the start of the round and now.
+        let nearest_ms = time_ms.min(now_ms()).max(started_ms);
+        round.clock_ahead_ms = Some(time_ms as i64 - nearest_ms as i64);
+    }
+    let applied = host.apply(&message);
+    let answer = host.view().answer(&message, applied, &terms);
+    host.learn(&message, &answer);
+    if let Some(sent) = &answer.message {
+        let sent = terms.unpack(sent)?;
+        round.sent.extend(Message::decode(&sent)?.updates().map(
+            |updates| match updates.is_shared {
+                true => Subject::SharedKey(updates.id.to_vec()),
+                false => Subject::Member(updates.id.to_vec()),
+            },
+        ));
+    }
+    Ok(answer)
+}
+
+/// Returns the ports of this machine on which a node may listen. A node that listens on all
+/// interfaces does not know its address until it has met another member.
+pub(crate) fn open_local_ports() -> Vec<SocketAddr> {
+    let timeout = Duration::from_millis(100);
+    Node::local_ports().filter(|port| TcpStream::connect_timeout(port, timeout).is_ok()).collect()
+}

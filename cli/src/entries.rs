@@ -1,0 +1,59 @@
+//! Reads the shared keys, or the own keys of a member, from a view.
+
+use plasmid::core::SharedWrite;
+use plasmid::{Participant, Status, View};
+
+use crate::failure::{Code, Failure, Result};
+use crate::text::{now_ms, quoted};
+
+/// A key that has a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) key: Vec<u8>,
+    pub(crate) value: Vec<u8>,
+    /// The time that is left until the key expires.
+    pub(crate) ttl_ms: Option<u64>,
+}
+
+/// Returns the entry of a write, unless it is a delete or has expired.
+fn entry_of(write: SharedWrite<'_>, now_ms: u64) -> Option<Entry> {
+    let ttl_ms = write.end_ms.map(|end_ms| end_ms.saturating_sub(now_ms));
+    let value = write.value.filter(|_| ttl_ms != Some(0))?;
+    Some(Entry { key: write.key.to_vec(), value: value.to_vec(), ttl_ms })
+}
+
+pub(crate) fn member<'a>(view: &'a View, id: &[u8]) -> Result<Participant<'a>> {
+    let member = view.participant(id).filter(|member| member.status() == Status::Present);
+    member.ok_or_else(|| Failure::new(Code::No, format!("there is no member {}", quoted(id))))
+}
+
+/// Returns a key of `owner`, or a shared key if there is no owner.
+pub(crate) fn get(view: &View, owner: Option<&[u8]>, key: &[u8]) -> Result<Option<Entry>> {
+    let Some(id) = owner else {
+        return Ok(view.shared_write(key).and_then(|write| entry_of(write, now_ms())));
+    };
+    let value = member(view, id)?.get(key);
+    Ok(value.map(|value| Entry { key: key.to_vec(), value: value.to_vec(), ttl_ms: None }))
+}
+
+/// Likewise, returns all keys with a prefix, in ascending order.
+pub(crate) fn list(view: &View, owner: Option<&[u8]>, prefix: &[u8]) -> Result<Vec<Entry>> {
+    let now_ms = now_ms();
+    let mut entries: Vec<Entry> = match owner {
+        None => view.shared_writes().filter_map(|write| entry_of(write, now_ms)).collect(),
+        Some(id) => {
+            let updates = member(view, id)?.entries().into_iter();
+            let entries = updates.filter_map(|update| {
+                Some(Entry {
+                    key: update.key.to_vec(),
+                    value: update.value?.to_vec(),
+                    ttl_ms: None,
+                })
+            });
+            entries.collect()
+        }
+    };
+    entries.retain(|entry| entry.key.starts_with(prefix));
+    entries.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+    Ok(entries)
+}

@@ -1,0 +1,95 @@
+//! Checks writes against the limits of the members, before anything changes.
+
+use std::collections::BTreeSet;
+
+use plasmid::{Config, Limits};
+
+use crate::entries::Entry;
+use crate::failure::Result;
+use crate::text::quoted;
+use crate::visit::Visit;
+
+/// The size of a shared key. No option raises it.
+const MAX_KEY_BYTES: usize = 128;
+
+pub(crate) fn check_key(key: &[u8]) -> std::result::Result<(), String> {
+    match key.len() {
+        1..=MAX_KEY_BYTES => Ok(()),
+        len => Err(format!("the key has {len} bytes, but a shared key has 1 to {MAX_KEY_BYTES}")),
+    }
+}
+
+/// The smallest value of a limit among the live members.
+pub(crate) struct Bound {
+    pub(crate) max: u64,
+    /// The sentence that states the limit, and the member that has it.
+    pub(crate) rule: String,
+}
+
+/// The limits that concern writes of shared keys.
+pub(crate) struct Bounds {
+    key_bytes: Bound,
+    pub(crate) value_bytes: Bound,
+    shared_keys: Bound,
+    state_bytes: Bound,
+}
+
+impl Bounds {
+    pub(crate) fn of(visit: &Visit) -> Result<Bounds> {
+        let mut members = Vec::new();
+        for member in visit.live_members()? {
+            members.extend(visit.node.limits_of(&member.id)?.map(|limits| (member.id, limits)));
+        }
+        let bound = |name: &str, get: fn(&Limits) -> u64| {
+            let (max, place) = match members.iter().min_by_key(|(_, limits)| get(limits)) {
+                Some((id, limits)) => (get(limits), format!("at {}", quoted(id))),
+                None => (get(&Limits::default()), "by default".to_owned()),
+            };
+            Bound { max, rule: format!("the limit {name} is {max} {place}") }
+        };
+        Ok(Bounds {
+            key_bytes: bound("key_bytes", |limits| limits.key_bytes),
+            value_bytes: bound("value_bytes", |limits| limits.value_bytes),
+            shared_keys: bound("shared_keys", |limits| limits.shared_keys),
+            state_bytes: bound("state_bytes", |limits| limits.state_bytes),
+        })
+    }
+
+    /// Returns the index of the first entry that does not fit into `view`, and the cause.
+    pub(crate) fn first_excess(
+        &self,
+        view: &plasmid::View,
+        entries: &[Entry],
+    ) -> Option<(usize, String)> {
+        let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
+        let (mut permanent, mut was_permanent, mut expiring, mut bytes) = (0, 0, 0, 0);
+        for write in view.shared_writes() {
+            let Some(value) = write.value else { continue };
+            was_permanent += u64::from(write.end_ms.is_none());
+            if !written.contains(write.key) {
+                permanent += u64::from(write.end_ms.is_none());
+                bytes += (write.key.len() + value.len()) as u64;
+            }
+        }
+        let max_expiring = Config::default().remembered;
+        entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl_ms })| {
+            permanent += u64::from(ttl_ms.is_none());
+            expiring += usize::from(ttl_ms.is_some());
+            bytes += (key.len() + value.len()) as u64;
+            let cause = if key.len() as u64 > self.key_bytes.max {
+                format!("the key has {} bytes, but {}", key.len(), self.key_bytes.rule)
+            } else if value.len() as u64 > self.value_bytes.max {
+                format!("the value has {} bytes, but {}", value.len(), self.value_bytes.rule)
+            } else if permanent > self.shared_keys.max.max(was_permanent) {
+                format!("there would be {permanent} shared keys, but {}", self.shared_keys.rule)
+            } else if expiring > max_expiring {
+                format!("a cluster gossips at most {max_expiring} keys with a TTL")
+            } else if bytes > self.state_bytes.max {
+                format!("the shared keys would have {bytes} bytes, but {}", self.state_bytes.rule)
+            } else {
+                return None;
+            };
+            Some((at, cause))
+        })
+    }
+}

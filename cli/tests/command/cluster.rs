@@ -1,0 +1,166 @@
+//! A cluster with a name of its own, and the command that talks to it.
+
+use std::ffi::OsStr;
+use std::io::{Read as _, Write as _};
+use std::net::TcpListener;
+use std::process::{Command, Stdio};
+use std::sync::{Arc, Mutex};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use plasmid::{Config, Host, MemberState, Node, NodeBuilder, Rounds};
+
+/// Only a test that fails waits this long.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
+
+pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
+    let start = Instant::now();
+    while !is_true() {
+        assert!(start.elapsed() < PATIENCE, "never true: {what}");
+        thread::sleep(Duration::from_millis(10));
+    }
+}
+
+/// The command, without the variables of the machine.
+pub(crate) fn plasmid(arguments: &[impl AsRef<OsStr>]) -> Command {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_plasmid"));
+    command.env_clear().env("PATH", "/usr/bin:/bin").args(arguments);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command
+}
+
+/// The result of a command.
+#[derive(Debug)]
+pub(crate) struct Ran {
+    pub(crate) code: Option<i32>,
+    pub(crate) out: Vec<u8>,
+    pub(crate) error: String,
+}
+
+pub(crate) fn finish(command: &mut Command, input: &[u8]) -> Ran {
+    let mut child = command.spawn().expect("the command starts");
+    // The command may refuse the input before its end.
+    let _ = child.stdin.take().expect("a pipe").write_all(input);
+    let output = child.wait_with_output().expect("the command ends");
+    let error = String::from_utf8(output.stderr).expect("messages are UTF-8");
+    Ran { code: output.status.code(), out: output.stdout, error }
+}
+
+impl Ran {
+    pub(crate) fn text(&self) -> String {
+        String::from_utf8_lossy(&self.out).into_owned()
+    }
+
+    #[track_caller]
+    pub(crate) fn ok(self) -> String {
+        assert_eq!(self.code, Some(0), "{}{}", self.text(), self.error);
+        self.text()
+    }
+
+    #[track_caller]
+    pub(crate) fn fails(self, code: i32, message: &str) -> Ran {
+        assert!(
+            self.code == Some(code) && self.error.contains(message),
+            "{} {self:?}",
+            self.text()
+        );
+        self
+    }
+}
+
+pub(crate) struct Cluster {
+    pub(crate) name: String,
+    pub(crate) nodes: Vec<Node>,
+}
+
+impl Cluster {
+    /// Starts members with the ids `m0`, `m1` and so on.
+    pub(crate) fn of(members: usize) -> Cluster {
+        let name = format!("test-{:x}", plasmid::new_process().expect("entropy").nonce);
+        let mut cluster = Cluster { name, nodes: Vec::new() };
+        (0..members).for_each(|at| cluster.add(&format!("m{at}"), |node| node));
+        cluster
+    }
+
+    /// Starts a member, and waits until all members know it.
+    pub(crate) fn add(&mut self, id: &str, configure: impl FnOnce(NodeBuilder) -> NodeBuilder) {
+        let node = configure(Node::builder(&self.name).id(id)).start().expect("a node");
+        node.wait_ready(PATIENCE).expect("an end of the search");
+        self.nodes.push(node);
+        eventually("the members know each other", || {
+            self.nodes.iter().all(|node| {
+                let members = node.members().expect("members");
+                members.iter().filter(|one| one.state == MemberState::Alive).count()
+                    == self.nodes.len()
+            })
+        });
+    }
+
+    pub(crate) fn host(&self) -> &Host {
+        self.nodes[0].host()
+    }
+
+    /// Waits until the other members have what the first one has written.
+    pub(crate) fn settle(&self) {
+        let others = self.nodes.len() as u64 - 1;
+        if others > 0 {
+            self.host().wait_seen(None, Some(others), PATIENCE).expect("confirmations");
+        }
+    }
+
+    pub(crate) fn command(&self, arguments: &[impl AsRef<OsStr>]) -> Command {
+        let mut command = plasmid(&["--timeout", "2m", "--cluster", &self.name]);
+        command.args(arguments);
+        command
+    }
+
+    /// Runs the command with the words of `line`.
+    pub(crate) fn run(&self, line: &str) -> Ran {
+        self.feed(line, b"")
+    }
+
+    pub(crate) fn feed(&self, line: &str, input: &[u8]) -> Ran {
+        finish(&mut self.command(&line.split(' ').collect::<Vec<_>>()), input)
+    }
+
+    pub(crate) fn config(&self) -> Config {
+        Config { cluster: self.name.clone().into(), ..Config::default() }
+    }
+}
+
+pub(crate) fn shared(host: &Host, key: impl AsRef<[u8]>) -> Option<Vec<u8>> {
+    host.shared().get(key).expect("an open host")
+}
+
+/// Answers connections with a host that is no node, so it publishes no limits and its clock can be
+/// set. Calls `before` before it handles any bytes. Returns the address.
+pub(crate) fn serve(host: Host, before: impl FnMut(&Host) + Send + 'static) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = listener.local_addr().expect("an address").to_string();
+    let before = Arc::new(Mutex::new(before));
+    thread::spawn(move || {
+        for mut socket in listener.incoming().flatten() {
+            let (host, before) = (host.clone(), before.clone());
+            thread::spawn(move || {
+                let mut exchange = host.exchange(Rounds::Many).expect("an open host");
+                let mut buffer = [0; 4096];
+                while let Ok(len @ 1..) = socket.read(&mut buffer) {
+                    let mut before = before.lock().expect("no panic");
+                    before(&host);
+                    let Ok(()) = exchange.receive(&buffer[..len]) else { return };
+                    drop(before);
+                    let answer = exchange.transmit(usize::MAX).expect("an open host");
+                    let Ok(()) = socket.write_all(&answer) else { return };
+                }
+            });
+        }
+    });
+    address
+}
+
+/// An address at which nothing listens. Only root could open its port.
+pub(crate) const CLOSED_PORT: &str = "127.0.0.1:1";
+
+pub(crate) fn now() -> Duration {
+    std::time::SystemTime::UNIX_EPOCH.elapsed().expect("a time after 1970")
+}

@@ -1,0 +1,10 @@
+//! Runs the short commands as a user does, against real nodes.
+
+mod cluster;
+mod doctor;
+mod documents;
+mod inspect;
+mod keys;
+mod members;
+mod terminal;
+mod watch;

@@ -1,0 +1,106 @@
+//! `watch`.
+
+use std::io::{BufRead as _, BufReader, Read};
+use std::process::Child;
+use std::sync::mpsc::{Receiver, channel};
+
+use crate::cluster::{Cluster, PATIENCE, eventually};
+
+/// A running watch, with the lines of its output and of its messages.
+struct Watcher {
+    child: Child,
+    out: Receiver<String>,
+    error: Receiver<String>,
+}
+
+fn lines(pipe: Option<impl Read + Send + 'static>) -> Receiver<String> {
+    let (sender, receiver) = channel();
+    let mut lines = BufReader::new(pipe.expect("a pipe")).lines().map_while(Result::ok);
+    std::thread::spawn(move || lines.try_for_each(|line| sender.send(line)));
+    receiver
+}
+
+impl Watcher {
+    fn start(cluster: &Cluster, arguments: &[&str]) -> Watcher {
+        let mut child = cluster.command(&["watch"]).args(arguments).spawn().expect("a start");
+        Watcher { out: lines(child.stdout.take()), error: lines(child.stderr.take()), child }
+    }
+
+    fn line(&self) -> String {
+        self.out.recv_timeout(PATIENCE).expect("a line")
+    }
+
+    fn message(&self) -> String {
+        self.error.recv_timeout(PATIENCE).expect("a message")
+    }
+}
+
+impl Drop for Watcher {
+    fn drop(&mut self) {
+        let _ = self.child.kill();
+        let _ = self.child.wait();
+    }
+}
+
+#[test]
+fn the_state_comes_first_and_then_each_change() {
+    let mut cluster = Cluster::of(1);
+    cluster.host().shared().set("flags/sale", "on").expect("a write");
+    cluster.host().shared().set("other", "x").expect("a write");
+    let watcher = Watcher::start(&cluster, &["flags/"]);
+    assert_eq!(watcher.line(), "set\tshared\tflags/sale\ton");
+    cluster.host().shared().delete("flags/sale").expect("a write");
+    assert_eq!(watcher.line(), "delete\tshared\tflags/sale");
+
+    // Only a member with such a key is of interest when it comes or goes.
+    cluster.add("m1", |node| node);
+    cluster.nodes[1].host().set("flags/own", "a\nb").expect("a write");
+    assert_eq!(watcher.line(), "set\tm1\tflags/own\ta\\nb");
+    cluster.nodes.pop();
+    assert_eq!(watcher.line(), "leave\tm1");
+}
+
+#[test]
+fn updates_skips_the_state() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("old", "x").expect("a write");
+    let watcher = Watcher::start(&cluster, &["--updates", "--json"]);
+    let mut first = None;
+    eventually("the watch has started", || {
+        cluster.host().shared().set("new", "y").expect("a write");
+        first = watcher.out.try_recv().ok();
+        first.is_some()
+    });
+    let expected = r#"{"change":"set","key":"new","member":"m0","shared":true,"value":"y"}"#;
+    assert_eq!(first.as_deref(), Some(expected));
+}
+
+#[test]
+fn a_command_gets_each_change_and_may_fail() {
+    let cluster = Cluster::of(1);
+    let script = "echo \"$PLASMID_CHANGE $PLASMID_KEY ${PLASMID_VALUE-unset} $PLASMID_MEMBER \
+                  $(wc -c) $0\"; exit 7";
+    cluster.host().shared().set("k", "$(id)").expect("a write");
+    let watcher = Watcher::start(&cluster, &["--shared", "--", "sh", "-c", script, "$HOME"]);
+    assert_eq!(watcher.line(), "set k $(id) m0 5 $HOME");
+    assert!(watcher.message().contains("set 'k': 'sh' has failed with exit status: 7"));
+    for value in [vec![0; 3], vec![b'x'; 200_000]] {
+        cluster.host().shared().set("k", &value).expect("a write");
+        assert_eq!(watcher.line(), format!("set k unset m0 {} $HOME", value.len()));
+        assert!(watcher.message().contains("read standard input"));
+        watcher.message();
+    }
+    cluster.run("watch -- /nowhere").fails(2, "cannot run '/nowhere'");
+}
+
+#[test]
+fn a_lost_cluster_is_reported_and_found_again() {
+    let mut cluster = Cluster::of(1);
+    let watcher = Watcher::start(&cluster, &[]);
+    assert_eq!(watcher.line(), "join\tm0");
+    cluster.nodes.clear();
+    assert!(watcher.message().contains("lost the cluster"));
+    cluster.add("m1", |node| node);
+    assert!(watcher.message().contains("found the cluster again"));
+    while watcher.line() != "join\tm1" {}
+}
