@@ -1,0 +1,94 @@
+//! Decides which requests the agent answers. SECURITY.md describes the threats.
+
+use std::net::{IpAddr, SocketAddr};
+
+use hyper::StatusCode;
+use hyper::header::{AUTHORIZATION, HOST, HeaderMap, HeaderName, ORIGIN};
+
+use crate::agent::reply::Refusal;
+use crate::agent::token::{self, Token};
+
+/// The paths that monitoring systems request. They reveal no ids, keys or values.
+const MONITORING: [&str; 2] = ["/healthz", "/metrics"];
+
+pub(super) struct Access {
+    is_loopback: bool,
+    token: Option<Token>,
+    /// The DNS names that belong to this agent, besides `localhost`.
+    names: Vec<String>,
+}
+
+impl Access {
+    /// Fails if other machines could use a server at `address` without a token.
+    pub(super) fn new(
+        address: SocketAddr,
+        token: Option<Token>,
+        names: Vec<String>,
+    ) -> Result<Access, String> {
+        let is_loopback = address.ip().to_canonical().is_loopback();
+        if !is_loopback && token.is_none() {
+            return Err(format!(
+                "other machines can reach {address}, so the page needs a token: set {} or \
+                 --http-token-file. `plasmid secret` prints a good one",
+                token::VARIABLE
+            ));
+        }
+        Ok(Access { is_loopback, token, names })
+    }
+
+    pub(super) fn check(&self, path: &str, headers: &HeaderMap) -> Result<(), Refusal> {
+        let header = |name: HeaderName| headers.get(name).map(|one| one.to_str().unwrap_or(""));
+        let is_monitoring = MONITORING.contains(&path);
+        if is_monitoring && !self.is_loopback {
+            // These are public, and a scraper may use any name for this machine.
+            return Ok(());
+        }
+        let host = header(HOST).unwrap_or("");
+        if !self.is_own_host(host) {
+            let text = "The agent does not know the name in this URL. Use localhost or an IP \
+                        address, or start the agent with --http-host NAME.";
+            return Err(Refusal::new(StatusCode::FORBIDDEN, text));
+        }
+        if header(ORIGIN).is_some_and(|origin| !self.is_own_origin(origin, host)) {
+            let text = "The request comes from the page of another site. If that is your reverse \
+                        proxy, start the agent with --http-host NAME.";
+            return Err(Refusal::new(StatusCode::FORBIDDEN, text));
+        }
+        let authorization = header(AUTHORIZATION).unwrap_or("");
+        if !is_monitoring && self.token.as_ref().is_some_and(|token| !token.is_in(authorization)) {
+            let text = "Give the agent's token: in a browser as the password, with any user name, \
+                        or in the header `Authorization: Bearer TOKEN`.";
+            return Err(Refusal::new(StatusCode::UNAUTHORIZED, text));
+        }
+        Ok(())
+    }
+
+    /// An attacker can point a DNS name at this agent, but cannot own `localhost` or an IP address.
+    /// The port does not matter, because a tunnel changes it.
+    fn is_own_host(&self, host: &str) -> bool {
+        let name = without_port(host);
+        let ip = name.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(name);
+        name.eq_ignore_ascii_case("localhost")
+            || ip.parse::<IpAddr>().is_ok()
+            || self.is_named(name)
+    }
+
+    fn is_own_origin(&self, origin: &str, host: &str) -> bool {
+        let site = origin.strip_prefix("http://").or_else(|| origin.strip_prefix("https://"));
+        // A reverse proxy may have replaced `Host`.
+        site.is_some_and(|site| {
+            site.eq_ignore_ascii_case(host) || self.is_named(without_port(site))
+        })
+    }
+
+    fn is_named(&self, name: &str) -> bool {
+        self.names.iter().any(|own| own.eq_ignore_ascii_case(name))
+    }
+}
+
+fn without_port(host: &str) -> &str {
+    match host.rsplit_once(':') {
+        Some((name, port)) if port.parse::<u16>().is_ok() => name,
+        _ => host,
+    }
+}

@@ -1,0 +1,66 @@
+//! Addresses and names of the HTTP server, as people type them.
+
+use std::net::{Ipv4Addr, SocketAddr};
+
+/// Parses the value of `--http`. The result is a loopback address unless `text` has another IP.
+pub(super) fn parse(text: &str) -> Result<SocketAddr, String> {
+    if let Ok(address) = text.parse() {
+        return Ok(address);
+    }
+    let (host, port) = text.rsplit_once(':').unwrap_or(("", text));
+    match port.parse() {
+        Ok(port) if host.is_empty() || host.eq_ignore_ascii_case("localhost") => {
+            Ok((Ipv4Addr::LOCALHOST, port).into())
+        }
+        _ => Err("give a port up to 65535, alone or after localhost or an IP address: 8080, \
+                  localhost:8080, 0.0.0.0:8080 or [::1]:8080"
+            .to_owned()),
+    }
+}
+
+/// Parses the value of `--http-host`.
+pub(super) fn parse_name(text: &str) -> Result<String, String> {
+    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "-._".contains(letter);
+    if text.is_empty() || !text.chars().all(is_allowed) {
+        return Err("give a DNS name without a scheme or a port, such as agent.example.com".into());
+    }
+    Ok(text.to_owned())
+}
+
+/// The URL at which a browser on this machine reaches a server that listens at `address`.
+pub(super) fn url(address: SocketAddr) -> String {
+    match address.ip().is_unspecified() {
+        true => format!("http://localhost:{}/", address.port()),
+        false => format!("http://{address}/"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_ip_address_leaves_loopback() {
+        for (text, expected) in [
+            ("8080", "127.0.0.1:8080"),
+            (":8080", "127.0.0.1:8080"),
+            ("LocalHost:8080", "127.0.0.1:8080"),
+            ("0.0.0.0:8080", "0.0.0.0:8080"),
+            ("[::1]:8080", "[::1]:8080"),
+        ] {
+            assert_eq!(parse(text).map(|address| address.to_string()).as_deref(), Ok(expected));
+        }
+        for text in ["", "65536", "localhost", "::1", "10.0.0.1", "shop:80", "http://localhost:80"]
+        {
+            assert!(parse(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_name_has_no_scheme_and_no_port() {
+        assert!(parse_name("agent-1.example.com").is_ok());
+        for text in ["", "example.com:443", "https://example.com", "*"] {
+            assert!(parse_name(text).is_err(), "{text}");
+        }
+    }
+}

@@ -1,0 +1,50 @@
+//! Writes the events of the node to standard error.
+
+use std::io::{self, Write as _};
+use std::time::{Duration, UNIX_EPOCH};
+
+use plasmid::{Error, Event, Node};
+
+/// Logs each event until the node has closed or failed, and returns the reason.
+pub(super) fn follow(node: &Node) -> Error {
+    let mut last = 0;
+    loop {
+        // Check first. Otherwise an event and the end could both come after the read.
+        let running = node.wait_joined(Duration::ZERO);
+        for event in node.events(last, Duration::from_secs(3600)) {
+            last = event.number;
+            // The agent also works if nobody reads its log.
+            let _ = io::stderr().write_all(line(&event).as_bytes());
+        }
+        match running {
+            Ok(()) | Err(Error::TimedOut(_)) => {}
+            Err(reason) => return reason,
+        }
+    }
+}
+
+fn line(event: &Event) -> String {
+    let time = humantime::format_rfc3339_millis(UNIX_EPOCH + event.at);
+    format!("{time} {}\n", escape(&event.text))
+}
+
+/// Escapes control characters, with which a peer could forge a line or command the terminal.
+pub(super) fn escape(text: &str) -> String {
+    let escape = |letter: char| match letter.is_control() {
+        true => letter.escape_default().to_string(),
+        false => letter.to_string(),
+    };
+    text.chars().map(escape).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_event_is_one_line_without_control_characters() {
+        let text = "é\n\x1b[2J\u{9b}".to_owned();
+        let event = Event { number: 1, at: Duration::from_millis(1500), text };
+        assert_eq!(line(&event), "1970-01-01T00:00:01.500Z é\\n\\u{1b}[2J\\u{9b}\n");
+    }
+}

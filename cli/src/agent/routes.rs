@@ -1,0 +1,80 @@
+//! Maps each request to its handler. docs/agent.md lists the routes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hyper::body::Incoming;
+use hyper::header::{ALLOW, HeaderValue};
+use hyper::{Request, StatusCode};
+
+use crate::agent::access::Access;
+use crate::agent::reply::{self, Refusal, Reply};
+use crate::agent::state::State;
+use crate::agent::{feed, keys};
+
+const PROMETHEUS: &str = "text/plain; version=0.0.4; charset=utf-8";
+const SCRIPT: &str = "text/javascript; charset=utf-8";
+
+/// The path, content type and text of each file of the page.
+const FILES: &[(&str, &str, &str)] = &[
+    ("/", "text/html; charset=utf-8", include_str!("../../page/index.html")),
+    ("/page/icon.svg", "image/svg+xml", include_str!("../../page/icon.svg")),
+    ("/page/style.css", "text/css; charset=utf-8", include_str!("../../page/style.css")),
+    ("/page/agent.js", SCRIPT, include_str!("../../page/agent.js")),
+    ("/page/cluster.js", SCRIPT, include_str!("../../page/cluster.js")),
+    ("/page/dom.js", SCRIPT, include_str!("../../page/dom.js")),
+    ("/page/editor.js", SCRIPT, include_str!("../../page/editor.js")),
+    ("/page/formats.js", SCRIPT, include_str!("../../page/formats.js")),
+    ("/page/list.js", SCRIPT, include_str!("../../page/list.js")),
+    ("/page/main.js", SCRIPT, include_str!("../../page/main.js")),
+    ("/page/table.js", SCRIPT, include_str!("../../page/table.js")),
+    ("/page/text.js", SCRIPT, include_str!("../../page/text.js")),
+];
+
+pub(super) async fn answer(
+    request: Request<Incoming>,
+    access: &Access,
+    state: &Arc<State>,
+) -> Reply {
+    let result = match access.check(request.uri().path(), request.headers()) {
+        Ok(()) => route(request, state).await,
+        Err(refusal) => Err(refusal),
+    };
+    result.unwrap_or_else(Refusal::into_reply)
+}
+
+async fn route(request: Request<Incoming>, state: &Arc<State>) -> Result<Reply, Refusal> {
+    let (head, body) = request.into_parts();
+    match (head.method.as_str(), head.uri.path()) {
+        ("GET" | "HEAD", "/healthz") => health(state).await,
+        ("GET" | "HEAD", "/metrics") => {
+            Ok(reply::whole(PROMETHEUS, state.read(|node| Ok(node.metrics())).await?))
+        }
+        ("GET" | "HEAD", "/changes") => feed::follow(&head, state).await,
+        ("GET" | "HEAD", "/own") => keys::get_own(&head, state).await,
+        ("GET" | "HEAD", "/shared") => keys::get_shared(&head, state).await,
+        ("PUT", "/shared") => keys::put(&head, body, state).await,
+        ("DELETE", "/shared") => keys::delete(&head, state).await,
+        ("GET" | "HEAD", path) => match FILES.iter().find(|file| file.0 == path) {
+            Some((_, content_type, text)) => Ok(reply::whole(content_type, *text)),
+            None => Err(Refusal::new(StatusCode::NOT_FOUND, "There is no such page.")),
+        },
+        (method, path) => {
+            let allowed = if path == "/shared" { "GET, HEAD, PUT, DELETE" } else { "GET, HEAD" };
+            let text = format!("The method {method} is not among {allowed}.");
+            let mut reply = Refusal::new(StatusCode::METHOD_NOT_ALLOWED, text).into_reply();
+            reply.headers_mut().insert(ALLOW, HeaderValue::from_static(allowed));
+            Ok(reply)
+        }
+    }
+}
+
+/// Anybody can ask, so the answer omits the node's own reason, which names seeds and files.
+async fn health(state: &State) -> Result<Reply, Refusal> {
+    let reason = match state.read(|node| node.wait_ready(Duration::ZERO)).await {
+        Ok(_) => return Ok(reply::whole(reply::TEXT, "ok\n")),
+        Err(plasmid::Error::TimedOut(_)) => "The node waits for the state of its cluster.",
+        Err(_) => "The node has stopped.",
+    };
+    Err(Refusal::new(StatusCode::SERVICE_UNAVAILABLE, reason))
+}

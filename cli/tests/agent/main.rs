@@ -1,0 +1,7 @@
+//! Tests `plasmid agent` as a process. js/test/page.test.js tests its page in a browser.
+
+mod access;
+mod changes;
+mod helpers;
+mod keys;
+mod process;

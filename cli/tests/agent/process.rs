@@ -1,0 +1,90 @@
+//! Starting, stopping, logging and monitoring.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::net::TcpListener;
+use std::path::Path;
+
+use plasmid::{MemberState, Node};
+
+use crate::helpers::{Agent, command, unique_name, until};
+
+#[test]
+fn an_agent_without_http_is_a_member_until_a_signal_ends_it() {
+    let cluster = unique_name();
+    let node = Node::builder(&cluster).start().expect("a node");
+    for signal in ["INT", "TERM"] {
+        let mut agent = Agent::spawn(&mut command(&cluster, &["--id", &format!("{signal}\x1b")]));
+        let start = format!("cluster    {cluster}\nid         {signal}\\u{{1b}}\naddresses  127.");
+        assert!(agent.introduction.starts_with(&start), "{}", agent.introduction);
+        let id = format!("{signal}\x1b").into_bytes();
+        let state = || node.members().expect("members").into_iter().find(|one| one.id == id);
+        until(|| state().is_some_and(|member| member.state == MemberState::Alive));
+        let (status, log) = agent.stop(signal);
+        assert!(status.success(), "{status}: {log}");
+        // A killed agent would remain, as a failed member.
+        until(|| state().is_none());
+    }
+}
+
+#[test]
+fn shared_keys_outlive_an_agent_with_a_data_directory() {
+    let cluster = unique_name();
+    let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster);
+    let arguments = ["--http", "0", "--allow-writes", "--data-dir"];
+    let start = || Agent::spawn(command(&cluster, &arguments).arg(&directory));
+    let mut agent = start();
+    assert_eq!(agent.put("key=sale", &[], b"on").status, 200);
+    // An open page must not keep the agent running.
+    let _page = agent.open("GET /changes", &[]);
+    assert!(agent.stop("TERM").0.success());
+    assert_eq!(start().ask("GET /shared?key=sale", &[]).text(), "on");
+    fs::remove_dir_all(directory).expect("a directory");
+}
+
+#[test]
+fn health_waits_for_a_silent_seed_and_does_not_name_it() {
+    let seed = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let address = seed.local_addr().expect("an address").to_string();
+    let mut agent = Agent::start(&["--seeds", &address]);
+    let reply = agent.ask("GET /healthz", &[]);
+    assert_eq!(
+        (reply.status, reply.text()),
+        (503, "The node waits for the state of its cluster.\n")
+    );
+
+    // The seed now refuses connections, which shows that there is no cluster to wait for.
+    drop(seed);
+    until(|| agent.ask("GET /healthz", &[]).status == 200);
+    let mut log = BufReader::new(agent.child.stderr.take().expect("a pipe")).lines();
+    assert!(log.any(|line| line.expect("text").contains(&address)));
+}
+
+#[test]
+fn metrics_have_the_format_of_prometheus() {
+    let agent = Agent::start(&["--allow-writes"]);
+    agent.put("key=sale", &[], b"on");
+    let reply = agent.ask("GET /metrics", &[]);
+    assert_eq!(reply.header("content-type"), Some("text/plain; version=0.0.4; charset=utf-8"));
+    assert!(reply.text().contains("\nplasmid_keys{map=\"shared\"} 1\n"), "{}", reply.text());
+}
+
+#[test]
+fn an_agent_that_cannot_serve_names_the_cause() {
+    let taken = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let taken = taken.local_addr().expect("an address").to_string();
+    for (arguments, token, cause) in [
+        (&["--http", &taken][..], "", "cannot serve HTTP at 127.0.0.1:"),
+        (&["--http", "shop:80"], "", "after localhost or an IP address"),
+        (&["--http", "0.0.0.0:0"], "", "needs a token: set PLASMID_HTTP_TOKEN"),
+        (&["--http", "0"], "hunter2", "PLASMID_HTTP_TOKEN must have 16 to 1024"),
+        (&["--http", "0", "--http-token-file", "missing"], "", "the token from missing"),
+        (&["--allow-writes"], "", "--http <ADDRESS>"),
+    ] {
+        let mut command = command(&unique_name(), arguments);
+        let output = command.env("PLASMID_HTTP_TOKEN", token).output().expect("the program");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success() && output.stdout.is_empty(), "{output:?}");
+        assert!(error.contains(cause) && !error.contains("hunter2"), "{error}");
+    }
+}
