@@ -36,6 +36,12 @@ test-js: examples-js js/node_modules recordings
 # The same tests with the release build that users get, and a longer memory test.
 test-js-deep: js recordings
 	cd js && DEEP=1 node --test test/*.test.js
+# The page of `plasmid agent` is checked with the tools of this package.
+.PHONY: agent-page
+test-js test-js-deep: agent-page
+agent-page: js/node_modules
+	$(CARGO) build -q -p plasmid-cli
+	cd js && npx tsc -p ../cli/page && npx prettier --check ../cli/page
 else
 test-js test-js-deep:
 	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"

@@ -8,10 +8,10 @@ const globals = require('globals')
 /** The files that only Prettier checks. Do not add to this list. */
 const exempt = [
   'benches/peers/node/{calls,plasmid_peer}.js',
-  'examples/{demo/process,member,page,two_hosts}.mjs',
+  'examples/{demo/process,member,two_hosts}.mjs',
   'js/lib/{arguments,batch,changes,encoding,errors,events,handle,host,index,maps}.js',
   'js/lib/{native,news,node,options,promises,shared,state,streams,wait}.js',
-  'js/test/{changes,examples,exit,host,memory,node,original,package,page,process}.test.js',
+  'js/test/{changes,examples,exit,host,memory,node,original,package,process}.test.js',
   'js/test/{recordings.test,streams.test,helpers,replay/calls,replay/driver}.js',
 ]
 
@@ -20,4 +20,5 @@ module.exports = [
   js.configs.recommended,
   { languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },
+  { files: ['cli/page/*.js'], languageOptions: { sourceType: 'module', globals: globals.browser } },
 ]

@@ -23,13 +23,14 @@ LINK = re.compile(r"(?<=\]\()[\w./-]+\.\w+(?=[#) ])")
 EXAMPLE = re.compile(r"<!-- \S+ -->\n(```(\w+)\n(?:(?!```).*\n)*```\n)\n?")
 ADJACENT_EXAMPLES = re.compile(f"(?:{EXAMPLE.pattern}){{2,}}")
 
+IMAGES = (".png", ".svg")
 TAB_NAMES = {"python": "Python", "js": "JavaScript", "rust": "Rust", "c": "C", "cpp": "C++"}
 LANGUAGES = {".py": "python", ".mjs": "js", ".rs": "rust", ".h": "c", ".cpp": "cpp", ".hpp": "cpp"}
 
 
 def page_path(path: str) -> str:
     """Return the path that a file has among the pages."""
-    return path if path.endswith((".md", ".svg")) else f"{path}.md"
+    return path if path.endswith((".md", *IMAGES)) else f"{path}.md"
 
 
 def tab(example: re.Match[str]) -> str:
@@ -45,15 +46,18 @@ def add(file: Path) -> None:
     page = OUT / "pages" / page_path(name)
     if page.exists():
         return
+    page.parent.mkdir(parents=True, exist_ok=True)
+    if file.suffix in IMAGES:
+        shutil.copy(file, page)
+        return
     text = file.read_text()
     links = []
     if file.suffix == ".md":
         links = LINK.findall(text)
         text = LINK.sub(lambda link: page_path(link[0]), text)
         text = ADJACENT_EXAMPLES.sub(lambda examples: EXAMPLE.sub(tab, examples[0]), text)
-    elif file.suffix != ".svg":
+    else:
         text = f"# {name}\n\n````{LANGUAGES.get(file.suffix, 'text')}\n{text}````\n"
-    page.parent.mkdir(parents=True, exist_ok=True)
     page.write_text(text)
     for link in links:
         target = (file.parent / link).resolve()

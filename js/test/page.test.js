@@ -1,19 +1,21 @@
 'use strict'
-// Tests `examples/page.mjs` in Chromium, which is found through $CHROMIUM or $PATH.
+// Tests the page of `plasmid agent` in Chromium, which is found through $CHROMIUM or $PATH.
+// cli/tests/agent tests the routes.
 
 const assert = require('node:assert/strict')
 const { spawn } = require('node:child_process')
 const { randomUUID } = require('node:crypto')
 const { once } = require('node:events')
 const { existsSync } = require('node:fs')
-const { createServer, get } = require('node:http')
+const { createServer, request } = require('node:http')
 const { join } = require('node:path')
 const { createInterface } = require('node:readline')
 const { after, before, test } = require('node:test')
 const { chromium } = require('playwright-core')
 const { Node } = require('../lib/index.js')
+const { until } = require('./helpers.js')
 
-const PROGRAM = join(__dirname, '../../examples/page.mjs')
+const PROGRAM = join(__dirname, '../../target/debug/plasmid')
 const directories = (process.env.PATH ?? '').split(':')
 const executablePath =
   process.env.CHROMIUM ??
@@ -22,6 +24,7 @@ const options = {
   skip: !executablePath && 'SKIPPED: install chromium, or set CHROMIUM to its path',
   timeout: 120_000,
 }
+const gone = { state: 'detached' }
 
 let browser
 before(async () => {
@@ -29,135 +32,248 @@ before(async () => {
 })
 after(() => browser?.close())
 
-/** Start the example server, and open its page in the browser. */
-async function open(t, cluster) {
-  const server = spawn(process.execPath, [PROGRAM, cluster], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+async function startAgent(t, cluster, flags = ['--allow-writes'], env = {}) {
+  const all = ['agent', '--cluster', cluster, '--http', '0', ...flags]
+  const agent = spawn(PROGRAM, all, { env, stdio: ['ignore', 'pipe', 'ignore'] })
+  t.after(() => agent.kill())
+  for await (const line of createInterface(agent.stdout)) {
+    const [url] = line.match(/http:\S+/) ?? []
+    if (url) return { agent, url }
+  }
+  throw new Error('the agent has not started')
+}
+
+/** Open a page. The test fails if the page throws, or violates its content security policy. */
+async function openPage(t, url, settings) {
+  const page = await browser.newPage(settings)
+  page.setDefaultTimeout(90_000)
+  const errors = []
+  page.on('pageerror', (error) => errors.push(error))
+  page.on('console', (line) => /Security Policy/.test(line.text()) && errors.push(line.text()))
+  t.after(async () => {
+    await page.close()
+    assert.deepEqual(errors, [])
   })
-  t.after(() => server.kill())
-  const [address] = await once(createInterface(server.stdout), 'line')
-  const page = await browser.newPage()
-  t.after(() => page.close())
-  await page.goto(address)
-  return { server, address, page }
+  await page.goto(url)
+  await page.getByRole('status').getByText('Live').waitFor()
+  return page
 }
 
-/** Locate the member or shared key whose element contains all of `texts`. */
-function item(page, ...texts) {
-  const items = page.locator('#members section, #shared-keys li')
-  return texts.reduce((items, hasText) => items.filter({ hasText }), items)
+/** Start a node, an agent and its page. */
+async function start(t, id = 'guest') {
+  const cluster = randomUUID()
+  const node = new Node(cluster, { id, encoding: 'buffer' })
+  t.after(() => node.close())
+  const { url } = await startAgent(t, cluster)
+  return { cluster, node, url, page: await openPage(t, url) }
 }
 
-const gone = { state: 'detached' }
+/** Locate the rows of a list that contain all of `texts`. */
+function row(page, list, ...texts) {
+  const rows = page.locator(`#${list} [role=option]`)
+  return texts.reduce((rows, hasText) => rows.filter({ hasText }), rows)
+}
+
+const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
+const valueOf = (page) => page.getByLabel('Value')
+
+async function edit(page, key) {
+  await row(page, 'keys', key).click()
+  await page.locator('#save:enabled').waitFor()
+}
+
+async function save(page, button = 'Save') {
+  await press(page, button)
+  await page.locator('dialog').waitFor({ state: 'hidden' })
+}
+
+test('the page creates, changes and deletes a key, and shows a refusal', options, async (t) => {
+  const { node, page } = await start(t)
+  await press(page, 'New key')
+  await page.locator('#key').fill('k'.repeat(129))
+  await valueOf(page).fill('new')
+  await press(page, 'Save')
+  await page.getByRole('alert').getByText('the limit is 128').waitFor()
+  await page.locator('#key').fill('flags/a&b +%')
+  await save(page)
+  await until(() => String(node.shared.get('flags/a&b +%')) === 'new')
+
+  node.shared.set('flags/a&b +%', 'old')
+  await row(page, 'changes', 'set', 'flags/a&b +% = old', 'guest').waitFor()
+  await edit(page, 'old')
+  await press(page, 'Delete')
+  await save(page, 'Delete everywhere?')
+  await row(page, 'keys').waitFor(gone)
+  await until(() => node.shared.get('flags/a&b +%') === undefined)
+})
+
+test('editing keeps every byte of a key and of its value', options, async (t) => {
+  const { node, page } = await start(t)
+  const cases = [
+    ['long', `${'x'.repeat(63)}\n`.repeat(3000), 'text'],
+    ['lines', '\ufeff\n a: 1\n\tb: 🦀\n', 'text'],
+    ['windows', 'a: 1\r\nb: 2\r\n', 'crlf'],
+    ['mixed', 'a\r\nb\nc\r!!', 'base64'],
+    ['nul', 'a\0b', 'base64'],
+    [Buffer.of(0x6b, 0xff, 0x0a), Buffer.of(0xc3, 0x28, 0xff), 'base64', 'k\\xff\\n'],
+  ]
+  for (const [key, value, format, shown = key] of cases) {
+    node.shared.set(key, value)
+    await edit(page, shown)
+    assert.equal(await page.getByLabel('Format').inputValue(), format, shown)
+    if (format === 'base64') {
+      await page.getByLabel('Format').selectOption('text')
+      await page.getByText('cannot hold this value exactly').waitFor()
+    }
+    await valueOf(page).press('ControlOrMeta+End')
+    await page.keyboard.type(format === 'base64' ? 'YWJj' : 'abc')
+    await save(page)
+    await until(() => !node.shared.get(key).equals(Buffer.from(value)))
+    assert.deepEqual(node.shared.get(key), Buffer.concat([Buffer.from(value), Buffer.from('abc')]))
+  }
+})
+
+test('editing keeps a TTL, and does not overwrite a newer value unasked', options, async (t) => {
+  const { node, url, page } = await start(t)
+  const read = () => fetch(`${url}shared?key=lease`)
+  const ttl = 3 * 86_400_000
+  node.shared.set('lease', 'first', { ttl })
+  await edit(page, 'lease')
+  await valueOf(page).fill('mine')
+
+  node.shared.set('lease', 'second', { ttl })
+  await page.getByText('The key has a new value.').waitFor()
+  await press(page, 'Save')
+  await page.getByText('Nothing was written.').waitFor()
+  assert.equal(await (await read()).text(), 'second')
+  assert.equal(await valueOf(page).inputValue(), 'mine')
+
+  await save(page, 'Overwrite')
+  const response = await read()
+  assert.equal(await response.text(), 'mine')
+  assert.equal(Math.round(response.headers.get('plasmid-ttl-ms') / 86_400_000), 3)
+})
+
+test('the page shows members, their keys and problems, all as text', options, async (t) => {
+  const html = '<img id=injected src=x>\n\ndata: []'
+  const shown = html.replaceAll('\n', '\\n')
+  const { cluster, node, page } = await start(t, `${html}id`)
+  node.set(`${html}key`, `${html}value`)
+  await row(page, 'members', `${shown}id`, 'alive', '127.0.0.1:', '1 key').click()
+  await row(page, 'keys', `${shown}key`, `${shown}value`).click()
+  await page.getByText(`${html.length + 5} bytes`).waitFor()
+  assert.equal(await valueOf(page).inputValue(), `${html}value`)
+  assert.equal(await page.locator('#save').isVisible(), false)
+  assert.equal(await page.locator('#injected').count(), 0)
+  await page.keyboard.press('Escape')
+
+  const { agent } = await startAgent(t, cluster, ['--id', 'other', '--value-bytes', '5000'])
+  await page.getByLabel('Problems').getByText('value_bytes').waitFor()
+  agent.kill('SIGKILL')
+  await row(page, 'members', 'other', 'failed').waitFor()
+  await node.close()
+  await row(page, 'members', `${shown}id`).waitFor(gone)
+  await row(page, 'keys').waitFor(gone)
+})
 
 test(
-  'a flag that is written on one page appears on the page of another process',
+  'behind a proxy, the page is correct again after an outage or a restart',
   options,
   async (t) => {
     const cluster = randomUUID()
-    const [a, b] = await Promise.all([open(t, cluster), open(t, cluster)])
-    await a.page.getByLabel('Key').fill('flags/checkout')
-    await a.page.getByLabel('Value').fill('new')
-    await a.page.getByRole('button', { name: 'Set' }).click()
-    await item(b.page, 'flags/checkout', 'new').waitFor()
+    const node = new Node(cluster)
+    t.after(() => node.close())
+    const first = await startAgent(t, cluster)
 
-    await b.page.getByText('flags/checkout').click()
-    await b.page.getByLabel('Value').fill('old')
-    await b.page.getByRole('button', { name: 'Set' }).click()
-    await item(a.page, 'flags/checkout', 'old').waitFor()
+    // The proxy serves the page below a path. Without a target, it answers 502.
+    let target = first.url
+    let refusals = 0
+    const proxy = createServer(({ url, headers }, response) => {
+      if (!target) return response.writeHead(502).end(`refusal ${++refusals}`)
+      const forward = (answer) => answer.pipe(response.writeHead(answer.statusCode, answer.headers))
+      request(target + url.replace('/below/', ''), { headers }, forward)
+        .on('error', () => response.destroy())
+        .end()
+    })
+    await once(proxy.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => proxy.close().closeAllConnections())
+    const page = await openPage(t, `http://localhost:${proxy.address().port}/below/`)
+    node.shared.set('first', 1)
+    await row(page, 'keys', 'first').waitFor()
 
-    await b.page.getByText('Delete').click()
-    await item(a.page, 'flags/checkout').waitFor(gone)
+    target = undefined
+    proxy.closeAllConnections()
+    await page.getByRole('status').getByText('Disconnected').waitFor()
+    node.shared.delete('first')
+    node.shared.set('second', 2)
+    await until(() => refusals > 0)
+    target = first.url
+    await row(page, 'keys', 'second').waitFor()
+    await row(page, 'keys', 'first').waitFor(gone)
+
+    target = (await startAgent(t, randomUUID(), ['--id', 'successor'])).url
+    proxy.closeAllConnections()
+    await row(page, 'members', 'successor').waitFor()
+    assert.equal(await row(page, 'members').count(), 1)
+    assert.equal(await row(page, 'keys').count(), 0)
   },
 )
 
-test('a page shows which members are alive', options, async (t) => {
-  const cluster = randomUUID()
-  const [a, b] = await Promise.all([open(t, cluster), open(t, cluster)])
-  const node = new Node(cluster, { id: 'guest' })
-  node.set('load', 17)
-  await item(a.page, 'guest', 'alive', 'load', '17').waitFor()
-  await node.close()
-  await item(a.page, 'guest').waitFor(gone)
-
-  await item(a.page, b.address, 'alive').waitFor()
-  b.server.kill('SIGKILL')
-  await item(a.page, b.address, 'failed').waitFor()
+test('a hidden tab gives its connection back, and catches up later', options, async (t) => {
+  const { node, page } = await start(t)
+  const setHidden = (value) => {
+    const { document } = globalThis
+    Object.defineProperty(document, 'hidden', { value, configurable: true })
+    document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))
+  }
+  await page.evaluate(setHidden, true)
+  await page.getByRole('status').getByText('Disconnected').waitFor()
+  node.shared.set('missed', 1)
+  await page.evaluate(setHidden, false)
+  await row(page, 'keys', 'missed').waitFor()
 })
 
-test('a page that was disconnected resumes from its cursor', options, async (t) => {
-  const cluster = randomUUID()
-  const { address, page } = await open(t, cluster)
-  const node = new Node(cluster)
-  t.after(() => node.close())
+test('a long list has few elements, and works with a keyboard', options, async (t) => {
+  const { node, page } = await start(t)
+  const name = (number) => `key/${String(number).padStart(4, '0')}`
+  for (let step = 0; step < 5000; step += 1) node.shared.set(name((step * 7) % 5000), step)
+  await page.locator('#key-count').getByText('5,000').waitFor()
+  const names = await row(page, 'keys').locator('.name').allTextContents()
+  assert.ok(names.length > 3 && names.length < 50, `${names.length} rows`)
+  assert.deepEqual(names, [...names.keys()].map(name))
 
-  // A proxy between the browser and the server lets the test break the connection.
-  const proxy = createServer(({ url, headers }, response) => {
-    get(address + url, { headers }, (answer) => {
-      answer.pipe(response.writeHead(answer.statusCode, answer.headers))
-    })
-  })
-  const listen = (port) => once(proxy.listen(port, '127.0.0.1'), 'listening')
-  const disconnect = () => proxy.close().closeAllConnections()
-  t.after(disconnect)
-  await listen(0)
-  const { port } = proxy.address()
-  await page.goto(`http://localhost:${port}`)
-  node.shared.set('first', 1)
-  await item(page, 'first').waitFor()
+  await page.locator('#keys').evaluate((list) => list.scrollTo(0, list.scrollHeight / 2))
+  await row(page, 'keys', 'key/2502').waitFor()
+  // The rows in sight stay there when others disappear above them.
+  for (let number = 0; number < 1000; number += 1) node.shared.delete(name(number))
+  await page.locator('#key-count').getByText('4,000').waitFor()
+  assert.equal(await row(page, 'keys', 'key/2502').count(), 1)
 
-  disconnect()
-  await page.getByText('Disconnected').waitFor()
-  node.shared.delete('first')
-  node.shared.set('second', 2)
-  await node.waitSeen()
-  await listen(port)
-  await item(page, 'second').waitFor()
-  // The page receives this delete only if it resumed from its cursor.
-  await item(page, 'first').waitFor(gone)
+  await page.keyboard.type('/KEY/4')
+  await page.getByText('1,000 of 4,000').waitFor()
+  for (const key of ['ArrowDown', 'End', 'ArrowUp', 'Enter']) await page.keyboard.press(key)
+  await page.getByRole('dialog', { name: 'key/4998' }).waitFor()
 })
 
-test('HTML in ids, keys and values is displayed as text', options, async (t) => {
-  const cluster = randomUUID()
-  const { page } = await open(t, cluster)
-  const html = '<img src=x onerror="document.body.remove()">'
-  const node = new Node(cluster, { id: `${html}id` })
-  t.after(() => node.close())
-  node.set(`${html}key`, `${html}value`)
-  node.shared.set(`${html}shared key`, `${html}shared value`)
-  await item(page, `${html}id`, `${html}key`, `${html}value`).waitFor()
-  await item(page, `${html}shared key`, `${html}shared value`, `${html}id`).waitFor()
-  assert.equal(await page.locator('img').count(), 0)
-})
+test('a browser gives the token as a password, and other sites get nothing', options, async (t) => {
+  const password = randomUUID()
+  const { url } = await startAgent(t, randomUUID(), [], { PLASMID_HTTP_TOKEN: password })
+  const page = await openPage(t, url, { httpCredentials: { username: '', password } })
+  await page.getByText('Read-only').waitFor()
+  assert.equal(await page.locator('#add').isVisible(), false)
 
-test('other sites can neither read nor write', options, async (t) => {
-  const { address } = await open(t, randomUUID())
-  const site = await browser.newPage()
-  t.after(() => site.close())
+  const open = (await startAgent(t, randomUUID())).url
+  const site = createServer((_, response) => response.end())
+  await once(site.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => site.close().closeAllConnections())
+  await page.goto(`http://127.0.0.1:${site.address().port}`)
   for (const [method, path] of [
-    ['GET', '/changes'],
-    ['PUT', '/shared?key=flag'],
-    ['DELETE', '/shared?key=flag'],
+    ['GET', 'changes'],
+    ['PUT', 'shared?key=flag'],
+    ['DELETE', 'shared?key=flag'],
   ]) {
     const send = ([url, method]) => fetch(url, { method }).then(() => {})
-    await assert.rejects(site.evaluate(send, [address + path, method]), /Failed to fetch/)
+    await assert.rejects(page.evaluate(send, [open + path, method]), /Failed to fetch/)
   }
-
-  // DNS rebinding: an attacker's domain can resolve to this address, so `Host` must be checked.
-  const [response] = await once(get(address, { headers: { host: 'example.com' } }), 'response')
-  assert.equal(response.statusCode, 403)
-})
-
-test('odd requests and long values do not stop the server', options, async (t) => {
-  const { address, page } = await open(t, randomUUID())
-  for (const id of ['', 'no cursor']) {
-    const { body, status } = await fetch(`${address}/changes`, { headers: { 'last-event-id': id } })
-    assert.equal(status, 200)
-    await body.cancel()
-  }
-  const put = (length) =>
-    fetch(`${address}/shared?key=long`, { method: 'PUT', body: 'x'.repeat(length) })
-  assert.equal((await put(1_100_000)).status, 413)
-  assert.equal((await put(1_000_000)).status, 200)
-  assert.equal(await page.locator('#shared-keys .value').textContent(), `${'x'.repeat(1000)}…`)
+  assert.equal((await fetch(`${open}shared?key=flag`)).status, 404)
 })
