@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::thread;
 
 use plasmid::{Node, NodeBuilder};
+use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
@@ -32,6 +33,7 @@ use tokio::sync::oneshot;
 use crate::agent::access::Access;
 use crate::agent::state::State;
 use crate::agent::token::Token;
+use crate::text::escaped;
 
 /// The arguments of `plasmid agent`.
 #[derive(clap::Args, Debug)]
@@ -54,6 +56,9 @@ pub(crate) struct Args {
     /// Read the token for HTTP requests from this file, instead of PLASMID_HTTP_TOKEN
     #[arg(long, value_name = "FILE", requires = "http")]
     http_token_file: Option<PathBuf>,
+
+    #[arg(from_global)]
+    json: bool,
 }
 
 /// Runs the node until the process gets SIGINT or SIGTERM, or the node fails.
@@ -65,7 +70,9 @@ pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>
         // An agent that cannot serve must fail before it joins the cluster.
         let http = args.http.map(|address| listen(address, &args)).transpose()?;
         let node = Arc::new(builder.start()?);
-        introduce(&node, http.as_ref().map(|(listener, _)| listener), args.allow_writes)?;
+        let address = http.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?;
+        // The agent also works if nobody reads its output.
+        let _ = io::stdout().write_all(introduction(&node, address, &args)?.as_bytes());
 
         let serve = async {
             let Some((listener, access)) = http else { return pending().await };
@@ -111,29 +118,27 @@ fn listen(address: SocketAddr, args: &Args) -> Result<(TcpListener, Access), Str
     Ok((listener, access))
 }
 
-/// Prints who the agent is, and where it can be reached.
-fn introduce(
+/// Says who the agent is, and where it can be reached.
+fn introduction(
     node: &Node,
-    listener: Option<&TcpListener>,
-    allows_writes: bool,
-) -> Result<(), Box<dyn Error>> {
-    let (id, cluster) = node.host().read(|host| {
-        let text = |bytes| log::escape(&String::from_utf8_lossy(bytes));
-        (text(host.id()), text(&host.config().cluster))
-    })?;
+    http: Option<SocketAddr>,
+    args: &Args,
+) -> Result<String, plasmid::Error> {
+    let names = |host: &plasmid::core::Host| (escaped(host.id()), escaped(&host.config().cluster));
+    let (id, cluster) = node.host().read(names)?;
     let addresses: Vec<_> = node.addresses().iter().map(SocketAddr::to_string).collect();
+    let page = http.map(address::url);
+    if args.json {
+        let all = json!({ "cluster": cluster, "id": id, "addresses": addresses, "page": page });
+        return Ok(format!("{all}\n"));
+    }
     let addresses = match addresses.is_empty() {
         true => "unknown until a peer connects".to_owned(),
         false => addresses.join(" "),
     };
-    let mut text = format!("cluster    {cluster}\nid         {id}\naddresses  {addresses}\n");
-    if let Some(listener) = listener {
-        let mode = if allows_writes { "" } else { " (read-only)" };
-        text += &format!("page       {}{mode}\n", address::url(listener.local_addr()?));
-    }
-    // The agent also works if nobody reads its output.
-    let _ = io::stdout().write_all(text.as_bytes());
-    Ok(())
+    let mode = if args.allow_writes { "" } else { " (read-only)" };
+    let page = page.map(|url| format!("page       {url}{mode}\n")).unwrap_or_default();
+    Ok(format!("cluster    {cluster}\nid         {id}\naddresses  {addresses}\n{page}"))
 }
 
 #[cfg(test)]

@@ -5,6 +5,8 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use plasmid::{Error, Event, Node};
 
+use crate::text::harmless;
+
 /// Logs each event until the node has closed or failed, and returns the reason.
 pub(super) fn follow(node: &Node) -> Error {
     let mut last = 0;
@@ -23,18 +25,10 @@ pub(super) fn follow(node: &Node) -> Error {
     }
 }
 
+/// An event can quote a peer, who must not forge a line or command the terminal.
 fn line(event: &Event) -> String {
     let time = humantime::format_rfc3339_millis(UNIX_EPOCH + event.at);
-    format!("{time} {}\n", escape(&event.text))
-}
-
-/// Escapes control characters, with which a peer could forge a line or command the terminal.
-pub(super) fn escape(text: &str) -> String {
-    let escape = |letter: char| match letter.is_control() {
-        true => letter.escape_default().to_string(),
-        false => letter.to_string(),
-    };
-    text.chars().map(escape).collect()
+    format!("{time} {}\n", harmless(&event.text))
 }
 
 #[cfg(test)]

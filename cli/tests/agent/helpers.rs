@@ -43,7 +43,8 @@ impl Agent {
     }
 
     pub(crate) fn spawn(command: &mut Command) -> Agent {
-        let lines = if command.get_args().any(|argument| argument == "--http") { 4 } else { 3 };
+        let has = |flag: &str| command.get_args().any(|argument| argument == flag);
+        let lines = if has("--json") { 1 } else { 3 + usize::from(has("--http")) };
         let mut child = command.spawn().expect("the program");
         let output = BufReader::new(child.stdout.take().expect("a pipe")).lines().take(lines);
         let introduction = output.map(|line| line.expect("text") + "\n").collect();

@@ -28,6 +28,15 @@ fn an_agent_without_http_is_a_member_until_a_signal_ends_it() {
 }
 
 #[test]
+fn a_program_finds_the_page_in_json() {
+    let agent = Agent::start(&["--json", "--id", "a"]);
+    let json: serde_json::Value = serde_json::from_str(&agent.introduction).expect("JSON");
+    assert_eq!(json["id"], "a");
+    assert_eq!(json["page"], format!("http://127.0.0.1:{}/", agent.port()));
+    assert_eq!(agent.ask("GET /", &[]).status, 200);
+}
+
+#[test]
 fn shared_keys_outlive_an_agent_with_a_data_directory() {
     let cluster = unique_name();
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster);
