@@ -6,7 +6,6 @@ import plasmid
 logging.basicConfig()  # the node logs its problems as warnings of the logger "plasmid"
 
 with plasmid.Node("shop") as node:
-    for name, value in node.stats().items():
-        print(f"plasmid_{name} {value}")  # for example: plasmid_peers 2
-
+    print(node.metrics())  # for Prometheus
+    print(node.stats()["members_alive"])
     print(json.dumps(node.report(), indent=2))

@@ -1,5 +1,6 @@
 """The numbers, the problems and the log of a node."""
 
+import contextlib
 import logging
 import shutil
 import subprocess
@@ -10,6 +11,7 @@ import pytest
 from common import TIMEOUT, wait_until
 
 import plasmid
+from plasmid import _log
 
 
 def test_stats_and_metrics_count_members_and_keys(cluster: str, tmp_path: Path) -> None:
@@ -46,18 +48,35 @@ def test_different_limits_are_a_problem(cluster: str) -> None:
         wait_until(lambda: "value_bytes" in str(node.report()["problems"]))
 
 
-class SlowHandler(logging.Handler):
-    """Makes the logging thread lag behind, so that `close` finds events that are not logged."""
+@pytest.mark.parametrize("is_sealed", [False, True], ids=["cluster", "secret"])
+def test_a_seed_of_another_cluster_or_secret_is_a_problem(cluster: str, is_sealed: bool) -> None:
+    name, secrets = (cluster, [plasmid.new_secret()]) if is_sealed else (f"{cluster}!", [])
+    with plasmid.Node(name, secrets=secrets, listen="127.0.0.1:0") as seed:
+        assert seed.address
+        with plasmid.Node(cluster, seeds=[seed.address]) as node:
+            advice = "the same cluster name and the same secrets"
+            wait_until(lambda: advice in str(node.report()["problems"]))
+
+
+class LaggingHandler(logging.Handler):
+    """Holds the logging thread up until the node is closed, and then slows it down."""
+
+    def __init__(self, node: plasmid.Node) -> None:
+        super().__init__()
+        self.node = node
 
     def emit(self, record: logging.LogRecord) -> None:
+        with contextlib.suppress(plasmid.ClosedError):
+            wait_until(lambda: not self.node.__enter__())
         time.sleep(0.005)
 
 
 def test_each_event_is_logged_once_before_close_returns(
     cluster: str, caplog: pytest.LogCaptureFixture, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(logging.getLogger("plasmid"), "handlers", [SlowHandler()])
+    monkeypatch.setattr(_log, "_PATIENCE", TIMEOUT)
     with plasmid.Node(cluster, "slow") as node:
+        monkeypatch.setattr(logging.getLogger("plasmid"), "handlers", [LaggingHandler(node)])
         node.join(*(f"file:/nowhere/{number}" for number in range(50)))
         wait_until(lambda: len(node.report()["events"]) >= 50)
     logged = [text for text in caplog.messages if text.startswith("host 'slow'")]

@@ -55,12 +55,12 @@ class _Options(TypedDict, total=False):
     secrets: Iterable[Buffer | str] | None
     secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
+    ordering: Literal["depth", "breadth"]
     evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
     generation_ahead_ms: int
     compression: bool
-    ordering: Literal["depth", "breadth"]
     pad_datagrams: bool
     digests: Literal["smallest", "plain", "sketch"]
     generation: int | None
@@ -82,12 +82,12 @@ class _NodeOptions(TypedDict, total=False):
     secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
     relaxed: bool
+    ordering: Literal["depth", "breadth"]
     evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
     generation_ahead_ms: int
     compression: bool
-    ordering: Literal["depth", "breadth"]
     pad_datagrams: bool
     digests: Literal["smallest", "plain", "sketch"]
     key_bytes: int
@@ -503,6 +503,8 @@ class Host(Generic[T]):
       `secrets`.
     - `accept_unsealed`: Accept peers without a secret too, while you introduce secrets in a running
       cluster. Default: False.
+    - `ordering`: The order in which this host sends updates that need several messages. Default:
+      "depth".
     - `evict_after_ms`: Evict members that have been silent for this long. 0 means never. Default:
       0. For a node: 3600000 (1h).
     - `auto_compact`: Remove replaced values and old records of deleted keys automatically. Default:
@@ -512,8 +514,6 @@ class Host(Generic[T]):
     - `generation_ahead_ms`: Refuse members and shared writes whose clock is further ahead than
       this. 0 means never. Default: 31536000000 (365d).
     - `compression`: Compress large messages on streams, if the peer does so too. Default: False.
-    - `ordering`: The order in which this host sends updates that need several messages. Default:
-      "depth".
     - `pad_datagrams`: Answer a datagram with at most three times its size. All hosts must agree on
       this. Default: True.
 
