@@ -50,6 +50,7 @@ use crate::node::engine::io::{Action, Event, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Link};
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
+use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::routes::Routes;
 use crate::node::engine::search::Search;
@@ -136,6 +137,9 @@ impl Engine {
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
         let mut peers = Peers::new(rng.fork());
+        if control.own_card.is_visitor {
+            peers.focus = Focus::of_visitor();
+        }
         peers.book.local_ports = local_ports.into();
         peers.book.add_former(former);
         let mut lookups = Lookups::default();

@@ -5,6 +5,7 @@
 
 mod choice;
 mod evidence;
+pub(crate) mod focus;
 pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,7 @@ use crate::node::engine::failure_detector::FailureDetector;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::overlay::Overlay;
 use crate::node::engine::pacer::Pacer;
+use crate::node::engine::peers::focus::Focus;
 use crate::wait::receipts::Arrivals;
 
 /// The number of outbound connections that a node keeps open, unless the overlay needs more.
@@ -90,6 +92,13 @@ struct OutboundState {
     can_push: bool,
 }
 
+impl OutboundState {
+    /// Whether a round can start. `allows_first` is whether it may be the first one.
+    const fn is_idle(&self, allows_first: bool) -> bool {
+        !self.is_busy && (allows_first || self.last_round_at.is_some())
+    }
+}
+
 /// The state machine that manages a node's outbound connections. Times are relative to the start of
 /// the node.
 #[derive(Debug)]
@@ -116,6 +125,7 @@ pub(crate) struct Peers {
     /// The connection on which a large state is arriving at a node that is alone. No other
     /// connection is opened meanwhile, because it would bring the same state again.
     pub(super) download: Option<LinkId>,
+    pub(super) focus: Focus,
     /// The value of [`awaits_updates`](Peers::awaits_updates).
     awaits_updates: bool,
     pacer: Pacer,
@@ -153,6 +163,7 @@ impl Peers {
             phase: Phase::Starting,
             has_remote_seed: false,
             download: None,
+            focus: Focus::default(),
             awaits_updates: false,
             pacer: Pacer::new(),
             detector: FailureDetector::default(),
@@ -173,14 +184,18 @@ impl Peers {
     /// [`next_at`](Peers::next_at) or after any event. `changes` is the host's count of changes.
     pub(crate) fn next_step(&mut self, now: Duration, changes: u64) -> Option<Step> {
         self.pacer.set_change_count(changes);
+        let all = &self.connections;
+        let unused = || all.iter().find(|(_, one)| one.last_round_at.is_none()).map(|(id, _)| *id);
+        self.focus.update(|id| all.contains_key(&id), unused, self.phase.is_settled(), now);
         self.connect(now).or_else(|| self.close()).or_else(|| self.start_round(now))
     }
 
     /// The time at which the next step is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
         let connect_at = if self.can_connect() { self.connect_at } else { Duration::MAX };
-        let mut idle =
-            self.connections.values().filter(|connection| !connection.is_busy).peekable();
+        let connect_at = self.focus.until().unwrap_or(connect_at);
+        let idle = self.connections.iter().filter(|(id, one)| one.is_idle(self.focus.allows(**id)));
+        let mut idle = idle.map(|(_, connection)| connection).peekable();
         if idle.peek().is_none() {
             return connect_at;
         }
@@ -198,7 +213,9 @@ impl Peers {
     }
 
     fn can_connect(&self) -> bool {
-        self.connecting.len() < MAX_CONNECTING && self.download.is_none()
+        self.connecting.len() < MAX_CONNECTING
+            && self.download.is_none()
+            && self.focus.until().is_none()
     }
 
     /// Makes the next call of `next_step` consider opening connections, without waiting for a
@@ -210,7 +227,8 @@ impl Peers {
     /// Chooses the connection for the next round, if one is due.
     fn start_round(&mut self, now: Duration) -> Option<Step> {
         let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
-        let idle = self.connections.iter_mut().filter(|(_, connection)| !connection.is_busy);
+        let idle =
+            self.connections.iter_mut().filter(|(id, one)| one.is_idle(self.focus.allows(**id)));
         let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
         let (id, connection) = free.min_by_key(|(_, connection)| {
             let is_watched = connection.peer == self.watched
@@ -247,7 +265,7 @@ impl Peers {
     /// connects to one more member. Repeated calls reach all members.
     pub(crate) fn hand_over(&mut self) {
         self.connections.values_mut().for_each(|connection| connection.needs_round = true);
-        self.replace_at = Duration::ZERO;
+        (self.replace_at, self.focus) = (Duration::ZERO, Focus::default());
         self.reconsider();
     }
 

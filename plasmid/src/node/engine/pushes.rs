@@ -104,7 +104,8 @@ impl Engine {
         let direct: Vec<ShortId> =
             mesh.iter().copied().filter(|peer| links.contains_key(peer)).collect();
         let needs_relay = match overlay.role {
-            Role::Equal => direct.len() < mesh.len(),
+            // Only a relay brings a visitor the writes of other visitors.
+            Role::Equal => direct.len() < mesh.len() || self.control.own_card.is_visitor,
             Role::Hub => false,
             Role::Leaf => true,
         };
