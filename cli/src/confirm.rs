@@ -20,7 +20,7 @@ use crate::text::{count, now_ms, period, quoted};
 use crate::visit::Visit;
 
 /// The number of members that are asked without `--all`.
-const SOME_MEMBERS: usize = 10;
+const SOME_MEMBERS: usize = 3;
 
 /// Without `--all`, the time that the other members get after the first confirmation.
 const GRACE: Duration = Duration::from_millis(500);

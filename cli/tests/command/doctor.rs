@@ -31,11 +31,15 @@ fn each_of_six_planted_faults_is_named() {
     let [fast, slow] = [("fast", now() + hour), ("slow", now() - hour)].map(|(id, time)| {
         let host = Host::new(id, cluster.config()).expect("a host");
         host.tick_at(time).expect("a tick");
+        // The command may take its list of members from this host.
+        let mut message = host.initiate(1 << 16).ok();
+        for receiver in [cluster.host(), &host].into_iter().cycle() {
+            let Some(bytes) = message else { break };
+            message = receiver.receive(&bytes, 1 << 16).expect("a valid message").message;
+        }
         serve(host, |_| ())
     });
-    // A host without a node would count as the cluster before the members have answered.
-    let home = cluster.nodes[0].addresses()[0];
-    let seeds = format!("{home},seed.invalid,{CLOSED_PORT},{foreign_seed},{fast},{slow}");
+    let seeds = format!("seed.invalid,{CLOSED_PORT},{foreign_seed},{fast},{slow}");
     let ran = cluster.run(&format!("doctor sale --seeds {seeds}")).fails(1, "problems");
     let text = ran.text();
     for (start, part) in [

@@ -126,7 +126,7 @@ fn a_member_that_still_waits_for_its_seed_is_no_cluster() {
     let silent = TcpListener::bind("127.0.0.1:0").expect("a port");
     let seed = silent.local_addr().expect("an address").to_string();
     let _starting = plasmid::Node::builder(&cluster.name).seeds([&seed]).start().expect("a node");
-    let arguments = ["get", "k", "--timeout", "1s", "--cluster", &cluster.name, "--seed", &seed];
+    let arguments = ["get", "k", "--timeout", "1s", "--cluster", &cluster.name];
     finish(&mut plasmid(&arguments), b"").fails(3, "found no node of the cluster");
 }
 

@@ -29,7 +29,9 @@ fn only_a_dead_member_is_evicted() {
 #[test]
 fn commands_leave_no_member_and_no_departure_behind() {
     let cluster = Cluster::of(2);
-    for line in ["set k v", "get k", "delete k", "members", "doctor", "export"].repeat(5) {
+    for line in
+        ["set k v --all", "get k", "delete k --all", "members", "doctor", "export"].repeat(5)
+    {
         let mut command = cluster.command(&line.split(' ').collect::<Vec<_>>());
         // A short command must ignore the variables that describe a long-lived node.
         command.env("PLASMID_ID", "m0").env("PLASMID_PATH", "/nowhere/state");

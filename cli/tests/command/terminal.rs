@@ -45,10 +45,19 @@ fn a_terminal_gets_tables_and_no_control_characters() {
 #[test]
 fn a_long_wait_shows_progress() {
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (name, seed) = (Cluster::of(0).name, silent.local_addr().expect("an address").to_string());
-    let get = || plasmid(&["get", "k", "--timeout", "3s", "--cluster", &name, "--seed", &seed]);
-    assert!(on_terminal(get()).contains("Joining the cluster"));
-    assert!(!finish(&mut get(), b"").fails(3, &seed).error.contains("Joining"));
+    let (cluster, seed) = (Cluster::of(0), silent.local_addr().expect("an address").to_string());
+    let terminal = nix::pty::openpty(None, None).expect("a terminal");
+    let mut get = cluster.command(&["get", "k", "--seed", &seed]);
+    let mut child = get.env("TERM", "xterm").stderr(terminal.slave).spawn().expect("a start");
+    let mut start = [0; 23];
+    File::from(terminal.master).read_exact(&mut start).expect("output");
+    child.kill().and_then(|()| child.wait()).expect("the command ends");
+    assert_eq!(&start, b"\r\x1b[KJoining the cluster");
+
+    let mut get =
+        plasmid(&["get", "k", "--timeout=1s", "--cluster", &cluster.name, "--seed", &seed]);
+    let ran = finish(get.env("TERM", "xterm"), b"").fails(3, "found no node");
+    assert!(!ran.error.contains("Joining"), "{ran:?}");
 }
 
 #[test]
