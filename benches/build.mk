@@ -3,7 +3,7 @@
 # They compare plasmid with libraries in Rust, with npm's plasmid and with pycrdt. They also measure
 # the C library and the Python package. Without node, the rows of npm's plasmid say `skipped`.
 
-.PHONY: bench bench-check bench-peers bench-ours bench-packages bench-clients
+.PHONY: bench bench-check bench-command bench-peers bench-ours bench-packages bench-clients
 # ONLY="w1 w8" runs only these workloads. ONLY=costs compares single operations with memcpy.
 # ONLY=delivery needs neither the C library nor the other libraries in Rust.
 bench: bench-packages bench-clients \
@@ -14,6 +14,11 @@ bench: bench-packages bench-clients \
 # UPDATE=1 saves the current counts as the baseline.
 bench-check:
 	$(CARGO) run -q --release -p plasmid-benches -- check $(if $(UPDATE),update)
+
+# The time of the command `plasmid`, beside that of `serf members`.
+bench-command: command
+	unshare --map-root-user --net sh -c \
+		'ip link set lo up && $(PYTHON) benches/command.py $(PLASMID_BUILD)/plasmid'
 
 bench-ours: bench-packages target/bench/ours_c $(if $(NODE),target/bench/addon.node)
 
