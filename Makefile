@@ -3,7 +3,7 @@
 #   make test        runs all tests and linters; `make test-deep` and `make fuzz` search longer
 #   make test-compat checks that the programs, nodes and files of earlier releases still work
 #   make docs        builds the guide into a website
-#   make             builds the C library, which `make install` installs (ffi/install.mk)
+#   make             builds the C library and the command, which `make install` installs
 #
 # Tools and build outputs go into .venv, js/node_modules and target.
 
@@ -15,10 +15,12 @@ PIP    := $(BIN)/python -m pip install -q --disable-pip-version-check
 # All programs share one target directory, so that nothing is built twice.
 export CARGO_TARGET_DIR := $(CURDIR)/target
 export VIRTUAL_ENV := $(VENV)
+# The backend in python/backend calls maturin.
+export MATURIN_NO_MISSING_BUILD_BACKEND_WARNING := 1
 
 .PHONY: all demo docs test quick lint test-rust test-python test-demo extension clean
 
-all: library
+all: library command
 
 demo: examples extension
 	$(BIN)/python examples/demo/run.py

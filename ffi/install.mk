@@ -1,7 +1,7 @@
-# Builds libplasmid for C and C++ programs, and installs it:
+# Builds libplasmid for C and C++ programs and the command `plasmid`, and installs them:
 #
-#   make                                          builds the library into target/release
-#   make install [PREFIX=/usr/local] [DESTDIR=]   installs it (works without Rust, e.g. under sudo)
+#   make                                          builds both into target/release
+#   make install [PREFIX=/usr/local] [DESTDIR=]   installs what is built (needs no Rust)
 #   make deb                                      builds Debian packages in target/deb
 #
 # For musl, pass TARGET=x86_64-unknown-linux-musl to `make` and `make install`.
@@ -14,6 +14,7 @@ NM ?= nm
 OBJCOPY ?= objcopy
 
 PREFIX ?= /usr/local
+BINDIR ?= $(PREFIX)/bin
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
 # The directory into which cargo builds the library.
@@ -25,13 +26,16 @@ plasmid_version := $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head
 plasmid_abi := 0.1
 plasmid_soname := libplasmid.so.$(plasmid_abi)
 
-.PHONY: library archive install deb packages
+.PHONY: library command archive install deb packages
 # Rust does not build shared libraries for musl. This uses `cargo rustc` because `cargo build` would
 # also build the rlib, which disables link-time optimisation.
 library:
 	$(CARGO) rustc --release -p plasmid-ffi --lib $(addprefix --target=,$(TARGET)) \
 		$(if $(findstring musl,$(TARGET)),,--crate-type cdylib) --crate-type staticlib
 	$(plasmid_make) archive
+
+command:
+	$(CARGO) build --release -p plasmid-cli $(addprefix --target=,$(TARGET))
 
 # The static library from rustc exports all symbols of the Rust standard library and of Zstandard.
 # They would clash with another Rust library, or with a program's own Zstandard. So this target
@@ -78,10 +82,13 @@ install:
 	@# A redirection obeys the umask, unlike `install`.
 	@chmod 644 $(lib)/pkgconfig/plasmid.pc $(lib)/cmake/plasmid/plasmidConfig.cmake \
 		$(lib)/cmake/plasmid/plasmidConfigVersion.cmake
+	@if [ -e $(PLASMID_BUILD)/plasmid ]; then \
+		install -d $(DESTDIR)$(BINDIR) && \
+		install -m 755 $(PLASMID_BUILD)/plasmid $(DESTDIR)$(BINDIR); fi
 	@# Refresh the loader's cache so that programs find the library. This fails without root.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
-deb: library
+deb: library command
 	$(plasmid_make) packages
 
 packages: PLASMID_DEB ?= $(or $(CARGO_TARGET_DIR),target)/deb

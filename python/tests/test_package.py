@@ -73,6 +73,11 @@ def test_a_source_distribution_contains_all_that_pip_needs(
     )
     host = "plasmid.Host('a', max_version=0, participants=1)"
     assert run.stdout == f"{site / 'plasmid' / '__init__.py'} {host}\n"
+    # The command is a native program, which needs no Python.
+    command = site / "bin" / "plasmid"
+    run = subprocess.run([command, "--version"], env={}, capture_output=True, text=True, check=True)
+    assert run.stdout == f"plasmid {plasmid.__version__}\n"
+    assert not command.read_bytes().startswith(b"#!")
 
 
 def test_the_package_contains_the_licences_of_its_parts() -> None:

@@ -115,12 +115,14 @@ fn cmake_finds_the_library() {
 fn directories_can_be_chosen() {
     let (stage, build) = (scratch("stage"), scratch("build"));
     fs::write(build.join("libplasmid.a"), "").expect("a file");
+    fs::write(build.join("plasmid"), "").expect("a file");
     run(make("install")
         .args(["PREFIX=/opt/plasmid", "LIBDIR=/opt/plasmid/lib/x86_64", "INCLUDEDIR=/opt/headers"])
         .arg(format!("DESTDIR={}", stage.display()))
         .arg(format!("PLASMID_BUILD={}", build.display())));
     let lib = stage.join("opt/plasmid/lib/x86_64");
     assert!(lib.join("libplasmid.a").exists() && stage.join("opt/headers/plasmid.hpp").exists());
+    assert!(stage.join("opt/plasmid/bin/plasmid").exists());
     if !is_installed("pkg-config") {
         return;
     }

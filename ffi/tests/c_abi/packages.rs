@@ -33,6 +33,7 @@ fn debian_packages_can_be_installed() {
         .arg("--install")
         .args(files.filter(|file| file.extension().is_some_and(|extension| extension == "deb"))));
 
+    run(Command::new(root.join("usr/bin/plasmid")).arg("secret"));
     let libraries = fs::read_dir(root.join("usr/lib")).expect("a directory");
     let lib = libraries.map(|dir| dir.expect("a directory").path()).next().expect("one directory");
     let (source, program) = (repository().join("examples/two_hosts.c"), root.join("program"));
