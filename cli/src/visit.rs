@@ -1,11 +1,14 @@
 //! Joins a cluster as a visitor: a node that takes no port and never becomes a member.
 
+use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use plasmid::{Error, Host, Member, MemberState, Node, NodeBuilder, OptionValue, Settings};
+use plasmid::{Error, Host, Member, MemberState, Mode, Node, NodeBuilder, OptionValue, Settings};
 
+use crate::connection::{Connection, Fault};
 use crate::failure::{Code, Failure, Result};
 use crate::output::tell;
+use crate::parallel;
 use crate::progress::Progress;
 use crate::text::quoted;
 
@@ -21,6 +24,9 @@ const LIMITS: [(&str, u64); 9] = [
     ("state_bytes", u64::MAX),
     ("fragment_bytes", u64::MAX),
 ];
+
+/// A visitor that has heard nothing for this long checks whether its seeds reject it.
+const SUSPICION_DELAY: Duration = Duration::from_secs(1);
 
 /// A running visitor.
 pub(crate) struct Visit {
@@ -60,7 +66,14 @@ impl Visit {
 
     pub(crate) fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
+        let mut rejections = None;
         let cause = loop {
+            if progress.elapsed() > SUSPICION_DELAY && self.node.stats().bytes_in == 0 {
+                let answer = rejections.get_or_insert_with(|| self.ask_seeds());
+                if answer.as_ref().is_ok_and(|answer| answer.try_recv() == Ok(true)) {
+                    break "its seeds reject this secret or this cluster name".to_owned();
+                }
+            }
             match self.node.wait_ready(progress.step()) {
                 Ok(true) => return Ok(()),
                 Ok(false) if self.seeds.is_empty() => {
@@ -81,6 +94,23 @@ impl Visit {
         }
         details.retain(|detail| !cause.contains(detail));
         Err(Failure::new(Code::NoCluster, message).with_details(details))
+    }
+
+    /// Finds out in the background whether every seed closes the connection. A node would keep
+    /// trying, because its seeds may be restarting. A person wants to hear of a wrong secret now.
+    fn ask_seeds(&self) -> Result<Receiver<bool>> {
+        let (host, timeout) = (self.host().clone(), self.timeout);
+        parallel::run(vec![self.seeds.clone()], 1, move |seeds, answer| {
+            let address_rejects = |address| {
+                let connection = Connection::open(&host, address, Mode::Pull, timeout);
+                matches!(connection.and_then(|mut open| open.round()), Err(Fault::Rejected))
+            };
+            let seed_rejects = |seed: &String| {
+                let (addresses, _) = Node::look_up_seed(seed).unwrap_or_default();
+                !addresses.is_empty() && addresses.into_iter().all(address_rejects)
+            };
+            let _ = answer.send(!seeds.is_empty() && seeds.iter().all(seed_rejects));
+        })
     }
 
     pub(crate) fn host(&self) -> &Host {

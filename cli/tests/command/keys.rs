@@ -147,6 +147,14 @@ fn a_secret_comes_from_a_variable_or_a_file() {
 }
 
 #[test]
+fn a_seed_that_rejects_the_command_ends_the_wait() {
+    let (cluster, mut foreign) = (Cluster::of(0), Cluster::of(0));
+    foreign.add("stranger", |node| node.listen("127.0.0.1:0"));
+    let seed = foreign.nodes[0].addresses()[0];
+    cluster.run(&format!("get k --seed {seed}")).fails(3, "its seeds reject this secret");
+}
+
+#[test]
 fn mistakes_of_usage_have_the_code_2() {
     let cluster = Cluster::of(0);
     cluster.run("set k v --ttl 30").fails(2, "give a time with its unit");

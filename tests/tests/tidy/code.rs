@@ -85,7 +85,7 @@ fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
 /// one of them is in the wrong place.
 #[test]
 fn imports_form_no_cycles() {
-    for root in ["core/src/", "plasmid/src/", "ffi/src/", "python/src/", "js/src/"] {
+    for root in ["core/src/", "plasmid/src/", "ffi/src/", "python/src/", "js/src/", "cli/src/"] {
         let files = sources().into_iter().filter(|file| file.name.starts_with(root));
         let imports: BTreeMap<String, Vec<String>> = files
             .filter_map(|file| {
