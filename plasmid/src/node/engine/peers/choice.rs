@@ -43,6 +43,7 @@ impl Peers {
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
         let is_scanning = !self.phase.is_settled();
+        let max_scanning = if self.focus.applies(now) { 1 } else { MAX_SCANNING };
         self.update_kept();
         let Peers { book, connections, connecting, kept, .. } = self;
         let is_free = |at: &SocketAddr| {
@@ -67,7 +68,7 @@ impl Peers {
             return Some(seed);
         }
         let is_local = |at: &SocketAddr| book.local_ports.contains(at);
-        let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < MAX_SCANNING;
+        let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < max_scanning;
         let next = if is_alone && !is_full { book.due_addresses(now).find(is_free) } else { None };
         let next =
             next.or_else(|| is_scanning.then(|| book.pending_local_ports().find(is_free))?);

@@ -29,6 +29,11 @@ impl Focus {
         Focus { end: BRIEF_VISIT, chosen: None }
     }
 
+    /// Whether the node is a new visitor. It then also tries the local ports one at a time.
+    pub(super) fn applies(&self, now: Duration) -> bool {
+        now < self.end
+    }
+
     /// Keeps or replaces the chosen connection. `unused` is one that has had no round.
     pub(super) fn update(
         &mut self,
@@ -39,7 +44,7 @@ impl Focus {
     ) {
         let kept = self.chosen.map(|(id, until)| (id, if is_settled { self.end } else { until }));
         let kept = kept.filter(|(id, until)| now < *until && is_open(*id));
-        let can_choose = now < self.end && !is_settled;
+        let can_choose = self.applies(now) && !is_settled;
         let next = || Some((can_choose.then(unused)??, self.end.min(now + HEAD_START)));
         self.chosen = kept.or_else(next);
     }
