@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use clap::{Arg, ArgAction, ArgMatches, Command, ValueHint, value_parser};
 use plasmid::{OptionInfo, OptionType, Settings};
 
-/// The options that a short command needs to reach a cluster. It takes the limits from the members.
+/// The options that a short command needs. It takes the limits from the members.
 const COMMON: [&str; 3] = ["cluster", "seeds", "secrets_file"];
 const RARE: [&str; 3] = ["accept_unsealed", "compression", "generation_ahead_ms"];
 

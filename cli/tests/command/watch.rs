@@ -73,6 +73,9 @@ fn updates_skips_the_state() {
     });
     let expected = r#"{"change":"set","key":"new","member":"m0","shared":true,"value":"y"}"#;
     assert_eq!(first.as_deref(), Some(expected));
+    cluster.host().shared().set("last", "z").expect("a write");
+    let mut rest = std::iter::repeat_with(|| watcher.line()).take_while(|it| !it.contains("last"));
+    assert!(rest.all(|line| line == expected));
 }
 
 #[test]

@@ -94,7 +94,10 @@ impl Findings {
     pub(super) fn print(self, out: &mut Output) -> Result {
         let all = self.0.into_iter();
         if out.is_json {
-            let to_json = |(state, check, text): (State, _, _)| json!({ "state": state.name(), "check": check, "text": text });
+            let to_json = |(state, check, text): (State, _, _)| {
+                let state = state.name();
+                json!({ "state": state, "check": check, "text": text })
+            };
             return out.json(&all.map(to_json).collect());
         }
         let rows = all.map(|(state, check, text)| [state.name().into(), check.into(), text.into()]);
