@@ -24,7 +24,8 @@ END
 }
 
 rm -rf "$dir/debian" "$dir"/libplasmid* "$dir/plasmid" "$dir"/plasmid_*.deb
-mkdir -p "$dir/$shared/$lib" "$dir/$shared/DEBIAN" "$dir/debian" "$dir/plasmid/usr"
+mkdir -p "$dir/$shared/$lib" "$dir/$shared/DEBIAN" "$dir/debian"
+mkdir -p "$dir/plasmid/usr" "$dir/plasmid/DEBIAN"
 dir=$(cd "$dir" && pwd)
 $MAKE install DESTDIR="$dir/libplasmid-dev" PREFIX=/usr LIBDIR="/$lib" INCLUDEDIR=/usr/include \
     BINDIR=/usr/bin

@@ -19,6 +19,8 @@ LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
 # The directory into which cargo builds the library.
 PLASMID_BUILD ?= $(or $(CARGO_TARGET_DIR),target)/$(addsuffix /,$(TARGET))release
+# The program that is installed as the command. `make deb` builds it, unless another one is given.
+PLASMID_COMMAND ?= $(PLASMID_BUILD)/plasmid
 
 plasmid_make := $(MAKE) --no-print-directory -f ffi/install.mk
 plasmid_version := $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)
@@ -82,13 +84,13 @@ install:
 	@# A redirection obeys the umask, unlike `install`.
 	@chmod 644 $(lib)/pkgconfig/plasmid.pc $(lib)/cmake/plasmid/plasmidConfig.cmake \
 		$(lib)/cmake/plasmid/plasmidConfigVersion.cmake
-	@if [ -e $(PLASMID_BUILD)/plasmid ]; then \
+	@if [ -e $(PLASMID_COMMAND) ]; then \
 		install -d $(DESTDIR)$(BINDIR) && \
-		install -m 755 $(PLASMID_BUILD)/plasmid $(DESTDIR)$(BINDIR); fi
+		install -m 755 $(PLASMID_COMMAND) $(DESTDIR)$(BINDIR)/plasmid; fi
 	@# Refresh the loader's cache so that programs find the library. This fails without root.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
-deb: library command
+deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command)
 	$(plasmid_make) packages
 
 packages: PLASMID_DEB ?= $(or $(CARGO_TARGET_DIR),target)/deb

@@ -15,7 +15,10 @@ fn debian_packages_can_be_installed() {
         return;
     }
     let packages = scratch("packages");
-    run(make("deb").arg(format!("PLASMID_DEB={}", packages.display())));
+    // Any program can stand in for the command. The test of the wheel builds the real one.
+    run(make("deb")
+        .arg("PLASMID_COMMAND=/bin/echo")
+        .arg(format!("PLASMID_DEB={}", packages.display())));
 
     // Install into a scratch root. With a copy of this machine's package database, dpkg still
     // checks the dependencies.
