@@ -113,6 +113,12 @@ impl Answer {
         self.is_news
     }
 
+    /// The generation of this host's id in the digest or sketch of the received message.
+    #[doc(hidden)]
+    pub fn shown_generation(&self) -> Option<u64> {
+        self.learned.own.map(|(generation, _)| generation)
+    }
+
     /// Whether the peer will reply to this answer. If not, the round is complete.
     pub const fn asks(&self) -> bool {
         self.asks

@@ -235,6 +235,7 @@ impl Engine {
         self.tick(now)?;
         self.close_timed_out(now);
         self.update_readiness(now)?;
+        self.release_answers(now);
         self.check_links(now);
         self.must_plan = false;
         let changes = self.host.read(plasmid_core::Host::change_count)?;

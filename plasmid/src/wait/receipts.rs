@@ -19,8 +19,11 @@ pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
-    /// The generation in which the peer knew this host's id as present, by its first message.
+    /// The generation in which the peer knew this host's id as present, when it first said so.
     pub(crate) held_generation: Option<u64>,
+    /// The generation of this host's id in the peer's last digest or sketch. These do not tell
+    /// whether that generation has left.
+    pub(crate) shown_generation: Option<u64>,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     sends: bool,
     /// The round in progress, as the number of `wait_seen` calls that started before it.
@@ -65,14 +68,13 @@ impl Receipts {
         self.peer.as_deref()
     }
 
-    /// Records the peer's id, and what it knows of this host's id. Only the first call has an
-    /// effect.
+    /// Records the peer's id, and what it knows of this host's id. Later messages change neither.
     pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
         if self.peer.is_none() {
             self.peer = Some(message.sender.id.to_vec());
-            self.held_generation =
-                message.acked.filter(Acked::is_present).map(|copy| copy.generation);
         }
+        let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
+        self.held_generation = self.held_generation.or(held);
     }
 
     /// Records the start of a round, unless one is in progress. `waiters` is the number of
@@ -85,6 +87,7 @@ impl Receipts {
     /// round, notifies the pending calls of `wait_seen`.
     pub(crate) fn on_message(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
         self.has_same_id |= answer.is_for_twin();
+        self.shown_generation = answer.shown_generation();
         let complete = self.current.take_if(|_| !answer.asks());
         let confirmed = match answer.message {
             // The peer sent the round's last message, so nothing is in flight.

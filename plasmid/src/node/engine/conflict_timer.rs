@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use crate::node::engine::io::LinkId;
+
 /// If an id conflict lasts this long, the node changes its generated id or reports the conflict.
 const CONFLICT_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -17,6 +19,8 @@ pub(super) struct Twins {
     pub(super) refusals: u64,
     /// The earliest time for the next call back.
     pub(super) call_back_at: Duration,
+    /// The inbound connections whose first answers are delayed.
+    pub(super) held: Vec<LinkId>,
 }
 
 /// Measures the duration of the current id conflict.

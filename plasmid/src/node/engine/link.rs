@@ -156,11 +156,20 @@ impl Link {
         }
     }
 
-    /// The generation in which the peer knew this node's id when it gave its first answer.
+    /// The generation in which the peer knew this node's id as present. The second message
+    /// of a round is the first that can say so.
     pub(super) const fn held_generation(&self) -> Option<u64> {
         match &self.endpoint {
             Endpoint::Initiator(stream) => stream.receipts.held_generation,
-            Endpoint::Responder(_) => None,
+            Endpoint::Responder(exchange) => exchange.receipts.held_generation,
+        }
+    }
+
+    /// The generation of this node's id in the Syn of a peer that has opened the connection.
+    pub(super) const fn shown_generation(&self) -> Option<u64> {
+        match &self.endpoint {
+            Endpoint::Initiator(_) => None,
+            Endpoint::Responder(exchange) => exchange.receipts.shown_generation,
         }
     }
 

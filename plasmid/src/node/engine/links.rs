@@ -124,6 +124,7 @@ impl Engine {
             self.close(id, reason, now);
         } else if !self.avoid_taken_id(held, now)? {
             self.on_progress(id, arrivals.has_message(), now);
+            self.hold_answer_if_id_is_taken(id, now)?;
             self.after_messages(id, rounds, arrivals, now);
         }
         self.update_routes(now)?;

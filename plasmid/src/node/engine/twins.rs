@@ -5,13 +5,17 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use crate::error::Error;
+use crate::node::card::Phase;
 use crate::node::control::ignore_nonfatal;
 use crate::node::engine::Engine;
-use crate::node::engine::io::Now;
-use crate::node::engine::link::CloseReason;
+use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::link::{CloseReason, Link};
 
 /// The minimum interval between two calls back to a twin.
 const CALL_BACK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The uptime until which a new node keeps callers waiting that know its default id.
+const HOLD_ANSWERS_UNTIL: Duration = Duration::from_secs(1);
 
 impl Engine {
     /// Handles a connection that was refused because its node at `ip` has this node's id.
@@ -61,6 +65,41 @@ impl Engine {
         }
         ignore_nonfatal(self.change_default_id(now))?;
         Ok(self.generated_id.is_none())
+    }
+
+    /// Delays the answer to a caller that knows an earlier process under this node's default id.
+    ///
+    /// The answer would replace that process. The caller's Syn does not tell whether it has left,
+    /// but the first answer to a call of this node does.
+    pub(super) fn hold_answer_if_id_is_taken(&mut self, id: LinkId, now: Now) -> Result<(), Error> {
+        if !self.may_avoid_id(now) {
+            return Ok(());
+        }
+        let own = self.host.read(|host| host.view().generation())?;
+        let knows_other = |link: &&mut Link| link.shown_generation().is_some_and(|at| at != own);
+        if let Some(link) = self.links.get_mut(&id).filter(knows_other) {
+            link.is_blocked = true;
+            self.twins.held.push(id);
+        }
+        Ok(())
+    }
+
+    /// Sends the delayed answers once the node will keep its id.
+    pub(super) fn release_answers(&mut self, now: Now) {
+        if !self.twins.held.is_empty() && !self.may_avoid_id(now) {
+            std::mem::take(&mut self.twins.held)
+                .into_iter()
+                .for_each(|id| self.on_unblocked(id, now));
+        }
+    }
+
+    /// Whether the node's own calls can still show that its default id is taken.
+    fn may_avoid_id(&self, now: Now) -> bool {
+        self.stats.rounds == 0
+            && self.generated_id.is_some()
+            && self.twins.is_new
+            && self.peers.phase == Phase::Starting
+            && now.uptime < HOLD_ANSWERS_UNTIL
     }
 
     /// Adds a random suffix to a default id. A node does so only once.

@@ -10,3 +10,10 @@ fn deployments_lose_no_flag_and_no_failure() {
         (0..6).for_each(|_| deployment.step());
     });
 }
+
+/// In this deployment, a member calls a new process before that has reached any peer.
+#[test]
+fn a_node_that_is_called_first_keeps_off_the_id_of_a_killed_member() {
+    let mut deployment = Deployment::new(669);
+    (0..6).for_each(|_| deployment.step());
+}
