@@ -30,6 +30,9 @@ class Changes(Generic[T]):
     Raises the errors of `Host.changes`, and `OSError` if the process has too many open files.
     """
 
+    cursor: bytes | None
+    """The position to resume from: `plasmid.Changes(host, cursor)`."""
+
     def __init__(
         self,
         host: Host[T],
@@ -39,18 +42,14 @@ class Changes(Generic[T]):
     ) -> None:
         self._watch: _Watch[T] = _Watch(host, cursor, prefix, participant)
         self._news = _News(host)
-
-    @property
-    def cursor(self) -> bytes | None:
-        """The position to resume from: `plasmid.Changes(host, cursor)`."""
-        return self._watch.cursor
+        self.cursor = cursor
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Change[T]:
         try:
-            while (change := self._watch.try_next()) is None:
+            while (change := self._try_next()) is None:
                 self._news.wait()
         except ClosedError:
             raise StopIteration from None
@@ -67,12 +66,19 @@ class Changes(Generic[T]):
             # Let other tasks run between two pages.
             await asyncio.sleep(0)
         try:
-            while (change := self._watch.try_next()) is None:
+            while (change := self._try_next()) is None:
                 while not self._news.wait(0):
                     await readable(self._news)
         except ClosedError:
             raise StopAsyncIteration from None
         return change
+
+    def _try_next(self) -> Change[T] | None:
+        try:
+            return self._watch.try_next()
+        finally:
+            # Other threads can read this copy while the watch is in use.
+            self.cursor = self._watch.cursor
 
 
 async def readable(news: _News) -> None:
