@@ -51,7 +51,7 @@ fn every_option_changes_something_of_its_own() {
             _ => "7",
         };
         let mut settings = Settings::new();
-        settings.set_text(option.name(), text).expect(option.name());
+        settings.set_text(option.name(), text).expect("a valid value");
         let result = format!("{:?}", values(&settings));
         assert_ne!(result, format!("{:?}", Values::default()), "{}", option.name());
         assert!(!seen.contains(&result), "{}", option.name());
