@@ -1,5 +1,6 @@
 //! Joins a cluster as a visitor: a node that takes no port and never becomes a member.
 
+use std::mem::ManuallyDrop;
 use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
@@ -30,7 +31,9 @@ const SUSPICION_DELAY: Duration = Duration::from_secs(1);
 
 /// A running visitor.
 pub(crate) struct Visit {
-    pub(crate) node: Node,
+    /// A visitor has no departure to announce. The end of the process frees its state faster than
+    /// a destructor would.
+    pub(crate) node: ManuallyDrop<Node>,
     pub(crate) seeds: Vec<String>,
     /// The limit for each wait.
     pub(crate) timeout: Duration,
@@ -60,7 +63,7 @@ impl Visit {
             Some(OptionValue::List(seeds)) => seeds.clone(),
             _ => Vec::new(),
         };
-        let node = NodeBuilder::from(settings).visitor().start()?;
+        let node = ManuallyDrop::new(NodeBuilder::from(settings).visitor().start()?);
         Ok(Visit { node, seeds, timeout, cluster })
     }
 
