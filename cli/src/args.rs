@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use clap::{Args, Parser, Subcommand};
 
+use crate::text::parse_time;
+
 use crate::agent;
 
 const EXIT_CODES: &str =
@@ -155,15 +157,4 @@ pub(crate) struct Watch {
     /// The command. It gets PLASMID_CHANGE, PLASMID_KEY, PLASMID_VALUE and PLASMID_MEMBER
     #[arg(last = true)]
     pub(crate) command: Vec<OsString>,
-}
-
-/// Parses a time. It needs a unit, because other tools read a plain number as seconds, and the
-/// options of a node as milliseconds.
-fn parse_time(text: &str) -> Result<Duration, &'static str> {
-    const CENTURY: Duration = Duration::from_secs(100 * 366 * 24 * 3600);
-    match humantime::parse_duration(text.trim()) {
-        Ok(time) if (Duration::from_millis(1)..=CENTURY).contains(&time) => Ok(time),
-        Ok(_) => Err("the time must be between 1ms and 100years"),
-        Err(_) => Err("give a time with its unit, such as 500ms, 30s or 2h"),
-    }
 }

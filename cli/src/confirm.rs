@@ -2,7 +2,8 @@
 //!
 //! A complete round proves only that a member has received a write. The member may have refused it
 //! because of a limit or its clock, and then asks for it again in each round. So a member confirms
-//! a write by a round in which it no longer asks for it.
+//! a write by a round in which it no longer asks for it. A member with a file or a data directory
+//! answers only after it has stored what it holds.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -27,6 +28,8 @@ const GRACE: Duration = Duration::from_millis(500);
 
 /// A member that still lacks a write in this round has refused it.
 const MAX_ROUNDS: usize = 3;
+
+const NOT_STORED: &str = "has closed the connection: check its disk with `plasmid doctor`";
 
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 const MAX_THREADS: usize = 128;
@@ -139,6 +142,8 @@ impl Courier {
                         return drop(reports.send(report));
                     }
                     Ok(other) => causes.push(format!("{address} is {}", quoted(other.member()))),
+                    // A member accepts the visitor, but gives no answer until it has stored.
+                    Err(Fault::Rejected) => causes.push(format!("{address} {NOT_STORED}")),
                     Err(fault) => causes.push(format!("{address} {fault}")),
                 }
             }

@@ -8,6 +8,7 @@
 mod agent;
 mod args;
 mod commands;
+mod complete;
 mod confirm;
 mod connection;
 mod document;
@@ -29,6 +30,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 
 use crate::args::{Command, Program};
 use crate::commands::{doctor, inspect, members, read, watch, write};
+use crate::complete::complete_view;
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
 use crate::text::{count, quoted};
@@ -53,9 +55,9 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
     let Program { command, timeout, .. } = program;
     let settings = || flags::settings(matches).map_err(Failure::usage);
     let join = || Visit::join(settings()?, timeout);
-    let view = || -> Result<_> { Ok(join()?.host().view()?) };
+    let view = || complete_view(&join()?);
     match command {
-        Command::Get { key, owner } => read::get(out, &view()?, owner.id(), key.as_encoded_bytes()),
+        Command::Get { key, owner } => read::get(out, &join()?, owner.id(), key.as_encoded_bytes()),
         Command::List { prefix, owner } => read::list(
             out,
             entries::list(&view()?, owner.id(), bytes(&prefix).unwrap_or_default())?,
@@ -79,7 +81,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             let confirmed = write::import(&join()?, &file, &document, quorum)?;
             write::report(out, &format!("Set {}", count(document.entries.len(), "key")), confirmed)
         }
-        Command::Watch(args) => watch::run(out, &join()?, &args),
+        Command::Watch(args) => watch::run(out, join, &args),
         Command::Members { state } => members::list(out, &join()?, state.as_deref()),
         Command::Evict { member, quorum } => {
             let id = member.as_encoded_bytes();

@@ -83,6 +83,18 @@ pub(crate) fn period(ms: u64) -> String {
     humantime::format_duration(Duration::from_secs(ms.div_ceil(1000))).to_string()
 }
 
+/// Parses a time. It needs a unit, because other tools read a plain number as seconds, and the
+/// options of a node as milliseconds.
+pub(crate) fn parse_time(text: &str) -> Result<Duration, &'static str> {
+    const CENTURY: Duration = Duration::from_secs(100 * 366 * 24 * 3600);
+    match humantime::parse_duration(text.trim()) {
+        Ok(_) if text.contains('M') => Err("M is ambiguous: write m for minutes, or months"),
+        Ok(time) if (Duration::from_millis(1)..=CENTURY).contains(&time) => Ok(time),
+        Ok(_) => Err("the time must be between 1ms and 100years"),
+        Err(_) => Err("give a time with its unit, such as 500ms, 30s or 2h"),
+    }
+}
+
 /// The time by this machine's clock, in milliseconds since 1970.
 pub(crate) fn now_ms() -> u64 {
     SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as u64

@@ -44,7 +44,10 @@ impl Visit {
     /// Starts the visitor, and waits until it has the state of the cluster.
     pub(crate) fn join(settings: Settings, timeout: Duration) -> Result<Visit> {
         let visit = Visit::start(settings, timeout)?;
-        visit.wait_ready()?;
+        if let Err(failure) = visit.wait_ready() {
+            visit.end();
+            return Err(failure);
+        }
         if let Some(refusal) = visit.host().shared().last_refusal()? {
             tell(&refusal.to_string());
         }
@@ -114,6 +117,11 @@ impl Visit {
             };
             let _ = answer.send(!seeds.is_empty() && seeds.iter().all(seed_rejects));
         })
+    }
+
+    /// Stops the visitor, in a process that continues.
+    pub(crate) fn end(self) {
+        drop(ManuallyDrop::into_inner(self.node));
     }
 
     pub(crate) fn host(&self) -> &Host {

@@ -357,7 +357,7 @@ impl Host {
         self.inner.host.try_write(is_ready, work)
     }
 
-    fn with_store(
+    pub(crate) fn with_store(
         &self,
         work: impl FnOnce(&mut Store, &Lock) -> Result<(), Error>,
     ) -> Result<(), Error> {

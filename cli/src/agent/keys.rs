@@ -13,6 +13,7 @@ use plasmid::View;
 use crate::agent::query::Query;
 use crate::agent::reply::{self, Refusal, Reply};
 use crate::agent::state::State;
+use crate::text::parse_time;
 
 /// A value, and the time that is left of its TTL.
 struct Stored {
@@ -73,6 +74,7 @@ async fn get(
 pub(super) async fn put(head: &Parts, body: Incoming, state: &State) -> Result<Reply, Refusal> {
     check_writable(state)?;
     let query = Query::of(&head.uri);
+    query.refuse_others(&["key", "ttl"])?;
     let (key, ttl) = (query.required("key")?, Ttl::parse(query.text("ttl").as_deref())?);
     let value = receive(body, state.max_value_bytes).await?;
     write(head, state, key, Write::Set { value, ttl }).await
@@ -101,13 +103,9 @@ impl Ttl {
         match text {
             None => Ok(Ttl::Never),
             Some("keep") => Ok(Ttl::Keep),
-            Some(text) => match humantime::parse_duration(text) {
-                Ok(ttl) if ttl >= Duration::from_millis(1) => Ok(Ttl::After(ttl)),
-                _ => Err(Refusal::new(
-                    StatusCode::BAD_REQUEST,
-                    "A TTL is at least 1ms, and has a unit, as in 30s, 5m or 2h.",
-                )),
-            },
+            Some(text) => parse_time(text).map(Ttl::After).map_err(|cause| {
+                Refusal::new(StatusCode::BAD_REQUEST, format!("The TTL is invalid: {cause}."))
+            }),
         }
     }
 }

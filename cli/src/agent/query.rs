@@ -23,6 +23,14 @@ impl<'a> Query<'a> {
         self.optional(name).ok_or_else(|| Refusal::new(StatusCode::BAD_REQUEST, text()))
     }
 
+    /// Refuses a parameter that is not `known`, which is probably a misspelt one.
+    pub(super) fn refuse_others(&self, known: &[&str]) -> Result<(), Refusal> {
+        let other = self.0.iter().find(|(name, _)| !name.is_empty() && !known.contains(name));
+        let Some((name, _)) = other else { return Ok(()) };
+        let text = format!("There is no parameter `{name}`, only `{}`.", known.join("` and `"));
+        Err(Refusal::new(StatusCode::BAD_REQUEST, text))
+    }
+
     pub(super) fn text(&self, name: &str) -> Option<String> {
         self.optional(name).map(|bytes| String::from_utf8_lossy(&bytes).into_owned())
     }

@@ -69,6 +69,7 @@ pub(crate) fn run(
     check_members(&visit.members()?, &attempts, &nodes, &mut findings);
     check_limits(&visit, &live, &mut findings)?;
     findings.check_clocks(&nodes);
+    findings.check_disks(&nodes);
     if let Some(key) = key.filter(|_| !nodes.is_empty()) {
         findings.check_key(key, &nodes);
     }

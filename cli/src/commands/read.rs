@@ -3,13 +3,21 @@
 use plasmid::View;
 use serde_json::Value;
 
+use crate::complete::complete_view;
 use crate::entries::{self, Entry};
 use crate::failure::{Code, Failure, Result};
 use crate::output::Output;
 use crate::text::{self, quoted};
+use crate::visit::Visit;
 
-pub(crate) fn get(out: &mut Output, view: &View, owner: Option<&[u8]>, key: &[u8]) -> Result {
-    let entry = entries::get(view, owner, key)?.ok_or_else(|| missing(view, owner, key))?;
+pub(crate) fn get(out: &mut Output, visit: &Visit, owner: Option<&[u8]>, key: &[u8]) -> Result {
+    let entry = match entries::get(&visit.host().view()?, owner, key) {
+        Ok(Some(entry)) => entry,
+        _ => {
+            let view = complete_view(visit)?;
+            entries::get(&view, owner, key)?.ok_or_else(|| missing(&view, owner, key))?
+        }
+    };
     if out.is_json {
         out.json(&to_json(&entry))
     } else if out.is_terminal {

@@ -8,44 +8,61 @@ use std::time::Duration;
 use plasmid::Change;
 
 use crate::args::Watch;
-use crate::failure::Result;
+use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
 use crate::text;
 use crate::visit::Visit;
 
 /// The interval at which an idle watch checks its connections.
-const CHECK_INTERVAL: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Reports changes until the process is ended.
-pub(crate) fn run(out: &mut Output, visit: &Visit, args: &Watch) -> Result {
+/// The pause between two searches for a lost cluster.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
+
+/// Reports changes until the process is ended. `join` starts a visitor.
+pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Watch) -> Result {
+    follow(out, join()?, args, args.updates)?;
+    loop {
+        tell("lost the cluster, and will continue when it is back");
+        // The cluster may come back with another state, so only a new visitor sees it correctly.
+        let visit = loop {
+            match join() {
+                Err(Failure { code: Code::NoCluster, .. }) => std::thread::sleep(RETRY_PAUSE),
+                result => break result?,
+            }
+        };
+        tell("found the cluster again");
+        report(out, args, &Change::Reset)?;
+        follow(out, visit, args, false)?;
+    }
+}
+
+/// Reports changes until the visitor has lost its last connection.
+fn follow(out: &mut Output, visit: Visit, args: &Watch, skips_state: bool) -> Result {
     let prefix = args.prefix.as_deref().unwrap_or_default().as_encoded_bytes();
     let mut changes = visit.host().watch().prefix(prefix);
     let mut selection = Selection { args, visitor: visit.id()?, owners: BTreeSet::new() };
-    while args.updates
-        && let Some(item) = changes.try_next()?
-    {
+    while skips_state && let Some(item) = changes.try_next()? {
         selection.admits(&item.change());
     }
-    let mut is_lost = false;
     loop {
         if changes.buffered() == 0 {
             out.flush()?;
         }
-        let Some(item) = changes.next_timeout(CHECK_INTERVAL)? else {
-            let was_lost = std::mem::replace(&mut is_lost, visit.node.stats().peers == 0);
-            match (was_lost, is_lost) {
-                (false, true) => tell("lost the cluster, and will continue when it is back"),
-                (true, false) => tell("found the cluster again"),
-                _ => {}
-            }
-            continue;
-        };
-        let change = item.change();
-        match args.command.split_first() {
-            _ if !selection.admits(&change) => {}
-            Some((program, arguments)) => handler::run(program, arguments, &change)?,
-            None => print(out, &change)?,
+        match changes.next_timeout(CHECK_INTERVAL)? {
+            Some(item) if selection.admits(&item.change()) => report(out, args, &item.change())?,
+            None if visit.node.stats().peers == 0 => break,
+            _ => {}
         }
+    }
+    visit.end();
+    Ok(())
+}
+
+fn report(out: &mut Output, args: &Watch, change: &Change<'_>) -> Result {
+    match args.command.split_first() {
+        Some((program, arguments)) => handler::run(program, arguments, change),
+        None => print(out, change),
     }
 }
 

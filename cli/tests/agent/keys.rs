@@ -64,8 +64,9 @@ fn a_bad_write_names_its_fault_and_changes_nothing() {
     for (query, fault) in [
         ("", "lacks the parameter `key`"),
         (&long, "the limit is 128"),
-        ("key=a&ttl=30", "has a unit"),
-        ("key=a&ttl=0s", "at least 1ms"),
+        ("key=a&ttl=30", "with its unit"),
+        ("key=a&tll=2h", "no parameter `tll`"),
+        ("key=a&ttl=0s", "between 1ms and"),
     ] {
         let reply = agent.put(query, &[], b"1");
         assert!(reply.status == 400 && reply.text().contains(fault), "{query}: {}", reply.text());

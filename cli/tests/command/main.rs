@@ -6,5 +6,6 @@ mod documents;
 mod inspect;
 mod keys;
 mod members;
+mod storage;
 mod terminal;
 mod watch;

@@ -101,9 +101,14 @@ fn a_lost_cluster_is_reported_and_found_again() {
     let mut cluster = Cluster::of(1);
     let watcher = Watcher::start(&cluster, &[]);
     assert_eq!(watcher.line(), "join\tm0");
+    cluster.host().shared().set("old", "x").expect("a write");
+    assert_eq!(watcher.line(), "set\tshared\told\tx");
     cluster.nodes.clear();
     assert!(watcher.message().contains("lost the cluster"));
     cluster.add("m1", |node| node);
     assert!(watcher.message().contains("found the cluster again"));
-    while watcher.line() != "join\tm1" {}
+    while watcher.line() != "reset" {}
+    assert_eq!(watcher.line(), "join\tm1");
+    cluster.host().shared().set("new", "y").expect("a write");
+    assert_eq!(watcher.line(), "set\tshared\tnew\ty");
 }

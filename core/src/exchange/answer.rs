@@ -15,7 +15,7 @@ use crate::exchange::terms::{Pushes, StreamTerms, Terms};
 use crate::log::checksum::Checksum;
 use crate::push::section::{self, FEATURES_LEN, Push};
 use crate::replica::view::View;
-use crate::wire::bounds::MIN_BUDGET;
+use crate::wire::bounds::{EVICTED, MIN_BUDGET};
 use crate::wire::message::{Kind, Message, More, Writer, tag};
 use crate::wire::short::ShortId;
 use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
@@ -161,6 +161,13 @@ impl AnswerBuilder<'_, '_> {
         if terms.stream.is_some_and(|stream| stream.is_pull) {
             // In pull mode, the initiator sends no updates.
             self.missing.clear();
+        }
+        if view.own().max_version == 0 && view.id().starts_with(VISITOR_PREFIX) {
+            // A visitor that outlives its cluster must not bring the old state into the next one.
+            self.missing.retain(|Missing { copy, payload, .. }| {
+                matches!(payload, Payload::HeaderOnly(EVICTED))
+                    || copy.shared().is_some_and(|write| write.writer == view.id())
+            });
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
         let accepts_pushes = terms.stream.is_some_and(|stream| stream.pushes != Pushes::Off)

@@ -60,6 +60,8 @@ struct ControlState {
     is_closing: bool,
     /// Whether the disk thread must tick the host without delay.
     must_store: bool,
+    /// The number of the last request to store the received keys, and of the last one that is done.
+    store_requests: (u64, u64),
     /// Whether the node has tried all its initial addresses.
     is_discovery_done: bool,
     progress: Progress,
@@ -151,6 +153,36 @@ impl Control {
     pub(crate) fn wake_disk_thread(&self) {
         self.state().must_store = true;
         self.changed.notify_all();
+    }
+
+    /// Asks the threads that store to do so now, for all received keys. Returns the number of this
+    /// request.
+    pub(crate) fn request_store(&self) -> u64 {
+        let mut state = self.state();
+        (state.must_store, state.store_requests.0) = (true, state.store_requests.0 + 1);
+        let request = state.store_requests.0;
+        drop(state);
+        self.notify();
+        request
+    }
+
+    /// The number of the last request to store, if it is not done.
+    pub(crate) fn open_store_request(&self) -> Option<u64> {
+        let (last, done) = self.state().store_requests;
+        (last > done).then_some(last)
+    }
+
+    /// Records that the requests up to this one are done, and wakes the event loop.
+    pub(crate) fn note_stored(&self, request: u64, host: &Host) {
+        let mut state = self.state();
+        state.store_requests.1 = state.store_requests.1.max(request);
+        drop(state);
+        host.lock().writes.wake();
+    }
+
+    /// The number of the last request to store that is done.
+    pub(crate) fn stored(&self) -> u64 {
+        self.state().store_requests.1
     }
 
     /// Records the error that stopped a background thread.

@@ -13,6 +13,7 @@
 //! ```
 
 mod address_book;
+mod confirmations;
 mod conflict_timer;
 mod diagnose;
 mod failure_detector;
@@ -88,6 +89,8 @@ pub(crate) struct Engine {
     links: BTreeMap<LinkId, Link>,
     /// The connection attempts in progress, each with its address and its deadline.
     attempts: BTreeMap<LinkId, (SocketAddr, Duration)>,
+    /// The connections whose answers wait for the disk, each with the number of its request.
+    unstored: BTreeMap<LinkId, u64>,
     last_id: LinkId,
     /// The actions that the driver has not taken yet.
     actions: VecDeque<Action>,
@@ -156,6 +159,7 @@ impl Engine {
             own_addresses,
             links: BTreeMap::new(),
             attempts: BTreeMap::new(),
+            unstored: BTreeMap::new(),
             last_id: 0,
             actions: VecDeque::new(),
             stats: Stats::default(),
@@ -266,6 +270,7 @@ impl Engine {
             self.must_plan |= self.peers.on_local_write();
             self.check_members(false, now)?;
         }
+        self.release_stored_answers(now);
         if self.host.has_waiters() {
             self.peers.hand_over();
             self.ask_for_confirmations(now);

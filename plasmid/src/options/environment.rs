@@ -31,7 +31,9 @@ impl Settings {
     ) -> Result<(), InvalidOption> {
         let variables: BTreeMap<String, OsString> = variables
             .into_iter()
-            .filter_map(|(name, value)| Some((name.into().into_string().ok()?, value.into())))
+            .filter_map(|(name, value)| {
+                Some((name.into().into_string().ok()?, without_line_end(value.into())))
+            })
             .filter(|(name, value)| name.starts_with("PLASMID_") && !value.is_empty())
             .collect();
         let mut settings = self.clone();
@@ -55,6 +57,11 @@ impl Settings {
         *self = settings;
         Ok(())
     }
+}
+
+/// Removes the line end that a value keeps from a file, such as an env file saved on Windows.
+fn without_line_end(value: OsString) -> OsString {
+    value.to_str().map(|text| text.trim_end_matches(['\r', '\n']).into()).unwrap_or(value)
 }
 
 /// Reduces the name of a variable to what its likely misspellings have in common.

@@ -93,7 +93,7 @@ fn an_invalid_choice_changes_nothing() {
 #[test]
 fn variables_are_read_as_people_type_them() {
     let values = from_variables(&[
-        ("PLASMID_CLUSTER", "shop"),
+        ("PLASMID_CLUSTER", "shop\r"),
         ("PLASMID_SEEDS", " a.example, file:/etc/seeds ,\r\n10.0.0.7:9000,"),
         ("PLASMID_SECRETS", &format!("{SECRET}, {SECRET}\n")),
         ("PLASMID_LISTEN", "none"),
@@ -101,7 +101,7 @@ fn variables_are_read_as_people_type_them() {
         ("PLASMID_EVICT_AFTER_MS", "1h 30m"),
         ("PLASMID_TOMBSTONE_AGE_MS", "1_000"),
         ("PLASMID_VALUE_BYTES", "4 MiB"),
-        ("PLASMID_PATH", ""),
+        ("PLASMID_PATH", "\r"),
         ("PLASMID_PORT", "tcp://10.0.0.1:7527"),
     ])
     .expect("valid variables");
@@ -121,6 +121,7 @@ fn an_invalid_variable_is_named() {
         ("PLASMID_DEPARTED", "1KiB", "but must be a whole number"),
         ("PLASMID_STATE_BYTES", "99999999999GiB", "but must be a number of bytes"),
         ("PLASMID_EVICT_AFTER_MS", "-1", "but must be a number of milliseconds"),
+        ("PLASMID_EVICT_AFTER_MS", "10M", "but must be a number of milliseconds"),
         ("PLASMID_HISTORY", "maybe", "but must be on or off"),
         ("PLASMID_ORDERING", "wide", "but must be depth or breadth"),
         ("PLASMID_SECRETS", ",", "PLASMID_SECRETS: the list has no secret"),

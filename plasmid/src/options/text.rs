@@ -58,8 +58,9 @@ fn number(name: &str, text: &str) -> Option<u64> {
         return Some(number);
     }
     if name.ends_with("_ms") {
+        // `10M` would be ten months.
+        let time = humantime::parse_duration(text).ok().filter(|_| !text.contains('M'))?;
         // Round up, because 0 turns a feature off.
-        let time = humantime::parse_duration(text).ok()?;
         return time.as_nanos().div_ceil(1_000_000).try_into().ok();
     }
     let text = Some(text.to_lowercase()).filter(|_| name.ends_with("_bytes"))?;

@@ -157,6 +157,13 @@ impl Store {
         self.record_failure(host, result)
     }
 
+    /// Makes the copies of other participants and the received shared keys durable now.
+    #[cfg(all(feature = "node", unix))]
+    pub(crate) fn store_copies(&mut self, host: &Lock) -> Result<(), Error> {
+        let result = self.save_copies(host).and_then(|()| self.sync());
+        self.record_failure(host, result)
+    }
+
     /// Stores everything and closes the file, after which the host refuses writes. The shutdown is
     /// recorded, so even a relaxed host keeps its generation when the file is reopened.
     pub(crate) fn close(&mut self, host: &Lock) -> Result<(), Error> {

@@ -24,6 +24,8 @@ pub(crate) struct Receipts {
     /// The generation of this host's id in the peer's last digest or sketch. These do not tell
     /// whether that generation has left.
     pub(crate) shown_generation: Option<u64>,
+    /// Whether the peer has opened the stream only to pull.
+    pub(crate) is_pulled: bool,
     /// Whether this host sends updates on the stream, as opposed to only pulling.
     sends: bool,
     /// The round in progress, as the number of `wait_seen` calls that started before it.
@@ -71,7 +73,7 @@ impl Receipts {
     /// Records the peer's id, and what it knows of this host's id. Later messages change neither.
     pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
         if self.peer.is_none() {
-            self.peer = Some(message.sender.id.to_vec());
+            (self.peer, self.is_pulled) = (Some(message.sender.id.to_vec()), message.pull);
         }
         let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
         self.held_generation = self.held_generation.or(held);

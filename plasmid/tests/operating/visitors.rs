@@ -51,6 +51,23 @@ fn a_visitor_gets_changes_but_does_not_count_as_a_peer() -> Result<(), Error> {
 }
 
 #[test]
+fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
+    let old = ready(builder("old-keys"))?;
+    old.host().shared().set("mode", "bad")?;
+    let visitor = ready(builder("old-keys").visitor())?;
+    assert!(has_shared(&visitor, "mode", "bad"));
+    old.close()?;
+
+    let new = ready(builder("old-keys").id("new"))?;
+    visitor.join(&[new.addresses()[0].to_string()])?;
+    visitor.host().shared().set("own", "write")?;
+    visitor.host().wait_seen(None, None, TIMEOUT)?;
+    assert!(has_shared(&new, "own", "write"));
+    assert_eq!((new.host().shared().get("mode")?, new.host().view()?.count()), (None, 1));
+    Ok(())
+}
+
+#[test]
 fn a_visitor_evicts_a_member_without_becoming_one() -> Result<(), Error> {
     let path = std::env::temp_dir().join(format!("plasmid-evict-{}", std::process::id()));
     std::fs::create_dir_all(&path).expect("a directory");

@@ -23,6 +23,8 @@ pub(super) struct Examined {
     pub(super) id: Vec<u8>,
     pub(super) clock_ahead_ms: Option<i64>,
     pub(super) held: Option<Held>,
+    /// Whether the node would confirm a write, which it does only after storing its state.
+    pub(super) confirms: bool,
 }
 
 #[derive(Clone)]
@@ -45,7 +47,9 @@ impl Examiner {
             let (version, writer) = (write.version, write.writer.to_vec());
             Some(Held { version, writer, len: value.map(<[u8]>::len) })
         })?;
-        Ok(Examined { id: round.peer, clock_ahead_ms: round.clock_ahead_ms, held })
+        let connection = Connection::open(&host, address, Mode::PushPull, self.timeout);
+        let confirms = connection.and_then(|mut connection| connection.round()).is_ok();
+        Ok(Examined { id: round.peer, clock_ahead_ms: round.clock_ahead_ms, held, confirms })
     }
 
     fn empty_host(&self) -> Result<Host, plasmid::Error> {

@@ -68,6 +68,15 @@ impl Findings {
         }
     }
 
+    pub(super) fn check_disks(&mut self, nodes: &BTreeMap<Vec<u8>, Examined>) {
+        for (id, _) in nodes.iter().filter(|(_, node)| !node.confirms) {
+            let id = quoted(id);
+            let text =
+                format!("{id} answers, but confirms no writes: its disk is full, broken or slow");
+            self.add(State::Problem, "disk", text);
+        }
+    }
+
     pub(super) fn check_key(&mut self, key: &[u8], nodes: &BTreeMap<Vec<u8>, Examined>) {
         let key = quoted(key);
         let Some(newest) = nodes.values().filter_map(|node| node.held.as_ref()).max() else {

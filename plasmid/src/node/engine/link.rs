@@ -120,6 +120,14 @@ impl Link {
         self.peer().filter(|_| !self.is_visitor)
     }
 
+    /// Whether a visitor has opened this connection to have its writes confirmed. Its other
+    /// connections carry pushes, or only pull.
+    pub(super) fn is_for_confirmation(&mut self) -> bool {
+        self.is_visitor
+            && matches!(&self.endpoint, Endpoint::Responder(end) if !end.receipts.is_pulled)
+            && !self.pusher().is_some_and(|pusher| pusher.is_agreed())
+    }
+
     /// Whether a visitor has opened this connection.
     pub(super) fn has_visitor(&self, host: &Host) -> bool {
         let is_visitor = |peer| host.read(|host| host.is_visitor(peer)) == Ok(true);

@@ -125,6 +125,9 @@ impl Engine {
         } else if !self.avoid_taken_id(held, now)? {
             self.on_progress(id, arrivals.has_message(), now);
             self.hold_answer_if_id_is_taken(id, now)?;
+            if arrivals.has_round_message {
+                self.hold_answer_until_stored(id);
+            }
             self.after_messages(id, rounds, arrivals, now);
         }
         self.update_routes(now)?;
@@ -357,6 +360,7 @@ impl Engine {
     /// Closes a connection without reporting it anywhere.
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
+        self.unstored.remove(&id);
         self.routes.is_outdated |= link.rounds() > 0;
         self.actions.push_back(Action::Close(id));
         Some(link)

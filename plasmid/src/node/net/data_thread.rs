@@ -23,6 +23,7 @@ pub(crate) fn run(host: &Host, control: &Control, waker: &Waker) -> Result<(), E
     while !control.is_closing() {
         host.lock().read(|_| host.lock().changes.arm())?;
         let is_due = synced_at.elapsed() >= SYNC_INTERVAL;
+        let request = control.open_store_request().filter(|_| is_due || !has_failed);
         let work = |dir: &mut DataDir| {
             let result = match is_due {
                 true => dir.sync(host.lock()).and_then(|()| dir.adopt_orphans(host.lock())),
@@ -37,6 +38,9 @@ pub(crate) fn run(host: &Host, control: &Control, waker: &Waker) -> Result<(), E
             break;
         };
         warnings.into_iter().for_each(|text| control.add_event(text, wall_clock()));
+        if let Some(request) = request.filter(|_| result.is_ok()) {
+            control.note_stored(request, host);
+        }
         match result {
             Err(error @ (Error::Closed | Error::Panicked)) => return Err(error),
             Err(error) => {

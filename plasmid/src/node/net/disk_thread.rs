@@ -7,6 +7,7 @@ use crate::host::Host;
 use crate::node::control::{Control, ignore_nonfatal};
 use crate::node::net::address_file;
 use crate::process::wall_clock;
+use crate::store::open_store::Store;
 
 /// Ticks the host and updates the address file at `path` until the node is closed. Both can block
 /// on the disk, so they run outside the event loop.
@@ -31,7 +32,11 @@ pub(crate) fn run(host: &Host, control: &Control, path: Option<&Path>) -> Result
             return Ok(());
         }
         // A host whose file has failed can still gossip. After a shortage, each tick tries again.
-        let ticked = host.tick();
+        let request = control.open_store_request();
+        let ticked = host.tick().and_then(|()| {
+            let Some(request) = request else { return Ok(()) };
+            host.with_store(Store::store_copies).map(|()| control.note_stored(request, host))
+        });
         let problem = host.file_problem().or(ticked.as_ref().err().map(Error::to_string));
         let was_broken = std::mem::replace(&mut had_problem, problem.is_some());
         if let Some(text) = problem.or(was_broken.then(|| "the state file works again".to_owned()))
