@@ -22,7 +22,7 @@ fn only_a_dead_member_is_evicted() {
     assert_eq!(old().participant(b"old").map(|old| old.status()), Some(Status::Evicted));
     let address = cluster.nodes[0].addresses()[0];
     let expected =
-        format!("[{{\"addresses\":[\"{address}\"],\"id\":\"m0\",\"state\":\"alive\"}}]\n");
+        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"]}}]\n");
     assert_eq!(cluster.run("members --json").ok(), expected);
 }
 

@@ -71,7 +71,7 @@ fn updates_skips_the_state() {
         first = watcher.out.try_recv().ok();
         first.is_some()
     });
-    let expected = r#"{"change":"set","key":"new","member":"m0","shared":true,"value":"y"}"#;
+    let expected = r#"{"change":"set","member":"m0","key":"new","value":"y","shared":true}"#;
     assert_eq!(first.as_deref(), Some(expected));
     cluster.host().shared().set("last", "z").expect("a write");
     let mut rest = std::iter::repeat_with(|| watcher.line()).take_while(|it| !it.contains("last"));
