@@ -13,6 +13,7 @@ use crate::node::card::{Card, Phase};
 use crate::node::control::Progress;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::link::Link;
 
 /// A node that holds shared keys stops waiting for silent seeds after this long. Otherwise one
 /// machine that is gone for good would keep the whole cluster from becoming ready.
@@ -47,10 +48,11 @@ impl Engine {
         let (peer, writes) = (peer.to_vec(), link.shared_writes.take().unwrap_or(0));
         let phase = phase.ok().flatten().filter(|phase| phase.is_settled());
         // A peer that is leaving has no card any more, but has received the writes all the same.
-        if phase.is_some() || link.settled_rounds > 0 {
+        let was_settled = |link: &Link| link.settled_rounds > 0 && link.peer() == Some(&peer);
+        if phase.is_some() || self.links.values().any(was_settled) {
             self.control.note_received(writes);
         }
-        let Some(phase) = phase else { return };
+        let Some((phase, link)) = phase.zip(self.links.get_mut(&id)) else { return };
         link.settled_rounds = link.settled_rounds.saturating_add(1);
         if self.peers.phase.is_settled() {
             return;
