@@ -40,8 +40,10 @@ fn a_visitor_gets_changes_but_does_not_count_as_a_peer() -> Result<(), Error> {
     node.host().shared().set("sale", "on")?;
     wait_until(|| has_shared(&visitor, "sale", "on"));
     for version in [Some(version), None] {
-        let seen = node.host().wait_seen(version, None, Duration::from_millis(300));
-        assert!(matches!(seen, Err(Error::TimedOut(_))), "{seen:?}");
+        let seen = node.host().begin_wait_seen(version, None)?;
+        // Each of these waits needs a new round.
+        (0..4).try_for_each(|_| visitor.host().wait_seen(None, None, TIMEOUT))?;
+        assert!(!seen.wait_or_signal(Some(Duration::ZERO))?, "{version:?}");
     }
     assert!(matches!(node.wait_joined(Duration::ZERO), Err(Error::TimedOut(_))));
     node.close()?;
