@@ -210,7 +210,6 @@ async def test_a_reader_gets_own_writes_and_resumes_from_its_cursor() -> None:
     host["old"] = "v"
     async with Gossip(host, interval=FAST) as gossip:
         changes = gossip.changes()
-        await next_value(changes, "old")
         asyncio.get_running_loop().call_later(FAST, host.set, "new", "v")
         await next_value(changes, "new")
         assert (await anext(gossip.changes(changes.cursor))).key == "new"

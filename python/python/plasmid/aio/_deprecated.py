@@ -78,7 +78,7 @@ class Changes(plasmid.Changes[T]):
             await asyncio.sleep(0)
         while not self._was_reset:
             try:
-                change = self._watch.try_next()
+                change = self._try_next()
             except plasmid.ClosedError:
                 change = None
             if change is None:
