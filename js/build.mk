@@ -25,8 +25,14 @@ js/node_modules: js/package.json js/package-lock.json
 	cd js && npm ci --no-audit --no-fund --loglevel=error
 	touch $@
 
+# In `make test`, the Rust tests have built these programs. A build of one package would have other
+# features, and so would compile them again.
+build-program = $(CARGO) build -q $(1)
+test: build-program = $(CARGO) test -q --workspace --no-run
+
 recordings:
-	$(CARGO) run -q -p plasmid-tests --bin record -- target/recordings
+	$(call build-program,-p plasmid-tests --bin record)
+	target/debug/record target/recordings
 
 ifdef NODE
 # This uses the debug build of the demo, because a release build takes two minutes.
@@ -40,7 +46,7 @@ test-js-deep: js recordings
 .PHONY: agent-page
 test-js test-js-deep: agent-page
 agent-page: js/node_modules
-	$(CARGO) build -q -p plasmid-cli
+	$(call build-program,-p plasmid-cli)
 	cd js && npx tsc -p ../cli/page && npx prettier --check ../cli/page
 else
 test-js test-js-deep:

@@ -1,9 +1,10 @@
 //! The problems of a node, and its diagnostic report.
 
+use std::fmt::Write as _;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status};
-use serde_json::{Value, json};
 
 use crate::error::Error;
 use crate::node::card::Card;
@@ -47,44 +48,55 @@ impl Node {
     ///
     /// Same as [`Host::get`](crate::Host::get).
     pub fn report(&self) -> Result<String, Error> {
-        let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         let (id, cluster) =
             self.host.read(|host| (text(host.id()), text(&host.config().cluster)))?;
+        let addresses = |all: &[SocketAddr]| list(all.iter().map(|at| text(at.to_string())));
         let members = self.members()?.into_iter().map(|member| {
-            let (id, state) = (text(&member.id), member.state.name());
-            json!({ "id": id, "state": state, "addresses": member.addresses })
+            let (id, state) = (text(&member.id), text(member.state.name()));
+            object([("id", id), ("state", state), ("addresses", addresses(&member.addresses))])
         });
         let events = self.events(0, Duration::ZERO).into_iter().map(|event| {
-            let at_ms = event.at.as_millis() as u64;
-            json!({ "number": event.number, "at_ms": at_ms, "text": event.text })
+            let (number, at_ms) = (event.number.to_string(), event.at.as_millis().to_string());
+            object([("number", number), ("at_ms", at_ms), ("text", text(event.text))])
         });
-        let counters = self.counters();
+        let counters = self.counters().into_iter().map(|(name, count)| (name, count.to_string()));
         let refused = counters
-            .iter()
-            .filter_map(|(name, count)| Some((name.strip_prefix("refused_")?, json!(count))));
-        let refused: Value = refused.collect();
-        let stats = counters.iter().map(|(name, count)| (*name, json!(count)));
-        let stats = stats.chain([("refused", refused)]).collect();
-        Ok(in_order([
-            ("id", id.into()),
-            ("cluster", cluster.into()),
-            ("addresses", json!(self.addresses())),
-            ("stats", stats),
-            ("members", members.collect()),
-            ("problems", self.problems().into()),
-            ("events", events.collect()),
+            .clone()
+            .filter_map(|(name, count)| Some((name.strip_prefix("refused_")?, count)));
+        Ok(object([
+            ("id", id),
+            ("cluster", cluster),
+            ("addresses", addresses(&self.addresses())),
+            ("stats", object(counters.chain([("refused", object(refused))]))),
+            ("members", list(members)),
+            ("problems", list(self.problems().into_iter().map(text))),
+            ("events", list(events)),
         ]))
     }
 }
 
-/// Encodes an object with its fields in the given order. A [`Value`] would sort them.
-fn in_order(fields: impl IntoIterator<Item = (&'static str, Value)>) -> String {
+fn object(fields: impl IntoIterator<Item = (&'static str, String)>) -> String {
     let fields = fields.into_iter().map(|(name, value)| format!("\"{name}\":{value}"));
-    let text = format!("{{{}}}", fields.collect::<Vec<_>>().join(","));
-    // JSON allows the control characters from U+007F on, but terminals obey some of them.
-    let escape = |letter: char| match letter.is_control() {
-        true => format!("\\u{:04x}", u32::from(letter)),
-        false => letter.to_string(),
-    };
-    text.chars().map(escape).collect()
+    format!("{{{}}}", fields.collect::<Vec<_>>().join(","))
+}
+
+fn list(items: impl Iterator<Item = String>) -> String {
+    format!("[{}]", items.collect::<Vec<_>>().join(","))
+}
+
+/// Encodes a JSON string. It escapes all control characters, because terminals obey them.
+fn text(bytes: impl AsRef<[u8]>) -> String {
+    let mut json = String::from('"');
+    for char in String::from_utf8_lossy(bytes.as_ref()).chars() {
+        match char {
+            '"' | '\\' => json.extend(['\\', char]),
+            char if char.is_control() => {
+                // Writing to a string cannot fail.
+                let _ = write!(json, "\\u{:04x}", u32::from(char));
+            }
+            char => json.push(char),
+        }
+    }
+    json.push('"');
+    json
 }
