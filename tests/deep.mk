@@ -30,12 +30,14 @@ test-fleets:
 # Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
 # run sequentially, because some of them need an idle machine.
 test-nodes:
-	DEEP=1 SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
+	DEEP=1 $(CARGO) test -q -p plasmid --features node --lib simulation
 	SIMULATION_SCALE=15 $(CARGO) test -q -p plasmid --features node --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
-# A fault in 1,000 simulated nodes. Then the real nodes again, with faults that last two minutes.
+# More seeds, and a fault in 1,000 simulated nodes. Then the real nodes again, with faults that last
+# two minutes.
 soak:
+	DEEP=1 SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
 	DEEP=2 $(CARGO) test -q -p plasmid --features node --lib a_thousand_nodes_survive
 	FAULT=120 $(tests) --test nodes -- --test-threads=1
 

@@ -51,7 +51,7 @@ def test_pip_finds_the_package_in_the_root_of_the_repository() -> None:
 
 
 @pytest.mark.deep
-@pytest.mark.timeout(1800)  # this compiles the package with all optimisations
+@pytest.mark.timeout(1800)  # this compiles the package
 def test_a_source_distribution_contains_all_that_pip_needs(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -60,6 +60,9 @@ def test_a_source_distribution_contains_all_that_pip_needs(
     (archive,) = tmp_path.iterdir()
     # With the repository's target directory, cached builds could hide files missing from the sdist.
     monkeypatch.setenv("CARGO_TARGET_DIR", str(tmp_path / "target"))
+    # Optimising takes minutes, and needs no other files.
+    for name, value in {"OPT_LEVEL": "0", "LTO": "off", "CODEGEN_UNITS": "16"}.items():
+        monkeypatch.setenv(f"CARGO_PROFILE_RELEASE_{name}", value)
     site = tmp_path / "site"
     pip_install("--target", str(site), str(archive))
     code = "import plasmid; print(plasmid.__file__, plasmid.Host('a'))"
