@@ -1,4 +1,4 @@
-//! Who may do what, and what a client can occupy.
+//! Tests the access rules of the agent, and its limits on the resources of a client.
 
 use std::fs;
 use std::io::Read as _;
