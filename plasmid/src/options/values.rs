@@ -1,4 +1,4 @@
-//! The variables that the options of the table set.
+//! The structs that hold the values of the options.
 
 use std::path::PathBuf;
 
