@@ -6,6 +6,8 @@ use std::fmt;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::sys;
+
 /// The error type of this crate. Unless a variant documents otherwise, the failed call had no
 /// effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +37,8 @@ pub enum Error {
     /// An earlier call panicked, so the host may be inconsistent and refuses every call. This is a
     /// bug in the library, or in a closure passed to [`Host::change`](crate::Host::change).
     Panicked,
-    /// The operating system could not provide random numbers.
+    /// The operating system could not provide random numbers. In WebAssembly, the program has not
+    /// called `set_platform`.
     Entropy,
     /// The process has too many open files.
     Descriptors,
@@ -43,7 +46,8 @@ pub enum Error {
     Threads,
     /// A node cannot use an address, or its cluster name is empty. The text gives the reason.
     Address(String),
-    /// A wait timed out. The text describes the condition that was not met.
+    /// A wait timed out. The text describes the condition that was not met. In WebAssembly, every
+    /// wait that would block fails with this error at once.
     TimedOut(String),
     /// An option or an environment variable is invalid.
     Option(InvalidOption),
@@ -109,6 +113,14 @@ impl Error {
 /// [`io::ErrorKind`].
 const fn lacks_descriptors(code: Option<i32>) -> bool {
     cfg!(unix) && matches!(code, Some(23 | 24))
+}
+
+impl InvalidOption {
+    /// Fails on a platform without files.
+    pub(crate) fn check_has_files() -> Result<(), Self> {
+        let text = "WebAssembly has no files: store a snapshot of the host, and restore it";
+        if sys::HAS_FILES { Ok(()) } else { Err(InvalidOption(text.to_owned())) }
+    }
 }
 
 impl FileError {
@@ -200,7 +212,7 @@ impl fmt::Display for Error {
             ),
             Error::Closed => f.write_str("the host is closed: create a new host to write"),
             Error::Panicked => f.write_str("an earlier call has panicked, so the host is unusable"),
-            Error::Entropy => f.write_str("the operating system cannot provide random numbers"),
+            Error::Entropy => f.write_str(sys::NO_ENTROPY),
             Error::Descriptors => {
                 f.write_str("too many open files: close some, or raise the limit (ulimit -n)")
             }

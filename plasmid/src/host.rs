@@ -11,10 +11,11 @@ use plasmid_core::{Batch, Config, View};
 use crate::error::Error;
 use crate::lock::Lock;
 use crate::node_parts::NodeParts;
-use crate::process::{forks, new_process, wall_clock};
+use crate::process::{forks, new_process};
 use crate::store::committer::Committer;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
+use crate::sys;
 use crate::wait::waiters::Waiters;
 
 /// The number of unsaved bytes at which a relaxed host writes to its file before the next tick.
@@ -221,7 +222,7 @@ impl Host {
     ///
     /// Same as [`set`](Host::set). The clock is set even if [`Error::File`] is returned.
     pub fn tick(&self) -> Result<(), Error> {
-        self.tick_at(wall_clock())
+        if sys::has_clock() { self.tick_at(sys::wall_clock()) } else { Err(Error::Entropy) }
     }
 
     /// Like [`tick`](Host::tick), but uses `now`, the time since the Unix epoch.
@@ -307,7 +308,7 @@ impl Host {
     ) -> Result<R, Error> {
         self.check_open()?;
         let lock = &self.inner.host;
-        let Some(committer) = &self.inner.committer else {
+        let Some(committer) = self.inner.committer() else {
             return lock.write(work);
         };
         if committer.has_failure() {
@@ -345,12 +346,12 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
-        let is_durable = self.inner.committer.is_some() && !self.inner.is_relaxed;
+        let is_durable = self.inner.committer().is_some() && !self.inner.is_relaxed;
         if is_durable || self.node_parts().has_data_dir() {
             return Ok(Err(work));
         }
         self.check_open()?;
-        if self.inner.committer.as_ref().is_some_and(Committer::has_failure) {
+        if self.inner.committer().is_some_and(Committer::has_failure) {
             return Ok(Err(work));
         }
         let is_ready = |host: &_| !self.is_closed() && persist::unsaved_len(host) < MAX_UNSAVED;
@@ -361,7 +362,7 @@ impl Host {
         &self,
         work: impl FnOnce(&mut Store, &Lock) -> Result<(), Error>,
     ) -> Result<(), Error> {
-        let Some(committer) = &self.inner.committer else {
+        let Some(committer) = self.inner.committer() else {
             return Ok(());
         };
         committer
@@ -372,7 +373,7 @@ impl Host {
     /// Describes the current problem of the host's file, if any. Can block in a forked child.
     #[cfg(all(feature = "node", unix))]
     pub(crate) fn file_problem(&self) -> Option<String> {
-        self.inner.committer.as_ref()?.problem()
+        self.inner.committer()?.problem()
     }
 
     pub(crate) fn lock(&self) -> &Lock {
@@ -408,9 +409,16 @@ impl Host {
     }
 }
 
+impl Inner {
+    /// The constant lets the linker drop the code for files on a platform that has none.
+    fn committer(&self) -> Option<&Committer> {
+        self.committer.as_ref().filter(|_| sys::HAS_FILES)
+    }
+}
+
 impl Drop for Inner {
     fn drop(&mut self) {
-        if let Some(committer) = &self.committer
+        if let Some(committer) = self.committer()
             && self.forks == forks()
             && !self.is_closed.load(Ordering::Relaxed)
         {

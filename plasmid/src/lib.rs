@@ -56,7 +56,6 @@ mod node;
 
 #[cfg(all(feature = "node", unix))]
 mod clock;
-mod compression;
 mod error;
 mod lock;
 mod node_parts;
@@ -64,6 +63,7 @@ mod options;
 mod process;
 mod secrets;
 mod store;
+mod sys;
 mod text_file;
 mod throttle;
 #[cfg(all(feature = "node", unix))]
@@ -80,7 +80,6 @@ pub use plasmid_core::{
 };
 
 pub use crate::changes::Changes;
-pub use crate::compression::ZSTD;
 pub use crate::error::kind::ErrorKind;
 pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::host::Host;
@@ -100,6 +99,7 @@ pub use crate::store::durable_state::DurableState;
 #[doc(hidden)]
 pub use crate::store::inspect::Inspection;
 pub use crate::stream::{Exchange, Stream};
+pub use crate::sys::exports::*;
 #[doc(hidden)]
 pub use crate::throttle::Throttle;
 pub use crate::wait::news::News;

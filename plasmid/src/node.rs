@@ -36,7 +36,7 @@ use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::control::Control;
 use crate::node::network::parse_seeds;
-use crate::process::wall_clock;
+use crate::sys::wall_clock;
 use crate::wait::news::News;
 
 pub use crate::node::events::Event;

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
 
 use crate::error::Error;
 use crate::store::data_dir::DataDir;
+use crate::sys;
 use crate::wait::event_loop::EventLoop;
 
 /// A host without a node has none of these. A node sets them once, when it starts.
@@ -36,12 +37,13 @@ impl NodeParts {
     }
 
     pub(crate) fn has_data_dir(&self) -> bool {
-        self.data_dir.get().is_some()
+        sys::HAS_FILES && self.data_dir.get().is_some()
     }
 
     /// Locks the data directory, if the node has one.
     pub(crate) fn data_dir(&self) -> Option<MutexGuard<'_, DataDir>> {
+        let dir = self.data_dir.get().filter(|_| sys::HAS_FILES)?;
         // After a panic, the directory's file counts as outdated, and is replaced.
-        Some(self.data_dir.get()?.lock().unwrap_or_else(PoisonError::into_inner))
+        Some(dir.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

@@ -1,14 +1,11 @@
 //! Process identity and fork detection.
 
-#[cfg(unix)]
-pub(crate) mod inherited;
-
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use plasmid_core::Process;
 
 use crate::error::Error;
+use crate::sys::{self, wall_clock};
 
 /// Returns a fresh generation, nonce and random seed for a new host.
 ///
@@ -21,16 +18,17 @@ use crate::error::Error;
 ///
 /// [`Error::Entropy`] if the operating system cannot provide random numbers.
 pub fn new_process() -> Result<Process, Error> {
-    let random = || getrandom::u64().map_err(|_| Error::Entropy);
     // If the clock is before 1970, only the random bits are left.
     let millis = u64::try_from(wall_clock().as_millis()).unwrap_or(0);
     let generation = (millis << 16 | random()? & 0xffff) & (u64::MAX >> 1);
     Ok(Process { generation, nonce: random()?, seed: random()? })
 }
 
-/// The time since the Unix epoch, by the machine's clock.
-pub(crate) fn wall_clock() -> Duration {
-    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+/// Returns a number that nobody can predict.
+pub(crate) fn random() -> Result<u64, Error> {
+    let mut bytes = [0; 8];
+    sys::fill_random(&mut bytes).ok_or(Error::Entropy)?;
+    Ok(u64::from_ne_bytes(bytes))
 }
 
 /// A counter that is incremented in the child of each fork. Comparing it detects a fork much faster
@@ -48,7 +46,7 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
     #[cfg(unix)]
-    inherited::close_all();
+    sys::inherited::close_all();
 }
 
 /// The number of forks so far. It differs between a process and its child.

@@ -4,6 +4,7 @@ use plasmid_core::Secret;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::sys;
 
 /// Generates a cluster secret: 64 hexadecimal digits for [`Secret::new`]. Generate it once and give
 /// it to all hosts, for example in an environment variable.
@@ -24,7 +25,7 @@ use crate::host::Host;
 /// [`Error::Entropy`] if the operating system cannot provide random numbers.
 pub fn new_secret() -> Result<String, Error> {
     let mut bytes = [0; 32];
-    getrandom::fill(&mut bytes).map_err(|_| Error::Entropy)?;
+    sys::fill_random(&mut bytes).ok_or(Error::Entropy)?;
     Ok(bytes.iter().map(|byte| format!("{byte:02x}")).collect())
 }
 

@@ -2,13 +2,14 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plasmid_core::{Change, Filter};
 
 use crate::changes::Changes;
 use crate::error::Error;
 use crate::host::Host;
+use crate::sys::Instant;
 use crate::wait::news::News;
 
 /// The number of changes that a reader buffers. Each can hold a value of a megabyte.

@@ -2,14 +2,14 @@
 //! single flipped bit in gossip state once stopped a large storage service for hours.
 
 /// Computes the checksum with the fastest instructions that the CPU supports.
-#[cfg(not(target_os = "none"))]
+#[cfg(not(any(target_os = "none", target_family = "wasm")))]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
     crc_fast::crc32_iscsi(bytes)
 }
 
 /// Computes the checksum with a lookup table. The faster `crc-fast` crate needs an operating system
 /// to detect CPU features.
-#[cfg(target_os = "none")]
+#[cfg(any(target_os = "none", target_family = "wasm"))]
 pub(crate) fn crc32c(bytes: &[u8]) -> u32 {
     const TABLE: crc::Crc<u32> = crc::Crc::<u32>::new(&crc::CRC_32_ISCSI);
     TABLE.checksum(bytes)

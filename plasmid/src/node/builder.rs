@@ -21,9 +21,10 @@ use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::options::value::OptionValue;
 use crate::options::values::{Options, Values};
-use crate::process::{new_process, wall_clock};
+use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
+use crate::sys::wall_clock;
 
 impl Node {
     /// Starts a node. Returns without waiting for other hosts.

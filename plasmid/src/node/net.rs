@@ -28,7 +28,7 @@ use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
 use crate::node::seeds::Seed;
-use crate::process::wall_clock;
+use crate::sys::wall_clock;
 use crate::wait::news::News;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.

@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use crate::error::InvalidOption;
 use crate::options::settings::Settings;
+use crate::sys;
 
 impl Settings {
     /// Sets each option whose variable is set and not empty: `cluster` from `PLASMID_CLUSTER`, and
@@ -17,7 +18,8 @@ impl Settings {
     /// [`InvalidOption`], whose message names the variable. It is also an error to set both
     /// variables for secrets, or a near miss such as `PLASMID_SECRET`. The settings are unchanged.
     pub fn read_env(&mut self) -> Result<(), InvalidOption> {
-        self.read_variables(std::env::vars_os())
+        let text = "WebAssembly has no environment variables: pass them to read_variables";
+        self.read_variables(sys::variables().ok_or_else(|| InvalidOption(text.to_owned()))?)
     }
 
     /// Like [`read_env`](Settings::read_env), but takes the names and values of the variables.

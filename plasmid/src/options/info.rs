@@ -8,6 +8,7 @@ use crate::error::InvalidOption;
 use crate::options::secrets_file;
 use crate::options::value::{OptionType, OptionValue};
 use crate::options::values::Values;
+use crate::sys;
 
 /// An option of a host or a node. [`Settings::options`](crate::Settings::options) lists all.
 #[derive(Debug)]
@@ -126,6 +127,17 @@ impl OptionInfo {
     pub(super) fn check(&self, value: OptionValue) -> Result<OptionValue, InvalidOption> {
         use OptionValue::{Bytes, Flag, List, Number, Path, Secrets, Text};
         Ok(match (&self.setter, value) {
+            (Setter::Path(_), _) if !sys::HAS_FILES => {
+                return Err(self.lacks("files: store a snapshot of the host, and restore it"));
+            }
+            (Setter::SecretsFile(_), _) if !sys::HAS_FILES => {
+                return Err(self.lacks("files: set the option secrets"));
+            }
+            (_, Flag(true) | Number(1))
+                if sys::COMPRESSION.is_none() && self.name == "compression" =>
+            {
+                return Err(self.lacks("compression: let the transport compress the messages"));
+            }
             (Setter::Flag(_), Number(at)) => Flag(self.check_index(&["off", "on"], at)? == 1),
             (Setter::Choice(words, _), Number(at)) => Number(self.check_index(words, at)?),
             (Setter::Choice(words, _), Text(text)) => {
@@ -146,6 +158,11 @@ impl OptionInfo {
             | (Setter::Secrets(_), value @ Secrets(_)) => value,
             _ => return Err(self.refuse("of another type")),
         })
+    }
+
+    /// Returns the error for an option that needs `what`, which the platform does not have.
+    fn lacks(&self, what: &str) -> InvalidOption {
+        InvalidOption(format!("{} is set, but WebAssembly has no {what}", self.name))
     }
 
     fn check_index(&self, words: &[&str], at: u64) -> Result<u64, InvalidOption> {

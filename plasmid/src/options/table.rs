@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use plasmid_core::{Digests, Ordering};
 
-use crate::compression::ZSTD;
 use crate::options::info::OptionInfo;
 use crate::options::info::Scope::{Both, HostTests, Limit, Node, Tests};
 use crate::options::info::Setter::{
     Bytes, Choice, Flag, List, Number, Path, Secrets, SecretsFile, Text,
 };
+use crate::sys::COMPRESSION;
 
 /// Converts milliseconds to a duration, or 0 to `None`.
 fn period(ms: u64) -> Option<Duration> {
@@ -153,7 +153,7 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         name: "compression",
         scope: Both,
         defaults: ("off", "off"),
-        setter: Flag(|v, on| v.host.config.compression = on.then_some(ZSTD)),
+        setter: Flag(|v, on| v.host.config.compression = COMPRESSION.filter(|_| on)),
         text: "Compress large messages on streams, if the peer does so too.",
     },
     OptionInfo {

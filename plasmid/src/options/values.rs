@@ -7,6 +7,7 @@ use plasmid_core::{Config, Process, Secret};
 use crate::error::Error;
 use crate::process::new_process;
 use crate::store::durable_state::DurableState;
+use crate::sys;
 
 /// The numeric options of a host. [`Settings`](crate::Settings) has all options of hosts and nodes.
 ///
@@ -71,9 +72,9 @@ impl Values {
         config
     }
 
-    /// The state file, if there is a path.
+    /// The state file, if there is a path. A platform without files has refused the option.
     pub(crate) fn state(&self) -> Option<DurableState> {
-        let state = DurableState::new(self.path.as_ref()?);
+        let state = DurableState::new(self.path.as_ref().filter(|_| sys::HAS_FILES)?);
         Some(if self.host.is_relaxed { state.relaxed() } else { state })
     }
 }

@@ -14,6 +14,7 @@ use plasmid_core::wire::cluster_hash;
 
 use crate::error::{Error, FileError};
 use crate::lock::Lock;
+use crate::process::random;
 use crate::store::keys_file;
 use crate::store::paths::{resolve, with_suffix};
 
@@ -185,7 +186,7 @@ impl DataDir {
         };
         let mut attempts = 0;
         let new = loop {
-            let random = getrandom::u64().map_err(|_| Error::Entropy)?;
+            let random = random()?;
             let result: io::Result<OwnFile> = write(&format!("{}{random:016x}", self.prefix));
             attempts += 1;
             // Another process can take the file for an orphan in the moment before it is locked.

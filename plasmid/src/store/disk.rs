@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::error::{Error, FileError};
+use crate::error::{Error, FileError, InvalidOption};
 use crate::store::lock_file::LockFile;
 use crate::store::paths::{create_like, resolve, with_suffix};
 
@@ -99,6 +99,7 @@ impl FileDisk {
     /// that end in `.plasmid-lock` or `.plasmid-new` are reserved
     /// ([`io::ErrorKind::InvalidFilename`]).
     pub fn open(path: &Path) -> Result<Self, Error> {
+        InvalidOption::check_has_files()?;
         FileDisk::lock(path).map_err(|error| Error::file(Some(path), error))
     }
 

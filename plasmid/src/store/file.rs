@@ -33,10 +33,9 @@ mod format;
 use std::io;
 use std::path::PathBuf;
 
-use crc_fast::{CrcAlgorithm, Digest};
-
 use crate::error::{Error, FileError};
 use crate::store::disk::Disk;
+use crate::sys::crc32c;
 
 const MAGIC: [u8; 16] = *b"plasmid state\n\0\0";
 
@@ -359,9 +358,7 @@ fn read_le(bytes: &[u8], at: usize) -> u64 {
 fn checksum(parts: &[&[u8]]) -> u32 {
     #[cfg(test)]
     CHECKED.set(CHECKED.get() + parts.iter().map(|part| part.len()).sum::<usize>());
-    let mut digest = Digest::new(CrcAlgorithm::Crc32Iscsi);
-    parts.iter().for_each(|part| digest.update(part));
-    digest.finalize() as u32
+    crc32c(parts)
 }
 
 #[cfg(test)]

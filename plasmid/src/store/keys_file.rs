@@ -9,6 +9,7 @@
 //! frame is valid by itself, so damage costs only the frames that it touches.
 
 use crate::error::FileError;
+use crate::sys::crc32c;
 
 const MAGIC: &[u8] = b"plasmid shared keys\n";
 pub(super) const FORMAT: u32 = 1;
@@ -33,7 +34,7 @@ pub(super) fn frame(records: &[u8]) -> Vec<u8> {
 }
 
 fn checksum(bytes: &[u8]) -> [u8; 4] {
-    crc_fast::crc32_iscsi(bytes).to_le_bytes()
+    crc32c(&[bytes]).to_le_bytes()
 }
 
 /// The readable part of a file.

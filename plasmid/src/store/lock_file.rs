@@ -8,9 +8,9 @@ use std::io;
 use std::path::Path;
 
 use crate::error::FileError;
-#[cfg(unix)]
-use crate::process::inherited::Registration;
 use crate::store::paths::copy_owner;
+#[cfg(unix)]
+use crate::sys::inherited::Registration;
 
 /// A lock file, which stays locked until it is dropped.
 #[derive(Debug)]

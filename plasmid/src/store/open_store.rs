@@ -15,7 +15,7 @@ use std::time::Duration;
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies, Unsaved};
 use plasmid_core::{Config, Host, Process};
 
-use crate::error::{Error, FileError};
+use crate::error::{Error, FileError, InvalidOption};
 use crate::lock::Lock;
 use crate::store::durable_state::{DurableState, Location};
 use crate::store::file::{Contents, File};
@@ -69,6 +69,7 @@ impl Store {
         config: Config,
         state: DurableState,
     ) -> Result<(Lock, Store), Error> {
+        InvalidOption::check_has_files()?;
         let (durability, keeps_id) = (state.durability, state.keeps_id);
         let path = match &state.location {
             Location::Path(path) => Some(path.clone()),

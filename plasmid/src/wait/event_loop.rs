@@ -2,8 +2,8 @@
 
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
-use std::time::Instant;
 
+use crate::sys::Instant;
 use crate::wait::waker::Waker;
 
 /// The event loop that brings a host its changes. A waiting reader runs it, because a hand-over

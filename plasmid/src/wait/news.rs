@@ -3,10 +3,11 @@
 #[cfg(unix)]
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::sys::Instant;
 use crate::wait::event_loop::Outcome;
 use crate::wait::listeners::Listeners;
 use crate::wait::waker::Waker;

@@ -1,14 +1,15 @@
 //! Wakes a blocked thread or an event loop.
 
 use std::sync::atomic::{AtomicU8, Ordering};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::error::Error;
+use crate::sys::{Flag, Instant};
 
 /// A wakeup flag that one thread sets and another waits for. It stays set until it is taken.
 #[derive(Debug)]
 pub(crate) struct Waker {
-    flag: imp::Waker,
+    flag: Flag,
     /// [`OFF`], or the state of a call of [`catch`](Waker::catch).
     catcher: AtomicU8,
 }
@@ -35,7 +36,8 @@ impl Waker {
     ///
     /// [`Error::Descriptors`] if the process cannot open another pipe.
     pub(crate) fn new() -> Result<Self, Error> {
-        Ok(Waker { flag: imp::Waker::new()?, catcher: AtomicU8::new(OFF) })
+        let flag = Flag::new().map_err(|_| Error::Descriptors)?;
+        Ok(Waker { flag, catcher: AtomicU8::new(OFF) })
     }
 
     /// Sets the flag and wakes the waiting thread. Never blocks.
@@ -63,7 +65,7 @@ impl Waker {
         other: std::os::fd::BorrowedFd<'_>,
         timeout: Option<Duration>,
     ) -> Sleep {
-        match imp::wait_readable([self.descriptor(), other], timeout) {
+        match crate::sys::wait_readable([self.descriptor(), other], timeout) {
             Some([false, true]) => Sleep::OtherIsReadable,
             Some(_) => Sleep::Over,
             None => Sleep::Interrupted,
@@ -89,7 +91,8 @@ impl Waker {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         while !is_done()? {
             let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-            if left == Some(Duration::ZERO) || self.flag.sleep(left) && until_signal {
+            let sleep = || self.flag.sleep(left).map_err(|why| Error::TimedOut(why.to_owned()));
+            if left == Some(Duration::ZERO) || sleep()? && until_signal {
                 return Ok(false);
             }
         }
@@ -100,118 +103,5 @@ impl Waker {
     #[cfg(unix)]
     pub(crate) fn descriptor(&self) -> std::os::fd::BorrowedFd<'_> {
         self.flag.descriptor()
-    }
-}
-
-/// The Unix implementation: a non-blocking pipe, which any event loop can poll.
-#[cfg(unix)]
-mod imp {
-    use std::io::{PipeReader, PipeWriter, Read as _, Write as _, pipe};
-    use std::os::fd::{AsFd as _, BorrowedFd};
-    use std::time::Duration;
-
-    use nix::errno::Errno;
-    use nix::fcntl::{FcntlArg, OFlag, fcntl};
-    use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
-
-    use crate::error::Error;
-
-    #[derive(Debug)]
-    pub(super) struct Waker {
-        reader: PipeReader,
-        writer: PipeWriter,
-    }
-
-    impl Waker {
-        pub(super) fn new() -> Result<Self, Error> {
-            let (reader, writer) = pipe().map_err(|_| Error::Descriptors)?;
-            for end in [reader.as_fd(), writer.as_fd()] {
-                fcntl(end, FcntlArg::F_SETFL(OFlag::O_NONBLOCK)).map_err(|_| Error::Descriptors)?;
-            }
-            Ok(Waker { reader, writer })
-        }
-
-        pub(super) fn wake(&self) {
-            // If the pipe is full, it is readable already.
-            let _ = (&self.writer).write(&[1]);
-        }
-
-        pub(super) fn take(&self) -> bool {
-            let (mut is_woken, mut bytes) = (false, [0; 64]);
-            while let Ok(len @ 1..) = (&self.reader).read(&mut bytes) {
-                is_woken = true;
-                if len < bytes.len() {
-                    // The pipe is empty now.
-                    break;
-                }
-            }
-            is_woken
-        }
-
-        /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
-        /// interrupted the wait.
-        pub(super) fn sleep(&self, timeout: Option<Duration>) -> bool {
-            wait_readable([self.descriptor()], timeout).is_none()
-        }
-
-        pub(super) fn descriptor(&self) -> BorrowedFd<'_> {
-            self.reader.as_fd()
-        }
-    }
-
-    /// Blocks until one of `descriptors` is readable or `timeout` passes. Returns which of them are
-    /// readable, or `None` if a signal interrupted the wait.
-    pub(super) fn wait_readable<const N: usize>(
-        descriptors: [BorrowedFd<'_>; N],
-        timeout: Option<Duration>,
-    ) -> Option<[bool; N]> {
-        // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down to 0
-        // would cause a busy loop.
-        let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
-        let timeout = timeout.map_or(PollTimeout::NONE, |time| {
-            PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)
-        });
-        let mut all = descriptors.map(|descriptor| PollFd::new(descriptor, PollFlags::POLLIN));
-        let is_interrupted = poll(&mut all, timeout) == Err(Errno::EINTR);
-        (!is_interrupted).then(|| all.map(|one| one.any() == Some(true)))
-    }
-}
-
-#[cfg(not(unix))]
-mod imp {
-    use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
-    use std::time::Duration;
-
-    use crate::error::Error;
-
-    #[derive(Debug, Default)]
-    pub(super) struct Waker {
-        is_woken: Mutex<bool>,
-        changed: Condvar,
-    }
-
-    impl Waker {
-        pub(super) fn new() -> Result<Self, Error> {
-            Ok(Waker::default())
-        }
-
-        pub(super) fn wake(&self) {
-            *self.is_woken() = true;
-            self.changed.notify_all();
-        }
-
-        pub(super) fn take(&self) -> bool {
-            std::mem::take(&mut *self.is_woken())
-        }
-
-        pub(super) fn sleep(&self, timeout: Option<Duration>) -> bool {
-            let timeout = timeout.unwrap_or(Duration::MAX);
-            let _ = self.changed.wait_timeout_while(self.is_woken(), timeout, |woken| !*woken);
-            false
-        }
-
-        fn is_woken(&self) -> MutexGuard<'_, bool> {
-            self.is_woken.lock().unwrap_or_else(PoisonError::into_inner)
-        }
     }
 }

@@ -6,7 +6,7 @@
 use std::ops::{Deref, DerefMut};
 use std::os::fd::AsRawFd;
 
-use crate::process::inherited::Registration;
+use crate::sys::inherited::Registration;
 
 /// A socket that is closed in forked children.
 #[derive(Debug)]

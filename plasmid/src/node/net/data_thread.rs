@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::control::Control;
-use crate::process::wall_clock;
 use crate::store::data_dir::DataDir;
+use crate::sys::wall_clock;
 use crate::wait::waker::Waker;
 
 /// The minimum interval between two saves of received keys, so that a burst needs only a few.

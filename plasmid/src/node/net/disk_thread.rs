@@ -6,8 +6,8 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::control::{Control, ignore_nonfatal};
 use crate::node::net::address_file;
-use crate::process::wall_clock;
 use crate::store::open_store::Store;
+use crate::sys::wall_clock;
 
 /// Ticks the host and updates the address file at `path` until the node is closed. Both can block
 /// on the disk, so they run outside the event loop.

@@ -18,7 +18,7 @@ use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
 use crate::node::net::Driver;
-use crate::process::wall_clock;
+use crate::sys::wall_clock;
 use crate::wait::news::News;
 
 /// A time limit that only a failing test reaches.

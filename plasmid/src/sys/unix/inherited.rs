@@ -57,7 +57,7 @@ impl Drop for Registration {
 
 /// Closes all registered descriptors. Call this only in the child of a fork, where the threads that
 /// use them do not exist.
-pub(super) fn close_all() {
+pub(crate) fn close_all() {
     CLOSINGS.fetch_add(1, Ordering::Relaxed);
     for slot in &DESCRIPTORS {
         let number = slot.swap(FREE, Ordering::AcqRel);

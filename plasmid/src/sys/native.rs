@@ -1,0 +1,52 @@
+//! What all operating systems have in common.
+
+mod compression;
+
+use std::ffi::OsString;
+pub(crate) use std::time::Instant;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use crc_fast::{CrcAlgorithm, Digest};
+use plasmid_core::Compression;
+
+/// The public items that only these platforms have.
+pub(crate) mod exports {
+    pub use super::compression::ZSTD;
+}
+
+pub(crate) const HAS_FILES: bool = true;
+
+pub(crate) const COMPRESSION: Option<Compression> = Some(compression::ZSTD);
+
+/// The reason why [`fill_random`] can fail.
+pub(crate) const NO_ENTROPY: &str = "the operating system cannot provide random numbers";
+
+pub(crate) const fn has_clock() -> bool {
+    true
+}
+
+/// The time since the Unix epoch, by the machine's clock.
+pub(crate) fn wall_clock() -> Duration {
+    SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
+}
+
+/// Fills `bytes` with random numbers that are fit for secrets.
+pub(crate) fn fill_random(bytes: &mut [u8]) -> Option<()> {
+    getrandom::fill(bytes).ok()
+}
+
+/// The names and values of the environment variables.
+pub(crate) fn variables() -> Option<Vec<(OsString, OsString)>> {
+    Some(std::env::vars_os().collect())
+}
+
+/// The CRC-32C of the concatenation of `parts`.
+pub(crate) fn crc32c(parts: &[&[u8]]) -> u32 {
+    if let [bytes] = parts {
+        // This saves the setup of a digest.
+        return crc_fast::crc32_iscsi(bytes);
+    }
+    let mut digest = Digest::new(CrcAlgorithm::Crc32Iscsi);
+    parts.iter().for_each(|part| digest.update(part));
+    digest.finalize() as u32
+}

@@ -1,0 +1,68 @@
+//! A wakeup flag that is a non-blocking pipe, which any event loop can poll.
+
+use std::io::{self, PipeReader, PipeWriter, Read as _, Write as _, pipe};
+use std::os::fd::{AsFd as _, BorrowedFd};
+use std::time::Duration;
+
+use nix::errno::Errno;
+use nix::fcntl::{FcntlArg, OFlag, fcntl};
+use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+
+#[derive(Debug)]
+pub(crate) struct Flag {
+    reader: PipeReader,
+    writer: PipeWriter,
+}
+
+impl Flag {
+    pub(crate) fn new() -> io::Result<Self> {
+        let (reader, writer) = pipe()?;
+        for end in [reader.as_fd(), writer.as_fd()] {
+            fcntl(end, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
+        }
+        Ok(Flag { reader, writer })
+    }
+
+    pub(crate) fn wake(&self) {
+        // If the pipe is full, it is readable already.
+        let _ = (&self.writer).write(&[1]);
+    }
+
+    pub(crate) fn take(&self) -> bool {
+        let (mut is_woken, mut bytes) = (false, [0; 64]);
+        while let Ok(len @ 1..) = (&self.reader).read(&mut bytes) {
+            is_woken = true;
+            if len < bytes.len() {
+                // The pipe is empty now.
+                break;
+            }
+        }
+        is_woken
+    }
+
+    /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
+    /// interrupted the wait.
+    pub(crate) fn sleep(&self, timeout: Option<Duration>) -> Result<bool, &'static str> {
+        Ok(wait_readable([self.descriptor()], timeout).is_none())
+    }
+
+    pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
+        self.reader.as_fd()
+    }
+}
+
+/// Blocks until one of `descriptors` is readable or `timeout` passes. Returns which of them are
+/// readable, or `None` if a signal interrupted the wait.
+pub(crate) fn wait_readable<const N: usize>(
+    descriptors: [BorrowedFd<'_>; N],
+    timeout: Option<Duration>,
+) -> Option<[bool; N]> {
+    // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down to 0
+    // would cause a busy loop.
+    let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
+    let timeout = timeout
+        .map_or(PollTimeout::NONE, |time| PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX));
+    let mut all = descriptors.map(|descriptor| PollFd::new(descriptor, PollFlags::POLLIN));
+    let is_interrupted = poll(&mut all, timeout) == Err(Errno::EINTR);
+    (!is_interrupted).then(|| all.map(|one| one.any() == Some(true)))
+}
