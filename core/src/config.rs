@@ -23,7 +23,7 @@ pub struct Process {
     /// its own message from a message of another process with the same id.
     pub nonce: u64,
     /// The seed of every random choice in the host. With the same seed and the same calls, a host
-    /// produces the same messages on all machines with the same word size.
+    /// produces the same messages on all machines.
     pub seed: u64,
 }
 

@@ -56,6 +56,7 @@ mod log;
 pub mod persist;
 mod protocol;
 mod push;
+mod random;
 mod read_count;
 mod record;
 mod replica;

@@ -7,6 +7,7 @@ use fastrand::Rng;
 
 use crate::config::{Digests, millis};
 use crate::exchange::compare::{Coverage, Wanted};
+use crate::random;
 use crate::replica::copy::Replica;
 use crate::replica::status::Status;
 use crate::replica::view::View;
@@ -302,7 +303,7 @@ fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
         return lines;
     }
     // Not all fit. Start at a random participant, so that none is starved.
-    let start = rng.usize(..wanted.len());
+    let start = random::below(rng, wanted.len());
     let some = wanted[start..].iter().chain(&wanted[..start]).take(count.max(1));
     let mut some: Vec<Wanted<'_>> = some.copied().collect();
     some.sort_unstable_by_key(|wanted| wanted.line.short);
@@ -396,7 +397,7 @@ fn heard(
     // interval, so that a report does not look fresher each time it is forwarded.
     let step = view.clock.map_or(0, |clock| clock.step_ms);
     // Start at a random participant, not at a random short id. See `digest` for the reason.
-    let start = view.nth(rng.usize(..view.count())).unwrap_or(0);
+    let start = view.nth(random::below(rng, view.count())).unwrap_or(0);
     let ring = Range { first: start, last: start.wrapping_sub(1) };
     let is_first = |short| first.is_some_and(|(first, _)| first == short);
     let others = view

@@ -13,6 +13,7 @@ use crate::exchange::compare::Missing;
 use crate::exchange::put::{EncodedKeepList, Fit};
 use crate::exchange::resume::Progress;
 use crate::log::scan::Quota;
+use crate::random;
 use crate::wire::message::{Writer, tag};
 use crate::wire::short::ShortId;
 
@@ -86,7 +87,7 @@ pub(crate) fn select(
 
 /// Sorts the participants in the order in which their updates go into a datagram.
 fn sort(missing: &mut [Missing<'_>], order: Order, rng: &mut Rng) {
-    rng.shuffle(missing);
+    random::shuffle(rng, missing);
     if order.ordering == Ordering::Depth {
         // The sort is stable, so ties stay shuffled.
         missing.sort_by_cached_key(|missing| {
@@ -111,7 +112,7 @@ fn datagram(
     let is_started = |missing: &&&Missing<'_>| missing.has_partial();
     let started: Vec<&Missing<'_>> = large.iter().filter(is_started).copied().collect();
     let fragmented = if started.is_empty() { &large } else { &started };
-    let fragmented = rng.choice(fragmented.iter()).copied();
+    let fragmented = random::choose(rng, fragmented).copied();
 
     // The fragment gets the leftover space. In half of the messages, half of the space is also
     // reserved for it, so that a steady flow of small updates cannot starve it.
@@ -256,7 +257,7 @@ fn breadth(
     let mut active: Vec<_> =
         missing.iter().map(|missing| missing.updates.clone()).enumerate().collect();
     while !active.is_empty() {
-        rng.shuffle(&mut active);
+        random::shuffle(rng, &mut active);
         active.sort_by_key(|(at, _)| !order.is_first(&missing[*at]));
         active.retain_mut(|(at, updates)| {
             let share = &mut shares[*at];

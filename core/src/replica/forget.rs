@@ -9,6 +9,7 @@ use alloc::vec::Vec;
 
 use fastrand::Rng;
 
+use crate::random;
 use crate::replica::copy::Replica;
 use crate::replica::former::SILENCE_MS;
 use crate::replica::journal::ForgottenKind;
@@ -26,7 +27,7 @@ impl State {
     pub(crate) fn pick_silent(&self, rng: &mut Rng) -> Option<ShortId> {
         let heard_at = |copy: &Replica| copy.extras.evidence.and_then(|evidence| evidence.heard_at);
         let since = self.now_ms().map_or(0, |now| now.saturating_sub(SILENCE_MS));
-        let choice = (0..SAMPLE_SIZE).filter_map(|_| self.nth(rng.usize(..self.count())));
+        let choice = (0..SAMPLE_SIZE).filter_map(|_| self.nth(random::below(rng, self.count())));
         let copies = choice.filter_map(|short| Some((heard_at(self.other(short)?), short)));
         // Ties go to the first candidate, which is random because the sample is.
         let (heard_at, short) = copies.min_by_key(|(heard_at, _)| *heard_at)?;

@@ -11,6 +11,7 @@ use fastrand::Rng;
 
 use crate::config::{Config, millis};
 use crate::log::index::KeyHasher;
+use crate::random;
 use crate::replica::clock::Clock;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::expiry::{Deadlines, Expiry};
@@ -271,7 +272,7 @@ impl View {
 
     /// Returns the short id of a random participant or shared key.
     pub(crate) fn random(&self, rng: &mut Rng) -> ShortId {
-        let at = rng.usize(..self.total());
+        let at = random::below(rng, self.total());
         let shared = at.checked_sub(self.count());
         shared.map_or_else(|| self.nth(at), |at| self.shared.nth(at)).unwrap_or(0)
     }
