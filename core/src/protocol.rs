@@ -60,8 +60,10 @@ impl Host {
 
     /// Handles a message, and updates the counters of refused messages on an error.
     pub(crate) fn respond(&mut self, bytes: &[u8], terms: Terms) -> Result<Answer, Error> {
-        let answer = self.take_steps(bytes, terms);
-        answer.inspect_err(|error| self.note_refused(error))
+        if terms.is_read_only() {
+            return self.take_steps(bytes, terms);
+        }
+        self.take_steps(bytes, terms).inspect_err(|error| self.note_refused(error))
     }
 
     /// Runs the four steps: decode, apply, answer, learn.
@@ -140,10 +142,15 @@ impl Host {
 impl View {
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
+        let answer = self.build_answer(message, applied, terms);
+        Answer { is_news: applied.is_news, is_for_follower: terms.is_read_only(), ..answer }
+    }
+
+    fn build_answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
-            return Answer { push: Some(push), is_news: applied.is_news, ..Answer::default() };
+            return Answer { push: Some(push), ..Answer::default() };
         }
         if *message.sender.id == *self.id() {
             // Either this host received its own message, or another process uses its id.
@@ -165,8 +172,6 @@ impl View {
             // An Ack never leads to a new want.
             Kind::Ack => Request::Nothing,
         };
-        let answer =
-            AnswerBuilder { message, applied, summary, missing, request }.write(self, terms);
-        Answer { is_news: applied.is_news, ..answer }
+        AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)
     }
 }

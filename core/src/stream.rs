@@ -64,6 +64,18 @@ impl Host {
     pub fn exchange(&self, rounds: Rounds) -> Exchange {
         Exchange { end: Endpoint::new(self, rounds, false, Some(Kind::Syn)) }
     }
+
+    /// Creates the responder's end of a connection to a *follower*: a peer that may read the whole
+    /// state, but is not trusted. No message of the follower changes the host's data, generation,
+    /// members or acknowledgements. Its updates are dropped, and its stream changes to
+    /// [`Mode::Pull`].
+    ///
+    /// A short request can fetch the whole state, so limit the rate of a follower's messages.
+    pub fn read_only_exchange(&self, rounds: Rounds) -> Exchange {
+        let mut exchange = self.exchange(rounds);
+        exchange.end.is_read_only = true;
+        exchange
+    }
 }
 
 /// The initiator's end of a connection, created by [`Host::create_stream`].

@@ -89,8 +89,9 @@ impl Host {
         terms: Terms,
         on_decoded: impl FnOnce(&Message<'_>),
     ) -> Result<Answer, Error> {
+        let is_counted = !terms.is_read_only();
         let answer = self.handle_message(bytes, terms, on_decoded);
-        if let Err(Error::Host(error)) = &answer {
+        if is_counted && let Err(Error::Host(error)) = &answer {
             self.lock().write(|host| host.note_refused(error))?;
         }
         answer

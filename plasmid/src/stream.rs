@@ -49,6 +49,23 @@ impl Host {
         Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(true) })
     }
 
+    /// Creates the responder's end of a byte stream to a *follower*: a peer that may read the whole
+    /// state, but is not trusted. No message of the follower changes the host's data, generation or
+    /// members, and none counts for [`wait_seen`](Host::wait_seen). Its updates are dropped, and
+    /// its stream changes to [`Mode::Pull`].
+    ///
+    /// A short request can fetch the whole state, so limit the rate of a follower's messages. A
+    /// [`Publisher`](crate::Publisher) does that, and shows only some of the keys.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`create_stream`](Host::create_stream).
+    pub fn read_only_exchange(&self, rounds: Rounds) -> Result<Exchange, Error> {
+        self.check_open()?;
+        let exchange = self.read(|host| host.read_only_exchange(rounds))?;
+        Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(false) })
+    }
+
     /// Runs `work` under the write lock, without waiting for the disk. It must change no map.
     fn write_if_open(&self, work: impl FnOnce(&mut plasmid_core::Host)) -> Result<(), Error> {
         self.check_open()?;

@@ -13,7 +13,7 @@ use crate::exchange::resume::{Position, Progress};
 use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
 use crate::exchange::terms::{Pushes, StreamTerms, Terms};
 use crate::log::checksum::Checksum;
-use crate::push::section::{self, FEATURES_LEN, Push};
+use crate::push::section::{Features, Push};
 use crate::replica::view::View;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
 use crate::wire::message::{Kind, Message, More, Writer, tag};
@@ -39,13 +39,14 @@ impl View {
     pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
         let request = opening.request.clone();
         let missing = opening.held.and_then(|held| self.own_updates(held));
+        let accepts_pushes = terms.stream.is_some_and(|stream| stream.pushes == Pushes::Offered);
         let contents = Draft {
             kind: Kind::Syn,
             peer: None,
             missing: missing.into_iter().collect(),
             shared_first: true,
             until: None,
-            announces: terms.stream.is_some_and(|stream| stream.pushes == Pushes::Offered),
+            announces: Features { accepts_pushes, is_read_only: false },
             time_ms: None,
             progress: terms.stream.map(|_| Progress::default()),
             request,
@@ -88,8 +89,10 @@ pub struct Answer {
     pub(crate) learned: Learned,
     /// Whether the received message came from another process that uses this host's id.
     pub(crate) is_for_twin: bool,
-    /// Whether the sender of the received message has announced that it accepts pushes.
-    pub(crate) accepts_pushes: bool,
+    /// Whether the received message arrived on a read-only exchange.
+    pub(crate) is_for_follower: bool,
+    /// What the sender of the received message has announced.
+    pub(crate) features: Features,
     /// Whether the received message advanced any copy.
     pub(crate) is_news: bool,
     /// Set if the received message was a push.
@@ -111,6 +114,11 @@ impl Answer {
     /// Whether the received message contained updates that were new to this host.
     pub const fn is_for_news(&self) -> bool {
         self.is_news
+    }
+
+    /// Whether the received message came from a read-only exchange, which drops all updates.
+    pub const fn is_for_read_only_peer(&self) -> bool {
+        self.features.is_read_only
     }
 
     /// The generation of this host's id in the digest or sketch of the received message.
@@ -158,6 +166,7 @@ impl AnswerBuilder<'_, '_> {
         let again = self.applied.is_news && self.message.more.is_some();
         let differences = differences(self.message, self.summary);
         let learned = Learned { own: self.summary.own, differences, ..Learned::default() };
+        let features = terms.stream.map(|_| Features::of(self.message)).unwrap_or_default();
         if terms.stream.is_some_and(|stream| stream.is_pull) {
             // In pull mode, the initiator sends no updates.
             self.missing.clear();
@@ -170,12 +179,9 @@ impl AnswerBuilder<'_, '_> {
             });
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
-        let accepts_pushes = terms.stream.is_some_and(|stream| stream.pushes != Pushes::Off)
-            && self.message.kind != Kind::Ack
-            && section::is_announced(self.message);
         if !self.needs_answer(terms) {
             let peer = self.applied.peer;
-            return Answer { again, peer, learned, accepts_pushes, ..Answer::default() };
+            return Answer { again, peer, learned, features, ..Answer::default() };
         }
         let AnswerBuilder { message, applied, summary, missing, request } = self;
         let kind = if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack };
@@ -192,7 +198,10 @@ impl AnswerBuilder<'_, '_> {
         let in_sync = if until.is_none() { view.total().saturating_sub(missing.len()) } else { 0 };
         let progress =
             terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
-        let announces = accepts_pushes && kind == Kind::SynAck;
+        let announces = terms.stream.filter(|_| kind == Kind::SynAck).map(|stream| Features {
+            accepts_pushes: features.accepts_pushes && stream.pushes != Pushes::Off,
+            is_read_only: stream.is_read_only,
+        });
         let shows_time = kind == Kind::SynAck
             && terms.is_stream()
             && message.sender.id.starts_with(VISITOR_PREFIX);
@@ -203,7 +212,7 @@ impl AnswerBuilder<'_, '_> {
             missing,
             shared_first,
             until,
-            announces,
+            announces: announces.unwrap_or_default(),
             time_ms,
             progress,
             request,
@@ -222,7 +231,7 @@ impl AnswerBuilder<'_, '_> {
             asked,
             progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
             learned: Learned { sent, room_needed, ..learned },
-            accepts_pushes,
+            features,
             ..Answer::default()
         }
     }
@@ -289,8 +298,8 @@ struct Draft<'a> {
     shared_first: bool,
     /// If set, `missing` is complete only for short ids below this one.
     until: Option<ShortId>,
-    /// Whether to announce that this host accepts pushes.
-    announces: bool,
+    /// What to announce about this end of the stream.
+    announces: Features,
     /// The time to show to a visitor.
     time_ms: Option<u64>,
     /// The state of the round, or `None` for a datagram.
@@ -321,7 +330,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
         out.flag(tag::PULL);
     }
-    let trailers = if announces { FEATURES_LEN } else { 0 } + time_ms.map_or(0, |_| TIME_LEN);
+    let trailers = announces.len() + time_ms.map_or(0, |_| TIME_LEN);
     let space = out.remaining() - MORE_LEN - trailers;
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
@@ -352,9 +361,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     if kind == Kind::Syn || !request.is_empty() {
         terms.pad(&mut out, request.expects_in_sync());
     }
-    if announces {
-        section::announce(&mut out);
-    }
+    announces.put(&mut out);
     if let Some(time_ms) = time_ms {
         put_time(&mut out, time_ms);
     }

@@ -46,6 +46,8 @@ pub struct StreamTerms {
     pub(crate) progress: Option<Progress>,
     /// Whether this end only receives updates.
     pub(crate) is_pull: bool,
+    /// Whether this end only sends updates, and learns nothing from the other end.
+    pub(crate) is_read_only: bool,
     /// The host at the other end, or `None` before its first message.
     pub(crate) peer: Option<ShortId>,
     /// Whether the other end accepts compressed messages.
@@ -114,14 +116,15 @@ impl View {
 
 impl Terms {
     /// Decodes and validates an [unpacked](Terms::unpack) message (step 1 of 4). This does not
-    /// change the host, so an invalid message has no effect.
+    /// change the host, so an invalid message has no effect. On a read-only exchange, the result
+    /// has no updates.
     ///
     /// # Errors
     ///
     /// [`Error::Malformed`] if the message is invalid or of an unexpected kind, and
     /// [`Error::Foreign`] if it comes from another cluster.
     pub fn decode<'m>(&self, bytes: &'m [u8]) -> Result<Message<'m>, Error> {
-        let message = Message::decode(bytes)?;
+        let mut message = Message::decode(bytes)?;
         if message.cluster != self.cluster {
             return Err(Error::Foreign);
         }
@@ -131,7 +134,15 @@ impl Terms {
         {
             return Err(Error::Malformed("another kind of message was expected"));
         }
+        if self.is_read_only() {
+            (message.delta, message.pull) = (None, message.kind == Kind::Syn);
+        }
         Ok(message)
+    }
+
+    /// Whether the message arrives on a [read-only exchange](crate::Host::read_only_exchange).
+    pub fn is_read_only(&self) -> bool {
+        self.stream.is_some_and(|stream| stream.is_read_only)
     }
 
     /// Returns the section `push` of a message, if the stream carries pushes and this is one.

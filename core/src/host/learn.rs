@@ -5,6 +5,7 @@
 
 use crate::exchange::answer::{Answer, Learned};
 use crate::host::Host;
+use crate::log::checksum::Checksum;
 use crate::replica::refusal::Refusal;
 use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
@@ -28,6 +29,10 @@ impl Host {
     /// id conflict or to the eviction of this host.
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
         let Learned { own, differences, sent, room_needed } = answer.learned;
+        if answer.is_for_follower {
+            // The host believes nothing that a follower says. It notes only what it has sent.
+            return self.note_sent(sent);
+        }
         if self.state.clock.is_none() {
             self.state.view_mut().elapsed_ms += 500;
         }
@@ -44,10 +49,14 @@ impl Host {
         self.note_refusal(message);
         self.renew_if_due();
         self.peers.note_differences(differences);
+        self.note_sent(sent);
+        self.room_needed = room_needed;
+    }
+
+    fn note_sent(&mut self, sent: Option<(u64, Option<Checksum>)>) {
         if let Some((version, checksum)) = sent {
             self.identity.sent.add(version, checksum);
         }
-        self.room_needed = room_needed;
     }
 
     fn is_too_far_ahead(&self, generation: u64) -> bool {

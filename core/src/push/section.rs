@@ -1,4 +1,4 @@
-//! The two sections that belong to pushes. Their tags are even, so other hosts skip them.
+//! The two sections that extend streams. Their tags are even, so other hosts skip them.
 //!
 //! ```text
 //! features := <flags (Varint)> <any bytes>
@@ -15,8 +15,11 @@ use crate::wire::short::ShortId;
 /// The flag in `features` by which a host announces that it accepts pushes on this stream.
 const ACCEPTS_PUSHES: u8 = 1;
 
+/// The flag in `features` by which a responder announces that it drops all updates.
+const READ_ONLY: u8 = 2;
+
 /// The size of the section `features`, in bytes.
-pub(crate) const FEATURES_LEN: usize = 3;
+const FEATURES_LEN: usize = 3;
 
 /// The flags in the section `push`.
 const ASKS_FOR_ROUND: u8 = 1;
@@ -46,15 +49,40 @@ fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
     message.skipped.iter().find(|section| section.0 == tag).map(|section| section.1)
 }
 
-/// Whether the sender of `message` announces that it accepts pushes.
-pub(crate) fn is_announced(message: &Message<'_>) -> bool {
-    let flags = body(message, tag::FEATURES).and_then(|body| Reader::new(body).varint().ok());
-    flags.is_some_and(|flags| flags & u64::from(ACCEPTS_PUSHES) > 0)
+/// The section `features`: what one end of a stream announces about itself.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Features {
+    pub(crate) accepts_pushes: bool,
+    pub(crate) is_read_only: bool,
 }
 
-/// Appends the section that announces that this host accepts pushes.
-pub(crate) fn announce(out: &mut Writer) {
-    out.section(tag::FEATURES, FEATURES_LEN, 1, |out, _| out.push(ACCEPTS_PUSHES));
+impl Features {
+    /// Reads what the sender of `message` announces.
+    pub(crate) fn of(message: &Message<'_>) -> Self {
+        let flags = body(message, tag::FEATURES).and_then(|body| Reader::new(body).varint().ok());
+        let has = |flag| flags.is_some_and(|flags| flags & u64::from(flag) > 0);
+        Features {
+            accepts_pushes: has(ACCEPTS_PUSHES) && message.kind != Kind::Ack,
+            is_read_only: has(READ_ONLY) && message.kind == Kind::SynAck,
+        }
+    }
+
+    /// The number of bytes that [`put`](Features::put) appends.
+    pub(crate) fn len(self) -> usize {
+        if self == Features::default() { 0 } else { FEATURES_LEN }
+    }
+
+    /// Appends the section to a message, unless it would announce nothing.
+    pub(crate) fn put(self, out: &mut Writer) {
+        let flags = flag(self.accepts_pushes, ACCEPTS_PUSHES) | flag(self.is_read_only, READ_ONLY);
+        if flags > 0 {
+            out.section(tag::FEATURES, FEATURES_LEN, 1, |out, _| out.push(flags));
+        }
+    }
+}
+
+const fn flag(is_set: bool, flag: u8) -> u8 {
+    if is_set { flag } else { 0 }
 }
 
 impl Push {
@@ -94,7 +122,6 @@ impl Push {
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
         out.section(tag::PUSH, usize::MAX, 1 + 8 * direct.len(), |out, _| {
-            let flag = |is_set, flag| if is_set { flag } else { 0 };
             out.push(
                 relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | flag(self.is_ping, PING),
             );

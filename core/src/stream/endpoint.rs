@@ -38,6 +38,8 @@ pub(super) struct Endpoint {
     pub(super) rounds: Rounds,
     /// Whether this end only receives updates.
     is_pull: bool,
+    /// Whether this end only sends updates, and learns nothing from the other end.
+    pub(super) is_read_only: bool,
     /// The host at the other end, or `None` before its first message.
     peer: Option<ShortId>,
     /// The kind of message that must arrive next, or `None` if no message is expected.
@@ -70,6 +72,7 @@ impl Endpoint {
             accepts_compressed: None,
             rounds,
             is_pull,
+            is_read_only: false,
             peer: None,
             expected: first_kind,
             first_kind,
@@ -93,6 +96,7 @@ impl Endpoint {
             asked: self.asked,
             progress: self.progress,
             is_pull: self.is_pull,
+            is_read_only: self.is_read_only,
             peer: self.peer,
             accepts_compressed: self.accepts_compressed == Some(true),
         }
@@ -203,12 +207,13 @@ impl Endpoint {
                 pusher.on_push(push);
                 return Ok(());
             }
-            pusher.is_agreed |= answer.accepts_pushes;
+            pusher.is_agreed |= answer.features.accepts_pushes;
             pusher.is_peer_sealing = frame.first() == Some(&SEALED);
             if expected == Some(Kind::Syn) {
                 pusher.on_round_started();
             }
         }
+        self.is_pull |= answer.features.is_read_only;
         self.asked = answer.asked;
         self.progress = answer.progress;
         self.peer = Some(answer.peer);

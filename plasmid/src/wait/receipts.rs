@@ -88,6 +88,7 @@ impl Receipts {
     /// Records a message from the peer, given this host's answer to it. If the message confirms a
     /// round, notifies the pending calls of `wait_seen`.
     pub(crate) fn on_message(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
+        self.sends &= !answer.is_for_read_only_peer();
         self.has_same_id |= answer.is_for_twin();
         self.shown_generation = answer.shown_generation();
         let complete = self.current.take_if(|_| !answer.asks());
