@@ -13,6 +13,7 @@
 
 mod changes;
 mod error;
+mod follow;
 mod gossip;
 mod handle;
 mod host;

@@ -48,6 +48,7 @@ mod gossip;
 mod stream;
 
 mod changes;
+mod publish;
 mod wait;
 mod watch;
 
@@ -92,6 +93,9 @@ pub use crate::options::settings::Settings;
 pub use crate::options::value::{OptionType, OptionValue};
 pub use crate::options::values::Options;
 pub use crate::process::{new_process, was_forked};
+pub use crate::publish::follower::Follower;
+pub use crate::publish::publisher::Publisher;
+pub use crate::publish::subscription::Subscription;
 pub use crate::secrets::new_secret;
 pub use crate::shared::Shared;
 pub use crate::store::disk::{Disk, FileDisk};

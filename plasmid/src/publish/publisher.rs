@@ -1,0 +1,191 @@
+//! Keeps the mirror equal to the published keys of a host.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use plasmid_core::{Batch, Rounds};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::process::new_process;
+use crate::publish::mirror;
+use crate::publish::selection::{Changed, Entry, Selection};
+use crate::publish::subscription::Subscription;
+
+/// The bytes that an update needs besides its key and value, roughly.
+const UPDATE_BYTES: usize = 32;
+
+/// The mirror is not compacted to save fewer bytes than this.
+const MIN_GARBAGE_BYTES: usize = 16 << 10;
+
+/// Shows the keys with a prefix to [followers](crate::Follower) that are not trusted.
+///
+/// Followers see one map. It has the shared keys, and the own keys of all members that have not
+/// failed or stopped. They see no other key, no member's id or address, and no secret. If a key has
+/// several values, they see the shared one, or else that of the member with the lowest id.
+///
+/// A publisher does no I/O. Call [`update`](Publisher::update) when the host has
+/// [news](Host::news), and [`accept`](Publisher::accept) for each connection.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use plasmid::{Config, Follower, Host, Publisher};
+/// # fn main() -> Result<(), plasmid::Error> {
+/// let host = Host::new("a", Config::default())?;
+/// host.set("flags/sale", "on")?;
+/// host.set("password", "hunter2")?;
+/// let publisher = Publisher::new(&host, "flags/")?;
+///
+/// let (mut subscription, mut follower) = (publisher.accept()?, Follower::new());
+/// while !follower.is_synced() {
+///     // In a program, these messages cross a connection.
+///     follower.receive(&subscription.transmit(Duration::ZERO)?)?;
+///     subscription.receive(&follower.transmit())?;
+/// }
+/// assert_eq!(follower.get("flags/sale"), Some(&b"on"[..]));
+/// assert_eq!(follower.get("password"), None);
+/// # Ok(())
+/// # }
+/// ```
+pub struct Publisher {
+    source: Host,
+    selection: Selection,
+    mirror: Host,
+    epoch: u64,
+    usage: Usage,
+}
+
+/// The size of the mirror's log, in bytes.
+#[derive(Debug, Default)]
+struct Usage {
+    live: usize,
+    /// The replaced values and the tombstones.
+    garbage: usize,
+}
+
+impl Publisher {
+    /// Publishes the keys of `host` that start with `prefix`. For a node, wait until it is ready
+    /// before you accept followers. Otherwise they would see their keys vanish and return.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`update`](Publisher::update), and [`Error::Entropy`].
+    pub fn new(host: &Host, prefix: impl AsRef<[u8]>) -> Result<Self, Error> {
+        let process = new_process()?;
+        let mut publisher = Publisher {
+            source: host.clone(),
+            selection: Selection::new(prefix.as_ref()),
+            mirror: plasmid_core::Host::new(mirror::ID, process, mirror::config())?.into(),
+            epoch: process.nonce,
+            usage: Usage::default(),
+        };
+        publisher.update()?;
+        Ok(publisher)
+    }
+
+    /// Reads the host's change feed to its end. Returns whether a published key has changed. If so,
+    /// call [`Subscription::transmit`] on every subscription.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Host`] if the published keys exceed 1 GiB. Followers then lack changes, so close
+    /// their connections. Also [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    pub fn update(&mut self) -> Result<bool, Error> {
+        self.source.check_open()?;
+        let lock = self.source.lock();
+        let changed = lock.write(|host| {
+            let changed = self.selection.read(host);
+            lock.changes.arm();
+            changed
+        })?;
+        if changed.groups.is_empty() && !changed.is_whole {
+            return Ok(false);
+        }
+        let written = self.mirror.change(|mirror| self.usage.write(mirror, changed))?;
+        Ok(written.inspect_err(|_| self.selection.restart())?)
+    }
+
+    /// Starts to serve one connection.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Forked`] and [`Error::Panicked`].
+    pub fn accept(&self) -> Result<Subscription, Error> {
+        let mut exchange = self.mirror.read_only_exchange(Rounds::Many)?;
+        exchange.enable_push()?;
+        Ok(Subscription::new(exchange, mirror::greeting(self.epoch)))
+    }
+
+    /// Returns a warning if, since the last call, followers have seen only one of several values of
+    /// a key. Show it to the operator.
+    pub fn take_warning(&mut self) -> Option<String> {
+        self.selection.clash.take().map(|key| {
+            format!(
+                "the published key \"{}\" has different values in several maps, and followers see \
+                 only one of them. Make it a shared key alone, or put the member's name into it",
+                key.escape_ascii()
+            )
+        })
+    }
+}
+
+impl Usage {
+    /// Writes the values that differ into the mirror. Returns whether there were any.
+    fn write(
+        &mut self,
+        mirror: &mut plasmid_core::Host,
+        Changed { mut groups, is_whole }: Changed,
+    ) -> Result<bool, plasmid_core::Error> {
+        let version = |mirror: &plasmid_core::Host| {
+            mirror.participant(mirror::ID).map(|own| own.max_version())
+        };
+        let before = version(mirror);
+        // Compact before the writes. Prompt followers have everything then, and need not catch up.
+        if self.garbage > self.live.max(MIN_GARBAGE_BYTES) {
+            mirror.compact(None)?;
+            self.garbage = 0;
+        }
+        if is_whole {
+            let kept: BTreeSet<_> = groups.iter().flatten().map(|(key, _)| &**key).collect();
+            let held = mirror.participant(mirror::ID).into_iter().flat_map(|own| own.entries());
+            let gone = held.filter(|entry| !kept.contains(entry.key));
+            let gone: Vec<_> = gone.map(|entry| vec![(entry.key.to_vec(), None)]).collect();
+            groups.splice(..0, gone);
+        }
+        for group in groups {
+            self.write_group(mirror, &group)?;
+        }
+        Ok(version(mirror) != before)
+    }
+
+    fn write_group(
+        &mut self,
+        mirror: &mut plasmid_core::Host,
+        group: &[Entry],
+    ) -> Result<(), plasmid_core::Error> {
+        let (mut batch, mut live, mut garbage) = (Batch::new(), self.live, self.garbage);
+        for (key, value) in group {
+            let (old, new) = (mirror.get(key), value.as_deref());
+            if old == new {
+                continue;
+            }
+            let size = |value: &[u8]| key.len() + value.len() + UPDATE_BYTES;
+            live = live + new.map_or(0, size) - old.map_or(0, size);
+            garbage += old.map_or(0, size);
+            match new {
+                Some(value) => batch.set(key, value),
+                None => batch.delete(key),
+            };
+        }
+        mirror.commit(&batch)?;
+        (self.live, self.garbage) = (live, garbage);
+        Ok(())
+    }
+}
+
+impl fmt::Debug for Publisher {
+    /// Shows a summary only, because the state can be large.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Publisher").field("usage", &self.usage).finish_non_exhaustive()
+    }
+}
