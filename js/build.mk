@@ -41,7 +41,7 @@ test-js: examples-js js/node_modules recordings
 
 # The same tests with the release build that users get, and a longer memory test.
 test-js-deep: js recordings
-	cd js && DEEP=1 node --test test/*.test.js
+	cd js && DEEP=1 node --test $$(ls test/*.test.js | grep -v '\.browser\.')
 # The page of `plasmid agent` is checked with the tools of this package.
 .PHONY: agent-page
 test-js test-js-deep: agent-page
@@ -51,4 +51,29 @@ agent-page: js/node_modules
 else
 test-js test-js-deep:
 	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"
+endif
+
+# The browser module, and the WebAssembly file to which Node.js falls back. Both go into js/dist.
+.PHONY: wasm test-wasm test-wasm-deep
+
+# Another toolchain can build the module: make wasm WASM_CARGO=/opt/rust/bin/cargo
+WASM_CARGO  ?= $(CARGO)
+WASM_RUSTC  ?= $(if $(findstring /,$(WASM_CARGO)),$(dir $(WASM_CARGO)))rustc
+WASM_TARGET := wasm32-unknown-unknown
+wasm-library := $(shell $(WASM_RUSTC) --print target-libdir --target $(WASM_TARGET) 2>/dev/null)
+# This is empty if the module cannot be built.
+WASM := $(and $(NODE),$(wildcard $(wasm-library)))
+wasm-fix := $(if $(NODE),run "rustup target add $(WASM_TARGET)",install Node.js)
+
+build-wasm = RUSTC=$(WASM_RUSTC) \
+	$(WASM_CARGO) build -q -p plasmid-js --target $(WASM_TARGET) --profile $(1) && \
+	node js/browser/build.js target/$(WASM_TARGET)/$(1)/plasmid_js.wasm
+
+ifneq ($(WASM),)
+wasm: js/node_modules
+	$(call build-wasm,wasm)
+else
+wasm:
+	@rm -rf js/dist
+	@echo 'SKIPPED: the npm package lacks its browser module. To build it, $(wasm-fix)' >&2
 endif

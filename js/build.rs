@@ -9,6 +9,8 @@ fn main() {
         Ok("linux") => println!("cargo:rustc-cdylib-link-arg=-Wl,-z,nodelete"),
         // The Node-API symbols are in the `node` executable, so they are resolved at load time.
         Ok("macos") => println!("cargo:rustc-cdylib-link-arg=-Wl,-undefined,dynamic_lookup"),
+        // In WebAssembly, JavaScript finds the addon's callbacks in the function table.
+        Ok("unknown") => println!("cargo:rustc-cdylib-link-arg=--export-table"),
         _ => {}
     }
 }

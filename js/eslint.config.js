@@ -16,7 +16,7 @@ const exempt = [
 ]
 
 module.exports = [
-  { ignores: ['**/target', '.venv', ...exempt] },
+  { ignores: ['**/target', '.venv', 'js/dist', ...exempt] },
   js.configs.recommended,
   { languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },

@@ -1,25 +1,9 @@
 'use strict'
-// Loads the addon. The package contains it, so nothing is compiled during the installation.
+// The functions of the addon, with the errors and results that the other files expect.
 
 const { isPromise } = require('node:util').types
-const { PlasmidError, convertError } = require('./errors.js')
-
-/** @returns {any} */
-function load() {
-  const platform = `${process.platform}-${process.arch}`
-  try {
-    return require(`../prebuilt/${platform}.node`)
-  } catch (/** @type {any} */ error) {
-    const fix =
-      error.code === 'ERR_DLOPEN_DISABLED'
-        ? 'Start Node.js without --no-addons, and with --allow-addons if it checks permissions.'
-        : 'Build the package on this platform: run "make js" in the repository of plasmid, ' +
-          'and install the file that "npm pack" creates in js/.'
-    const reason = error.message.split('\n')[0]
-    const message = `plasmid cannot load its addon on ${platform} (${reason}). ${fix}`
-    throw new PlasmidError('ERR_PLASMID_PLATFORM', message)
-  }
-}
+const { load } = require('./addon.js')
+const { convertError } = require('./errors.js')
 
 /**
  * Wrap an addon function so that its exceptions and rejections become `PlasmidError`s.

@@ -1,16 +1,13 @@
-//! The change feed, and the pipe that signals new changes.
-
-use std::os::fd::{AsFd, IntoRawFd};
+//! The change feed.
 
 use napi::Result;
 use napi::bindgen_prelude::{BigInt, BufferSlice};
 use napi_derive::napi;
-use plasmid::{Error, Filter, News};
+use plasmid::Filter;
 
 use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
-use crate::slot::Slot;
 use crate::value::{Bytes, Data, Name, Number, Raw, Version, version};
 
 /// An item of the change feed. `../lib/changes.js` documents the fields.
@@ -67,25 +64,4 @@ pub fn latest_cursor(host: Handle<Host>, cursor: Option<BufferSlice<'_>>) -> Res
     let nothing = Filter { participant: Some(&[]), ..Filter::default() };
     let end = host.host.next_changes(cursor.as_deref(), usize::MAX, nothing).map_err(js_error)?;
     Ok(Raw(end.cursor))
-}
-
-/// A pipe that wakes the event loop when the host has new changes.
-#[napi(object, object_from_js = false)]
-pub struct NewsPipe {
-    /// A duplicate of the pipe's read end. JavaScript owns it and must close it.
-    pub descriptor: i32,
-    pub news: Handle<Slot<News>>,
-}
-
-#[napi(catch_unwind)]
-pub fn news(host: Handle<Host>) -> Result<NewsPipe> {
-    let news = host.host.news().map_err(js_error)?;
-    let copy = news.as_fd().try_clone_to_owned().map_err(|_| js_error(Error::Descriptors))?;
-    Ok(NewsPipe { descriptor: copy.into_raw_fd(), news: Handle::new(Slot::new(news)) })
-}
-
-/// Closes the addon's own descriptors of the pipe.
-#[napi(catch_unwind)]
-pub fn free_news(news: Handle<Slot<News>>) {
-    news.free();
 }

@@ -2,7 +2,6 @@
 //! [`read`](crate::read), [`gossip`](crate::gossip) and [`shared`](crate::shared).
 
 use std::sync::{Mutex, PoisonError};
-use std::time::UNIX_EPOCH;
 
 use napi::Result;
 use napi::bindgen_prelude::Object;
@@ -71,7 +70,10 @@ pub fn restore_host(snapshot: Bytes, given: Object<'_>, is_text: bool) -> Result
 /// Whether a warning about `subject` is due. A host allows one a minute for each subject.
 #[napi(catch_unwind)]
 pub fn may_warn(host: Handle<Host>, subject: String) -> bool {
-    let now = UNIX_EPOCH.elapsed().unwrap_or_default();
+    #[cfg(not(target_family = "wasm"))]
+    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
+    #[cfg(target_family = "wasm")]
+    let now = crate::wasm::now();
     host.warnings.lock().unwrap_or_else(PoisonError::into_inner).allows(&subject, now)
 }
 

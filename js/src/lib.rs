@@ -1,4 +1,4 @@
-//! The native addon of the npm package `plasmid`.
+//! The addon of the npm package `plasmid`: a native library, or a WebAssembly module.
 //!
 //! This crate only converts arguments, results and errors. The public classes, their documentation
 //! and argument validation are in `../lib/`. The protocol and the networking are in the crate
@@ -18,6 +18,9 @@ mod gossip;
 mod handle;
 mod host;
 mod hot;
+#[cfg(not(target_family = "wasm"))]
+mod news;
+#[cfg(not(target_family = "wasm"))]
 mod node;
 mod options;
 mod promise;
@@ -27,4 +30,6 @@ mod shared;
 mod slot;
 mod stream;
 mod value;
+#[cfg(target_family = "wasm")]
+mod wasm;
 mod write;

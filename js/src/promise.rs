@@ -1,8 +1,6 @@
 //! Background work whose result settles a JavaScript promise.
 
-use std::thread;
-
-use napi::bindgen_prelude::{Env, Object, ToNapiValue, TypeName};
+use napi::bindgen_prelude::{Env, ToNapiValue, TypeName};
 use napi::{Error, Task};
 
 use crate::error::js_error;
@@ -40,16 +38,17 @@ impl<R: ToNapiValue + TypeName + Send + 'static> Task for Job<R> {
 ///
 /// This is for work that waits for peers. The libuv pool has only four threads, and the rest of the
 /// program needs them.
+#[cfg(not(target_family = "wasm"))]
 pub(crate) fn spawn(
     env: &Env,
     work: impl FnOnce() -> Result<(), plasmid::Error> + Send + 'static,
-) -> napi::Result<Object<'_>> {
+) -> napi::Result<napi::bindgen_prelude::Object<'_>> {
     let (deferred, promise) = env.create_deferred()?;
     let run = move || match catch_panic(work) {
         Ok(()) => deferred.resolve(|_| Ok(())),
         Err(error) => deferred.reject(error),
     };
-    thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
+    std::thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
     Ok(promise)
 }
 

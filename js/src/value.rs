@@ -173,14 +173,14 @@ impl ToNapiValue for Name {
 
 /// A binary result, such as a message. A short result is passed as a Latin-1 string, which
 /// `toBuffer` in `../lib/native.js` converts. That is three times as fast as creating the `Buffer`
-/// with Node-API.
+/// with Node-API. In WebAssembly, the result is always a `Buffer`.
 pub struct Raw(pub(crate) Vec<u8>);
 
 impl ToNapiValue for Raw {
     unsafe fn to_napi_value(env: sys::napi_env, Raw(bytes): Self) -> Result<sys::napi_value> {
         // SAFETY: napi-rs passes a valid environment.
         unsafe {
-            if bytes.len() > MAX_LATIN1_LEN {
+            if cfg!(target_family = "wasm") || bytes.len() > MAX_LATIN1_LEN {
                 return buffer(env, &bytes);
             }
             let env = Env::from_raw(env);

@@ -123,9 +123,10 @@ test('with permissions, the package needs --allow-addons, and the error says so'
     '--allow-fs-read=*',
     '--no-warnings',
   ]
-  const work = (plasmid) => console.log(new plasmid.Host('a').id)
-  await assert.rejects(run(work, { flags }), ({ actual }) => actual.includes('with --allow-addons'))
-  assert.equal(await run(work, { flags: [...flags, '--allow-addons'] }), 'a')
+  const work = (plasmid, name) => console.log(new plasmid.Node(name, { id: 'a', listen: '' }).id)
+  const start = (flags) => run(work, { argument: clusterName('permissions'), flags })
+  await assert.rejects(start(flags), ({ actual }) => actual.includes('with --allow-addons'))
+  assert.equal(await start([...flags, '--allow-addons']), 'a')
 })
 
 test('errors are converted in a separate VM context, as under Jest', () => {

@@ -1,0 +1,4 @@
+'use strict'
+// `node:net`. Only a `Node` uses it, and its constructor throws before that.
+
+module.exports = {}

@@ -1,0 +1,37 @@
+'use strict'
+// Loads the addon in Node.js. The package contains it, so nothing is compiled during the
+// installation. The browser module has ../browser/addon.js in place of this file.
+
+const { PlasmidError } = require('./errors.js')
+
+/**
+ * Return the functions of the native addon, or else those of its WebAssembly build.
+ * @returns {Record<string, any>}
+ */
+function load() {
+  const platform = `${process.platform}-${process.arch}`
+  try {
+    return require(`../prebuilt/${platform}.node`)
+  } catch (/** @type {any} */ error) {
+    const fix =
+      error.code === 'ERR_DLOPEN_DISABLED'
+        ? 'Start Node.js without --no-addons, and with --allow-addons if it checks permissions.'
+        : 'Build the package on this platform: run "make js" in the repository of plasmid, ' +
+          'and install the file that "npm pack" creates in js/.'
+    const reason = error.message.split('\n')[0]
+    return loadWasm(`plasmid cannot load its addon on ${platform} (${reason}). ${fix}`)
+  }
+}
+
+/** @param {string} reason The sentences that say why the native addon is not used. */
+function loadWasm(reason) {
+  try {
+    const code = require('node:fs').readFileSync(`${__dirname}/../dist/plasmid.wasm`)
+    return require('./wasm/instantiate.js').instantiate(code, reason)
+  } catch (/** @type {any} */ error) {
+    const message = `${reason} Its WebAssembly build does not load either (${error.message}).`
+    throw new PlasmidError('ERR_PLASMID_PLATFORM', message)
+  }
+}
+
+exports.load = load
