@@ -10,6 +10,7 @@ pub mod file;
 pub mod follow;
 pub mod grammar;
 pub mod host;
+pub mod read_only;
 pub mod seeds;
 pub mod stream;
 
@@ -26,8 +27,8 @@ pub type Target = fn(&[u8]);
 pub const TARGETS: [(&str, Target); 4] =
     [("message", message), ("stream", stream), ("file", file), ("calls", calls)];
 
-/// Delivers `input` as a datagram. Its last four bytes seed the configuration of the receiving
-/// host, and are replaced with a valid checksum.
+/// Delivers `input` as a datagram, and on a read-only exchange. Its last four bytes seed the
+/// configuration of the receiving host, and are replaced with a valid checksum.
 pub fn message(input: &[u8]) {
     let mut message = input.to_vec();
     checksum::fix_checksum(&mut message);
@@ -35,11 +36,13 @@ pub fn message(input: &[u8]) {
     let mut pick = Choices::random(seed.into());
     let mut host = host::target(&mut pick);
     host::receive(&mut host, &message, [512, 4096][pick.usize(..2)]);
+    read_only::deliver(&mut host::target(&mut pick), &message);
 }
 
-/// Generates the traffic of hostile stream peers from `input`.
+/// Generates the traffic of hostile stream peers and followers from `input`.
 pub fn stream(input: &[u8]) {
     stream::run(&mut Choices::given(input));
+    read_only::run(&mut Choices::given(input));
 }
 
 /// Opens `input` as a state file, a snapshot, or the records of a state file.

@@ -8,7 +8,7 @@ use plasmid_core::{Host, Rounds};
 use plasmid_tests::craft::{frames, prefixed};
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::stream::{self, End};
-use plasmid_tests::fuzz::{OWN, grammar, host};
+use plasmid_tests::fuzz::{OWN, grammar, host, read_only};
 use plasmid_tests::seeds::run_all;
 
 use crate::scaled;
@@ -86,5 +86,15 @@ fn valid_and_broken_pushes_do_no_harm() {
         // The first byte enables pushes.
         let input: Vec<u8> = [1].into_iter().chain((0..4_000).map(|_| rng.u8(..))).collect();
         stream::run(&mut Choices::given(&input))
+    });
+}
+
+#[test]
+fn no_message_of_a_follower_changes_the_host() {
+    let minimums = [("accepted Syns", 3.0), ("accepted Acks", 0.1), ("accepted pushes", 1.0)];
+    run_all(scaled(300), &minimums, |seed| {
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let input: Vec<u8> = (0..4_000).map(|_| rng.u8(..)).collect();
+        read_only::run(&mut Choices::given(&input))
     });
 }

@@ -11,6 +11,7 @@ mod show;
 
 use fastrand::Rng;
 use plasmid_core::{Config, MIN_BUDGET};
+use plasmid_tests::fuzz::read_only;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
 use plasmid_tests::world::checkers::OwnMaps;
 use plasmid_tests::world::{Spec, World, pick, random_config, steps};
@@ -159,6 +160,21 @@ fn no_hostile_message_does_lasting_harm() {
         };
         catch(|| run(seed, forge))
             .unwrap_or_else(|failure| panic!("{}", shrink(seed, attack, failure)))
+    });
+}
+
+#[test]
+fn no_hostile_message_of_a_follower_changes_a_host() {
+    run_all(100, &[("accepted messages", 15.0)], |seed| {
+        let (mut rng, mut world) = (Rng::with_seed(!seed), random_world(seed));
+        for number in 0..40 {
+            let draw = if number % 8 == 0 { attacker::eviction } else { attacker::message };
+            let forgery = draw(&mut rng, &world);
+            if read_only::deliver(&mut world[forgery.to], &forgery.bytes()) {
+                world.count("accepted messages");
+            }
+        }
+        world.finish()
     });
 }
 
