@@ -17,6 +17,7 @@ const { Maps } = require('./maps.js')
 const { native, toBuffer } = require('./native.js')
 const { openHost, restoreHost } = require('./options.js')
 const { HostPromises } = require('./promises.js')
+const { Publisher } = require('./publish.js')
 const { SharedMap } = require('./shared.js')
 const { Exchange, GossipStream } = require('./streams.js')
 const { waitUntil } = require('./wait.js')
@@ -218,17 +219,36 @@ class Host extends Maps {
    * @param {boolean} [options.end] Whether the stream ends after one round. Default: `false`.
    * @param {boolean} [options.push] Whether writes flow at once, as in `createStream`. Default:
    *   `false`.
+   * @param {boolean} [options.readOnly] Whether the peer may only read. It gets the whole state,
+   *   but its updates are dropped, and it counts neither as a member nor for `waitSeen`. To show
+   *   only some keys, and to limit the peer's rate, use `publish`. Default: `false`.
    * @param {AbortSignal} [options.signal] Destroys the stream.
    * @param {number} [options.highWaterMark] The buffer threshold, as for any Node.js stream.
    */
   exchange(options = {}) {
-    const { end = false, push = false } = checkOptions(options, STREAM_OPTIONS)
+    const {
+      end = false,
+      push = false,
+      readOnly = false,
+    } = checkOptions(options, [...STREAM_OPTIONS, 'readOnly'])
     const exchange = native.exchange(
       this.#handle.host,
       checkType('end', end, 'boolean'),
       checkType('push', push, 'boolean'),
+      checkType('readOnly', readOnly, 'boolean'),
     )
     return new Exchange(exchange, this.#handle, options)
+  }
+
+  /**
+   * Show the keys with a prefix to followers, such as browser tabs that call `follow`:
+   * `host.publish({ prefix: 'flags/', server })`. Followers can change nothing, and see no other
+   * key. A plain host must call `tick`, so that keys expire.
+   * @param {import('./publish.js').PublishOptions} options
+   * @returns {Publisher}
+   */
+  publish(options) {
+    return new Publisher(this.#handle, options, () => true)
   }
 
   /**

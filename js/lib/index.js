@@ -4,9 +4,11 @@
 const { Batch } = require('./batch.js')
 const { Changes } = require('./changes.js')
 const { PlasmidError } = require('./errors.js')
+const { Follower, follow } = require('./follow.js')
 const { Host } = require('./host.js')
 const { native } = require('./native.js')
 const { Node } = require('./node.js')
+const { Publisher } = require('./publish.js')
 const { SharedMap } = require('./shared.js')
 const { DurableState, LocalState } = require('./state.js')
 const { Exchange, GossipStream } = require('./streams.js')
@@ -36,6 +38,15 @@ const { Exchange, GossipStream } = require('./streams.js')
  * @template {Encoding} [E='utf8']
  * @typedef {import('./options.js').HostOptions<E>} HostOptions
  */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./follow.js').FollowOptions<E>} FollowOptions
+ */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./follow-changes.js').FollowerChange<E>} FollowerChange
+ */
+/** @typedef {import('./publish.js').PublishOptions} PublishOptions */
 
 /**
  * Generate a random cluster secret: 64 hexadecimal digits. Give the same secret to all hosts, for
@@ -50,12 +61,15 @@ exports.Batch = Batch
 exports.Changes = Changes
 exports.DurableState = DurableState
 exports.Exchange = Exchange
+exports.Follower = Follower
 exports.GossipStream = GossipStream
 exports.Host = Host
 exports.LocalState = LocalState
 exports.Node = Node
 exports.PlasmidError = PlasmidError
+exports.Publisher = Publisher
 exports.SharedMap = SharedMap
+exports.follow = follow
 exports.newSecret = newSecret
 // An alias for compatibility with plasmid 0.0.0.
 exports.State = LocalState

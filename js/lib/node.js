@@ -7,6 +7,7 @@ const { Host } = require('./host.js')
 const { native } = require('./native.js')
 const { camelCase } = require('./option-table.js')
 const { nodeSettings } = require('./options.js')
+const { Publisher } = require('./publish.js')
 const { waitUntil } = require('./wait.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -195,6 +196,18 @@ class Node extends Host {
   async waitJoined(options = {}) {
     const check = (/** @type {boolean} */ isLast) => native.nodeHasJoined(this.#node, isLast)
     await waitUntil(this.#handle.news, check, checkOptions(options, ['timeout', 'signal']))
+  }
+
+  /**
+   * Show the keys with a prefix to followers, like `Host.publish`. The node serves them only once
+   * it is ready, as for `waitReady`. So they do not see their keys vanish when a server restarts.
+   * @param {import('./publish.js').PublishOptions} options
+   * @returns {Publisher}
+   */
+  publish(options) {
+    const isReady = (/** @type {boolean} */ isLast) =>
+      native.nodeReadiness(this.#node, isLast) !== null
+    return new Publisher(this.#handle, options, isReady)
   }
 
   /**

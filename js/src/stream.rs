@@ -33,9 +33,16 @@ pub fn create_stream(
 }
 
 #[napi(catch_unwind)]
-pub fn exchange(host: Handle<Host>, one_round: bool, push: bool) -> Result<Handle<Slot<End>>> {
+pub fn exchange(
+    host: Handle<Host>,
+    one_round: bool,
+    push: bool,
+    read_only: bool,
+) -> Result<Handle<Slot<End>>> {
     check_push(push, one_round)?;
-    let mut exchange = host.host.exchange(rounds(one_round)).map_err(js_error)?;
+    let create =
+        if read_only { plasmid::Host::read_only_exchange } else { plasmid::Host::exchange };
+    let mut exchange = create(&host.host, rounds(one_round)).map_err(js_error)?;
     if push {
         exchange.enable_push().map_err(js_error)?;
     }
