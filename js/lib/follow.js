@@ -38,13 +38,13 @@ const OPTIONS = ['encoding', 'signal', 'WebSocket', 'protocols']
  * @property {[import('./follow-changes.js').FollowerChange<E>]} change A key has changed. All keys
  *   of one message change before the first event.
  * @property {[]} connect The map is up to date, and changes arrive at once.
- * @property {[PlasmidError]} disconnect The connection is lost, or an attempt to connect has failed.
+ * @property {[PlasmidError]} disconnect The connection is lost, or an attempt has failed.
  */
 
 /**
  * A read-only map of the keys that a server publishes, returned by `follow`. Reads use the local
- * memory. Without a connection, the map keeps its last values, and the follower reconnects. It keeps
- * the process running until it is closed.
+ * memory. Without a connection, the map keeps its last values, and the follower reconnects. It
+ * keeps the process running until it is closed.
  * @template {Encoding} [E='utf8']
  * @extends {EventEmitter<Events<E>>}
  */

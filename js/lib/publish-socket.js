@@ -39,7 +39,7 @@ const OPEN = 1
 const FULL_BYTES = 1024
 
 /** The number of pings and pongs that a follower may send between two heartbeats that it reads. */
-const MAX_PINGS = 100
+const MAX_PINGS = 50
 
 const EMPTY = new Uint8Array(0)
 

@@ -233,3 +233,18 @@ test('an exception in a data listener does not destroy the stream', async () => 
   assert.throws(() => stream.gossip(), /a bug/)
   assert.ok(!stream.destroyed)
 })
+
+test('a read-only exchange gives its state, and takes nothing', async () => {
+  for (const readOnly of [true, false]) {
+    const [host, peer] = [new Host('host'), new Host('peer')]
+    host.set('key', 1)
+    peer.set('own', 1)
+    peer.shared.set('intruder', 1)
+    const stream = peer.createStream({ mode: 'push-pull' })
+    await pipeline(stream, host.exchange({ readOnly }), stream)
+    assert.equal(peer.get('key', { participant: 'host' }), '1')
+    assert.deepEqual(host.participants(), readOnly ? ['host'] : ['host', 'peer'])
+    assert.equal(host.shared.size, readOnly ? 0 : 1)
+  }
+  assert.throws(() => new Host().exchange({ readOnly: 'yes' }), /readOnly must be a boolean/)
+})

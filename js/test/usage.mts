@@ -8,12 +8,15 @@ import {
   Host,
   Node,
   PlasmidError,
+  follow,
   newSecret,
   type Change,
+  type FollowerChange,
   type HostOptions,
   type Member,
   type NodeOptions,
 } from 'plasmid'
+import { WebSocket, WebSocketServer } from 'ws'
 
 interface Load {
   cpu: number
@@ -80,6 +83,22 @@ main(AbortSignal.timeout(1000)).catch((error: unknown) => {
 })
 gossip(AbortSignal.timeout(1000)).catch(console.error)
 
+async function tabs(server: WebSocketServer, signal: AbortSignal) {
+  const publisher = node.publish({ prefix: 'flags/', server })
+  server.on('connection', (socket) => publisher.accept(socket))
+  node.exchange({ readOnly: publisher.followers > 0 })
+
+  const flags = follow(async () => new URL('wss://shop.test'), { encoding: 'json', WebSocket })
+  flags.on('disconnect', (error) => console.log(error.code, flags.connected))
+  flags.on('change', (change: FollowerChange<'json'>) => console.log(change.key.length))
+  await flags.waitReady({ timeout: 1000, signal })
+  const copy: Map<string, Load> = new Map(flags)
+  for await (const change of flags.changes({ signal })) {
+    if (change.kind === 'set') copy.set(change.key, change.value)
+  }
+}
+tabs(new WebSocketServer({ noServer: true }), AbortSignal.timeout(1000)).catch(console.error)
+
 // Each of the following statements must fail to type-check.
 // @ts-expect-error
 new Node()
@@ -113,3 +132,9 @@ node.shared.size.length
 node.createStream().rounds.length
 // @ts-expect-error
 const isLate = (error: PlasmidError) => error.code === 'ERR_PLASMID_TIMEOUT'
+// @ts-expect-error
+node.publish({})
+// @ts-expect-error
+follow('/flags').set('a', 1)
+// @ts-expect-error
+follow('/flags').on('change', (change) => change.participant)
