@@ -180,8 +180,8 @@ class Follower extends EventEmitter {
     this.#news.wake()
   }
 
-  /** Close the follower at the end of a block with `using`. */
-  [Symbol.dispose]() {
+  /** Close the follower at the end of a block with `await using`. */
+  async [Symbol.asyncDispose]() {
     this.close()
   }
 

@@ -54,10 +54,8 @@ class Publisher {
   #state = 'waiting'
   /** @type {Set<Subscriber>} */
   #subscribers = new Set()
-  /** The subscribers that `#retryTimer` will flush. @type {Set<Subscriber>} */
+  /** The subscribers that one shared timer will flush. @type {Set<Subscriber>} */
   #retries = new Set()
-  /** @type {NodeJS.Timeout | undefined} */
-  #retryTimer
   /** It runs while there are subscribers. @type {NodeJS.Timeout | undefined} */
   #heartbeat
 
@@ -66,8 +64,9 @@ class Publisher {
     messageBytes: this.#limits.messageBytes,
     isServing: () => this.#state === 'serving',
     retry: (subscriber) => {
+      const delay = this.#limits.messageInterval
+      if (this.#retries.size === 0) unref(setTimeout(() => this.#retry(), delay))
       this.#retries.add(subscriber)
-      this.#retryTimer ??= unref(setTimeout(() => this.#retry(), this.#limits.messageInterval))
     },
     remove: (subscriber) => {
       this.#subscribers.delete(subscriber)
@@ -139,8 +138,8 @@ class Publisher {
     native.publisherFree(this.#publisher)
   }
 
-  /** Close the publisher at the end of a block with `using`. */
-  [Symbol.dispose]() {
+  /** Close the publisher at the end of a block with `await using`. */
+  async [Symbol.asyncDispose]() {
     this.close()
   }
 
@@ -174,7 +173,6 @@ class Publisher {
   #retry() {
     const due = this.#retries
     this.#retries = new Set()
-    this.#retryTimer = undefined
     for (const subscriber of due) subscriber.flush()
   }
 
