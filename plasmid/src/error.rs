@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::sys;
+use crate::sys::files::lacks_descriptors;
 
 /// The error type of this crate. Unless a variant documents otherwise, the failed call had no
 /// effect.
@@ -107,12 +108,6 @@ impl Error {
         matches!(kind, StorageFull | QuotaExceeded | FileTooLarge | OutOfMemory)
             || lacks_descriptors(*code)
     }
-}
-
-/// Whether `code` is `ENFILE` or `EMFILE`. They have these numbers on every Unix, and no
-/// [`io::ErrorKind`].
-const fn lacks_descriptors(code: Option<i32>) -> bool {
-    cfg!(unix) && matches!(code, Some(23 | 24))
 }
 
 impl InvalidOption {

@@ -371,7 +371,7 @@ impl Host {
     }
 
     /// Describes the current problem of the host's file, if any. Can block in a forked child.
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn file_problem(&self) -> Option<String> {
         self.inner.committer()?.problem()
     }

@@ -52,10 +52,10 @@ mod publish;
 mod wait;
 mod watch;
 
-#[cfg(all(feature = "node", unix))]
+#[cfg(feature = "node")]
 mod node;
 
-#[cfg(all(feature = "node", unix))]
+#[cfg(feature = "node")]
 mod clock;
 mod error;
 mod lock;
@@ -67,7 +67,7 @@ mod store;
 mod sys;
 mod text_file;
 mod throttle;
-#[cfg(all(feature = "node", unix))]
+#[cfg(feature = "node")]
 mod warnings;
 
 #[doc(hidden)]
@@ -84,9 +84,9 @@ pub use crate::changes::Changes;
 pub use crate::error::kind::ErrorKind;
 pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::host::Host;
-#[cfg(all(feature = "node", unix))]
+#[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
-#[cfg(all(feature = "node", unix))]
+#[cfg(feature = "node")]
 pub use crate::node::{Event, Member, Node, NodeOptions, Stats};
 pub use crate::options::info::OptionInfo;
 pub use crate::options::settings::Settings;

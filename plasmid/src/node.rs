@@ -109,7 +109,7 @@ impl Node {
                 control.fail(error, wall_clock());
             }
         };
-        let thread = net::spawn::spawn(name, run).map_err(|_| Error::Threads)?;
+        let thread = crate::sys::spawn(name, run).map_err(|_| Error::Threads)?;
         self.threads.lock().unwrap_or_else(PoisonError::into_inner).push(thread);
         Ok(())
     }

@@ -26,7 +26,7 @@ impl NodeParts {
         self.storage_errors.fetch_add(is_storage.into(), Ordering::Relaxed);
     }
 
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn storage_errors(&self) -> u64 {
         self.storage_errors.load(Ordering::Relaxed)
     }

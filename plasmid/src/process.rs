@@ -45,8 +45,7 @@ static FORKS: AtomicU64 = AtomicU64::new(0);
 /// package do so automatically.
 pub fn was_forked() {
     FORKS.fetch_add(1, Ordering::Relaxed);
-    #[cfg(unix)]
-    sys::inherited::close_all();
+    sys::fork::close_all();
 }
 
 /// The number of forks so far. It differs between a process and its child.

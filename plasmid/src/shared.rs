@@ -26,7 +26,7 @@ impl Host {
     }
 
     /// The number of shared sets and deletes that this host has made.
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn shared_write_count(&self) -> u64 {
         self.read(plasmid_core::Host::shared_write_count).unwrap_or(0)
     }

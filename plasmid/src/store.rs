@@ -2,7 +2,7 @@
 //! directory, in which nodes keep the shared keys.
 
 pub(crate) mod committer;
-#[cfg_attr(not(all(feature = "node", unix)), expect(dead_code, reason = "only nodes use it"))]
+#[cfg_attr(not(feature = "node"), expect(dead_code, reason = "only nodes use it"))]
 pub(crate) mod data_dir;
 pub(crate) mod disk;
 pub(crate) mod durable_state;

@@ -1,7 +1,26 @@
-//! Everything that differs between platforms.
+//! Everything that differs between platforms. No other module asks which platform it runs on.
+//!
+//! Each platform gives the same names to the rest of the crate:
+//!
+//! | Subject | Unix | Windows | WebAssembly |
+//! |---|---|---|---|
+//! | clocks, entropy, environment, checksum, compression | `native` | `native` | `wasm` |
+//! | `Flag`, which wakes a thread | `unix` | `windows` | `wasm` |
+//! | `files` and `fork` | `unix` | `portable` | `portable` |
+//! | `net`, `poll` and `spawn`, for nodes | `unix` | `windows` | none |
+//!
+//! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
+//! callers, and the linker drops the code that one of them cannot reach.
+//!
+//! This module imports nothing from the rest of the crate.
+
+#[cfg(all(feature = "node", not(any(unix, windows))))]
+compile_error!("the feature `node` needs the sockets and threads of Unix or Windows");
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 mod native;
+#[cfg(not(unix))]
+mod portable;
 #[cfg(unix)]
 mod unix;
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
@@ -11,9 +30,33 @@ mod windows;
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 pub(crate) use self::native::*;
+#[cfg(not(unix))]
+pub(crate) use self::portable::*;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 pub(crate) use self::wasm::*;
 #[cfg(not(any(unix, all(target_family = "wasm", target_os = "unknown"))))]
 pub(crate) use self::windows::*;
+
+/// The reasons why a node's background thread has woken up, besides a deadline.
+#[cfg(feature = "node")]
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Causes {
+    /// Whether the thread's flag may be set.
+    pub(crate) flag: bool,
+    /// Whether a socket may be ready.
+    pub(crate) sockets: bool,
+}
+
+/// The reason why a reader that has borrowed a node's sockets has woken up.
+#[cfg(feature = "node")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[cfg_attr(windows, expect(dead_code, reason = "no reader can borrow the sockets"))]
+pub(crate) enum Sleep {
+    /// The reader's flag is set, or the time has passed.
+    Over,
+    SocketIsReady,
+    /// A signal handler has run in this thread.
+    Interrupted,
+}

@@ -3,7 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use plasmid::{Change, Config, Error, Filter, Host, News, Process};
+use plasmid::{Config, Error, Filter, Host, News, Process};
 
 const AT_ONCE: Option<Duration> = Some(Duration::ZERO);
 const TIMEOUT: Option<Duration> = Some(Duration::from_secs(60));
@@ -170,7 +170,7 @@ fn a_descriptor_is_readable_while_there_is_news() {
     for _ in 0..100_000 {
         host.set("k", "v").expect("within the limits");
         let page = host.changes(cursor.as_deref(), 100, Filter::default()).expect("a host");
-        assert!(matches!(page.get(0), Some(Change::Set { .. })));
+        assert!(matches!(page.get(0), Some(plasmid::Change::Set { .. })));
         cursor = Some(page.cursor);
     }
     assert_eq!(news.wait(AT_ONCE), Ok(true));

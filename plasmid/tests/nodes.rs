@@ -1,7 +1,7 @@
 //! Tests of real nodes in one process: discovery, replication and diagnostics.
 //!
 //! Nodes on one machine with the same cluster name find each other, so each test uses its own name.
-#![cfg(all(feature = "node", unix))]
+#![cfg(feature = "node")]
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpListener};

@@ -24,6 +24,7 @@ use crate::options::values::{Options, Values};
 use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
+use crate::sys::poll::CAN_LEND;
 use crate::sys::wall_clock;
 
 impl Node {
@@ -232,13 +233,15 @@ impl NodeBuilder {
         let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
         let driver = Driver::new(engine, control.clone(), news.clone(), listener, allows_remote);
         let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
-        let (shared, poll) = shared.map_err(|_| Error::Descriptors)?;
+        let (shared, background) = shared.map_err(|_| Error::Descriptors)?;
         let shared = Arc::new(shared);
-        host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
+        if CAN_LEND {
+            host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
+        }
 
         let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
         let control = node.control.clone();
-        node.spawn("plasmid", move || shared.run(poll, &control))?;
+        node.spawn("plasmid", move || shared.run(background, &control))?;
         if has_file {
             let (host, control) = (node.host.clone(), node.control.clone());
             node.spawn("plasmid-disk", move || disk_thread::run(&host, &control, path.as_deref()))?;

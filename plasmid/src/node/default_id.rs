@@ -2,11 +2,11 @@
 
 use crate::error::Error;
 use crate::process::new_process;
+use crate::sys::net::host_name;
 
 /// Returns the default id of a node, `hostname:port`.
 pub(super) fn default_id(port: Option<u16>) -> Vec<u8> {
-    let name = nix::unistd::gethostname().unwrap_or_default();
-    let name = name.to_string_lossy().into_owned();
+    let name = host_name();
     let name = if name.is_empty() { "node".to_owned() } else { name };
     // A node that does not listen has no port, so use the process id.
     let number = port.map_or_else(std::process::id, u32::from);

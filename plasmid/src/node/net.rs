@@ -9,7 +9,6 @@ pub(crate) mod listen;
 pub(crate) mod look_up;
 pub(crate) mod shared_loop;
 mod socket;
-pub(crate) mod spawn;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -19,7 +18,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use mio::net::{TcpListener, TcpStream};
-use mio::{Events, Interest, Poll, Registry, Token};
+use mio::{Events, Interest, Token};
 
 use crate::error::Error;
 use crate::node::control::Control;
@@ -28,7 +27,8 @@ use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
 use crate::node::seeds::Seed;
-use crate::sys::wall_clock;
+use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets};
+use crate::sys::{Causes, spawn, wall_clock};
 use crate::wait::news::News;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
@@ -39,15 +39,6 @@ const MAX_ACCEPTED: usize = 16;
 
 /// The only token that is not the id of a connection.
 const LISTENER: Token = Token(0);
-
-/// The reasons for a [turn](Driver::turn), besides a deadline.
-#[derive(Clone, Copy, Debug, Default)]
-struct Causes {
-    /// Whether the driver's `News` may be signalled.
-    news: bool,
-    /// Whether a socket may be ready.
-    sockets: bool,
-}
 
 type Lookup = (Seed, Found);
 
@@ -69,7 +60,7 @@ pub(crate) struct Driver {
     control: Arc<Control>,
     /// Wakes the loop after local writes, and when other threads have something for it.
     news: Arc<News>,
-    poll: Poll,
+    poll: Sockets,
     listener: Option<CloseOnFork<TcpListener>>,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
@@ -104,7 +95,7 @@ impl Driver {
         allows_remote: bool,
     ) -> io::Result<Self> {
         let mut listener = listener.map(TcpListener::from_std);
-        let poll = Poll::new()?;
+        let poll = Sockets::new()?;
         if let Some(listener) = &mut listener {
             poll.registry().register(listener, LISTENER, Interest::READABLE)?;
         }
@@ -126,11 +117,6 @@ impl Driver {
         })
     }
 
-    /// The set of all sockets.
-    fn registry(&self) -> &Registry {
-        self.poll.registry()
-    }
-
     /// Handles everything that is ready or due, without blocking. Returns the time at which the
     /// next turn is due.
     ///
@@ -138,7 +124,7 @@ impl Driver {
     ///
     /// Fails if the host is closed or has panicked.
     fn turn(&mut self, causes: Causes) -> Result<Instant, Error> {
-        if causes.news {
+        if causes.flag {
             self.on_news()?;
         }
         if causes.sockets || self.is_busy() {
@@ -159,8 +145,7 @@ impl Driver {
     }
 
     fn serve_sockets(&mut self, Scratch { events, buffer }: &mut Scratch) -> Result<(), Error> {
-        // A poll that does not wait has no reason to fail. If it does, it reports no events.
-        let _ = self.poll.poll(events, Some(Duration::ZERO));
+        self.poll.take_events(events);
         self.has_more_events = events.iter().count() == events.capacity();
         for id in std::mem::take(&mut self.unread) {
             self.read(id, buffer, true)?;
@@ -217,7 +202,7 @@ impl Driver {
             Action::LookUp(seed) => {
                 let (results, news) = (self.lookups.0.clone(), self.news.clone());
                 let (wanted, allows_remote) = (seed.clone(), self.allows_remote);
-                let started = spawn::spawn("plasmid-names", move || {
+                let started = spawn("plasmid-names", move || {
                     let found = look_up::look_up(&wanted, allows_remote);
                     // The receiver is gone if the node has been closed.
                     let _ = results.send((wanted, found));
@@ -276,7 +261,12 @@ impl Driver {
                 Err(_) => return self.report(Event::Closed(id)),
             }
         }
-        self.read(id, buffer, ready.is_read_closed() || ready.is_error())
+        let may_have_ended = ready.is_read_closed() || ready.is_error();
+        // Where a blocked read asks for the next event, a needless one would cause a busy loop.
+        if MUST_READ_UNTIL_BLOCKED && !ready.is_readable() && !may_have_ended {
+            return Ok(());
+        }
+        self.read(id, buffer, may_have_ended)
     }
 
     /// Reads up to `MAX_READS` times. A read that does not fill the buffer has emptied the socket.
@@ -287,7 +277,7 @@ impl Driver {
             match socket.read(buffer) {
                 Ok(Some(len)) => {
                     self.report(Event::Received(id, &buffer[..len]))?;
-                    if len < buffer.len() && !may_have_ended {
+                    if len < buffer.len() && !may_have_ended && !MUST_READ_UNTIL_BLOCKED {
                         return Ok(());
                     }
                 }

@@ -56,7 +56,7 @@ impl Committer {
     }
 
     /// Describes the current problem of the file, if any. Does not wait for the disk.
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn problem(&self) -> Option<String> {
         let slot = self.slot();
         let postponed = |error| format!("the state file grows until it can be rewritten: {error}");

@@ -17,6 +17,7 @@ use crate::lock::Lock;
 use crate::process::random;
 use crate::store::keys_file;
 use crate::store::paths::{resolve, with_suffix};
+use crate::sys::files;
 
 /// The suffix of a complete file, of one that is being created, and of one with damage.
 const KEYS: &str = ".keys";
@@ -120,11 +121,10 @@ impl DataDir {
         reads_all: bool,
         host: &Lock,
     ) -> Result<Option<Orphan>, Error> {
-        let mut file = match File::open(&path) {
+        let (mut file, is_orphan) = match files::open_and_test_claim(&path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
             file => file.map_err(|error| io_error(&path, "read", &error))?,
         };
-        let is_orphan = file.try_lock().is_ok();
         // An unfinished file has nothing that no other file has.
         let is_complete = path.to_string_lossy().ends_with(KEYS);
         let mut is_damaged = false;
@@ -169,14 +169,14 @@ impl DataDir {
                 (self.path.join(name.to_owned() + NEW), self.path.join(name.to_owned() + KEYS));
             let mut file = create_private(&new)?;
             let mut fill = || {
-                file.try_lock()?;
+                files::claim(&file)?;
                 file.write_all(&keys_file::header())?;
                 for records in persist::all_shared(&view) {
                     file.write_all(&keys_file::frame(&records))?;
                 }
                 file.sync_data()?;
                 fs::rename(&new, &path)?;
-                File::open(&self.path)?.sync_all()?;
+                files::sync_directory(&self.path)?;
                 Ok(file.metadata()?.len())
             };
             let len: io::Result<u64> = fill();
@@ -276,8 +276,7 @@ impl DataDir {
 /// Creates a file that only this user can read.
 fn create_private(path: &Path) -> io::Result<File> {
     let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    files::make_private(&mut options);
     options.append(true).create_new(true).open(path)
 }
 

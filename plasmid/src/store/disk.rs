@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::lock_file::LockFile;
 use crate::store::paths::{create_like, resolve, with_suffix};
+use crate::sys::files::{sync_directory, write_all_at};
 
 /// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
@@ -198,22 +199,7 @@ impl Disk for FileDisk {
 
     /// Syncs the parent directory on Unix. On other platforms that is automatic or impossible.
     fn sync_place(&mut self) -> io::Result<()> {
-        if cfg!(unix) {
-            let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
-            File::open(parent.unwrap_or(Path::new(".")))?.sync_all()?;
-        }
-        Ok(())
+        let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
+        sync_directory(parent.unwrap_or(Path::new(".")))
     }
-}
-
-#[cfg(unix)]
-fn write_all_at(file: &File, at: u64, bytes: &[u8]) -> io::Result<()> {
-    std::os::unix::fs::FileExt::write_all_at(file, bytes, at)
-}
-
-#[cfg(not(unix))]
-fn write_all_at(mut file: &File, at: u64, bytes: &[u8]) -> io::Result<()> {
-    use std::io::{Seek as _, SeekFrom, Write as _};
-    file.seek(SeekFrom::Start(at))?;
-    file.write_all(bytes)
 }

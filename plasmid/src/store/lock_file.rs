@@ -8,15 +8,13 @@ use std::io;
 use std::path::Path;
 
 use crate::error::FileError;
-use crate::store::paths::copy_owner;
-#[cfg(unix)]
-use crate::sys::inherited::Registration;
+use crate::sys::files::copy_owner;
+use crate::sys::fork::Registration;
 
 /// A lock file, which stays locked until it is dropped.
 #[derive(Debug)]
 pub(super) struct LockFile {
     /// Declared before `file`, so that it is dropped first.
-    #[cfg(unix)]
     registration: Registration,
     /// `None` only while it is dropped.
     file: Option<File>,
@@ -29,15 +27,9 @@ impl LockFile {
     pub(super) fn lock(path: &Path, state: Option<&Metadata>) -> Result<Self, FileError> {
         let failed = |error: io::Error| FileError::io("open", &error);
         let file = open(path, state).map_err(failed)?;
-        #[cfg(unix)]
-        let registration = Registration::new(std::os::fd::AsRawFd::as_raw_fd(&file));
+        let registration = Registration::new(&file);
         match file.try_lock() {
-            Ok(()) => Ok(LockFile {
-                #[cfg(unix)]
-                registration,
-                file: Some(file),
-                process: std::process::id(),
-            }),
+            Ok(()) => Ok(LockFile { registration, file: Some(file), process: std::process::id() }),
             Err(TryLockError::WouldBlock) => Err(FileError::InUse),
             Err(TryLockError::Error(error)) => Err(failed(error)),
         }
@@ -63,7 +55,6 @@ fn open(path: &Path, state: Option<&Metadata>) -> io::Result<File> {
 /// has the descriptor. A child must not unlock, because that would release its parent's lock.
 impl Drop for LockFile {
     fn drop(&mut self) {
-        #[cfg(unix)]
         if self.registration.is_closed() {
             // The descriptor's number may belong to another file by now.
             std::mem::forget(self.file.take());

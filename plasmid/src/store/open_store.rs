@@ -159,7 +159,7 @@ impl Store {
     }
 
     /// Makes the copies of other participants and the received shared keys durable now.
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn store_copies(&mut self, host: &Lock) -> Result<(), Error> {
         let result = self.save_copies(host).and_then(|()| self.sync());
         self.record_failure(host, result)

@@ -1,9 +1,11 @@
 //! Finds the real place of a state file, and creates the files beside it.
 
 use std::ffi::OsString;
-use std::fs::{self, File, Metadata, OpenOptions};
+use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
+
+use crate::sys::files::{copy_owner, make_private};
 
 /// The number of symbolic links that Linux follows in one path.
 const MAX_LINKS: usize = 40;
@@ -42,9 +44,8 @@ pub(crate) fn create_like(path: &Path, model: &Path) -> io::Result<File> {
         _ => {}
     }
     let mut options = OpenOptions::new();
-    #[cfg(unix)]
     if model.is_some() {
-        std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        make_private(&mut options);
     }
     let file = options.write(true).create_new(true).open(path)?;
     if let Some(model) = model {
@@ -54,28 +55,4 @@ pub(crate) fn create_like(path: &Path, model: &Path) -> io::Result<File> {
         copy_owner(&model, &file)?;
     }
     Ok(file)
-}
-
-/// Gives `file` the group and the user of `model`, as far as this process may do so.
-#[cfg(unix)]
-pub(super) fn copy_owner(model: &Metadata, file: &File) -> io::Result<()> {
-    use std::io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
-    use std::os::unix::fs::{MetadataExt as _, fchown};
-    let own = file.metadata()?;
-    if (own.uid(), own.gid()) == (model.uid(), model.gid()) {
-        return Ok(());
-    }
-    // Only root may change the user, but every member of a group may choose that group.
-    for (user, group) in [(None, Some(model.gid())), (Some(model.uid()), None)] {
-        fchown(file, user, group).or_else(|error| match error.kind() {
-            PermissionDenied | InvalidInput | Unsupported => Ok(()),
-            _ => Err(error),
-        })?;
-    }
-    Ok(())
-}
-
-#[cfg(not(unix))]
-pub(super) fn copy_owner(_: &Metadata, _: &File) -> io::Result<()> {
-    Ok(())
 }

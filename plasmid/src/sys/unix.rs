@@ -1,8 +1,15 @@
 //! Linux, macOS and the other Unix systems.
 
+pub(crate) mod files;
 mod flag;
-pub(crate) mod inherited;
+pub(crate) mod fork;
+#[cfg(feature = "node")]
+pub(crate) mod net;
+#[cfg(feature = "node")]
+pub(crate) mod poll;
+#[cfg(feature = "node")]
+mod spawn;
 
 pub(crate) use self::flag::Flag;
 #[cfg(feature = "node")]
-pub(crate) use self::flag::wait_readable;
+pub(crate) use self::spawn::spawn;

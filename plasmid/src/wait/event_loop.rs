@@ -16,7 +16,7 @@ pub(crate) trait EventLoop: Debug + Send + Sync + RefUnwindSafe {
 
 /// The reason why [`EventLoop::run_until`] has returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(not(all(feature = "node", unix)), expect(dead_code, reason = "only nodes have a loop"))]
+#[cfg_attr(not(feature = "node"), expect(dead_code, reason = "only nodes have a loop"))]
 pub(crate) enum Outcome {
     /// The waker was woken, and that wakeup is taken.
     Woken,

@@ -1,7 +1,5 @@
 //! Notifications that a host has unread changes.
 
-#[cfg(unix)]
-use std::os::fd::{AsFd, AsRawFd, BorrowedFd, RawFd};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -81,7 +79,7 @@ impl Host {
 /// are possible. A node also signals it for each event and each step towards readiness, so an event
 /// loop needs no other descriptor.
 ///
-/// On Unix, an event loop can poll its file descriptor ([`AsFd`]). When the descriptor is readable,
+/// On Unix, an event loop can poll its file descriptor (`AsFd`). When the descriptor is readable,
 /// first drain it, which never blocks, and then read the changes. Each waiting thread or task needs
 /// its own `News`.
 #[derive(Debug)]
@@ -97,7 +95,8 @@ impl News {
     /// # Errors
     ///
     /// [`Error::Closed`] after the host was closed. Before that, this returns `true` once more, so
-    /// that the program can read the last changes. [`Error::Forked`].
+    /// that the program can read the last changes. [`Error::Forked`]. In WebAssembly,
+    /// [`Error::TimedOut`] if the call would block.
     pub fn wait(&self, timeout: Option<Duration>) -> Result<bool, Error> {
         self.wait_until(timeout, false)
     }
@@ -144,6 +143,12 @@ impl News {
         self.host.lock().read(|_| self.host.lock().writes.arm())
     }
 
+    /// The flag that is set while this `News` is signalled.
+    #[cfg(feature = "node")]
+    pub(crate) fn flag(&self) -> &crate::sys::Flag {
+        &self.waker.flag
+    }
+
     /// Wakes the thread that waits for this `News`.
     #[cfg(feature = "node")]
     pub(crate) fn wake(&self) {
@@ -152,15 +157,15 @@ impl News {
 }
 
 #[cfg(unix)]
-impl AsFd for News {
-    fn as_fd(&self) -> BorrowedFd<'_> {
-        self.waker.descriptor()
+impl std::os::fd::AsFd for News {
+    fn as_fd(&self) -> std::os::fd::BorrowedFd<'_> {
+        self.waker.flag.descriptor()
     }
 }
 
 #[cfg(unix)]
-impl AsRawFd for News {
-    fn as_raw_fd(&self) -> RawFd {
-        self.as_fd().as_raw_fd()
+impl std::os::fd::AsRawFd for News {
+    fn as_raw_fd(&self) -> std::os::fd::RawFd {
+        self.waker.flag.descriptor().as_raw_fd()
     }
 }

@@ -9,7 +9,7 @@ use crate::sys::{Flag, Instant};
 /// A wakeup flag that one thread sets and another waits for. It stays set until it is taken.
 #[derive(Debug)]
 pub(crate) struct Waker {
-    flag: Flag,
+    pub(crate) flag: Flag,
     /// [`OFF`], or the state of a call of [`catch`](Waker::catch).
     catcher: AtomicU8,
 }
@@ -17,17 +17,6 @@ pub(crate) struct Waker {
 const OFF: u8 = 0;
 const CATCHING: u8 = 1;
 const CAUGHT: u8 = 2;
-
-/// The reason why [`Waker::sleep_beside`] has returned.
-#[cfg(all(feature = "node", unix))]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Sleep {
-    /// The waker's flag is set, or the time has passed.
-    Over,
-    OtherIsReadable,
-    /// A signal handler has run in this thread.
-    Interrupted,
-}
 
 impl Waker {
     /// Creates a waker with its flag cleared.
@@ -51,25 +40,11 @@ impl Waker {
 
     /// Runs `work`, and returns whether the waker was woken meanwhile. Such a wakeup does not set
     /// the flag, which saves two system calls.
-    #[cfg(all(feature = "node", unix))]
+    #[cfg(feature = "node")]
     pub(crate) fn catch(&self, work: impl FnOnce()) -> bool {
         self.catcher.store(CATCHING, Ordering::SeqCst);
         work();
         self.catcher.swap(OFF, Ordering::SeqCst) == CAUGHT
-    }
-
-    /// Blocks until the flag is set, `other` is readable, or `timeout` passes.
-    #[cfg(all(feature = "node", unix))]
-    pub(crate) fn sleep_beside(
-        &self,
-        other: std::os::fd::BorrowedFd<'_>,
-        timeout: Option<Duration>,
-    ) -> Sleep {
-        match crate::sys::wait_readable([self.descriptor(), other], timeout) {
-            Some([false, true]) => Sleep::OtherIsReadable,
-            Some(_) => Sleep::Over,
-            None => Sleep::Interrupted,
-        }
     }
 
     /// Clears the flag, and returns whether it was set.
@@ -97,11 +72,5 @@ impl Waker {
             }
         }
         Ok(true)
-    }
-
-    /// A file descriptor that is readable while the flag is set.
-    #[cfg(unix)]
-    pub(crate) fn descriptor(&self) -> std::os::fd::BorrowedFd<'_> {
-        self.flag.descriptor()
     }
 }

@@ -1,5 +1,5 @@
 //! Tests of what running a cluster needs: options, monitoring, watching and visitors.
-#![cfg(all(feature = "node", unix))]
+#![cfg(feature = "node")]
 
 mod helpers;
 mod monitoring;

@@ -3,4 +3,5 @@
 mod code;
 mod docs;
 mod files;
+mod platforms;
 mod tables;

@@ -4,9 +4,8 @@
 //! Peers would also not notice the exit, because the connections would stay open.
 
 use std::ops::{Deref, DerefMut};
-use std::os::fd::AsRawFd;
 
-use crate::sys::inherited::Registration;
+use crate::sys::fork::{Descriptor, Registration};
 
 /// A socket that is closed in forked children.
 #[derive(Debug)]
@@ -16,9 +15,9 @@ pub(crate) struct CloseOnFork<S> {
     socket: S,
 }
 
-impl<S: AsRawFd> CloseOnFork<S> {
+impl<S: Descriptor> CloseOnFork<S> {
     pub(crate) fn new(socket: S) -> Self {
-        CloseOnFork { _registration: Registration::new(socket.as_raw_fd()), socket }
+        CloseOnFork { _registration: Registration::new(&socket), socket }
     }
 }
 

@@ -9,6 +9,7 @@ use crate::error::Error;
 use crate::node::seeds::address::{Address, Machine};
 use crate::node::seeds::text::show;
 use crate::node::seeds::{FIRST_PORT, ports};
+use crate::sys::net::allow_rebinding;
 
 /// The number of connections that can wait to be accepted, as in the standard library.
 const BACKLOG: i32 = 128;
@@ -85,8 +86,7 @@ fn open(address: SocketAddr) -> io::Result<TcpListener> {
     if address.is_ipv6() {
         socket.set_only_v6(false)?;
     }
-    // A restarted node gets its port back while its old connections are in `TIME_WAIT`.
-    socket.set_reuse_address(true)?;
+    allow_rebinding(&socket)?;
     socket.set_nonblocking(true)?;
     socket.bind(&address.into())?;
     socket.listen(BACKLOG)?;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
-use nix::sys::socket::{setsockopt, sockopt};
+use socket2::SockRef;
 
 use crate::node::engine::io::Ends;
 use crate::node::net::close_on_fork::CloseOnFork;
@@ -51,8 +51,8 @@ impl Socket {
     fn set_options(&self) {
         // Disable Nagle's algorithm, which would delay small messages.
         let _ = self.tcp.set_nodelay(true);
-        let _ = setsockopt(&*self.tcp, sockopt::SndBuf, &BUFFER_BYTES);
-        let _ = setsockopt(&*self.tcp, sockopt::RcvBuf, &BUFFER_BYTES);
+        let _ = SockRef::from(&*self.tcp).set_send_buffer_size(BUFFER_BYTES);
+        let _ = SockRef::from(&*self.tcp).set_recv_buffer_size(BUFFER_BYTES);
     }
 
     pub(super) const fn is_connecting(&self) -> bool {

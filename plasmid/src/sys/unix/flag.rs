@@ -40,12 +40,13 @@ impl Flag {
         is_woken
     }
 
-    /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal
-    /// interrupted the wait.
+    /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal interrupted
+    /// the wait. Only a platform that cannot block returns an error.
     pub(crate) fn sleep(&self, timeout: Option<Duration>) -> Result<bool, &'static str> {
         Ok(wait_readable([self.descriptor()], timeout).is_none())
     }
 
+    /// A descriptor that is readable while the flag is set.
     pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
         self.reader.as_fd()
     }
@@ -53,7 +54,7 @@ impl Flag {
 
 /// Blocks until one of `descriptors` is readable or `timeout` passes. Returns which of them are
 /// readable, or `None` if a signal interrupted the wait.
-pub(crate) fn wait_readable<const N: usize>(
+pub(super) fn wait_readable<const N: usize>(
     descriptors: [BorrowedFd<'_>; N],
     timeout: Option<Duration>,
 ) -> Option<[bool; N]> {

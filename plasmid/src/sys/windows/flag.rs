@@ -1,4 +1,4 @@
-//! A wakeup flag that only threads can wait for.
+//! A wakeup flag for a thread, which waits on a condition variable or in a poll of sockets.
 
 use std::io;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
@@ -8,6 +8,9 @@ use std::time::Duration;
 pub(crate) struct Flag {
     is_woken: Mutex<bool>,
     changed: Condvar,
+    /// Ends the poll in which a node's background thread waits for this flag.
+    #[cfg(feature = "node")]
+    pub(super) poll: std::sync::OnceLock<mio::Waker>,
 }
 
 impl Flag {
@@ -18,6 +21,11 @@ impl Flag {
     pub(crate) fn wake(&self) {
         *self.is_woken() = true;
         self.changed.notify_all();
+        #[cfg(feature = "node")]
+        if let Some(poll) = self.poll.get() {
+            // If the system has no memory for this, the thread wakes up at its next deadline.
+            let _ = poll.wake();
+        }
     }
 
     pub(crate) fn take(&self) -> bool {

@@ -4,18 +4,16 @@
 mod tests;
 
 use std::collections::HashSet;
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, ErrorKind, Read as _};
-use std::os::unix::fs::{FileTypeExt as _, OpenOptionsExt as _};
 use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use nix::fcntl::OFlag;
-
 use crate::node::engine::io::Found;
 use crate::node::seeds::text::{entries, lines};
 use crate::node::seeds::{Seed, SeedParser};
+use crate::sys::files::{is_pipe, open_without_blocking};
 use crate::text_file::decode;
 
 /// The maximum size of a seeds file.
@@ -45,12 +43,11 @@ pub(super) fn look_up(path: &Path, allows_remote: bool) -> Found {
 /// Reads a regular file, or a pipe such as the shell's `<(command)`.
 fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
     let kind = fs::metadata(path)?.file_type();
-    if !kind.is_file() && !kind.is_fifo() {
+    if !kind.is_file() && !is_pipe(kind) {
         let kind = if kind.is_dir() { "a directory" } else { "a device or a socket" };
         return Err(io::Error::other(format!("it is {kind}")));
     }
-    // Without the flag, opening a pipe blocks until it has a writer.
-    let file = File::options().read(true).custom_flags(OFlag::O_NONBLOCK.bits()).open(path)?;
+    let file = open_without_blocking(path)?;
     let (mut file, mut bytes, start) = (file.take(MAX_BYTES + 1), Vec::new(), Instant::now());
     while let Err(error) = file.read_to_end(&mut bytes) {
         if error.kind() != ErrorKind::WouldBlock {

@@ -7,10 +7,9 @@ use std::thread;
 use std::time::Duration;
 
 use fastrand::Rng;
-use mio::{Events, Poll};
 use plasmid_core::{Config, Filter, Mode, Rounds};
 
-use super::{SOCKETS, SharedLoop};
+use super::SharedLoop;
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::control::Control;
@@ -18,6 +17,7 @@ use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
 use crate::node::net::Driver;
+use crate::sys::poll::{Background, CAN_LEND};
 use crate::sys::wall_clock;
 use crate::wait::news::News;
 
@@ -28,12 +28,16 @@ struct Bed {
     host: Host,
     shared: Arc<SharedLoop>,
     /// The set for which the background thread would wait.
-    background: Poll,
+    background: Background,
     peer: TcpStream,
 }
 
 impl Bed {
-    fn new() -> Self {
+    fn new() -> Option<Self> {
+        if !CAN_LEND {
+            eprintln!("SKIPPED: on this platform, readers do not run the loop");
+            return None;
+        }
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
         listener.set_nonblocking(true).expect("a socket");
         let address = listener.local_addr().expect("a socket");
@@ -55,7 +59,8 @@ impl Bed {
         let (shared, background) = SharedLoop::new(driver, news).expect("a poll");
         let shared = Arc::new(shared);
         host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
-        Bed { host, shared, background, peer: TcpStream::connect(address).expect("a listener") }
+        let peer = TcpStream::connect(address).expect("a listener");
+        Some(Bed { host, shared, background, peer })
     }
 
     /// Returns a handle that is signalled at the next change.
@@ -92,11 +97,10 @@ impl Bed {
     }
 
     fn wakes_background(&mut self, timeout: Option<Duration>) -> bool {
-        let mut events = Events::with_capacity(2);
         loop {
-            self.background.poll(&mut events, timeout).expect("a poll");
-            if events.is_empty() || events.iter().any(|event| event.token() == SOCKETS) {
-                return !events.is_empty();
+            let causes = self.background.wait(timeout.unwrap_or(Duration::MAX)).expect("a poll");
+            if causes.sockets || !causes.flag {
+                return causes.sockets;
             }
         }
     }
@@ -104,7 +108,7 @@ impl Bed {
 
 #[test]
 fn a_waiting_reader_receives_changes_itself() {
-    let bed = Bed::new();
+    let Some(bed) = Bed::new() else { return };
     let news = bed.news();
     bed.send_color();
     bed.wait_for_color(&news);
@@ -112,7 +116,7 @@ fn a_waiting_reader_receives_changes_itself() {
 
 #[test]
 fn the_background_thread_serves_the_sockets_again_after_a_wait() {
-    let mut bed = Bed::new();
+    let Some(mut bed) = Bed::new() else { return };
     let news = bed.news();
     bed.send_color();
     bed.wait_for_color(&news);
@@ -126,16 +130,18 @@ fn the_background_thread_serves_the_sockets_again_after_a_wait() {
 
 #[test]
 fn the_sockets_do_not_wake_the_background_thread_during_a_wait() {
-    let mut bed = Bed::new();
-    bed.shared.set_background_waits(false).expect("a registered set");
-    assert!(!bed.wakes_background(Some(Duration::from_millis(5))), "a connection is waiting");
-    bed.shared.set_background_waits(true).expect("a registered set");
+    let Some(mut bed) = Bed::new() else { return };
+    let shared = bed.shared.clone();
+    {
+        let _loan = shared.lender.lend();
+        assert!(!bed.wakes_background(Some(Duration::from_millis(5))), "a connection is waiting");
+    }
     assert!(bed.wakes_background(LONG), "what has arrived meanwhile is not lost");
 }
 
 #[test]
 fn local_writes_and_closing_wake_all_readers() {
-    let bed = Bed::new();
+    let Some(bed) = Bed::new() else { return };
     bed.send_color();
     bed.wait_for_color(&bed.news());
     let all = [bed.news(), bed.news(), bed.news()];

@@ -4,9 +4,8 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use nix::sys::stat::Mode;
-
 use super::{MAX_BYTES, MAX_NAMES, MAX_PROBLEMS, decode, look_up, parse, read};
+use crate::sys::files::create_pipe;
 
 /// Returns the seeds and the problems of a file with these contents.
 fn found(bytes: &[u8], allows_remote: bool) -> (Vec<String>, Vec<String>) {
@@ -94,7 +93,10 @@ fn a_file_that_cannot_be_used_gets_its_cause() {
 #[test]
 fn a_pipe_never_blocks() {
     let path = temporary("pipe");
-    nix::unistd::mkfifo(&path, Mode::S_IRWXU).expect("a pipe");
+    let Some(created) = create_pipe(&path) else {
+        return eprintln!("SKIPPED: this platform has no named pipes among its files");
+    };
+    created.expect("a pipe");
     assert_eq!(read(&path, Duration::ZERO).expect("no writer"), b"");
     let _writer = File::options().read(true).write(true).open(&path).expect("a writer");
     let error = read(&path, Duration::ZERO).expect_err("an open writer").to_string();

@@ -1,5 +1,6 @@
 //! The descriptors that the child of a fork must close: the sockets of nodes, and lock files.
 
+pub(crate) use std::os::fd::AsRawFd as Descriptor;
 use std::os::fd::RawFd;
 use std::sync::atomic::{AtomicI32, AtomicUsize, Ordering};
 
@@ -30,7 +31,8 @@ pub(crate) struct Registration {
 }
 
 impl Registration {
-    pub(crate) fn new(descriptor: RawFd) -> Self {
+    pub(crate) fn new(owner: &impl Descriptor) -> Self {
+        let descriptor = owner.as_raw_fd();
         let start = NEXT.fetch_add(1, Ordering::Relaxed);
         let mut slots = (0..MAX_DESCRIPTORS).map(|at| (start + at) % MAX_DESCRIPTORS);
         let take = |at: &usize| {
