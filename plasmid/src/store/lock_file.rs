@@ -55,10 +55,7 @@ fn open(path: &Path, state: Option<&Metadata>) -> io::Result<File> {
 /// has the descriptor. A child must not unlock, because that would release its parent's lock.
 impl Drop for LockFile {
     fn drop(&mut self) {
-        if self.registration.is_closed() {
-            // The descriptor's number may belong to another file by now.
-            std::mem::forget(self.file.take());
-        }
+        self.registration.forget_if_closed(&mut self.file);
         if let Some(file) = self.file.as_ref().filter(|_| self.process == std::process::id()) {
             let _ = file.unlock();
         }

@@ -42,9 +42,15 @@ impl Registration {
         Registration { slot: slots.find(take), closings: CLOSINGS.load(Ordering::Relaxed) }
     }
 
-    /// Whether [`close_all`] has closed the descriptor. Its owner must then neither use nor close
-    /// it.
-    pub(crate) fn is_closed(&self) -> bool {
+    /// Removes the descriptor's owner without dropping it, if [`close_all`] has closed the
+    /// descriptor. Its number may belong to another file by then.
+    pub(crate) fn forget_if_closed(&self, owner: &mut Option<impl Descriptor>) {
+        if self.is_closed() {
+            std::mem::forget(owner.take());
+        }
+    }
+
+    fn is_closed(&self) -> bool {
         self.slot.is_some() && self.closings != CLOSINGS.load(Ordering::Relaxed)
     }
 }
