@@ -1,49 +1,47 @@
 // The followers of follow.js. Each one keeps a map, and reports when a value arrives.
-"use strict";
+'use strict'
 
-const { once } = require("node:events");
-const { setTimeout: sleep } = require("node:timers/promises");
-const { answer, isPlasmid, now, plasmid, ws } = require("./follow-process.js");
+const { once } = require('node:events')
+const { setTimeout: sleep } = require('node:timers/promises')
+const { answer, isPlasmid, now, plasmid, takeCpu, ws } = require('./follow-process.js')
 
 /** The number of followers that connect at the same time. */
-const CONNECTING = 100;
+const CONNECTING = 100
 
 /** @type {any[]} */
-const sockets = [];
+const sockets = []
 /** The newest value of each follower. @type {string[]} */
-const newest = [];
+const newest = []
 /** @type {number[]} */
-let delays = [];
+let delays = []
 
 class WebSocket extends ws.WebSocket {
   /** @param {unknown[]} args */
   constructor(...args) {
-    super(...args);
-    sockets.push(this);
+    super(...args)
+    sockets.push(this)
   }
 }
 
 /** @param {string} url */
 async function connectOne(url) {
-  const number = newest.push("") - 1;
+  const number = newest.push('') - 1
   const note = (/** @type {string} */ value) => {
-    delays.push(now() - parseFloat(value));
-    newest[number] = value;
-  };
+    delays.push(now() - parseFloat(value))
+    newest[number] = value
+  }
   if (isPlasmid) {
-    const flags = plasmid.follow(url, { WebSocket });
-    await flags.waitReady({ timeout: 60_000 });
-    flags.on("change", (/** @type {{ value: string }} */ { value }) =>
-      note(value),
-    );
+    const flags = plasmid.follow(url, { WebSocket })
+    await flags.waitReady({ timeout: 60_000 })
+    flags.on('change', (/** @type {{ value: string }} */ { value }) => note(value))
   } else {
-    const [socket, flags] = [new WebSocket(url), new Map()];
-    await once(socket, "open");
-    socket.on("message", (/** @type {Buffer} */ message) => {
-      const [key, value] = JSON.parse(String(message));
-      flags.set(key, value);
-      note(value);
-    });
+    const [socket, flags] = [new WebSocket(url), new Map()]
+    await once(socket, 'open')
+    socket.on('message', (/** @type {Buffer} */ message) => {
+      const [key, value] = JSON.parse(String(message))
+      flags.set(key, value)
+      note(value)
+    })
   }
 }
 
@@ -54,17 +52,17 @@ answer({
    */
   async connect(port, count) {
     const connectMore = async () => {
-      while (newest.length < count) await connectOne(`ws://127.0.0.1:${port}`);
-    };
-    await Promise.all(Array.from({ length: CONNECTING }, connectMore));
+      while (newest.length < count) await connectOne(`ws://127.0.0.1:${port}`)
+    }
+    await Promise.all(Array.from({ length: CONNECTING }, connectMore))
   },
 
   /** Wait until every follower has this value. @param {string} value */
   async awaitValue(value) {
-    const deadline = now() + 30_000;
+    const deadline = now() + 30_000
     while (!newest.every((own) => own === value)) {
-      if (now() > deadline) throw new Error("a follower lacks the last value");
-      await sleep(20);
+      if (now() > deadline) throw new Error('a follower lacks the last value')
+      await sleep(20)
     }
   },
 
@@ -72,10 +70,10 @@ answer({
 
   /** Returns the delays since the last call, in milliseconds. */
   take() {
-    const sorted = Float64Array.from(delays).sort();
-    const at = (/** @type {number} */ share) =>
-      sorted[Math.floor(sorted.length * share)];
-    delays = [];
-    return { samples: sorted.length, median: at(0.5), p99: at(0.99) };
+    const cpu = takeCpu()
+    const sorted = Float64Array.from(delays).sort()
+    const at = (/** @type {number} */ share) => sorted[Math.floor(sorted.length * share)]
+    delays = []
+    return { cpu, samples: sorted.length, median: at(0.5), p99: at(0.99) }
   },
-});
+})

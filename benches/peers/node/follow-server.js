@@ -1,41 +1,35 @@
 // The server of follow.js: a node that publishes, or a plain broadcast of each key and value.
-"use strict";
+'use strict'
 
-const { once } = require("node:events");
-const {
-  setImmediate: nextTurn,
-  setTimeout: sleep,
-} = require("node:timers/promises");
-const { answer, isPlasmid, now, plasmid, ws } = require("./follow-process.js");
+const { once } = require('node:events')
+const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises')
+const { answer, isPlasmid, now, plasmid, takeCpu, ws } = require('./follow-process.js')
 
-const VALUE_BYTES = 100;
+const VALUE_BYTES = 100
 
-const server = new ws.WebSocketServer({ host: "127.0.0.1", port: 0 });
-const listening = once(server, "listening");
-const node = isPlasmid
-  ? new plasmid.Node(`bench-follow-${process.pid}`)
-  : undefined;
+const server = new ws.WebSocketServer({ host: '127.0.0.1', port: 0 })
+const listening = once(server, 'listening')
+const node = isPlasmid ? new plasmid.Node(`bench-follow-${process.pid}`) : undefined
 
-let keys = 0;
-let writes = 0;
-let taken = { writes, cpu: process.cpuUsage() };
+let keys = 0
+let writes = 0
 
 /** @param {string} value */
 function writeNext(value) {
-  const key = `flags/${writes++ % keys}`;
-  if (node) return node.set(key, value);
-  const message = Buffer.from(JSON.stringify([key, value]));
-  for (const socket of server.clients) socket.send(message);
+  const key = `flags/${writes++ % keys}`
+  if (node) return node.set(key, value)
+  const message = Buffer.from(JSON.stringify([key, value]))
+  for (const socket of server.clients) socket.send(message)
 }
 
 answer({
   /** @param {number} count */
   async listen(count) {
-    keys = count;
-    for (let i = 0; i < keys; i += 1) writeNext("0".padEnd(VALUE_BYTES));
-    node?.publish({ prefix: "flags/", server });
-    await Promise.all([listening, node?.waitReady()]);
-    return server.address().port;
+    keys = count
+    for (let i = 0; i < keys; i += 1) writeNext('0'.padEnd(VALUE_BYTES))
+    node?.publish({ prefix: 'flags/', server })
+    await Promise.all([listening, node?.waitReady()])
+    return server.address().port
   },
 
   /**
@@ -44,45 +38,33 @@ answer({
    * @param {number} seconds
    */
   async write(rate, seconds) {
-    const start = now();
-    let value = "";
-    for (
-      let i = 0;
-      i < rate * seconds && now() < start + seconds * 1000;
-      i += 1
-    ) {
-      const wait = start + (i * 1000) / rate - now();
-      await (wait > 0 ? sleep(wait) : nextTurn());
-      value = String(now()).padEnd(VALUE_BYTES);
-      writeNext(value);
+    const start = now()
+    let value = ''
+    for (let i = 0; i < rate * seconds && now() < start + seconds * 1000; i += 1) {
+      const wait = start + (i * 1000) / rate - now()
+      await (wait > 0 ? sleep(wait) : nextTurn())
+      value = String(now()).padEnd(VALUE_BYTES)
+      writeNext(value)
     }
-    await nextTurn();
-    return value;
+    await nextTurn()
+    return value
   },
 
   /** Returns the most bytes that one socket buffers. @param {number} megabytes */
   async flood(megabytes) {
     for (let i = 0; i < megabytes * 100; i += 1) {
-      writeNext(String(now()).padEnd(10_000));
-      await nextTurn();
+      writeNext(String(now()).padEnd(10_000))
+      await nextTurn()
     }
-    return Math.max(
-      ...Array.from(server.clients, (socket) => socket.bufferedAmount),
-    );
+    return Math.max(...Array.from(server.clients, (socket) => socket.bufferedAmount))
   },
 
-  /** Returns the writes, and the microseconds of CPU time, since the last call. */
-  take() {
-    const { user, system } = process.cpuUsage(taken.cpu);
-    const result = { writes: writes - taken.writes, cpu: user + system };
-    taken = { writes, cpu: process.cpuUsage() };
-    return result;
-  },
+  take: () => ({ serverCpu: takeCpu() }),
 
   async memory() {
-    globalThis.gc?.();
+    globalThis.gc?.()
     // Buffers are freed in the background.
-    await sleep(100);
-    return process.memoryUsage.rss();
+    await sleep(100)
+    return process.memoryUsage.rss()
   },
-});
+})
