@@ -27,7 +27,7 @@ const CHECK_MS = 1000
 
 /**
  * @typedef {object} Listener
- * @property {(message: Buffer) => void} onMessage If it throws, the connection has failed.
+ * @property {(message: Uint8Array) => void} onMessage If it throws, the connection has failed.
  * @property {(error: PlasmidError) => void} onFailure
  */
 
@@ -147,7 +147,8 @@ class Link {
     /** @type {(type: string, handle: (event: any) => void) => void} */
     const on = (type, handle) =>
       socket.addEventListener(type, (event) => this.#attempt?.socket === socket && handle(event))
-    socket.binaryType = 'arraybuffer'
+    // `ws` delivers a `Buffer`, which is faster than an `ArrayBuffer`.
+    if (socket.binaryType !== 'nodebuffer') socket.binaryType = 'arraybuffer'
     on('message', ({ data }) => this.#receive(data))
     // Browsers tell a page nothing about the cause.
     on('error', ({ message, error }) =>
@@ -158,15 +159,16 @@ class Link {
     )
   }
 
-  /** @param {ArrayBuffer | string} data */
+  /** @param {ArrayBuffer | Uint8Array | string} data */
   #receive(data) {
     if (typeof data === 'string') {
       return this.#fail('MALFORMED', 'the server sends text, so it is no publisher of plasmid')
     }
+    const message = ArrayBuffer.isView(data) ? data : new Uint8Array(data)
     // Heartbeats alone must not keep a connection that never delivers the state.
-    if (data.byteLength > 0 || this.isSynced) this.#hear()
+    if (message.length > 0 || this.isSynced) this.#hear()
     try {
-      if (data.byteLength > 0) this.#listener.onMessage(Buffer.from(data))
+      if (message.length > 0) this.#listener.onMessage(message)
     } catch (/** @type {any} */ error) {
       this.#fail('MALFORMED', error.message, error)
     }

@@ -192,7 +192,7 @@ class Follower extends EventEmitter {
     return native.followerEntries(this.#follower)
   }
 
-  /** @param {Buffer} message */
+  /** @param {Uint8Array} message */
   #receive(message) {
     const [answer, isSynced, changed] = native.followerReceive(this.#follower, message)
     const isNewlySynced = isSynced && !this.connected
