@@ -15,6 +15,7 @@ test-random:
 	RUNS=700 $(tests) --test convergence large_rounds::
 	RUNS=5000 $(tests) --test convergence the_newest_write
 	RUNS=2000 $(tests) --test hostile_peers no_hostile_message
+	RUNS=500 $(CARGO) test -q -p plasmid --features node --test following random
 	DEEP=1 $(tests) --test model_check
 	FUZZ=6 $(tests) --test fuzz
 	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel

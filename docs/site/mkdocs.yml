@@ -23,6 +23,7 @@ nav:
   - Overview: README.md
   - Start:
       - docs/README.md
+      - docs/playground.md
       - docs/install.md
       - docs/one-machine.md
       - docs/across-machines.md
@@ -33,6 +34,8 @@ nav:
       - docs/changes.md
       - docs/durable-hosts.md
       - docs/secrets.md
+      - docs/tabs.md
+      - docs/browser.md
       - docs/recipes.md
       - docs/testing.md
       - docs/options.md
