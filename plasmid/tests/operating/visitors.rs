@@ -58,7 +58,11 @@ fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
     old.host().shared().set("mode", "bad")?;
     let visitor = ready(builder("old-keys").visitor())?;
     assert!(has_shared(&visitor, "mode", "bad"));
+    // After a push, the connection is sure to carry the next one.
+    old.host().shared().set("mode", "worse")?;
+    wait_until(|| has_shared(&visitor, "mode", "worse"));
     old.close()?;
+    wait_until(|| visitor.host().read(|host| host.others_alive()) == Ok(0));
 
     let new = ready(builder("old-keys").id("new"))?;
     visitor.join(&[new.addresses()[0].to_string()])?;

@@ -71,8 +71,12 @@ impl SharedLoop {
             // Check the sockets at each deadline too, in case the reader is not running.
             causes.sockets |= !causes.flag;
         }
-        self.state().driver = Err(Error::Closed);
-        Ok(())
+        // Push the last writes, such as the departure. A closing node waits only for members, so a
+        // visitor would otherwise miss them.
+        let mut state = self.state();
+        let last_turn = state.turn(Causes { flag: true, sockets: false });
+        state.driver = Err(Error::Closed);
+        last_turn.map(drop)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
