@@ -1979,6 +1979,18 @@ plasmid_status plasmid_exchange_new(plasmid_host *host,
                                     uint32_t one_round,
                                     plasmid_exchange **exchange);
 
+/**
+ * Like `plasmid_exchange_new`, for an initiator that may read the whole state but is not trusted.
+ * None of its messages changes the host's data, generation, participants or acknowledgements, or
+ * records a conflict. Its updates are dropped, and its stream changes to `PLASMID_PULL`.
+ *
+ * A short request can fetch the whole state, so limit the rate of the initiator's messages.
+ */
+PLASMID_API
+plasmid_status plasmid_exchange_new_read_only(plasmid_host *host,
+                                              uint32_t one_round,
+                                              plasmid_exchange **exchange);
+
 /** Free an exchange. NULL is allowed. */
 PLASMID_API void plasmid_exchange_free(plasmid_exchange *exchange);
 

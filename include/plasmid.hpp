@@ -1227,6 +1227,16 @@ class Host {
     return exchange;
   }
 
+  /// Like exchange(), for an initiator that may read the whole state but is not trusted. None of
+  /// its messages changes the host's data, generation, participants or acknowledgements.
+  [[nodiscard]] Exchange read_only_exchange(bool one_round = true) {
+    plasmid_exchange* made = nullptr;
+    const auto status = plasmid_exchange_new_read_only(handle(), one_round ? 1 : 0, &made);
+    Exchange exchange(made);
+    check(status);
+    return exchange;
+  }
+
   /// The participants with the given presence, including the host's own, sorted by id. Pass
   /// std::nullopt for all. A host discovers another participant only after that participant's first
   /// write.

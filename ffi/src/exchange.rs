@@ -44,6 +44,25 @@ pub unsafe extern "C" fn plasmid_exchange_new(
     })
 }
 
+/// Like `plasmid_exchange_new`, for an initiator that may read the whole state but is not trusted.
+/// None of its messages changes the host's data, generation, participants or acknowledgements, or
+/// records a conflict. Its updates are dropped, and its stream changes to `PLASMID_PULL`.
+///
+/// A short request can fetch the whole state, so limit the rate of the initiator's messages.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_exchange_new_read_only(
+    host: *mut plasmid_host,
+    one_round: u32,
+    exchange: *mut *mut plasmid_exchange,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, exchange) = unsafe { (Ref::new(host), Out::new("exchange", exchange)) };
+    host.create(exchange, |host| {
+        let rounds = rounds(one_round)?;
+        Ok(Mutex::new(ExchangeState { exchange: host.read_only_exchange(rounds)?, rounds }))
+    })
+}
+
 /// Free an exchange. NULL is allowed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_exchange_free(exchange: *mut plasmid_exchange) {

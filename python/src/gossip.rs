@@ -152,20 +152,25 @@ impl Host {
     /// With `push`, this end sends and receives writes without a round, as in `create_stream`.
     /// Raises `ValueError` unless `one_round` is false.
     ///
+    /// With `read_only`, the peer receives the whole state, but cannot change the host's data,
+    /// generation, participants or acknowledgements. Its stream changes to the mode `"pull"`.
+    ///
     /// `end` is another name for `one_round`. Pass only one of them.
-    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None), push=false))]
-    #[pyo3(text_signature = "($self, one_round=True, *, end=True, push=False)")]
+    #[pyo3(signature = (one_round=Flag(None), *, end=Flag(None), push=false, read_only=false))]
+    #[pyo3(text_signature = "($self, one_round=True, *, end=True, push=False, read_only=False)")]
     fn exchange(
         &self,
         py: Python<'_>,
         one_round: Flag,
         end: Flag,
         push: bool,
+        read_only: bool,
     ) -> PyResult<Exchange> {
         let rounds = config::rounds("Host.exchange", one_round, end)?;
         config::check_push(push, rounds)?;
         let exchange = self.host.detached(py, |host| {
-            let mut exchange = host.exchange(rounds)?;
+            let mut exchange =
+                if read_only { host.read_only_exchange(rounds)? } else { host.exchange(rounds)? };
             if push {
                 exchange.enable_push()?;
             }

@@ -89,7 +89,8 @@ impl Exchange {
     /// invalid message changes nothing, but ends the exchange: `transmit` returns `b""`, and
     /// `receive` raises the same error again.
     ///
-    /// A peer that uses this host's id is refused too, and counted in `Host.conflicts`.
+    /// A peer that uses this host's id is refused too. It is counted in `Host.conflicts`, unless
+    /// the exchange is read-only.
     fn receive(&self, py: Python<'_>, data: Bytes) -> Result<(), CallError> {
         let received = self.exchange.try_detached(py, |exchange| Ok(exchange.receive(&data)?));
         self.host.log_new_warnings(py);

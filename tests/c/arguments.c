@@ -294,6 +294,9 @@ static void check_streams(void) {
   FAILS(exchange, plasmid_exchange_new(NULL, 1, &created));
   FAILS(exchange, plasmid_exchange_new(host, 2, &created));
   INVALID(plasmid_exchange_new(host, 1, NULL));
+  FAILS(exchange, plasmid_exchange_new_read_only(NULL, 1, &created));
+  FAILS(exchange, plasmid_exchange_new_read_only(host, 2, &created));
+  INVALID(plasmid_exchange_new_read_only(host, 1, NULL));
   plasmid_exchange_free(NULL);
   INVALID(plasmid_exchange_enable_push(NULL));
   INVALID(plasmid_exchange_enable_push(exchange));

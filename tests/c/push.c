@@ -137,6 +137,46 @@ static void a_slow_connection_skips_replaced_values(void) {
   free_pair(pair);
 }
 
+static void a_follower_changes_nothing(const char *id) {
+  Pair pair = {host_of(id, NULL), host_of("b", NULL), NULL, NULL};
+  uint64_t generation = 0, number = 0;
+  OK(plasmid_host_generation(pair.b, &generation));
+  // Only a twin with a higher generation could displace the host.
+  while (number <= generation) OK(plasmid_host_renew(pair.a, &number));
+  write_on_both(pair);
+  OK(plasmid_shared_set(pair.a, BYTES("x"), BYTES("1"), NULL));
+  OK(plasmid_stream_new(pair.a, 0, &pair.stream));
+  OK(plasmid_stream_set_mode(pair.stream, PLASMID_PUSH_PULL));
+  OK(plasmid_stream_enable_push(pair.stream));
+  OK(plasmid_exchange_new_read_only(pair.b, 0, &pair.exchange));
+  OK(plasmid_exchange_enable_push(pair.exchange));
+
+  if (strcmp(id, "b") == 0) {
+    OK(plasmid_stream_gossip(pair.stream));
+    OK(plasmid_stream_transmit(pair.stream, out, sizeof out, &len));
+    CHECK(plasmid_exchange_receive(pair.exchange, out, len) != PLASMID_OK);
+  } else {
+    run_round(pair);
+    write_on_both(pair);
+    pump(pair);
+    CHECK(version_of(pair.a, "b") == 2 && rounds_of(pair) == 1);
+    // This round would acknowledge the writes.
+    run_round(pair);
+  }
+
+  OK(plasmid_host_get(pair.b, BYTES("k"), out, sizeof out, &len));
+  CHECK(IS("of b", out, len));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_shared_get(pair.b, BYTES("x"), out, sizeof out, &len));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_max_version(pair.b, BYTES("a"), &number));
+  OK(plasmid_host_generation(pair.b, &number));
+  CHECK(number == generation);
+  OK(plasmid_host_acked_by(pair.b, 1, &number));
+  CHECK(number == 0);
+  OK(plasmid_host_conflicts(pair.b, &number));
+  CHECK(number == 0);
+  free_pair(pair);
+}
+
 static void a_closed_host_is_refused(void) {
   const Pair pair = pair_of(NULL);
   OK(plasmid_host_close(pair.a));
@@ -159,6 +199,8 @@ int main(void) {
   pushes_wait_until_both_ends_have_them(1);
   a_large_value_starts_a_round();
   a_slow_connection_skips_replaced_values();
+  a_follower_changes_nothing("a");
+  a_follower_changes_nothing("b");
   a_closed_host_is_refused();
   return 0;
 }

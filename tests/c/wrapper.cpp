@@ -270,6 +270,32 @@ void pushes() {
   CHECK(stream.rounds() == 1);
 }
 
+void read_only() {
+  plasmid::Host host("host"), follower("follower"), twin("host");
+  host.set("color", "red");
+  follower.set("color", "blue");
+  while (twin.generation() <= host.generation()) twin.renew();
+  twin.set("color", "green");
+  const auto generation = host.generation();
+
+  auto stream = follower.create_stream(false, plasmid::Mode::push_pull);
+  auto exchange = host.read_only_exchange(false);
+  for (std::uint64_t round = 1; round <= 2; round++) {
+    stream.gossip();
+    while (stream.rounds() < round) {
+      exchange.receive(stream.transmit());
+      stream.receive(exchange.transmit());
+    }
+    exchange.receive(stream.transmit());
+  }
+  CHECK(follower.get_from("host", "color") == "red");
+
+  const auto request = twin.create_stream(true, plasmid::Mode::push_pull).transmit();
+  fails_with(PLASMID_MALFORMED, "id", [&] { host.read_only_exchange().receive(request); });
+  CHECK(host.get("color") == "red" && host.generation() == generation);
+  CHECK(host.participants().size() == 1 && host.acked_by(1) == 0 && host.conflicts() == 0);
+}
+
 void moving() {
   plasmid::Host a("a");
   a.set("k", "v");
@@ -314,6 +340,7 @@ int main() {
   error_texts();
   streams();
   pushes();
+  read_only();
   moving();
   return 0;
 }

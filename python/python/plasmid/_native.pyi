@@ -1041,7 +1041,14 @@ class Host(Generic[T]):
 
         `end` is another name for `one_round`. Pass only one of them.
         """
-    def exchange(self, one_round: bool = True, *, end: bool = True, push: bool = False) -> Exchange:
+    def exchange(
+        self,
+        one_round: bool = True,
+        *,
+        end: bool = True,
+        push: bool = False,
+        read_only: bool = False,
+    ) -> Exchange:
         """Create the responder's end of a byte stream, such as a TCP connection.
 
         With `one_round`, the exchange answers a single round. Otherwise it answers rounds until the
@@ -1049,6 +1056,9 @@ class Host(Generic[T]):
 
         With `push`, this end sends and receives writes without a round, as in `create_stream`.
         Raises `ValueError` unless `one_round` is false.
+
+        With `read_only`, the peer receives the whole state, but cannot change the host's data,
+        generation, participants or acknowledgements. Its stream changes to the mode `"pull"`.
 
         `end` is another name for `one_round`. Pass only one of them.
         """
@@ -1290,7 +1300,8 @@ class Exchange:
         invalid message changes nothing, but ends the exchange: `transmit` returns `b""`, and
         `receive` raises the same error again.
 
-        A peer that uses this host's id is refused too, and counted in `Host.conflicts`.
+        A peer that uses this host's id is refused too. It is counted in `Host.conflicts`, unless
+        the exchange is read-only.
         """
     def transmit(self, max: int | None = None) -> bytes:
         """Return the next bytes to write to the connection, at most `max` (by default, all).

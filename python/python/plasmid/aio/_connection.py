@@ -119,6 +119,7 @@ async def serve(
     round_timeout: float | None = None,
     traffic: Traffic | None = None,
     push: bool = False,
+    read_only: bool = False,
 ) -> None:
     """Answer rounds as the responder until the peer closes the connection.
 
@@ -128,12 +129,15 @@ async def serve(
     With `push`, a peer that runs `sync` gets the host's own and shared writes at once, and sends
     its own at once. Closing the host then ends this call with `plasmid.ClosedError`.
 
+    With `read_only`, the peer receives the whole state, but cannot change the host's data,
+    generation, participants or acknowledgements.
+
     Raises `TimeoutError`, `plasmid.Error` if the peer violates the protocol, and the errors of the
     reader and the writer. After an error or a cancellation, the connection cannot be reused. The
     host keeps the updates of all complete messages.
     """
     traffic = traffic or Traffic()
-    exchange = host.exchange(one_round=False, push=push)
+    exchange = host.exchange(one_round=False, push=push, read_only=read_only)
     if push:
         has_output = asyncio.Event()
         await _race(
