@@ -1,11 +1,14 @@
 //! `plasmid agent`: a long-lived node, with an optional HTTP server.
 //!
 //! `server` accepts connections, `routes` passes each request that `access` allows to `keys` or
-//! `feed`, and those call the node through `state`.
+//! `feed`, and those call the node through `state`. `followers` admits the requests for `/follow`,
+//! and `websocket` then takes over their connections.
 
 mod access;
 mod address;
+mod capacity;
 mod feed;
+mod followers;
 mod json;
 mod keys;
 mod log;
@@ -15,8 +18,10 @@ mod routes;
 mod server;
 mod state;
 mod token;
+mod websocket;
 
 use std::error::Error;
+use std::ffi::OsString;
 use std::future::pending;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -31,6 +36,8 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 use crate::agent::access::Access;
+use crate::agent::followers::{Followers, Publication};
+use crate::agent::routes::Site;
 use crate::agent::state::State;
 use crate::agent::token::Token;
 use crate::text::escaped;
@@ -57,6 +64,20 @@ pub(crate) struct Args {
     #[arg(long, value_name = "FILE", requires = "http")]
     http_token_file: Option<PathBuf>,
 
+    /// Serve the keys with this prefix at the WebSocket /follow, read-only and without a token
+    #[arg(long, value_name = "PREFIX", requires = "http")]
+    publish: Option<OsString>,
+
+    /// Let the pages of this origin use /follow, such as https://shop.example. Can be repeated
+    #[arg(long, value_name = "ORIGIN", requires = "publish")]
+    #[arg(value_parser = address::parse_origin)]
+    allow_origin: Vec<String>,
+
+    /// Refuse more followers than this [default: 10000, or as many as open files allow]
+    #[arg(long, value_name = "COUNT", requires = "publish")]
+    #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+    max_followers: Option<u32>,
+
     #[arg(from_global)]
     json: bool,
 }
@@ -69,21 +90,30 @@ pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>
         let mut terminate = signal(SignalKind::terminate())?;
         // An agent that cannot serve must fail before it joins the cluster.
         let http = args.http.map(|address| listen(address, &args)).transpose()?;
+        let publication = publication(&args)?;
         let node = Arc::new(builder.start()?);
         let address = http.as_ref().map(|(listener, _)| listener.local_addr()).transpose()?;
+        let introduction = introduction(&node, address, publication.as_ref(), &args)?;
         // The agent also works if nobody reads its output.
-        let _ = io::stdout().write_all(introduction(&node, address, &args)?.as_bytes());
+        let _ = io::stdout().write_all(introduction.as_bytes());
+        let followers = publication.map(|one| Followers::new(node.host(), one)).transpose()?;
+        let followers = followers.map(Arc::new);
 
         let serve = async {
             let Some((listener, access)) = http else { return pending().await };
-            server::run(listener, access, State::new(node.clone(), args.allow_writes)?).await
+            let state = Arc::new(State::new(node.clone(), args.allow_writes)?);
+            server::run(listener, Site { access, state, followers: followers.clone() }).await
         };
         let serve_until_signal = async {
-            tokio::select! {
+            let result = tokio::select! {
                 _ = interrupt.recv() => Ok(()),
                 _ = terminate.recv() => Ok(()),
                 result = serve => result,
+            };
+            if let Some(followers) = &followers {
+                followers.close().await;
             }
+            result
         };
         supervise(&node, serve_until_signal).await
     })
@@ -118,18 +148,38 @@ fn listen(address: SocketAddr, args: &Args) -> Result<(TcpListener, Access), Str
     Ok((listener, access))
 }
 
+/// Decides what followers get, and makes room for their connections.
+fn publication(args: &Args) -> Result<Option<Publication>, String> {
+    let Some(prefix) = &args.publish else { return Ok(None) };
+    // An unset variable in a script must not make every key public.
+    if prefix.is_empty() {
+        return Err("--publish needs a prefix that is not empty, such as flags/".into());
+    }
+    Ok(Some(Publication {
+        prefix: prefix.as_encoded_bytes().to_vec(),
+        origins: args.allow_origin.clone(),
+        max_followers: capacity::reserve(args.max_followers)?,
+    }))
+}
+
 /// Says who the agent is, and where it can be reached.
 fn introduction(
     node: &Node,
     http: Option<SocketAddr>,
+    publication: Option<&Publication>,
     args: &Args,
 ) -> Result<String, plasmid::Error> {
     let names = |host: &plasmid::core::Host| (escaped(host.id()), escaped(&host.config().cluster));
     let (id, cluster) = node.host().read(names)?;
     let addresses: Vec<_> = node.addresses().iter().map(SocketAddr::to_string).collect();
     let page = http.map(address::url);
+    let follow = http.map(address::follow_url).zip(publication);
     if args.json {
-        let all = json!({ "cluster": cluster, "id": id, "addresses": addresses, "page": page });
+        let mut all = json!({ "cluster": cluster, "id": id, "addresses": addresses, "page": page });
+        if let Some((url, publication)) = follow {
+            all["follow"] = json!(url);
+            all["max_followers"] = json!(publication.max_followers);
+        }
         return Ok(format!("{all}\n"));
     }
     let addresses = match addresses.is_empty() {
@@ -138,7 +188,14 @@ fn introduction(
     };
     let mode = if args.allow_writes { "" } else { " (read-only)" };
     let page = page.map(|url| format!("page       {url}{mode}\n")).unwrap_or_default();
-    Ok(format!("cluster    {cluster}\nid         {id}\naddresses  {addresses}\n{page}"))
+    let follow =
+        follow.map_or(String::new(), |(url, Publication { prefix, max_followers, .. })| {
+            format!(
+                "follow     {url} (prefix {}, up to {max_followers} followers)\n",
+                escaped(prefix)
+            )
+        });
+    Ok(format!("cluster    {cluster}\nid         {id}\naddresses  {addresses}\n{page}{follow}"))
 }
 
 #[cfg(test)]

@@ -1,9 +1,10 @@
-//! Writes the events of the node to standard error.
+//! Writes the events of the node and the warnings of the agent to standard error.
 
 use std::io::{self, Write as _};
+use std::sync::Mutex;
 use std::time::{Duration, UNIX_EPOCH};
 
-use plasmid::{Error, Event, Node};
+use plasmid::{Error, Event, Node, Throttle};
 
 use crate::text::harmless;
 
@@ -22,6 +23,15 @@ pub(super) fn follow(node: &Node) -> Error {
             Ok(()) | Err(Error::TimedOut(_)) => {}
             Err(reason) => return reason,
         }
+    }
+}
+
+/// Logs a warning of the agent itself, at most once a minute for each subject.
+pub(super) fn warn(subject: &str, text: String) {
+    static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle::new());
+    let at = UNIX_EPOCH.elapsed().unwrap_or_default();
+    if THROTTLE.lock().is_ok_and(|mut throttle| throttle.allows(subject, at)) {
+        let _ = io::stderr().write_all(line(&Event { number: 0, at, text }).as_bytes());
     }
 }
 

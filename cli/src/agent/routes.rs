@@ -1,15 +1,19 @@
 //! Maps each request to its handler. docs/agent.md lists the routes.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use hyper::body::Incoming;
 use hyper::header::{ALLOW, HeaderValue};
 use hyper::{Request, StatusCode};
+use tokio::sync::Mutex;
 
 use crate::agent::access::Access;
+use crate::agent::followers::Followers;
 use crate::agent::reply::{self, Refusal, Reply};
 use crate::agent::state::State;
+use crate::agent::websocket::Session;
 use crate::agent::{feed, keys};
 
 const PROMETHEUS: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -31,13 +35,31 @@ const FILES: &[(&str, &str, &str)] = &[
     ("/page/text.js", SCRIPT, include_str!("../../page/text.js")),
 ];
 
-pub(super) async fn answer(
-    request: Request<Incoming>,
-    access: &Access,
-    state: &Arc<State>,
-) -> Reply {
-    let result = match access.check(request.uri().path(), request.headers()) {
-        Ok(()) => route(request, state).await,
+/// Everything that the server offers.
+pub(super) struct Site {
+    pub(super) access: Access,
+    pub(super) state: Arc<State>,
+    pub(super) followers: Option<Arc<Followers>>,
+}
+
+/// What the requests on one connection have asked for.
+#[derive(Default)]
+pub(super) struct Purpose {
+    /// Whether there was a request for a route other than `/follow`.
+    pub(super) is_ordinary: AtomicBool,
+    /// The follower that takes over the connection after the reply.
+    pub(super) follower: Mutex<Option<Session>>,
+}
+
+pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Purpose) -> Reply {
+    if let Some(followers) = site.followers.as_ref().filter(|_| request.uri().path() == "/follow") {
+        let (reply, session) = followers.answer(request.map(drop)).await;
+        *purpose.follower.lock().await = session;
+        return reply;
+    }
+    purpose.is_ordinary.store(true, Ordering::Relaxed);
+    let result = match site.access.check(request.uri().path(), request.headers()) {
+        Ok(()) => route(request, &site.state).await,
         Err(refusal) => Err(refusal),
     };
     result.unwrap_or_else(Refusal::into_reply)

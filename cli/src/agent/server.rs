@@ -1,27 +1,32 @@
 //! Accepts HTTP connections, and bounds what they can occupy.
 
-use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::error::Error;
+use std::future::pending;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
+use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, yield_now};
 use tokio::time::{sleep, timeout};
 
-use crate::agent::access::Access;
-use crate::agent::routes;
-use crate::agent::state::State;
+use crate::agent::routes::{self, Purpose, Site};
 
 /// One more connection closes the oldest. So stalled clients can neither lock out a health check,
-/// nor take the descriptors that the node needs.
+/// nor take the descriptors that the node needs. The limit applies separately to the connections
+/// that have made an ordinary request, and to those that have not.
 const MAX_CONNECTIONS: usize = 128;
+
+/// The number of connections that the kernel holds until they are accepted. After a restart, all
+/// followers return at about the same time.
+const BACKLOG: u32 = 1024;
 
 /// The limit of a request's headers, and of the output that waits for a slow client.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -44,44 +49,74 @@ pub(super) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     socket.set_reuseaddr(true)?;
     socket.set_send_buffer_size(SOCKET_BYTES)?;
     socket.bind(address)?;
-    socket.listen(MAX_CONNECTIONS as u32)
+    socket.listen(BACKLOG)
 }
 
 /// Serves requests. Returns only after an error.
-pub(super) async fn run(
-    listener: TcpListener,
-    access: Access,
-    state: State,
-) -> Result<(), Box<dyn Error>> {
-    let state = Arc::new(state);
+pub(super) async fn run(listener: TcpListener, site: Site) -> Result<(), Box<dyn Error>> {
+    let site = Arc::new(site);
+    let publish = async {
+        let Some(followers) = &site.followers else { return pending().await };
+        followers.publish(&site.state).await
+    };
     tokio::select! {
-        result = state.announce_news() => result,
-        never = accept(listener, Arc::new(access), &state) => match never {},
+        result = site.state.announce_news() => result,
+        result = publish => result,
+        never = accept(listener, &site) => match never {},
     }
 }
 
-async fn accept(listener: TcpListener, access: Arc<Access>, state: &Arc<State>) -> Infallible {
-    let mut connections = VecDeque::<JoinHandle<()>>::new();
+async fn accept(listener: TcpListener, site: &Arc<Site>) -> Infallible {
+    let mut connections = Vec::<Connection>::new();
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             sleep(ACCEPT_PAUSE).await;
             continue;
         };
-        connections.retain(|connection| !connection.is_finished());
-        connections.push_back(tokio::spawn(serve(stream, access.clone(), state.clone())));
-        if connections.len() > MAX_CONNECTIONS
-            && let Some(oldest) = connections.pop_front()
-        {
-            oldest.abort();
-            let _ = oldest.await;
-        }
+        connections.retain(|connection| !connection.task.is_finished());
+        make_room(&mut connections, Connection::is_ordinary, MAX_CONNECTIONS).await;
+        // The rest may be followers. A crowd of them closes neither the connections of other
+        // routes, nor each other's while there are places for them.
+        let places = site.followers.as_ref().map_or(0, |followers| followers.free_places());
+        make_room(&mut connections, |one| !one.is_ordinary(), MAX_CONNECTIONS + places).await;
+        let purpose = Arc::<Purpose>::default();
+        let task = tokio::spawn(serve(stream, site.clone(), purpose.clone()));
+        connections.push(Connection { task, purpose });
+        // Read the requests that have arrived, before more connections push them out.
+        yield_now().await;
     }
 }
 
-async fn serve(mut stream: TcpStream, access: Arc<Access>, state: Arc<State>) {
+struct Connection {
+    task: JoinHandle<()>,
+    purpose: Arc<Purpose>,
+}
+
+impl Connection {
+    fn is_ordinary(&self) -> bool {
+        self.purpose.is_ordinary.load(Ordering::Relaxed)
+    }
+}
+
+/// Closes the oldest connections of one kind, until another one fits.
+async fn make_room(
+    connections: &mut Vec<Connection>,
+    is_of_kind: fn(&Connection) -> bool,
+    limit: usize,
+) {
+    while connections.iter().filter(|one| is_of_kind(one)).count() >= limit
+        && let Some(oldest) = connections.iter().position(is_of_kind)
+    {
+        let task = connections.remove(oldest).task;
+        task.abort();
+        let _ = task.await;
+    }
+}
+
+async fn serve(mut stream: TcpStream, site: Arc<Site>, purpose: Arc<Purpose>) {
     let _ = stream.set_nodelay(true);
     let service = service_fn(|request| async {
-        Ok::<_, Infallible>(routes::answer(request, &access, &state).await)
+        Ok::<_, Infallible>(routes::answer(request, &site, &purpose).await)
     });
     // An error concerns only this client, and logging it would let strangers fill the log.
     let _ = http1::Builder::new()
@@ -90,6 +125,12 @@ async fn serve(mut stream: TcpStream, access: Arc<Access>, state: Arc<State>) {
         .max_buf_size(BUFFER_BYTES)
         .serve_connection(TokioIo::new(&mut stream), service)
         .await;
+    if let Some(session) = purpose.follower.lock().await.take() {
+        // A follower has a place of its own, so it leaves the list of connections.
+        tokio::spawn(session.run(stream));
+        return;
+    }
     // Closing a socket with unread input resets it, and the client would lose the refusal.
+    let _ = stream.shutdown().await;
     let _ = timeout(LINGER, tokio::io::copy(&mut stream, &mut tokio::io::sink())).await;
 }

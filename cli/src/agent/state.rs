@@ -5,7 +5,7 @@ use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid::Node;
+use plasmid::{News, Node};
 use tokio::io::AsyncReadExt as _;
 use tokio::net::unix::pipe;
 use tokio::sync::{Mutex, watch};
@@ -71,12 +71,33 @@ impl State {
 
     /// Notifies the subscribers of changes. Returns only after an error.
     pub(super) async fn announce_news(&self) -> Result<(), Box<dyn Error>> {
-        let news = self.node.host().news()?;
-        let mut wakeups = pipe::Receiver::from_owned_fd(news.as_fd().try_clone_to_owned()?)?;
-        while wakeups.read(&mut [0; 4096]).await? > 0 {
+        let mut wakeups = self.wakeups()?;
+        loop {
+            wakeups.next().await?;
             self.news.send_replace(());
             tokio::time::sleep(NEWS_INTERVAL).await;
         }
-        Err(plasmid::Error::Closed.into())
+    }
+
+    /// Returns a way to wait for changes without the delay of [`subscribe`](State::subscribe).
+    pub(super) fn wakeups(&self) -> Result<Wakeups, Box<dyn Error>> {
+        let news = self.node.host().news()?;
+        let pipe = pipe::Receiver::from_owned_fd(news.as_fd().try_clone_to_owned()?)?;
+        Ok(Wakeups { _news: news, pipe })
+    }
+}
+
+/// The node's [`News`], for a task.
+pub(super) struct Wakeups {
+    _news: News,
+    pipe: pipe::Receiver,
+}
+
+impl Wakeups {
+    pub(super) async fn next(&mut self) -> Result<(), Box<dyn Error>> {
+        match self.pipe.read(&mut [0; 4096]).await? {
+            0 => Err(plasmid::Error::Closed.into()),
+            _ => Ok(()),
+        }
     }
 }

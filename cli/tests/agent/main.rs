@@ -2,6 +2,7 @@
 
 mod access;
 mod changes;
+mod follow;
 mod helpers;
 mod keys;
 mod process;

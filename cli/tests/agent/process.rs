@@ -89,6 +89,10 @@ fn an_agent_that_cannot_serve_names_the_cause() {
         (&["--http", "0"], "hunter2", "PLASMID_HTTP_TOKEN must have 16 to 1024"),
         (&["--http", "0", "--http-token-file", "missing"], "", "the token from missing"),
         (&["--allow-writes"], "", "--http <ADDRESS>"),
+        (&["--publish", "flags/"], "", "--http <ADDRESS>"),
+        (&["--http", "0", "--publish", ""], "", "a prefix that is not empty"),
+        (&["--http", "0", "--allow-origin", "*"], "", "--publish <PREFIX>"),
+        (&["--http", "0", "--publish", "a", "--allow-origin", "a.example"], "", "give a scheme"),
     ] {
         let mut command = command(&unique_name(), arguments);
         let output = command.env("PLASMID_HTTP_TOKEN", token).output().expect("the program");

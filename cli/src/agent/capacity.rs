@@ -1,0 +1,27 @@
+//! Fits the number of followers into the limit of open files.
+
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
+
+const DEFAULT_FOLLOWERS: u32 = 10_000;
+
+/// The descriptors that followers must leave: 256 for HTTP, and the rest for the node.
+const OTHER_FILES: u64 = 768;
+
+/// Raises the limit of open files as far as needed and allowed. Returns the number of followers
+/// that fit, and fails if that is less than `wanted`.
+pub(super) fn reserve(wanted: Option<u32>) -> Result<u32, String> {
+    let followers = wanted.unwrap_or(DEFAULT_FOLLOWERS);
+    let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)
+        .map_err(|error| format!("cannot read the limit of open files: {error}"))?;
+    let raised = (u64::from(followers) + OTHER_FILES).clamp(soft, hard);
+    let files = setrlimit(Resource::RLIMIT_NOFILE, raised, hard).map_or(soft, |()| raised);
+    let room = u32::try_from(files.saturating_sub(OTHER_FILES)).unwrap_or(u32::MAX);
+    if room < wanted.unwrap_or(1) {
+        return Err(format!(
+            "the limit of {files} open files leaves room for {room} followers: raise it to {} \
+             with `ulimit -n` or LimitNOFILE, or lower --max-followers",
+            u64::from(followers) + OTHER_FILES
+        ));
+    }
+    Ok(followers.min(room))
+}
