@@ -1,10 +1,11 @@
 """Builds the website in target/docs/site, and fails on a dead link.
 
 The documents are plain Markdown, so that they also read well in the repository. The site consists
-of README.md and every file that links lead to from there. This script adapts them in two ways:
+of README.md and every file that links lead to from there. This script adapts them in three ways:
 
 * A linked source file becomes a page.
 * Adjacent examples become tabs, one for each language.
+* The page of the playground gets a frame with the files of docs/playground.
 """
 
 import re
@@ -22,10 +23,20 @@ OUT = ROOT / "target" / "docs"
 LINK = re.compile(r"(?<=\]\()[\w./-]+\.\w+(?=[#) ])")
 EXAMPLE = re.compile(r"<!-- \S+ -->\n(```(\w+)\n(?:(?!```).*\n)*```\n)\n?")
 ADJACENT_EXAMPLES = re.compile(f"(?:{EXAMPLE.pattern}){{2,}}")
+PLAYGROUND_MARK = re.compile(r"The site shows the playground here.*")
+PLAYGROUND_FRAME = '<iframe title="Playground" src="playground/index.html"></iframe>'
 
 IMAGES = (".png", ".svg")
 TAB_NAMES = {"python": "Python", "js": "JavaScript", "rust": "Rust", "c": "C", "cpp": "C++"}
-LANGUAGES = {".py": "python", ".mjs": "js", ".rs": "rust", ".h": "c", ".cpp": "cpp", ".hpp": "cpp"}
+LANGUAGES = {
+    ".py": "python",
+    ".mjs": "js",
+    ".js": "js",
+    ".rs": "rust",
+    ".h": "c",
+    ".cpp": "cpp",
+    ".hpp": "cpp",
+}
 
 
 def page_path(path: str) -> str:
@@ -66,9 +77,25 @@ def add(file: Path) -> None:
         add(target)
 
 
+def add_playground() -> None:
+    """Add the playground to its page, with the browser module if that is built."""
+    add(ROOT / "docs" / "playground.md")
+    page = OUT / "pages" / "docs" / "playground.md"
+    text = PLAYGROUND_MARK.sub(PLAYGROUND_FRAME, page.read_text())
+    page.write_text(f"---\nhide: [toc]\n---\n{text}")
+    folder, ignore = page.with_suffix(""), shutil.ignore_patterns("tsconfig.json")
+    shutil.copytree(ROOT / "docs" / "playground", folder, ignore=ignore, dirs_exist_ok=True)
+    module = ROOT / "js" / "dist" / "plasmid.js"
+    if module.exists():
+        shutil.copy(module, folder)
+    else:
+        print("SKIPPED: the playground lacks the browser module. Run `make wasm docs` to add it")
+
+
 if __name__ == "__main__":
     shutil.rmtree(OUT, ignore_errors=True)
     add(ROOT / "README.md")
+    add_playground()
     shutil.copy(HERE / "mkdocs.yml", OUT)
     shutil.copy(HERE / "style.css", OUT / "pages")
     # The strict mode also finds links to headings that do not exist.
