@@ -11,7 +11,7 @@ const SLICES = 4
 const SLICE_SECONDS = 0.5
 
 /** Followers, writes a second, and published keys. The first case is the main one. */
-const CASES = '1000,20,10 100,20,10 10000,2,10 1000,2,10 1000,200,10 200,20,10000'.split(' ')
+const CASES = '1000,20,10 100,20,10 10000,2,10 1000,2,10 1000,200,10 1000,20,10000'.split(' ')
 
 /** @typedef {(request: string, ...args: unknown[]) => Promise<any>} Call */
 
@@ -85,7 +85,7 @@ async function measureDelivery([count, rate, keys]) {
 
 /** Write far more than the kernel buffers, to followers that do not read. */
 async function measureStall() {
-  const [count, megabytes] = [10, 50]
+  const [count, megabytes] = [10, 20]
   console.log(`\n${count} followers that do not read, after ${megabytes} MB of writes:`)
   for (const system of SYSTEMS) {
     const { server, clients, stop } = await connect(system, count, 10)
