@@ -38,8 +38,11 @@ const OPEN = 1
  */
 const FULL_BYTES = 1024
 
-/** The number of pings and pongs that a follower may send between two heartbeats that it reads. */
+/** The number of pings and pongs that a follower may send in one tick, or while it is full. */
 const MAX_PINGS = 50
+
+/** A publisher ticks this often in the time of one heartbeat, so that busy sockets need none. */
+const TICKS_PER_HEARTBEAT = 2
 
 const EMPTY = new Uint8Array(0)
 
@@ -72,8 +75,10 @@ class Subscriber {
   /** Whether a message of the follower may still wait in the subscription. */
   #hasRequest = false
   #pings = 0
-  /** The number of heartbeats that this follower has waited for the publisher to serve. */
-  beatsWaited = 0
+  /** The number of ticks since the last message to the follower. */
+  #silentTicks = 0
+  /** The number of ticks for which this follower has waited for the publisher to serve. */
+  waitedTicks = 0
 
   /**
    * @param {Socket} socket
@@ -125,6 +130,7 @@ class Subscriber {
         let size = 0
         for (const message of native.subscriptionTransmit(this.#subscription, now, FULL_BYTES)) {
           this.#socket.send(toBuffer(message))
+          this.#silentTicks = 0
           size += message.length
         }
         if (size < FULL_BYTES) return this.#retryIfThrottled()
@@ -154,10 +160,11 @@ class Subscriber {
     })
   }
 
-  /** Send a heartbeat, unless the socket is full. */
-  beat() {
+  /** Send a heartbeat if one is due, unless the socket is full. */
+  tick() {
     if (!this.#canSend || this.#socket.bufferedAmount >= FULL_BYTES) return
     this.#pings = 0
+    if (++this.#silentTicks % TICKS_PER_HEARTBEAT !== 0) return
     try {
       this.#socket.send(EMPTY)
     } catch {
@@ -185,4 +192,5 @@ class Subscriber {
 exports.CLOSE = CLOSE
 exports.OPEN = OPEN
 exports.Subscriber = Subscriber
+exports.TICKS_PER_HEARTBEAT = TICKS_PER_HEARTBEAT
 exports.hangUp = hangUp

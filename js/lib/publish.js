@@ -3,7 +3,7 @@
 const { checkOptions, wrongType } = require('./arguments.js')
 const { encodeName } = require('./encoding.js')
 const { native } = require('./native.js')
-const { CLOSE, OPEN, Subscriber, hangUp } = require('./publish-socket.js')
+const { CLOSE, OPEN, Subscriber, TICKS_PER_HEARTBEAT, hangUp } = require('./publish-socket.js')
 
 /** @typedef {import('./publish-socket.js').Socket} Socket */
 
@@ -57,7 +57,7 @@ class Publisher {
   /** The subscribers that one shared timer will flush. @type {Set<Subscriber>} */
   #retries = new Set()
   /** It runs while there are subscribers. @type {NodeJS.Timeout | undefined} */
-  #heartbeat
+  #ticker
 
   /** @type {import('./publish-socket.js').Owner} */
   #owner = {
@@ -70,7 +70,7 @@ class Publisher {
     },
     remove: (subscriber) => {
       this.#subscribers.delete(subscriber)
-      if (this.#subscribers.size === 0) clearInterval(this.#heartbeat)
+      if (this.#subscribers.size === 0) clearInterval(this.#ticker)
     },
   }
 
@@ -120,14 +120,25 @@ class Publisher {
     }
     const subscriber = new Subscriber(socket, native.publisherAccept(this.#publisher), this.#owner)
     if (this.#subscribers.size === 0) {
-      this.#heartbeat = unref(setInterval(() => this.#beat(), this.#limits.heartbeat))
+      const interval = this.#limits.heartbeat / TICKS_PER_HEARTBEAT
+      this.#ticker = unref(setInterval(() => this.#tick(), interval))
     }
     this.#subscribers.add(subscriber)
     subscriber.flush()
   }
 
-  /** Close all connections. Their followers keep their keys, and reconnect. */
+  /** Send the last changes, and close all connections. Their followers reconnect. */
   close() {
+    this.#onNews()
+    this.#end()
+  }
+
+  /** Close the publisher at the end of a block with `await using`. */
+  async [Symbol.asyncDispose]() {
+    this.close()
+  }
+
+  #end() {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     this.#handle.news.unwatch(this.#onNews)
@@ -136,11 +147,6 @@ class Publisher {
     this.#server?.on('connection', turnAway)
     this.#closeAll(CLOSE.goingAway, CLOSED)
     native.publisherFree(this.#publisher)
-  }
-
-  /** Close the publisher at the end of a block with `await using`. */
-  async [Symbol.asyncDispose]() {
-    this.close()
   }
 
   #onConnection = (/** @type {Socket} */ socket) => this.accept(socket)
@@ -152,7 +158,7 @@ class Publisher {
       this.#handle.news.watch(this.#handle.host, this.#onNews)
       this.#update()
     } catch (/** @type {any} */ error) {
-      if (!native.isOpen(this.#handle.host)) return this.close()
+      if (!native.isOpen(this.#handle.host)) return this.#end()
       this.#state = 'waiting'
       this.#warn('publishing', `the keys cannot be published: ${error.message}`)
       this.#closeAll(CLOSE.failure, 'the server cannot publish its keys')
@@ -176,11 +182,11 @@ class Publisher {
     for (const subscriber of due) subscriber.flush()
   }
 
-  #beat() {
+  #tick() {
     if (this.#state === 'waiting') this.#onNews()
     for (const subscriber of this.#subscribers) {
-      if (this.#state === 'serving') subscriber.beat()
-      else if (++subscriber.beatsWaited > 1) this.#giveUp(subscriber)
+      if (this.#state === 'serving') subscriber.tick()
+      else if (++subscriber.waitedTicks > TICKS_PER_HEARTBEAT) this.#giveUp(subscriber)
     }
   }
 

@@ -133,13 +133,17 @@ test('a socket that has closed or cannot send is not counted', (t) => {
   assert.equal(publisher.followers, 0)
 })
 
-test('a quiet connection gets a heartbeat every five seconds', async (t) => {
+test('only a quiet connection gets a heartbeat, every five seconds', async (t) => {
   const pass = mockTime(t)
-  const { publisher } = publishing(t)
+  const { host, publisher } = publishing(t)
   accepted(publisher).close(1000)
   await nextTurn()
-  const socket = accepted(publisher)
-  await pass(15_000)
+  const [socket, { sockets }] = [accepted(publisher), followFake(t, publisher)]
+  for (let i = 0; i < 15; i += 1) {
+    host.set('flags/a', i)
+    await pass(1000)
+  }
+  assert.ok(sockets[0].peer.sent.every(({ length }) => length > 0))
   assert.deepEqual(
     socket.sent.slice(1).map(({ length }) => length),
     [0, 0, 0],
@@ -194,4 +198,29 @@ test('a key with several values causes one warning a minute', async (t) => {
   }
   assert.equal(warnings.length, 1)
   assert.match(warnings[0], /"flags\/a" has different values/)
+})
+
+test('close first sends the last write', async (t) => {
+  const { host, publisher } = publishing(t)
+  const { flags } = followFake(t, publisher)
+  await flags.waitReady()
+  host.set('flags/maintenance', 'on')
+  publisher.close()
+  await nextTurn()
+  assert.deepEqual([flags.get('flags/maintenance'), flags.connected], ['on', false])
+})
+
+test('while changes cannot be published, no follower stays connected', async (t) => {
+  const [pass, warnings] = [mockTime(t), mockWarnings(t)]
+  const { host, publisher } = publishing(t)
+  const { flags } = followFake(t, publisher)
+  await nextTurn()
+  const failure = t.mock.method(native, 'publisherUpdate', () => assert.fail('too many bytes'))
+  host.set('flags/a', 1)
+  await pass(2000)
+  assert.match(flags.error.message, /code 1011/)
+  assert.deepEqual(warnings, ['the keys cannot be published: too many bytes'])
+  failure.mock.restore()
+  await pass(2500)
+  assert.deepEqual([flags.get('flags/a'), flags.connected], ['1', true])
 })
