@@ -3,11 +3,12 @@
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
+const { createServer } = require('node:net')
 const { test } = require('node:test')
 const { WebSocket, WebSocketServer } = require('ws')
 const { Host, Node, follow, newSecret } = require('../lib/index.js')
 const { installExamples } = require('./follow-example.js')
-const { mockWarnings } = require('./follow-helpers.js')
+const { FakeSocket, mockWarnings } = require('./follow-helpers.js')
 const { clusterName, run, until } = require('./helpers.js')
 
 /** Publish the keys under `flags/` on a new server. */
@@ -56,6 +57,22 @@ test('a follower gets the writes of a cluster, and no other byte of it', async (
   assert.ok(bytes.includes('visible'), 'the messages are not readable')
   const hidden = ['hidden', cluster, secret, Buffer.from(secret, 'hex'), '127.0.0.1', node.address]
   for (const part of hidden) assert.ok(!bytes.includes(part), `${part}`)
+})
+
+test('a node greets followers only when it is ready', async (t) => {
+  mockWarnings(t)
+  const seed = createServer().listen(0, '127.0.0.1')
+  await once(seed, 'listening')
+  const node = new Node(clusterName('ready'), { seeds: [`127.0.0.1:${seed.address().port}`] })
+  t.after(() => node.close())
+  const socket = new FakeSocket()
+  node.publish({ prefix: '' }).accept(socket)
+  const [silent] = await once(seed, 'connection')
+  const sentEarly = socket.sent.length
+  seed.close()
+  silent.destroy()
+  assert.equal(sentEarly, 0)
+  await until(() => socket.sent.length === 1)
 })
 
 test('own and shared keys expire on an idle node', async (t) => {
