@@ -82,6 +82,7 @@ include js/build.mk
 include examples/demo/build.mk
 include ffi/install.mk
 include benches/build.mk
+include benches/follow.mk
 include tests/compat/compat.mk
 
 clean:

@@ -153,6 +153,8 @@ class Publisher {
 
   #onNews = () => {
     if (this.#state === 'closed') return
+    // Check first, so that the update has the last changes of a host that is closed.
+    const isOpen = native.isOpen(this.#handle.host)
     try {
       // Watch first, so that no write of a node's thread is missed.
       this.#handle.news.watch(this.#handle.host, this.#onNews)
@@ -163,6 +165,7 @@ class Publisher {
       this.#warn('publishing', `the keys cannot be published: ${error.message}`)
       this.#closeAll(CLOSE.failure, 'the server cannot publish its keys')
     }
+    if (!isOpen) this.#end()
   }
 
   #update() {

@@ -200,15 +200,17 @@ test('a key with several values causes one warning a minute', async (t) => {
   assert.match(warnings[0], /"flags\/a" has different values/)
 })
 
-test('close first sends the last write', async (t) => {
-  const { host, publisher } = publishing(t)
-  const { flags } = followFake(t, publisher)
-  await flags.waitReady()
-  host.set('flags/maintenance', 'on')
-  publisher.close()
-  await nextTurn()
-  assert.deepEqual([flags.get('flags/maintenance'), flags.connected], ['on', false])
-})
+for (const closed of ['publisher', 'host']) {
+  test(`closing the ${closed} first sends the last write`, async (t) => {
+    const parts = publishing(t)
+    const { flags } = followFake(t, parts.publisher)
+    await flags.waitReady()
+    parts.host.set('flags/maintenance', 'on')
+    parts[closed].close()
+    await nextTurn()
+    assert.deepEqual([flags.get('flags/maintenance'), flags.connected], ['on', false])
+  })
+}
 
 test('while changes cannot be published, no follower stays connected', async (t) => {
   const [pass, warnings] = [mockTime(t), mockWarnings(t)]

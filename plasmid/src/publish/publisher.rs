@@ -84,14 +84,15 @@ impl Publisher {
     }
 
     /// Reads the host's change feed to its end. Returns whether a published key has changed. If so,
-    /// call [`Subscription::transmit`] on every subscription.
+    /// call [`Subscription::transmit`] on every subscription. This also works after the host is
+    /// closed, so that followers get its last changes.
     ///
     /// # Errors
     ///
     /// [`Error::Host`] if the published keys exceed 1 GiB. Followers then lack changes, so close
-    /// their connections. Also [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    /// their connections. Also [`Error::Forked`] and [`Error::Panicked`].
     pub fn update(&mut self) -> Result<bool, Error> {
-        self.source.check_open()?;
+        self.source.check_process()?;
         let lock = self.source.lock();
         let changed = lock.write(|host| {
             let changed = self.selection.read(host);

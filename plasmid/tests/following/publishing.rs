@@ -176,6 +176,17 @@ fn a_key_that_changes_during_a_reconnect_never_vanishes() -> Result<(), Error> {
 }
 
 #[test]
+fn the_last_write_of_a_closed_host_arrives() -> Result<(), Error> {
+    let server = host("server");
+    let mut publisher = Publisher::new(&server, "")?;
+    server.set("last", "word")?;
+    server.close()?;
+    publisher.update()?;
+    assert_eq!(Tab::new(&publisher)?.settle()?, ["last"]);
+    Ok(())
+}
+
+#[test]
 fn a_server_that_is_no_publisher_is_named() {
     let error = Follower::new().receive(b"{\"hello\":\"world\"}").expect_err("no greeting");
     assert!(error.to_string().contains("does not publish"), "{error}");
