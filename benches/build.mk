@@ -60,3 +60,20 @@ target/bench/node/installed: benches/peers/node/package.json
 $(VENV)/benched: benches/peers/python/requirements.txt $(VENV)/installed
 	$(BIN)/python -m pip install -q --disable-pip-version-check -r $<
 	touch $@
+
+# The browser module in Chromium: its calls beside the native addon, and a cold sync beside yjs.
+# ONLY="size calls sync" selects parts.
+.PHONY: bench-wasm
+ifneq ($(WASM),)
+bench-wasm: js wasm target/bench/browser/installed
+	node benches/peers/browser/run.mjs $(ONLY)
+else
+bench-wasm:
+	@echo 'SKIPPED: the benchmark of the browser module. To run it, $(wasm-fix)'
+endif
+
+target/bench/browser/installed: benches/peers/browser/package.json
+	@mkdir -p $(@D)
+	cp $< $(@D)
+	cd $(@D) && npm install --silent --no-audit --no-fund --no-package-lock
+	touch $@

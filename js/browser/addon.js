@@ -1,23 +1,21 @@
 'use strict'
 // Loads the addon in the browser module, in place of ../lib/addon.js.
 
-const { inflateSync } = require('fflate')
+const { decompress } = require('fzstd')
 const { PlasmidError } = require('../lib/errors.js')
 const { instantiate } = require('../lib/wasm/instantiate.js')
 
 /**
- * The WebAssembly module, deflated and in base64. build.js supplies it. Without the deflation,
- * base64 would make the download a third larger, because it hides repetitions from gzip.
- * @type {{ deflated: string, length: number }}
+ * The WebAssembly module, compressed with Zstandard and in base64. build.js supplies it. A server's
+ * gzip could not do this work, because base64 hides the repetitions from it.
+ * @type {string}
  */
 // @ts-expect-error The module exists only during the build.
 const embedded = require('plasmid:wasm')
 
 /** @returns {Record<string, any>} */
 function load() {
-  const deflated = Buffer.from(embedded.deflated, 'base64')
-  const code = new Uint8Array(embedded.length)
-  inflateSync(deflated, { out: code })
+  const code = /** @type {Uint8Array<ArrayBuffer>} */ (decompress(Buffer.from(embedded, 'base64')))
   try {
     return instantiate(code, 'This is the browser module of plasmid.')
   } catch (/** @type {any} */ error) {

@@ -1,11 +1,12 @@
 'use strict'
 // Writes ../dist: the browser module, and the WebAssembly file to which Node.js falls back.
-// Usage: node build.js ADDON.wasm
+// Usage: node build.js ADDON.wasm [COMPRESSION_LEVEL]
 
 const { mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
-const { deflateRawSync } = require('node:zlib')
+const zstd = require('@bokuweb/zstd-wasm')
 const esbuild = require('esbuild')
+const { decompress } = require('fzstd')
 
 const ROOT = join(__dirname, '..')
 
@@ -21,13 +22,24 @@ const ALIASES = {
 }
 
 /**
- * Embed the WebAssembly module, and replace the files that an alias cannot name.
+ * Compress the WebAssembly module, and check that the browser's decoder restores it.
  * @param {Buffer} code
+ * @param {number} level
+ */
+async function compress(code, level) {
+  await zstd.init()
+  const compressed = Buffer.from(zstd.compress(code, level))
+  if (!code.equals(decompress(compressed))) throw new Error('fzstd cannot restore the module')
+  return compressed
+}
+
+/**
+ * Embed the WebAssembly module, and replace the files that an alias cannot name.
+ * @param {Buffer} compressed
  * @returns {esbuild.Plugin}
  */
-function replacements(code) {
-  const deflated = deflateRawSync(code, { level: 9 }).toString('base64')
-  const contents = JSON.stringify({ deflated, length: code.length })
+function replacements(compressed) {
+  const contents = JSON.stringify(compressed.toString('base64'))
   return {
     name: 'replacements',
     setup(build) {
@@ -66,14 +78,17 @@ function licences(inputs) {
   return `/*! Licences\n\n${notices.join('\n\n----\n\n').replaceAll('*/', '* /')}\n*/\n`
 }
 
-/** @param {Buffer} code */
-async function build(code) {
+/**
+ * @param {Buffer} code
+ * @param {number} level
+ */
+async function build(code, level) {
   const { outputFiles, metafile } = await esbuild.build({
     absWorkingDir: ROOT,
     stdin: { contents: entryPoint(), resolveDir: ROOT },
     alias: ALIASES,
     inject: ['./browser/globals.mjs'],
-    plugins: [replacements(code)],
+    plugins: [replacements(await compress(code, level))],
     bundle: true,
     format: 'esm',
     target: 'es2022',
@@ -94,4 +109,4 @@ async function build(code) {
   for (const [name, data] of Object.entries(files)) writeFileSync(join(ROOT, 'dist', name), data)
 }
 
-build(readFileSync(process.argv[2]))
+build(readFileSync(process.argv[2]), Number(process.argv[3] ?? 19))
