@@ -61,13 +61,26 @@ impl<T> FromNapiValue for Handle<T> {
     unsafe fn from_napi_value(env: sys::napi_env, value: sys::napi_value) -> Result<Self> {
         let mut pointer = ptr::null_mut();
         // SAFETY: napi-rs passes a valid environment and value. The JavaScript code passes only
-        // external values of this crate, and all of them begin with a `TypeId`.
+        // external values of this crate.
         unsafe {
             check_status!(sys::napi_get_value_external(env, value, &mut pointer))?;
-            if *pointer.cast::<TypeId>() == TypeId::of::<T>() {
-                return Ok(Handle((*pointer.cast::<External<T>>()).value.clone()));
+            if let Some(value) = value_at::<T>(pointer) {
+                return Ok(Handle(value.clone()));
             }
         }
         Err(Error::from_reason("INTERNAL\na function got the wrong handle"))
+    }
+}
+
+/// Returns the value behind an external value, if it is a `T`.
+///
+/// # Safety
+///
+/// `pointer` must be the data of an external value of this crate that outlives `'a`.
+pub(crate) unsafe fn value_at<'a, T: 'static>(pointer: *mut c_void) -> Option<&'a Arc<T>> {
+    // SAFETY: all external values of this crate begin with a `TypeId`.
+    unsafe {
+        let is_right = *pointer.cast::<TypeId>() == TypeId::of::<T>();
+        is_right.then(|| &(*pointer.cast::<External<T>>()).value)
     }
 }

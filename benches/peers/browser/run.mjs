@@ -136,7 +136,7 @@ async function sync() {
       await page.evaluate(prepare, [name, keys])
       pages.push(page)
     }
-    const results = await takeTurns(keys > 100_000 ? 2 : 7, pages.map(roundIn))
+    const results = await takeTurns(keys > 100_000 ? 1 : 5, pages.map(roundIn))
     const [ours, theirs] = results.map((result) => best(result, 'sync'))
     const withReads = results.map((result) => best(result, 'sync') + best(result, 'read'))
     const [times, totals] = [[ours, theirs], withReads].map((all) => all.map((ms) => ms.toFixed(1)))

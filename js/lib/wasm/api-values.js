@@ -4,7 +4,7 @@
 
 const { PlasmidError } = require('../errors.js')
 const { give, lend, setException, values } = require('./calls.js')
-const { allBytes, bytesAt, readU32, writeBool, writeF64, writeU32 } = require('./memory.js')
+const { allBytes, copyBytes, readU32, writeBool, writeF64, writeU32 } = require('./memory.js')
 const status = require('./status.js')
 const { measureUtf8, readUtf16, readUtf8, writeUtf8 } = require('./text.js')
 
@@ -40,9 +40,7 @@ exports.valueFunctions = {
 
   napi_create_buffer_copy(_, length, data, resultData, result) {
     if (resultData !== 0) throw new Error('a buffer has no address in WebAssembly')
-    const copy = Buffer.allocUnsafeSlow(length)
-    copy.set(bytesAt(data, length))
-    return give(result, copy)
+    return give(result, copyBytes(data, length))
   },
 
   napi_get_value_bool(_, handle, result) {

@@ -15,7 +15,12 @@ const { OK } = require('./status.js')
  * @property {() => void} plasmid_start
  * @property {(length: number) => number} plasmid_lend
  * @property {() => void} plasmid_end_loans
+ * @property {() => number} plasmid_new_frame
+ * @property {HotFunction} plasmid_get
+ * @property {HotFunction} plasmid_set
  */
+
+/** @typedef {(frame: number, host: number, middle: number, end: number) => number} HotFunction */
 
 /**
  * A function of the module. It can return a handle.
@@ -118,9 +123,7 @@ function call(callback, first, second) {
       if (hasLoans) instance.plasmid_end_loans()
     }
   } catch (cause) {
-    // WebAssembly does not unwind. The function has stopped halfway, with its locks held, so no
-    // later call could be trusted.
-    crash = { message: describeCrash(cause), cause }
+    noteCrash(cause)
   }
   hasLoans = false
   if (handles > KEPT_SLOTS) handles = values.length = KEPT_SLOTS
@@ -133,16 +136,20 @@ function call(callback, first, second) {
   return result
 }
 
-/** @param {unknown} cause */
-function describeCrash(cause) {
+/**
+ * Refuse all further calls. WebAssembly does not unwind, so the function that `cause` has ended has
+ * stopped halfway, with its locks held.
+ * @param {unknown} cause
+ */
+function noteCrash(cause) {
   // Rust traps without a panic if an allocation fails.
   const isTrap = cause instanceof WebAssembly.RuntimeError
   const size = Math.round(allBytes().length / 2 ** 20)
   const reason = panic ?? (isTrap ? `it has probably run out of memory, at ${size} MiB` : cause)
-  return (
+  const message =
     `the WebAssembly module of plasmid has crashed (${reason}). All its hosts are unusable: ` +
     'reload the page, or restart the program'
-  )
+  crash = { message, cause }
 }
 
 /** @param {string} message */
@@ -175,6 +182,7 @@ exports.give = give
 exports.hasCrashed = hasCrashed
 exports.hasException = hasException
 exports.lend = lend
+exports.noteCrash = noteCrash
 exports.notePanic = notePanic
 exports.setException = setException
 exports.takeException = takeException

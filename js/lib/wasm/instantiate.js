@@ -7,6 +7,7 @@
 const { runtimeFunctions } = require('./api-runtime.js')
 const { valueFunctions } = require('./api-values.js')
 const { call, notePanic, toHandle, useInstance } = require('./calls.js')
+const { hotFunctions } = require('./hot.js')
 const { bytesAt } = require('./memory.js')
 const { refuseMissing } = require('./missing.js')
 const { readUtf8 } = require('./text.js')
@@ -54,7 +55,8 @@ function instantiate(code, reason) {
   instance.plasmid_start()
   // In a native addon, the dynamic loader runs these.
   for (const name in instance) if (name.startsWith('__napi_register__')) instance[name]()
-  return refuseMissing(call(instance.napi_register_wasm_v1, toHandle({}), 0), reason)
+  const addon = call(instance.napi_register_wasm_v1, toHandle({}), 0)
+  return refuseMissing({ ...addon, ...hotFunctions(instance, addon) }, reason)
 }
 
 exports.instantiate = instantiate

@@ -37,6 +37,17 @@ function bytesAt(address, length) {
   return allBytes().subarray(address >>> 0, (address >>> 0) + (length >>> 0))
 }
 
+/**
+ * Copy a part of the memory into a new `Buffer`.
+ * @param {number} address
+ * @param {number} length
+ */
+function copyBytes(address, length) {
+  const copy = Buffer.allocUnsafe(length)
+  copy.set(bytesAt(address, length))
+  return copy
+}
+
 /** @param {number} address */
 function readU32(address) {
   allBytes()
@@ -72,6 +83,7 @@ function writeBool(address, flag) {
 
 exports.allBytes = allBytes
 exports.bytesAt = bytesAt
+exports.copyBytes = copyBytes
 exports.readU32 = readU32
 exports.useMemory = useMemory
 exports.writeBool = writeBool

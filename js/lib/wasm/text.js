@@ -4,7 +4,7 @@
 const { allBytes, bytesAt } = require('./memory.js')
 
 /** Up to this length, a loop converts ASCII faster than `TextEncoder` and `TextDecoder`. */
-const SHORT = 48
+const SHORT = 128
 
 const encoder = new TextEncoder()
 // Without this option, the decoder would drop a byte order mark at the start of a value.
