@@ -65,15 +65,37 @@ wasm-library := $(shell $(WASM_RUSTC) --print target-libdir --target $(WASM_TARG
 WASM := $(and $(NODE),$(wildcard $(wasm-library)))
 wasm-fix := $(if $(NODE),run "rustup target add $(WASM_TARGET)",install Node.js)
 
-build-wasm = RUSTC=$(WASM_RUSTC) \
-	$(WASM_CARGO) build -q -p plasmid-js --target $(WASM_TARGET) --profile $(1) && \
-	node js/browser/build.js target/$(WASM_TARGET)/$(1)/plasmid_js.wasm
+# On WebAssembly, all files of tests run except these. All their tests need a node, or they run
+# elsewhere. js/test/wasm/skipped.js lists the single tests that cannot run.
+not-on-wasm := environment exit generated node package page start %.browser
+all-on-wasm := $(filter-out $(not-on-wasm),$(basename $(basename $(notdir \
+	$(wildcard js/test/*.test.js)))))
+
+# Runs the files of tests $(1), with the variables $(2).
+test-on-wasm = cd js && $(2) NODE_OPTIONS='--no-addons --require "$(CURDIR)/js/test/wasm/setup.js"' \
+	node --test --test-timeout=300000 $(1:%=test/%.test.js)
 
 ifneq ($(WASM),)
 wasm: js/node_modules
-	$(call build-wasm,wasm)
+	RUSTC=$(WASM_RUSTC) $(WASM_CARGO) build -q -p plasmid-js --target $(WASM_TARGET) --profile wasm
+	node js/browser/build.js target/$(WASM_TARGET)/wasm/plasmid_js.wasm
+
+# The browser module in Node.js and in Chromium, and the fallback of Node.js.
+test-wasm: wasm recordings
+	cd js && npx tsc -p browser && node --test test/wasm/package.test.js
+	$(call test-on-wasm,recordings original wasm/module,BUNDLE=1)
+	$(call test-on-wasm,host changes follow)
+
+# All tests on the fallback, more of them on the browser module, and every browser and bundler.
+test-wasm-deep: wasm recordings js extension
+	$(call test-on-wasm,$(all-on-wasm) wasm/module)
+	$(call test-on-wasm,changes follow invalid-json push,BUNDLE=1)
+	cd js && DEEP=1 node --test test/wasm/package.test.js test/*.browser.test.js
 else
 wasm:
 	@rm -rf js/dist
 	@echo 'SKIPPED: the npm package lacks its browser module. To build it, $(wasm-fix)' >&2
+
+test-wasm test-wasm-deep:
+	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif

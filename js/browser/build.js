@@ -1,6 +1,6 @@
 'use strict'
 // Writes ../dist: the browser module, and the WebAssembly file to which Node.js falls back.
-// Usage: node build.js ADDON.wasm [COMPRESSION_LEVEL]
+// Usage: node build.js ADDON.wasm
 
 const { mkdirSync, readFileSync, readdirSync, writeFileSync } = require('node:fs')
 const { join } = require('node:path')
@@ -9,6 +9,9 @@ const esbuild = require('esbuild')
 const { decompress } = require('fzstd')
 
 const ROOT = join(__dirname, '..')
+
+/** Higher levels save nothing on an input of this size. */
+const ZSTD_LEVEL = 19
 
 /** What the browser module has in place of the modules of Node.js. Any other one is an error. */
 const ALIASES = {
@@ -24,11 +27,10 @@ const ALIASES = {
 /**
  * Compress the WebAssembly module, and check that the browser's decoder restores it.
  * @param {Buffer} code
- * @param {number} level
  */
-async function compress(code, level) {
+async function compress(code) {
   await zstd.init()
-  const compressed = Buffer.from(zstd.compress(code, level))
+  const compressed = Buffer.from(zstd.compress(code, ZSTD_LEVEL))
   if (!code.equals(decompress(compressed))) throw new Error('fzstd cannot restore the module')
   return compressed
 }
@@ -78,17 +80,14 @@ function licences(inputs) {
   return `/*! Licences\n\n${notices.join('\n\n----\n\n').replaceAll('*/', '* /')}\n*/\n`
 }
 
-/**
- * @param {Buffer} code
- * @param {number} level
- */
-async function build(code, level) {
+/** @param {Buffer} code */
+async function build(code) {
   const { outputFiles, metafile } = await esbuild.build({
     absWorkingDir: ROOT,
     stdin: { contents: entryPoint(), resolveDir: ROOT },
     alias: ALIASES,
     inject: ['./browser/globals.mjs'],
-    plugins: [replacements(await compress(code, level))],
+    plugins: [replacements(await compress(code))],
     bundle: true,
     format: 'esm',
     target: 'es2022',
@@ -109,4 +108,4 @@ async function build(code, level) {
   for (const [name, data] of Object.entries(files)) writeFileSync(join(ROOT, 'dist', name), data)
 }
 
-build(readFileSync(process.argv[2]), Number(process.argv[3] ?? 19))
+build(readFileSync(process.argv[2]))

@@ -7,7 +7,7 @@ const { execFileSync } = require('node:child_process')
 const { once } = require('node:events')
 const { cpSync, readFileSync, writeFileSync } = require('node:fs')
 const { wrap } = require('node:module')
-const { join } = require('node:path')
+const { dirname, join } = require('node:path')
 const { test } = require('node:test')
 const { createContext, runInContext } = require('node:vm')
 const { Worker } = require('node:worker_threads')
@@ -130,16 +130,19 @@ test('with permissions, the package needs --allow-addons, and the error says so'
 })
 
 test('errors are converted in a separate VM context, as under Jest', () => {
-  const context = createContext({ Buffer, process })
-  const lib = join(__dirname, '../lib')
-  const load = (name) => {
-    if (!name.startsWith('./')) return require(name.replace('..', join(lib, '..')))
-    const module = { exports: {} }
-    const text = readFileSync(join(lib, name), 'utf8')
-    runInContext(wrap(text), context)(module.exports, load, module)
-    return module.exports
+  const context = createContext({ Buffer, TextDecoder, TextEncoder, crypto, process })
+  const modules = {}
+  const loadFrom = (folder) => (name) => {
+    const path = name.startsWith('.') ? join(folder, name) : name
+    if (!path.endsWith('.js')) return require(path)
+    if (!modules[path]) {
+      const module = (modules[path] = { exports: {} })
+      const define = runInContext(wrap(readFileSync(path, 'utf8')), context)
+      define(module.exports, loadFrom(dirname(path)), module, path, dirname(path))
+    }
+    return modules[path].exports
   }
-  const host = new (load('./host.js').Host)(1)
+  const host = new (loadFrom(__dirname)('../lib/host.js').Host)(1)
   assert.throws(() => host.initiate(1), { code: 'ERR_PLASMID_BUDGET', needed: 512 })
 })
 

@@ -3,15 +3,16 @@
 
 const { allBytes, bytesAt } = require('./memory.js')
 
-/** Up to this length, a loop converts ASCII faster than `TextEncoder` and `TextDecoder`. */
-const SHORT = 128
+/** Up to these lengths, a loop converts ASCII faster than Chromium's decoder and encoder. */
+const SHORT_READ = 48
+const SHORT_WRITE = 128
 
 const encoder = new TextEncoder()
 // Without this option, the decoder would drop a byte order mark at the start of a value.
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** An array for the character codes of a short string, for each length. */
-const codeArrays = Array.from({ length: SHORT + 1 }, (_, length) => Array(length).fill(0))
+const codeArrays = Array.from({ length: SHORT_READ + 1 }, (_, length) => Array(length).fill(0))
 
 /** The room in which `measureUtf8` encodes all but the longest strings. */
 const scratch = new Uint8Array(65_536)
@@ -32,7 +33,7 @@ function readUtf8(address, length) {
   const memory = allBytes()
   const start = address >>> 0
   if (length === -1) for (length = 0; memory[start + length] !== 0;) length += 1
-  if (length <= SHORT) {
+  if (length <= SHORT_READ) {
     const codes = codeArrays[length]
     let allBits = 0
     for (let at = 0; at < length; at += 1) allBits |= codes[at] = memory[start + at]
@@ -81,7 +82,7 @@ function writeUtf8(text, address, room) {
     return last.bytes.length
   }
   const length = Math.min(text.length, room)
-  if (length <= SHORT) {
+  if (length <= SHORT_WRITE) {
     let allBits = 0
     for (let at = 0; at < length; at += 1) allBits |= memory[start + at] = text.charCodeAt(at)
     if (allBits < 0x80) return length
