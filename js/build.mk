@@ -37,7 +37,8 @@ recordings:
 ifdef NODE
 # This uses the debug build of the demo, because a release build takes two minutes.
 test-js: examples-js js/node_modules recordings
-	cd js && npx tsc && npm run -s lint && $(if $(ONLY),node --test ../$(ONLY),npm -s test)
+	cd js && npx tsc && npx tsc -p browser && npx tsc -p ../docs/playground && npm run -s lint
+	cd js && $(if $(ONLY),node --test ../$(ONLY),npm -s test)
 
 # The same tests with the release build that users get, and a longer memory test.
 test-js-deep: js recordings
@@ -82,7 +83,7 @@ wasm: js/node_modules
 
 # The browser module in Node.js and in Chromium, and the fallback of Node.js.
 test-wasm: wasm recordings
-	cd js && npx tsc -p browser && node --test test/wasm/package.test.js
+	cd js && node --test test/wasm/package.test.js
 	$(call test-on-wasm,recordings original wasm/module,BUNDLE=1)
 	$(call test-on-wasm,host changes follow)
 

@@ -20,5 +20,8 @@ module.exports = [
   js.configs.recommended,
   { languageOptions: { globals: globals.node } },
   { files: ['**/*.js'], languageOptions: { sourceType: 'commonjs' } },
-  { files: ['cli/page/*.js'], languageOptions: { sourceType: 'module', globals: globals.browser } },
+  {
+    files: ['cli/page/*.js', 'docs/playground/*.js'],
+    languageOptions: { sourceType: 'module', globals: globals.browser },
+  },
 ]

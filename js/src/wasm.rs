@@ -60,4 +60,3 @@ extern "C" fn plasmid_lend(len: usize) -> *mut u8 {
 extern "C" fn plasmid_end_loans() {
     LOANS.take();
 }
-

@@ -36,7 +36,12 @@ async function listen(t, server = createServer(), connectTo = connect) {
     server.close()
     for (const socket of sockets) socket.destroy()
   })
-  return (options) => connectTo({ port: server.address().port, host: '127.0.0.1', ...options })
+  return (options) => {
+    const socket = connectTo({ port: server.address().port, host: '127.0.0.1', ...options })
+    // Destroy this end too. Otherwise it could get a reset after the test.
+    sockets.add(socket)
+    return socket
+  }
 }
 
 /** Create a temporary directory that is removed after the test. */

@@ -7,7 +7,7 @@ function equal(actual, expected) {
 const once = (emitter, event) =>
   new Promise((resolve, reject) => emitter.once(event, resolve).once('error', reject))
 
-/** The examples of the README of plasmid 0.0.0. Its `ps.createStream()` means `p.createStream()`. */
+/** The examples of the original README. Its `ps.createStream()` means `p.createStream()`. */
 async function originalExamples(plasmid) {
   var p = new plasmid.Host(1)
   p.set('key', 'value')
