@@ -8,7 +8,7 @@ use plasmid::{Follower, Node, Subscription};
 use tokio_tungstenite::tungstenite::protocol::Role;
 use tokio_tungstenite::tungstenite::{Message, WebSocket};
 
-use crate::helpers::{Agent, Reply, command, unique_name, until};
+use crate::helpers::{Agent, command, unique_name, until};
 
 const HANDSHAKE: &str = "GET /follow HTTP/1.1\r\nHost: shop.example\r\nConnection: Upgrade\r\n\
     Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\n\
@@ -39,8 +39,11 @@ fn handshake_on(mut stream: TcpStream, headers: &str) -> (u16, TcpStream) {
 }
 
 fn refusal(agent: &Agent, headers: &str) -> (u16, String) {
-    let reply = Reply::read(agent.connect(format!("{HANDSHAKE}{headers}\r\n").as_bytes()));
-    (reply.status, reply.text().to_owned())
+    let (status, mut stream) = handshake(agent, headers);
+    assert_ne!(status, 101, "{headers}");
+    let mut text = String::new();
+    stream.read_to_string(&mut text).expect("text");
+    (status, text)
 }
 
 struct Tab {
