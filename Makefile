@@ -25,11 +25,11 @@ all: library command
 demo: examples extension
 	$(BIN)/python examples/demo/run.py
 
-docs: $(VENV)/site
+docs: $(VENV)/site wasm
 	$(BIN)/python docs/site/build.py
 	@echo "make docs: serve the site with: python3 -m http.server -d target/docs/site"
 
-test: test-rust test-python test-js test-demo docs lint
+test: test-rust test-python test-js test-wasm test-demo docs lint
 	@echo "make test: everything passed"
 
 quick:

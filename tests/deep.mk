@@ -4,7 +4,8 @@
 # tests/README.md explains the variables. `make test-deep SEED=2` generates different schedules.
 
 .PHONY: test-deep test-random test-power test-fleets test-nodes test-c-deep test-python-deep soak
-test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python-deep test-js-deep
+test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python-deep test-js-deep \
+	test-wasm-deep
 	@echo "make test-deep: everything passed"
 
 tests := $(CARGO) test -q -p plasmid-tests
