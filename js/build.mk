@@ -89,6 +89,7 @@ test-wasm: wasm recordings
 
 # All tests on the fallback, more of them on the browser module, and every browser and bundler.
 test-wasm-deep: wasm recordings js extension
+	$(WASM_CARGO) clippy -q -p plasmid-js --target $(WASM_TARGET) -- -D warnings
 	$(call test-on-wasm,$(all-on-wasm) wasm/module)
 	$(call test-on-wasm,changes follow invalid-json push,BUNDLE=1)
 	cd js && DEEP=1 node --test test/wasm/package.test.js test/*.browser.test.js
