@@ -1,9 +1,13 @@
-//! Sets the SONAME of the shared library, because rustc does not.
+//! Sets the name by which programs load the shared library, because rustc does not.
 
 fn main() {
     println!("cargo:rerun-if-changed=build.rs");
-    // The SONAME does not follow the version, because compiled programs must keep loading.
-    if std::env::var("CARGO_CFG_TARGET_OS").as_deref() == Ok("linux") {
-        println!("cargo:rustc-cdylib-link-arg=-Wl,-soname,libplasmid.so.0.1");
-    }
+    // The name does not follow the version, because compiled programs must keep loading.
+    let name = match std::env::var("CARGO_CFG_TARGET_OS").as_deref() {
+        Ok("linux") => "-soname,libplasmid.so.0.1",
+        // The default is the path in the build directory. `@rpath` keeps the library relocatable.
+        Ok("macos") => "-install_name,@rpath/libplasmid.0.1.dylib",
+        _ => return,
+    };
+    println!("cargo:rustc-cdylib-link-arg=-Wl,{name}");
 }

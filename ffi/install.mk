@@ -4,7 +4,8 @@
 #   make install [PREFIX=/usr/local] [DESTDIR=]   installs what is built (needs no Rust)
 #   make deb                                      builds Debian packages in target/deb
 #
-# For musl, pass TARGET=x86_64-unknown-linux-musl to `make` and `make install`.
+# For musl, pass TARGET=x86_64-unknown-linux-musl to `make` and `make install`. For Windows, pass
+# TARGET=x86_64-pc-windows-gnu. The rules need GNU Make 3.81, which macOS has.
 #
 # The top-level Makefile includes this file. It also works on its own, from the repository root:
 # `make -f ffi/install.mk library`
@@ -12,6 +13,9 @@
 CARGO ?= cargo
 NM ?= nm
 OBJCOPY ?= objcopy
+DLLTOOL ?= $(firstword $(shell command -v $(subst -pc-windows-gnu,-w64-mingw32,$(TARGET))-dlltool) dlltool)
+# Apple's linker. Other systems do not have it.
+LD64 ?= $(if $(filter Darwin,$(plasmid_host)),ld)
 
 PREFIX ?= /usr/local
 BINDIR ?= $(PREFIX)/bin
@@ -20,13 +24,39 @@ INCLUDEDIR ?= $(PREFIX)/include
 # The directory into which cargo builds the library.
 PLASMID_BUILD ?= $(or $(CARGO_TARGET_DIR),target)/$(addsuffix /,$(TARGET))release
 # The program that is installed as the command. `make deb` builds it, unless another one is given.
-PLASMID_COMMAND ?= $(PLASMID_BUILD)/plasmid
+PLASMID_COMMAND ?= $(PLASMID_BUILD)/plasmid$(plasmid_exe)
 
 plasmid_make := $(MAKE) --no-print-directory -f ffi/install.mk
 plasmid_version := $(shell sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml | head -n 1)
 # ffi/build.rs sets the same SONAME. It does not follow the version, because the ABI only grows.
 plasmid_abi := 0.1
+plasmid_host := $(shell uname -s)
+plasmid_system := $(or $(TARGET),$(plasmid_host))
+
+# For each format: the shared library as cargo builds it, the file that is installed, the name by
+# which programs load it, the name by which they link it, and what the static library needs.
+ifneq ($(findstring apple,$(plasmid_system))$(filter Darwin,$(plasmid_system)),)
+plasmid_format := macho
+plasmid_built := libplasmid_ffi.dylib
+plasmid_file := libplasmid.$(plasmid_version).dylib
+plasmid_soname := libplasmid.$(plasmid_abi).dylib
+plasmid_link := libplasmid.dylib
+plasmid_needs :=
+else ifneq ($(findstring windows,$(plasmid_system))$(findstring _NT,$(plasmid_system)),)
+plasmid_format := pe
+plasmid_built := plasmid_ffi.dll
+plasmid_soname := plasmid.dll
+plasmid_link := libplasmid.dll.a
+plasmid_needs := ws2_32 ntdll userenv dbghelp
+plasmid_exe := .exe
+else
+plasmid_format := elf
+plasmid_built := libplasmid_ffi.so
+plasmid_file := libplasmid.so.$(plasmid_version)
 plasmid_soname := libplasmid.so.$(plasmid_abi)
+plasmid_link := libplasmid.so
+plasmid_needs := pthread dl
+endif
 
 .PHONY: library command archive install deb packages
 # Rust does not build shared libraries for musl. This uses `cargo rustc` because `cargo build` would
@@ -45,26 +75,82 @@ command:
 # code. It also drops embedded LLVM bitcode, which a linker plugin from another LLVM version would
 # try to read, and fail.
 #
-# musl has no stack unwinder, which panics need, so Rust's libunwind is linked in.
+# Mach-O puts an underscore before each name.
+archive: built = $(PLASMID_BUILD)/libplasmid_ffi.a
 archive: names = $(PLASMID_BUILD)/libplasmid.names
 archive: object = $(PLASMID_BUILD)/libplasmid.o
 archive:
-	@$(NM) -g --defined-only $(PLASMID_BUILD)/libplasmid_ffi.a 2>/dev/null \
-		| sed -n 's/.* T \(plasmid_\)/\1/p' > $(names)
-	@$(LD) -r --force-group-allocation --gc-sections $$(sed 's/^/-u /' $(names)) \
-		-o $(object) $(PLASMID_BUILD)/libplasmid_ffi.a $(if $(findstring musl,$(TARGET)),\
-			$$(rustc --print target-libdir --target $(TARGET))/self-contained/libunwind.a)
-	@$(OBJCOPY) --strip-debug -R .llvmbc -R .llvmcmd --keep-global-symbols=$(names) $(object)
+	@test -e $(built) || { echo "There is no $(built): run make first$(if \
+		$(plasmid_exe), with TARGET=x86_64-pc-windows-gnu)" >&2; exit 1; }
 	@rm -f $(PLASMID_BUILD)/libplasmid.a
-	@$(AR) rcs $(PLASMID_BUILD)/libplasmid.a $(object)
+	$(plasmid_archive_$(plasmid_format))
+
+plasmid_list_names = $(NM) -g $(built) 2>/dev/null | sed -n 's/.* T \(_*plasmid_\)/\1/p' > $(names) \
+	&& test -s $(names) || { echo "$(NM) finds no function in $(built): set NM" >&2; exit 1; }
+
+# musl has no stack unwinder, which panics need, so Rust's libunwind is linked in.
+define plasmid_archive_elf
+@$(plasmid_list_names)
+@$(LD) -r --force-group-allocation --gc-sections $$(sed 's/^/-u /' $(names)) \
+	-o $(object) $(built) $(if $(findstring musl,$(TARGET)),\
+		$$(rustc --print target-libdir --target $(TARGET))/self-contained/libunwind.a)
+@$(OBJCOPY) --strip-debug -R .llvmbc -R .llvmcmd --keep-global-symbols=$(names) $(object)
+@$(AR) rcs $(PLASMID_BUILD)/libplasmid.a $(object)
+endef
+
+# Only Apple's linker can prelink Mach-O. Without it, the library stays as rustc wrote it.
+ifneq ($(LD64),)
+plasmid_arch = $(patsubst aarch64,arm64,$(firstword $(subst -, ,$(TARGET)) $(shell uname -m)))
+plasmid_macos = $(or $(MACOSX_DEPLOYMENT_TARGET),11.0)
+define plasmid_archive_macho
+@$(plasmid_list_names)
+@$(LD64) -r -S -arch $(plasmid_arch) -platform_version macos $(plasmid_macos) $(plasmid_macos) \
+	-exported_symbols_list $(names) $$(sed 's/^/-u /' $(names)) -o $(object) $(built)
+@$(AR) rcs $(PLASMID_BUILD)/libplasmid.a $(object)
+endef
+else
+plasmid_archive_macho = @cp $(built) $(PLASMID_BUILD)/libplasmid.a
+endif
+
+# On Windows, the static library stays as rustc wrote it. An import library contains the name of its
+# DLL, so plasmid.dll needs a new one.
+define plasmid_archive_pe
+@$(plasmid_list_names)
+@cp $(built) $(PLASMID_BUILD)/libplasmid.a
+@{ echo LIBRARY $(plasmid_soname); echo EXPORTS; cat $(names); } > $(PLASMID_BUILD)/plasmid.def
+@$(DLLTOOL) -d $(PLASMID_BUILD)/plasmid.def -l $(PLASMID_BUILD)/$(plasmid_link)
+endef
+
+# Returns the path from the directory $(1) to $(2). All three are lists of components.
+plasmid_relative = $(if $(filter $(firstword $(1)),$(firstword $(2))),$(call plasmid_relative,\
+	$(wordlist 2,$(words $(1)),$(1)),$(wordlist 2,$(words $(2)),$(2))),$(patsubst %,..,$(1)) $(2))
+plasmid_split = $(subst /, ,$(abspath $(1)))
+plasmid_join = $(subst $() ,$(1),$(strip $(2)))
 
 # The installed files refer to each other by relative paths, so the prefix is relocatable. `@UP@` is
-# the relative path from a subdirectory of LIBDIR to PREFIX.
-plasmid_up = $$(realpath -ms --relative-to=$(LIBDIR)/pkgconfig $(PREFIX))
+# the relative path from a subdirectory of LIBDIR to PREFIX. On macOS, a program finds the library
+# only through a search path of its own.
+plasmid_up = $(call plasmid_join,/,$(call plasmid_relative,\
+	$(call plasmid_split,$(LIBDIR)/pkgconfig),$(call plasmid_split,$(PREFIX))))
+plasmid_rpath_macho := -Wl,-rpath,$${libdir}
 plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmid_soname)|g' \
-	-e "s|@UP@|$(plasmid_up)|g" \
+	-e 's|@UP@|$(plasmid_up)|g' \
+	-e 's|@BINDIR@|$(BINDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|g' \
-	-e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|g'
+	-e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|g' \
+	-e 's|@RPATH@|$(plasmid_rpath_$(plasmid_format))|g' \
+	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs))|g' \
+	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs))|g' -e 's| *$$||'
+
+# Windows looks for a DLL where it looks for programs.
+ifeq ($(plasmid_format),pe)
+plasmid_install_shared = install -d $(DESTDIR)$(BINDIR) && \
+	install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(DESTDIR)$(BINDIR)/$(plasmid_soname) && \
+	install -m 644 $(PLASMID_BUILD)/$(plasmid_link) $(lib)
+else
+plasmid_install_shared = install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(lib)/$(plasmid_file) && \
+	ln -sf $(plasmid_file) $(lib)/$(plasmid_soname) && ln -sf $(plasmid_soname) $(lib)/$(plasmid_link)
+endif
 
 install: lib = $(DESTDIR)$(LIBDIR)
 install:
@@ -72,11 +158,8 @@ install:
 		{ echo "There is no $(PLASMID_BUILD)/libplasmid.a: run make first" >&2; exit 1; }
 	install -d $(lib)/pkgconfig $(lib)/cmake/plasmid $(DESTDIR)$(INCLUDEDIR)
 	install -m 644 $(PLASMID_BUILD)/libplasmid.a $(lib)
-	@if [ -e $(PLASMID_BUILD)/libplasmid_ffi.so ]; then \
-		install -m 755 $(PLASMID_BUILD)/libplasmid_ffi.so $(lib)/libplasmid.so.$(plasmid_version) && \
-		ln -sf libplasmid.so.$(plasmid_version) $(lib)/$(plasmid_soname) && \
-		ln -sf $(plasmid_soname) $(lib)/libplasmid.so; fi
-	install -m 644 include/plasmid.h include/plasmid.hpp $(DESTDIR)$(INCLUDEDIR)
+	@if [ -e $(PLASMID_BUILD)/$(plasmid_built) ]; then $(plasmid_install_shared); fi
+	install -m 644 $(wildcard include/*.h include/*.hpp) $(DESTDIR)$(INCLUDEDIR)
 	@$(plasmid_fill) ffi/plasmid.pc.in > $(lib)/pkgconfig/plasmid.pc
 	@$(plasmid_fill) ffi/plasmidConfig.cmake.in > $(lib)/cmake/plasmid/plasmidConfig.cmake
 	@$(plasmid_fill) ffi/plasmidConfigVersion.cmake.in \
@@ -86,8 +169,9 @@ install:
 		$(lib)/cmake/plasmid/plasmidConfigVersion.cmake
 	@if [ -e $(PLASMID_COMMAND) ]; then \
 		install -d $(DESTDIR)$(BINDIR) && \
-		install -m 755 $(PLASMID_COMMAND) $(DESTDIR)$(BINDIR)/plasmid; fi
-	@# Refresh the loader's cache so that programs find the library. This fails without root.
+		install -m 755 $(PLASMID_COMMAND) $(DESTDIR)$(BINDIR)/plasmid$(plasmid_exe); fi
+	@# Refresh the loader's cache so that programs find the library. This fails without root, and on
+	@# systems that have no such cache.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
 deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command)
