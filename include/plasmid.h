@@ -272,7 +272,7 @@ plasmid_status plasmid_node_from_env(const plasmid_config *defaults,
 
 /**
  * Free a node. NULL is allowed. If the node is still running, this closes it like
- * `plasmid_node_close`, but ignores errors.
+ * `plasmid_node_close`, but ignores errors. See also `plasmid_node_owning_host`.
  */
 PLASMID_API void plasmid_node_free(plasmid_node *node);
 
@@ -751,7 +751,8 @@ PLASMID_API void plasmid_changes_free(plasmid_changes *changes);
  * A notifier that signals "news" when a host has changed, so that the program need not poll. Use
  * it in a loop with a `plasmid_changes` reader:
  *
- * 1. Call `plasmid_news_wait`. The first call returns immediately.
+ * 1. Call `plasmid_news_wait_uninterrupted` or `plasmid_news_wait`. The first call returns
+ *    immediately.
  * 2. Call `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. This rearms the notifier
  *    for the next change.
  *
@@ -765,12 +766,20 @@ PLASMID_API plasmid_status plasmid_news_new(const plasmid_host *host, plasmid_ne
 
 /**
  * Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
+ * Signals neither shorten nor extend the wait.
  *
  * Errors:
- * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The latter
- *   lets the program react to Ctrl-C and then call again.
+ * - `PLASMID_TIMED_OUT`: the timeout expired.
  * - `PLASMID_CLOSED`: the host is closed. The first call after closing still returns `PLASMID_OK`,
  *   so that the program reads the final changes.
+ */
+PLASMID_API
+plasmid_status plasmid_news_wait_uninterrupted(const plasmid_news *news,
+                                               uint64_t timeout_ms);
+
+/**
+ * Like `plasmid_news_wait_uninterrupted`, but also return `PLASMID_TIMED_OUT` when a signal
+ * handler has run in this thread. This lets the program react to Ctrl-C, and then call again.
  */
 PLASMID_API plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
 
@@ -782,7 +791,8 @@ PLASMID_API plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t 
  * then read all changes. The descriptor is non-blocking, so an event loop can also drain it
  * directly.
  *
- * Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor.
+ * Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor. There, call
+ * `plasmid_news_wait` in a thread, and let that thread wake the event loop.
  */
 PLASMID_API plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 
@@ -965,7 +975,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   `*out_len` to the number of bytes written.
  * - If the buffer is too short, the function only sets `*out_len` to the required capacity, and
  *   returns `PLASMID_BUFFER_TOO_SHORT`. So you can pass (NULL, 0) to query the length. Retry in a
- *   loop, because another thread can make the value longer between two calls.
+ *   loop, because another thread can make the value longer between two calls. The getters under
+ *   "Bindings for other languages" need no such loop.
  * - There are three exceptions. `plasmid_host_initiate` and `plasmid_host_receive` size their
  *   message to fit the buffer. The `_transmit` functions keep excess bytes for the next call. The
  *   `_error` functions truncate their text.
@@ -978,17 +989,20 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  * Errors
  * - Unless documented otherwise, a failed call changes nothing. It writes no outputs, except for
  *   new handles and `*out_len` as described above.
- * - The `_error` functions return the latest error text for a status. Iterators have no `_error`
- *   function: if creating one fails, get the text from its host or node.
+ * - The `_error` functions return the latest error text for a status. `plasmid_error_text` does so
+ *   for a handle of any type. If creating a handle fails, both the new handle and the one from
+ *   which it was created have the text.
  *
  * Threads and signals
  * - Any thread can call any function. Nodes, hosts and configs can be used concurrently. Readers
  *   see each update or batch atomically.
- * - Only one thread at a time can use a stream, exchange, batch or iterator. A concurrent call
- *   returns `PLASMID_BUSY`.
+ * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
+ *   call returns `PLASMID_BUSY`.
  * - Do not free a handle while another thread is using it.
  * - Only `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name` are async-signal-safe.
  *   The threads of a node never run the program's signal handlers.
+ * - A signal ends only `plasmid_news_wait` and `plasmid_host_wait_seen` early. It neither shortens
+ *   nor extends any other wait.
  *
  * Blocking
  * - Calls take a few microseconds unless documented otherwise.
@@ -1004,6 +1018,10 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   does not keep their files locked.
  * - If another thread was using a handle during the fork, the child must neither use nor free it.
  * - The library detects only fork(), not vfork(), _Fork() or clone().
+ *
+ * Windows
+ * - Paths and option texts are UTF-8. There are no forks, and `plasmid_news_fd` has no descriptor.
+ * - Define `PLASMID_STATIC` if you link the static library.
  *
  * Panics and memory exhaustion
  * - If a bug makes the library panic, it prints a line to standard error, and the call returns
@@ -1042,6 +1060,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *
  * Events are numbered consecutively from 1. `after` is the number of the last event that you have
  * read, or 0 at first. A node keeps its latest 256 events.
+ *
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
  *
  * Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
  */
@@ -1599,7 +1619,8 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
- *   text names a host that has not confirmed the state.
+ *   text names a host that has not confirmed the state. Signals do not affect a
+ *   `plasmid_receipt`.
  * - `PLASMID_CLOSED`: the host was closed before or during the call.
  */
 PLASMID_API
@@ -1607,6 +1628,43 @@ plasmid_status plasmid_host_wait_seen(const plasmid_host *host,
                                       uint64_t version,
                                       uint64_t peers,
                                       uint64_t timeout_ms);
+
+/**
+ * A pending `plasmid_host_wait_seen`. It collects confirmations until it is freed, even while no
+ * thread waits. Only one thread at a time can use a receipt.
+ */
+typedef struct plasmid_receipt plasmid_receipt;
+
+/**
+ * Start to collect confirmations, without blocking. `version` and `peers` are those of
+ * `plasmid_host_wait_seen`.
+ *
+ * Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
+ * starts extra rounds while a receipt exists.
+ *
+ * Returns `PLASMID_CLOSED` if the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_receipt_new(const plasmid_host *host,
+                                   uint64_t version,
+                                   uint64_t peers,
+                                   plasmid_receipt **receipt);
+
+/**
+ * Block until enough hosts have confirmed the state, for at most `timeout_ms`. `UINT64_MAX` means
+ * no timeout. Signals neither shorten nor extend the wait.
+ *
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the timeout expired. The error text names a host that has not confirmed
+ *   the state. A later call continues the wait.
+ * - `PLASMID_CLOSED`: the host was closed before enough hosts had confirmed.
+ */
+PLASMID_API plasmid_status plasmid_receipt_wait(plasmid_receipt *receipt, uint64_t timeout_ms);
+
+/** Free a receipt. NULL is allowed. */
+PLASMID_API void plasmid_receipt_free(plasmid_receipt *receipt);
 
 /**
  * Get the number of keys in a participant's map, not counting deleted keys.
@@ -2592,6 +2650,104 @@ plasmid_status plasmid_host_max_message_bytes(const plasmid_host *host,
  * fragments over several rounds.
  */
 PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, size_t *bytes);
+
+/*
+ * ---- Bindings for other languages ---------------------------------------------------------------
+ *
+ * These functions suit runtimes with a garbage collector. They need no pointers inside structs, and
+ * no loop that enlarges a buffer. Access a `plasmid_bytes` with `plasmid_bytes_data`, and free it
+ * with `plasmid_bytes_free`, even on failure. docs/embedding.md explains how to write a binding.
+ */
+
+/**
+ * Like `plasmid_node_host`, but the new host shares the ownership of the node. So does every
+ * handle that is created from this host, such as a reader of changes. Use this function if a
+ * garbage collector frees the handles, because it may free a node whose host is still in use.
+ *
+ * `plasmid_node_free` then does not close the node while another owner exists. Freeing the last
+ * owner closes it, and blocks like `plasmid_node_close`. That function still closes the node at
+ * once.
+ */
+PLASMID_API plasmid_status plasmid_node_owning_host(const plasmid_node *node, plasmid_host **host);
+
+/**
+ * Get the latest error text for `status` from a handle of any type, including iterators and
+ * handles whose creation failed. Pass the handle and the status of the failed call.
+ *
+ * The text is never truncated. It is empty if no call on this handle has returned `status`. It
+ * belongs to the handle and not to a thread, so any thread can ask for it. If two threads get the
+ * same status from one handle, both may read the later text.
+ */
+PLASMID_API
+plasmid_status plasmid_error_text(const void *handle,
+                                  plasmid_status status,
+                                  plasmid_bytes **text);
+
+/**
+ * Like `plasmid_host_changes`, but take the fields of `plasmid_changes_options` as arguments.
+ * (NULL, 0) or 0 selects the default.
+ */
+PLASMID_API
+plasmid_status plasmid_host_changes_with(const plasmid_host *host,
+                                         const void *prefix,
+                                         size_t prefix_len,
+                                         const void *participant,
+                                         size_t participant_len,
+                                         const void *cursor,
+                                         size_t cursor_len,
+                                         size_t page_size,
+                                         plasmid_changes **changes);
+
+/**
+ * Like `plasmid_host_set_secrets`, but take the secrets as one text: each in hexadecimal digits,
+ * with commas between them.
+ */
+PLASMID_API
+plasmid_status plasmid_host_set_secrets_text(plasmid_host *host,
+                                             const void *text,
+                                             size_t text_len);
+
+/** Like `plasmid_host_get`, but return the value as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_host_get_bytes(const plasmid_host *host,
+                                      const void *key,
+                                      size_t key_len,
+                                      plasmid_bytes **value);
+
+/** Like `plasmid_shared_get`, but return the value as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_shared_get_bytes(const plasmid_host *host,
+                                        const void *key,
+                                        size_t key_len,
+                                        plasmid_bytes **value);
+
+/** Like `plasmid_shared_last_refusal`, but return the text as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_shared_last_refusal_bytes(const plasmid_host *host,
+                                                 plasmid_bytes **text);
+
+/** Like `plasmid_node_event`, but return the text as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_node_event_bytes(const plasmid_node *node,
+                                        uint64_t after,
+                                        uint64_t timeout_ms,
+                                        plasmid_bytes **text,
+                                        uint64_t *number);
+
+/** Like `plasmid_node_problems`, but return the text as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_node_problems_bytes(const plasmid_node *node,
+                                           plasmid_bytes **text);
+
+/** Like `plasmid_node_report`, but return the text as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_node_report_bytes(const plasmid_node *node,
+                                         plasmid_bytes **text);
+
+/** Like `plasmid_node_metrics`, but return the text as a `plasmid_bytes`. */
+PLASMID_API
+plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
+                                          plasmid_bytes **text);
 
 /*
  * ---- Versions -----------------------------------------------------------------------------------

@@ -11,6 +11,7 @@ use std::ptr::{self, NonNull};
 use std::slice;
 
 use crate::status::{Failure, Outcome, PLASMID_BUFFER_TOO_SHORT};
+use crate::sys;
 
 /// An input argument: bytes borrowed from the C program for the duration of one call.
 pub(crate) struct Input<'a> {
@@ -42,10 +43,7 @@ impl<'a> Input<'a> {
 
     /// Returns the bytes as a string of the operating system. Only Unix allows invalid UTF-8.
     pub(crate) fn os_str(&self) -> Outcome<&'a OsStr> {
-        #[cfg(unix)]
-        let text = Some(std::os::unix::ffi::OsStrExt::from_bytes(self.bytes()?));
-        #[cfg(not(unix))]
-        let text = std::str::from_utf8(self.bytes()?).ok().map(OsStr::new);
+        let text = sys::os_str(self.bytes()?);
         text.ok_or_else(|| Failure::invalid(format!("the {} is not UTF-8", self.name)))
     }
 }

@@ -227,6 +227,31 @@ pub unsafe extern "C" fn plasmid_host_changes(
     })
 }
 
+/// Like `plasmid_host_changes`, but take the fields of `plasmid_changes_options` as arguments.
+/// (NULL, 0) or 0 selects the default.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_changes_with(
+    host: *const plasmid_host,
+    prefix: *const c_void,
+    prefix_len: usize,
+    participant: *const c_void,
+    participant_len: usize,
+    cursor: *const c_void,
+    cursor_len: usize,
+    page_size: usize,
+    changes: *mut *mut plasmid_changes,
+) -> plasmid_status {
+    let slice = |data: *const c_void, len| plasmid_slice { data: data.cast(), len };
+    let options = plasmid_changes_options {
+        prefix: slice(prefix, prefix_len),
+        participant: slice(participant, participant_len),
+        cursor: slice(cursor, cursor_len),
+        page_size,
+    };
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    unsafe { plasmid_host_changes(host, &raw const options, changes) }
+}
+
 /// Get the next change. Its slices stay valid until the next call on this reader.
 ///
 /// Unread changes to the same key are merged: the reader returns only the newest value or the

@@ -6,9 +6,9 @@ use std::sync::{Mutex, MutexGuard};
 use plasmid::Settings;
 
 use crate::boundary::{Buffer, Input, Out};
-use crate::fork;
 use crate::handle::{self, Handle, Inner, Object, Ref, free, impl_handle};
 use crate::status::{Failure, Outcome, plasmid_status};
+use crate::sys;
 
 /// When not all updates fit in a message, send all updates of one participant before those of the
 /// next, starting with the participant that has the most pending updates.
@@ -82,7 +82,7 @@ pub(crate) fn create_from_config<H: Handle>(
     out: Out<*mut H>,
     create: impl FnOnce(Settings) -> Outcome<H::Object>,
 ) -> plasmid_status {
-    fork::register_once();
+    sys::detect_forks();
     if config.is_null() {
         handle::create(out, || create(Settings::new()))
     } else {

@@ -3,10 +3,13 @@
 use std::alloc::{self, Layout};
 use std::any::type_name;
 use std::borrow::Cow;
+use std::ffi::c_void;
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
-use std::sync::{Mutex, MutexGuard, PoisonError, TryLockError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+
+use plasmid::Node;
 
 use crate::boundary::{Buffer, Out, Slot};
 use crate::status::{
@@ -27,6 +30,9 @@ pub(crate) trait Handle: Sized + Send + Sync {
 /// Implements [`Handle`] for `$handle`, whose object has the type `$object`.
 macro_rules! impl_handle {
     ($handle:ident, $object:ty) => {
+        // `error_text` relies on this.
+        const _: () = assert!(std::mem::offset_of!($handle, inner) == 0);
+
         impl $crate::handle::Handle for $handle {
             type Object = $object;
 
@@ -44,9 +50,13 @@ pub(crate) use impl_handle;
 
 /// The contents of a handle. If creation failed, `object` holds the error, and every call on the
 /// handle returns it.
+#[repr(C)]
 pub(crate) struct Inner<T> {
-    object: Outcome<T>,
+    /// This field is the first, so that [`error_text`] finds it in a handle of any type.
     errors: ErrorTexts,
+    object: Outcome<T>,
+    /// The node that this handle keeps running. Handles that are created from this one inherit it.
+    owned_node: Option<Arc<Node>>,
 }
 
 /// The object behind a handle.
@@ -131,7 +141,7 @@ impl<'a, H: Handle> Ref<'a, H> {
         self,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,
     ) -> Outcome<T> {
-        let Some(Inner { object, errors }) = self.0.map(H::inner) else {
+        let Some(Inner { object, errors, .. }) = self.0.map(H::inner) else {
             let name = type_name::<H>().rsplit("::").next().unwrap_or_default();
             return Err(Failure::invalid(format!("the {name} is NULL")));
         };
@@ -153,6 +163,16 @@ impl<'a, H: Handle> Ref<'a, H> {
         self,
         out: Out<*mut M>,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<M::Object>,
+    ) -> plasmid_status {
+        let owned_node = self.0.and_then(|handle| handle.inner().owned_node.clone());
+        self.create_owning(out, |object| Ok((work(object)?, owned_node)))
+    }
+
+    /// Like [`create`](Self::create), but `work` also returns the node that the new handle owns.
+    pub(crate) fn create_owning<M: Handle>(
+        self,
+        out: Out<*mut M>,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<Contents<M>>,
     ) -> plasmid_status {
         match out.required() {
             Ok(place) => put_new_handle(place, self.try_call(work)),
@@ -176,17 +196,37 @@ pub(crate) fn create<M: Handle>(
     work: impl FnOnce() -> Outcome<M::Object>,
 ) -> plasmid_status {
     match out.required() {
-        Ok(place) => put_new_handle(place, catch(work)),
+        Ok(place) => put_new_handle(place, catch(|| Ok((work()?, None)))),
         Err(failure) => failure.status,
     }
 }
 
-/// Wraps `object` in a new handle, to be released with [`free`], and writes the handle to `place`.
-/// Writes NULL if allocation fails.
-fn put_new_handle<M: Handle>(place: Slot<*mut M>, object: Outcome<M::Object>) -> plasmid_status {
-    let (status, errors) = (status_of(&object), ErrorTexts::default());
-    let object = object.map_err(|failure| errors.record(failure));
-    let handle = allocate(M::new(Inner { object, errors }));
+/// Returns the latest error text for `status` in a handle of any type.
+///
+/// # Safety
+///
+/// `handle` must meet the requirements of [`Ref::new`], for some type of handle.
+pub(crate) unsafe fn error_text(handle: *const c_void, status: plasmid_status) -> Outcome<String> {
+    // SAFETY: every handle starts with its `Inner`, which starts with the `ErrorTexts`.
+    let errors = unsafe { handle.cast::<ErrorTexts>().as_ref() };
+    Ok(errors.ok_or_else(|| Failure::invalid("the handle is NULL"))?.text(status).into_owned())
+}
+
+/// The object of a new handle, and the node that the handle owns.
+type Contents<M> = (<M as Handle>::Object, Option<Arc<Node>>);
+
+/// Wraps `contents` in a new handle, to be released with [`free`], and writes the handle to
+/// `place`. Writes NULL if allocation fails.
+fn put_new_handle<M: Handle>(
+    place: Slot<*mut M>,
+    contents: Outcome<Contents<M>>,
+) -> plasmid_status {
+    let (status, errors) = (status_of(&contents), ErrorTexts::default());
+    let (object, owned_node) = match contents {
+        Ok((object, owned_node)) => (Ok(object), owned_node),
+        Err(failure) => (Err(errors.record(failure)), None),
+    };
+    let handle = allocate(M::new(Inner { errors, object, owned_node }));
     place.put(handle);
     if handle.is_null() { PLASMID_INTERNAL } else { status }
 }

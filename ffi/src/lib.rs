@@ -12,6 +12,7 @@
 // The header states the safety requirements once, for all functions.
 #![allow(clippy::missing_safety_doc)]
 
+mod allocating;
 mod batch;
 mod boundary;
 mod changes;
@@ -21,21 +22,18 @@ mod durable;
 mod exchange;
 #[cfg(feature = "forced-panic")]
 mod forced_panic;
-mod fork;
 mod handle;
 mod host;
 mod iterate;
 mod limits;
-#[cfg(unix)]
 mod metrics;
-#[cfg(unix)]
 mod monitor;
 mod news;
-#[cfg(unix)]
 mod node;
 mod options;
 mod participant;
 mod read;
+mod receipt;
 mod rows;
 mod secrets;
 mod shared;
@@ -43,9 +41,11 @@ mod slice;
 mod snapshot;
 mod status;
 mod stream;
+mod sys;
 mod version;
 mod write;
 
+pub use allocating::*;
 pub use batch::*;
 pub use changes::*;
 pub use config::*;
@@ -57,16 +57,14 @@ pub use forced_panic::*;
 pub use host::*;
 pub use iterate::*;
 pub use limits::*;
-#[cfg(unix)]
 pub use metrics::*;
-#[cfg(unix)]
 pub use monitor::*;
 pub use news::*;
-#[cfg(unix)]
 pub use node::*;
 pub use options::*;
 pub use participant::*;
 pub use read::*;
+pub use receipt::*;
 pub use secrets::*;
 pub use shared::*;
 pub use slice::*;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use plasmid::{MemberState, Stats};
+use plasmid::{Event, MemberState, Node, Stats};
 
 use crate::boundary::{Buffer, Out};
 use crate::handle::{Inner, Ref, free, impl_handle};
@@ -14,7 +14,7 @@ use crate::node::plasmid_node;
 use crate::read::or_not_found;
 use crate::rows::Rows;
 use crate::slice::plasmid_slice;
-use crate::status::plasmid_status;
+use crate::status::{Outcome, plasmid_status};
 
 /// The member is running and reachable, as far as this node knows.
 pub const PLASMID_MEMBER_ALIVE: u32 = 1;
@@ -153,6 +153,8 @@ pub unsafe extern "C" fn plasmid_node_address(
 /// Events are numbered consecutively from 1. `after` is the number of the last event that you have
 /// read, or 0 at first. A node keeps its latest 256 events.
 ///
+/// An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+///
 /// Returns `PLASMID_NOT_FOUND` if no event occurs within `timeout_ms`, or if the node is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_event(
@@ -169,12 +171,16 @@ pub unsafe extern "C" fn plasmid_node_event(
         unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len), Out::new("number", number)) };
     node.call(|node| {
         let (out, number) = (out.check()?, number.required()?);
-        let events = node.events(after, Duration::from_millis(timeout_ms));
-        let event = events.first().ok_or_else(exhausted)?;
+        let event = next_event(node, after, timeout_ms)?;
         out.put(event.text.as_bytes())?;
         number.put(event.number);
         Ok(())
     })
+}
+
+pub(crate) fn next_event(node: &Node, after: u64, timeout_ms: u64) -> Outcome<Event> {
+    let events = node.events(after, Duration::from_millis(timeout_ms));
+    events.into_iter().next().ok_or_else(exhausted)
 }
 
 /// Copy a diagnostic report to `out`, as JSON. It contains the node's id, addresses, statistics,
@@ -203,11 +209,12 @@ pub unsafe extern "C" fn plasmid_node_problems(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, out) = unsafe { (Ref::new(node), Buffer::new(out, out_cap, out_len)) };
-    node.call(|node| {
-        // A problem can quote a path, which can contain a newline.
-        let lines = node.problems().into_iter().map(|text| text.replace('\n', "\\n") + "\n");
-        out.check()?.put(lines.collect::<String>().as_bytes())
-    })
+    node.call(|node| out.check()?.put(problem_lines(node).as_bytes()))
+}
+
+pub(crate) fn problem_lines(node: &Node) -> String {
+    // A problem can quote a path, which can contain a newline.
+    node.problems().into_iter().map(|text| text.replace('\n', "\\n") + "\n").collect()
 }
 
 /// Get the statistics of a node. Pass `sizeof *stats` as `size`: future versions may append fields

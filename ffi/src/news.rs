@@ -1,4 +1,4 @@
-//! Blocking waits: for changes to a host (`plasmid_news`), and for replication to peers.
+//! `plasmid_news`: waiting for changes to a host.
 
 use std::time::Duration;
 
@@ -8,11 +8,13 @@ use crate::boundary::Out;
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
+use crate::sys;
 
 /// A notifier that signals "news" when a host has changed, so that the program need not poll. Use
 /// it in a loop with a `plasmid_changes` reader:
 ///
-/// 1. Call `plasmid_news_wait`. The first call returns immediately.
+/// 1. Call `plasmid_news_wait_uninterrupted` or `plasmid_news_wait`. The first call returns
+///    immediately.
 /// 2. Call `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. This rearms the notifier
 ///    for the next change.
 ///
@@ -50,12 +52,24 @@ pub unsafe extern "C" fn plasmid_news_free(news: *mut plasmid_news) {
 }
 
 /// Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
+/// Signals neither shorten nor extend the wait.
 ///
 /// Errors:
-/// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The latter
-///   lets the program react to Ctrl-C and then call again.
+/// - `PLASMID_TIMED_OUT`: the timeout expired.
 /// - `PLASMID_CLOSED`: the host is closed. The first call after closing still returns `PLASMID_OK`,
 ///   so that the program reads the final changes.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_news_wait_uninterrupted(
+    news: *const plasmid_news,
+    timeout_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let news = unsafe { Ref::new(news) };
+    news.call(|news| or_timed_out(news.wait(timeout(timeout_ms))?))
+}
+
+/// Like `plasmid_news_wait_uninterrupted`, but also return `PLASMID_TIMED_OUT` when a signal
+/// handler has run in this thread. This lets the program react to Ctrl-C, and then call again.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_wait(
     news: *const plasmid_news,
@@ -63,12 +77,11 @@ pub unsafe extern "C" fn plasmid_news_wait(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
-    news.call(|news| {
-        if news.wait_or_signal(timeout(timeout_ms))? {
-            return Ok(());
-        }
-        Err(Failure::new(PLASMID_TIMED_OUT, "there is no news"))
-    })
+    news.call(|news| or_timed_out(news.wait_or_signal(timeout(timeout_ms))?))
+}
+
+fn or_timed_out(is_news: bool) -> Outcome {
+    if is_news { Ok(()) } else { Err(Failure::new(PLASMID_TIMED_OUT, "there is no news")) }
 }
 
 /// Get a file descriptor for `poll` and event loops that becomes readable when the host may have
@@ -78,7 +91,8 @@ pub unsafe extern "C" fn plasmid_news_wait(
 /// then read all changes. The descriptor is non-blocking, so an event loop can also drain it
 /// directly.
 ///
-/// Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor.
+/// Returns `PLASMID_NOT_FOUND` on Windows, which has no such descriptor. There, call
+/// `plasmid_news_wait` in a thread, and let that thread wake the event loop.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_news_fd(
     news: *const plasmid_news,
@@ -87,56 +101,15 @@ pub unsafe extern "C" fn plasmid_news_fd(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (news, fd) = unsafe { (Ref::new(news), Out::new("fd", fd)) };
     news.call(|news| {
-        fd.required()?.put(descriptor(news)?);
+        let place = fd.required()?;
+        place.put(sys::descriptor(news).ok_or_else(|| {
+            Failure::not_found("this platform has no file descriptors: wait in a thread instead")
+        })?);
         Ok(())
     })
 }
 
-#[cfg(unix)]
-fn descriptor(news: &News) -> Outcome<i32> {
-    Ok(std::os::fd::AsRawFd::as_raw_fd(news))
-}
-
-#[cfg(not(unix))]
-fn descriptor(_: &News) -> Outcome<i32> {
-    Err(Failure::not_found("this platform has no file descriptors: use plasmid_news_wait"))
-}
-
-/// Block until this host's state has been replicated to other hosts, so that it survives the exit
-/// of this process. A node or another thread must keep gossiping during the call.
-///
-/// If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
-/// 0, wait until they have the host's entire state as of this call, including shared keys and
-/// copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
-/// initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
-/// arrives on that stream.
-///
-/// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
-/// but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
-///
-/// Errors:
-/// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
-///   text names a host that has not confirmed the state.
-/// - `PLASMID_CLOSED`: the host was closed before or during the call.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn plasmid_host_wait_seen(
-    host: *const plasmid_host,
-    version: u64,
-    peers: u64,
-    timeout_ms: u64,
-) -> plasmid_status {
-    // SAFETY: the C program passes a valid handle, as the header requires.
-    let host = unsafe { Ref::new(host) };
-    let given = |number: u64| Some(number).filter(|number| *number > 0);
-    host.call(|host| {
-        let waiting = host.begin_wait_seen(given(version), given(peers))?;
-        if waiting.wait_or_signal(timeout(timeout_ms))? {
-            return Ok(());
-        }
-        Err(waiting.timed_out()?.into())
-    })
-}
-
-fn timeout(ms: u64) -> Option<Duration> {
+/// Converts a `timeout_ms`. `None` means no timeout.
+pub(crate) fn timeout(ms: u64) -> Option<Duration> {
     (ms < u64::MAX).then(|| Duration::from_millis(ms))
 }

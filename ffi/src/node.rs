@@ -1,6 +1,7 @@
 //! `plasmid_node`: a host that discovers its cluster and gossips in a background thread.
 
 use std::ffi::c_void;
+use std::sync::Arc;
 use std::time::Duration;
 
 use plasmid::{Host, Node, NodeBuilder, OptionValue, Settings};
@@ -14,19 +15,19 @@ use crate::status::{Failure, Outcome, plasmid_status};
 /// A running member of a cluster. Its background thread discovers the other members and stays in
 /// sync with them. Use `plasmid_node_host` to read and write its state. A node is thread-safe.
 pub struct plasmid_node {
-    inner: Inner<Node>,
+    inner: Inner<Arc<Node>>,
 }
-impl_handle!(plasmid_node, Node);
+impl_handle!(plasmid_node, Arc<Node>);
 
-impl Object for Node {
-    type Guard<'a> = &'a Node;
+impl Object for Arc<Node> {
+    type Guard<'a> = &'a Arc<Node>;
 
-    fn acquire(&self) -> Outcome<&Node> {
+    fn acquire(&self) -> Outcome<&Arc<Node>> {
         Ok(self)
     }
 }
 
-fn start(settings: Settings) -> Outcome<Node> {
+fn start(settings: Settings) -> Outcome<Arc<Node>> {
     // The crate would report `PLASMID_ADDRESS`, and name no C function.
     if settings.config().cluster.is_empty() {
         return Err(Failure::invalid(
@@ -34,7 +35,7 @@ fn start(settings: Settings) -> Outcome<Node> {
              PLASMID_CLUSTER for a node that reads the environment",
         ));
     }
-    Ok(NodeBuilder::from(settings).start()?)
+    Ok(Arc::new(NodeBuilder::from(settings).start()?))
 }
 
 /// Start a node. `config` must have a cluster name. The call does not wait for other nodes, so it
@@ -91,7 +92,7 @@ pub unsafe extern "C" fn plasmid_node_from_env(
 }
 
 /// Free a node. NULL is allowed. If the node is still running, this closes it like
-/// `plasmid_node_close`, but ignores errors.
+/// `plasmid_node_close`, but ignores errors. See also `plasmid_node_owning_host`.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_node_free(node: *mut plasmid_node) {
     // SAFETY: the C program passes a valid handle, as the header requires.
@@ -125,6 +126,23 @@ pub unsafe extern "C" fn plasmid_node_host(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
     node.create(host, |node| Ok(Host::clone(node.host())))
+}
+
+/// Like `plasmid_node_host`, but the new host shares the ownership of the node. So does every
+/// handle that is created from this host, such as a reader of changes. Use this function if a
+/// garbage collector frees the handles, because it may free a node whose host is still in use.
+///
+/// `plasmid_node_free` then does not close the node while another owner exists. Freeing the last
+/// owner closes it, and blocks like `plasmid_node_close`. That function still closes the node at
+/// once.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_owning_host(
+    node: *const plasmid_node,
+    host: *mut *mut plasmid_host,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (node, host) = unsafe { (Ref::new(node), Out::new("host", host)) };
+    node.create_owning(host, |node| Ok((Host::clone(node.host()), Some(Arc::clone(node)))))
 }
 
 /// Block until the node has found another node and received that node's entire state, for at most

@@ -28,7 +28,7 @@ pub unsafe extern "C" fn plasmid_host_get(
     };
     host.read(|host| {
         let out = out.check()?;
-        out.put(or_not_found(host.get(key.bytes()?), "the key has no value")?)
+        out.put(or_not_found(host.get(key.bytes()?), NO_VALUE)?)
     })
 }
 
@@ -60,7 +60,7 @@ pub unsafe extern "C" fn plasmid_host_get_from(
     host.read(|host| {
         let (out, participant, key) = (out.check()?, participant.bytes()?, key.bytes()?);
         let participant = or_not_found(host.participant(participant), UNKNOWN_PARTICIPANT)?;
-        out.put(or_not_found(participant.get(key), "the key has no value")?)
+        out.put(or_not_found(participant.get(key), NO_VALUE)?)
     })
 }
 
@@ -196,6 +196,7 @@ pub unsafe extern "C" fn plasmid_host_forgotten(
     unsafe { read_number(host, Out::new("count", count), |host| host.view().forgotten()) }
 }
 
+pub(crate) const NO_VALUE: &str = "the key has no value";
 pub(crate) const UNKNOWN_PARTICIPANT: &str = "the host does not know this participant";
 
 /// Converts `None` into `PLASMID_NOT_FOUND` with the error text `otherwise`.

@@ -2,7 +2,7 @@
 
 use std::ffi::c_void;
 
-use plasmid::{OptionValue, Secret, core, new_secret};
+use plasmid::{OptionValue, Secret, Settings, core, new_secret};
 
 use crate::boundary::{Buffer, Input, Out};
 use crate::config::{plasmid_config, set};
@@ -93,6 +93,23 @@ pub unsafe extern "C" fn plasmid_host_set_secrets(
     host.call(|host| {
         let secrets = secrets?.into_iter().map(|secret| parse(secret.bytes()?));
         Ok(host.set_secrets(secrets.collect::<Outcome<_>>()?)?)
+    })
+}
+
+/// Like `plasmid_host_set_secrets`, but take the secrets as one text: each in hexadecimal digits,
+/// with commas between them.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_set_secrets_text(
+    host: *mut plasmid_host,
+    text: *const c_void,
+    text_len: usize,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, text) = unsafe { (Ref::new(host), Input::new("text", text, text_len)) };
+    host.call(|host| {
+        let mut settings = Settings::new();
+        settings.set_text("secrets", text.os_str()?)?;
+        Ok(host.set_secrets(settings.config().secrets)?)
     })
 }
 

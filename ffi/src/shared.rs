@@ -10,7 +10,7 @@ use crate::handle::Ref;
 use crate::host::plasmid_host;
 use crate::iterate::{entry_rows, plasmid_entries};
 use crate::read::{or_not_found, read_number};
-use crate::status::plasmid_status;
+use crate::status::{Outcome, plasmid_status};
 use crate::write::change;
 
 /// Set a key in the shared map. Every host can write every shared key, and a value remains after
@@ -141,9 +141,11 @@ pub unsafe extern "C" fn plasmid_shared_get(
     };
     host.read(|host| {
         let out = out.check()?;
-        out.put(or_not_found(host.view().get_shared(key.bytes()?), "the shared key has no value")?)
+        out.put(or_not_found(host.view().get_shared(key.bytes()?), NO_SHARED_VALUE)?)
     })
 }
+
+pub(crate) const NO_SHARED_VALUE: &str = "the shared key has no value";
 
 /// Create an iterator over the keys and values of the shared map, sorted by key.
 ///
@@ -212,10 +214,10 @@ pub unsafe extern "C" fn plasmid_shared_last_refusal(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, out) = unsafe { (Ref::new(host), Buffer::new(out, out_cap, out_len)) };
-    host.read(|host| {
-        let out = out.check()?;
-        let refusal =
-            or_not_found(host.last_shared_refusal(), "no write of a shared key was refused")?;
-        out.put(refusal.to_string().as_bytes())
-    })
+    host.read(|host| out.check()?.put(last_refusal(host)?.as_bytes()))
+}
+
+pub(crate) fn last_refusal(host: &core::Host) -> Outcome<String> {
+    let refusal = or_not_found(host.last_shared_refusal(), "no write of a shared key was refused")?;
+    Ok(refusal.to_string())
 }

@@ -134,6 +134,48 @@ static void check_alive(void) {
   plasmid_host_free(host);
 }
 
+static void check_bindings(void) {
+  plasmid_host *host = host_of(node);
+  FAILS(host, plasmid_node_owning_host(NULL, &created));
+  INVALID(plasmid_node_owning_host(node, NULL));
+  FAILS(bytes, plasmid_error_text(NULL, PLASMID_LIMIT, &created));
+  INVALID(plasmid_error_text(node, PLASMID_LIMIT, NULL));
+  FAILS(changes, plasmid_host_changes_with(NULL, NULL, 0, NULL, 0, NULL, 0, 0, &created));
+  FAILS(changes, plasmid_host_changes_with(host, NULL, 1, NULL, 0, NULL, 0, 0, &created));
+  FAILS(changes, plasmid_host_changes_with(host, NULL, 0, NULL, 1, NULL, 0, 0, &created));
+  FAILS(changes, plasmid_host_changes_with(host, NULL, 0, NULL, 0, NULL, 1, 0, &created));
+  INVALID(plasmid_host_changes_with(host, NULL, 0, NULL, 0, NULL, 0, 0, NULL));
+  INVALID(plasmid_host_set_secrets_text(NULL, BYTES("a")));
+  INVALID(plasmid_host_set_secrets_text(host, NULL, 1));
+  INVALID(plasmid_host_set_secrets_text(host, NULL, 0));
+  INVALID(plasmid_host_set_secrets_text(host, BYTES(" , ")));
+  INVALID(plasmid_host_set_secrets_text(host, BYTES("\xff")));
+  INVALID(plasmid_news_wait_uninterrupted(NULL, 0));
+  FAILS(receipt, plasmid_receipt_new(NULL, 0, 0, &created));
+  INVALID(plasmid_receipt_new(host, 0, 0, NULL));
+  INVALID(plasmid_receipt_wait(NULL, 0));
+  plasmid_receipt_free(NULL);
+
+  FAILS(bytes, plasmid_host_get_bytes(NULL, BYTES("k"), &created));
+  FAILS(bytes, plasmid_host_get_bytes(host, NULL, 1, &created));
+  INVALID(plasmid_host_get_bytes(host, BYTES("k"), NULL));
+  FAILS(bytes, plasmid_shared_get_bytes(NULL, BYTES("k"), &created));
+  FAILS(bytes, plasmid_shared_get_bytes(host, NULL, 1, &created));
+  INVALID(plasmid_shared_get_bytes(host, BYTES("k"), NULL));
+  FAILS(bytes, plasmid_shared_last_refusal_bytes(NULL, &created));
+  INVALID(plasmid_shared_last_refusal_bytes(host, NULL));
+  FAILS(bytes, plasmid_node_event_bytes(NULL, 0, 0, &created, &number));
+  FAILS(bytes, plasmid_node_event_bytes(node, 0, 0, &created, NULL));
+  INVALID(plasmid_node_event_bytes(node, 0, 0, NULL, &number));
+  FAILS(bytes, plasmid_node_problems_bytes(NULL, &created));
+  INVALID(plasmid_node_problems_bytes(node, NULL));
+  FAILS(bytes, plasmid_node_report_bytes(NULL, &created));
+  INVALID(plasmid_node_report_bytes(node, NULL));
+  FAILS(bytes, plasmid_node_metrics_bytes(NULL, &created));
+  INVALID(plasmid_node_metrics_bytes(node, NULL));
+  plasmid_host_free(host);
+}
+
 int main(void) {
   node = start("a", cluster_config());
   memset(out, 'x', sizeof out);
@@ -142,6 +184,7 @@ int main(void) {
   check_monitoring();
   check_counters();
   check_alive();
+  check_bindings();
 
   // No output was written, and the node still works.
   CHECK(len == 77 && number == 77);

@@ -7,7 +7,7 @@ use crate::generate;
 use crate::toolchain::{Language, compile, repository};
 
 /// The functions under "Start here", sorted by name.
-const START_HERE: [&str; 41] = [
+const START_HERE: [&str; 42] = [
     "plasmid_changes_free",
     "plasmid_changes_next",
     "plasmid_config_add_secret",
@@ -33,6 +33,7 @@ const START_HERE: [&str; 41] = [
     "plasmid_news_free",
     "plasmid_news_new",
     "plasmid_news_wait",
+    "plasmid_news_wait_uninterrupted",
     "plasmid_node_close",
     "plasmid_node_error",
     "plasmid_node_free",

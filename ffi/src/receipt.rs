@@ -1,0 +1,113 @@
+//! Waiting until peers have a host's state: in one call, or with a `plasmid_receipt`.
+
+use std::sync::Mutex;
+use std::time::{Duration, Instant};
+
+use plasmid::{Host, WaitSeen};
+
+use crate::boundary::Out;
+use crate::handle::{Inner, Ref, free, impl_handle};
+use crate::host::plasmid_host;
+use crate::news::timeout;
+use crate::status::{Outcome, plasmid_status};
+
+fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
+    let given = |number: u64| Some(number).filter(|number| *number > 0);
+    Ok(host.begin_wait_seen(given(version), given(peers))?)
+}
+
+/// Block until this host's state has been replicated to other hosts, so that it survives the exit
+/// of this process. A node or another thread must keep gossiping during the call.
+///
+/// If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
+/// 0, wait until they have the host's entire state as of this call, including shared keys and
+/// copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
+/// initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
+/// arrives on that stream.
+///
+/// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
+/// but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
+///
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
+///   text names a host that has not confirmed the state. Signals do not affect a
+///   `plasmid_receipt`.
+/// - `PLASMID_CLOSED`: the host was closed before or during the call.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_wait_seen(
+    host: *const plasmid_host,
+    version: u64,
+    peers: u64,
+    timeout_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let host = unsafe { Ref::new(host) };
+    host.call(|host| {
+        let waiting = begin(host, version, peers)?;
+        if waiting.wait_or_signal(timeout(timeout_ms))? {
+            return Ok(());
+        }
+        Err(waiting.timed_out()?.into())
+    })
+}
+
+/// A pending `plasmid_host_wait_seen`. It collects confirmations until it is freed, even while no
+/// thread waits. Only one thread at a time can use a receipt.
+pub struct plasmid_receipt {
+    inner: Inner<Mutex<WaitSeen>>,
+}
+impl_handle!(plasmid_receipt, Mutex<WaitSeen>);
+
+/// Start to collect confirmations, without blocking. `version` and `peers` are those of
+/// `plasmid_host_wait_seen`.
+///
+/// Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
+/// starts extra rounds while a receipt exists.
+///
+/// Returns `PLASMID_CLOSED` if the host is closed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_receipt_new(
+    host: *const plasmid_host,
+    version: u64,
+    peers: u64,
+    receipt: *mut *mut plasmid_receipt,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, receipt) = unsafe { (Ref::new(host), Out::new("receipt", receipt)) };
+    host.create(receipt, |host| Ok(Mutex::new(begin(host, version, peers)?)))
+}
+
+/// Block until enough hosts have confirmed the state, for at most `timeout_ms`. `UINT64_MAX` means
+/// no timeout. Signals neither shorten nor extend the wait.
+///
+/// An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+///
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the timeout expired. The error text names a host that has not confirmed
+///   the state. A later call continues the wait.
+/// - `PLASMID_CLOSED`: the host was closed before enough hosts had confirmed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_receipt_wait(
+    receipt: *mut plasmid_receipt,
+    timeout_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let receipt = unsafe { Ref::new(receipt) };
+    receipt.call(|waiting| {
+        let start = Instant::now();
+        let rest = || timeout(timeout_ms).map(|all| all.saturating_sub(start.elapsed()));
+        while !waiting.wait_or_signal(rest())? {
+            if rest() == Some(Duration::ZERO) {
+                return Err(waiting.timed_out()?.into());
+            }
+        }
+        Ok(())
+    })
+}
+
+/// Free a receipt. NULL is allowed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_receipt_free(receipt: *mut plasmid_receipt) {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    unsafe { free(receipt) };
+}
