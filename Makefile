@@ -29,7 +29,7 @@ docs: $(VENV)/site wasm
 	$(BIN)/python docs/site/build.py
 	@echo "make docs: serve the site with: python3 -m http.server -d target/docs/site"
 
-test: test-rust test-python test-js test-wasm test-demo docs lint
+test: test-rust test-python test-wasm test-js test-demo docs lint
 	@echo "make test: everything passed"
 
 quick:
