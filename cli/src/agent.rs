@@ -32,7 +32,6 @@ use std::thread;
 use plasmid::{Node, NodeBuilder};
 use serde_json::json;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::oneshot;
 
 use crate::agent::access::Access;
@@ -40,6 +39,7 @@ use crate::agent::followers::{Followers, Publication};
 use crate::agent::routes::Site;
 use crate::agent::state::State;
 use crate::agent::token::Token;
+use crate::sys;
 use crate::text::escaped;
 
 /// The arguments of `plasmid agent`.
@@ -82,12 +82,11 @@ pub(crate) struct Args {
     json: bool,
 }
 
-/// Runs the node until the process gets SIGINT or SIGTERM, or the node fails.
+/// Runs the node until the process is asked to end, or the node fails.
 pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
-        let mut interrupt = signal(SignalKind::interrupt())?;
-        let mut terminate = signal(SignalKind::terminate())?;
+        let stop_request = sys::stop_request()?;
         // An agent that cannot serve must fail before it joins the cluster.
         let http = args.http.map(|address| listen(address, &args)).transpose()?;
         let publication = publication(&args)?;
@@ -106,8 +105,7 @@ pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>
         };
         let serve_until_signal = async {
             let result = tokio::select! {
-                _ = interrupt.recv() => Ok(()),
-                _ = terminate.recv() => Ok(()),
+                () = stop_request => Ok(()),
                 result = serve => result,
             };
             if let Some(followers) = &followers {

@@ -20,6 +20,7 @@ mod limits;
 mod output;
 mod parallel;
 mod progress;
+mod sys;
 mod text;
 mod visit;
 

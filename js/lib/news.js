@@ -3,18 +3,50 @@
 const { Socket } = require('node:net')
 const { native, toBuffer } = require('./native.js')
 
+/** @typedef {{ ref(): void, unref(): void, destroy(): void }} Pipe */
+
+/** @type {(host: unknown, onSignal: () => void) => Pipe} */
+function openSocket(host, onSignal) {
+  const { descriptor, news } = native.news(host)
+  // Node.js closes the descriptor together with the socket.
+  const socket = new Socket({ fd: descriptor, readable: true, writable: false })
+  return socket.on('data', onSignal).on('close', () => native.freeNews(news))
+}
+
+/** @type {(host: unknown, onSignal: () => void) => Pipe} */
+function openCallback(host, onSignal) {
+  let isOpen = true
+  const news = native.newsCallback(host, () => {
+    if (!isOpen) return
+    native.rearmNews(news)
+    onSignal()
+  })
+  // The callback cannot keep the process running, but a timer can.
+  const timer = setInterval(() => {}, 2 ** 31 - 1)
+  return {
+    ref: () => timer.ref(),
+    unref: () => timer.unref(),
+    destroy() {
+      isOpen = false
+      clearInterval(timer)
+      native.freeNews(news)
+    },
+  }
+}
+
 /**
  * Wakes the readers and the pushing streams that wait for the next change of a host.
  *
  * A plain host changes only during calls from JavaScript, so those calls wake the readers directly.
  * A node's host also changes in the node's thread, which signals the change through a pipe.
+ * On Windows, a callback takes the place of the pipe.
  */
 class News {
   /** @type {Set<(value?: unknown) => void>} */
   #readers = new Set()
   /** @type {Set<() => void>} */
   #watchers = new Set()
-  /** @type {Socket | undefined} */
+  /** @type {Pipe | undefined} */
   #pipe
   /**
    * The position up to which `watch` has skipped the change feed.
@@ -29,14 +61,10 @@ class News {
    * @param {unknown} host
    */
   openPipe(host) {
-    const { descriptor, news } = native.news(host)
-    // Node.js closes the descriptor together with the socket.
-    this.#pipe = new Socket({ fd: descriptor, readable: true, writable: false })
-    this.#pipe.on('data', () => {
+    this.#pipe = (native.newsCallback ? openCallback : openSocket)(host, () => {
       this.wake()
       this.onSignal()
     })
-    this.#pipe.on('close', () => native.freeNews(news))
     this.#pipe.unref()
   }
 

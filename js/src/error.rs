@@ -2,6 +2,8 @@
 
 use plasmid::{Error, core};
 
+use crate::sys::node_errno;
+
 /// Converts an error for JavaScript. The first line of the message holds the error code and any
 /// `name=value` properties. The remaining lines are the human-readable text.
 pub(crate) fn js_error(error: impl Into<Error>) -> napi::Error {
@@ -11,7 +13,7 @@ pub(crate) fn js_error(error: impl Into<Error>) -> napi::Error {
             format!(" limit={} max={max}", limit.name())
         }
         Error::Host(core::Error::BudgetTooSmall { needed }) => format!(" needed={needed}"),
-        _ => error.os_code().map(|errno| format!(" errno={errno}")).unwrap_or_default(),
+        _ => error.os_code().map_or(String::new(), |code| format!(" errno={}", node_errno(code))),
     };
     napi::Error::from_reason(format!("{}{properties}\n{error}", error.kind().code()))
 }

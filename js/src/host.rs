@@ -12,6 +12,7 @@ use crate::error::js_error;
 use crate::handle::Handle;
 use crate::options;
 use crate::queue::Queue;
+use crate::sys::now;
 use crate::value::{Bytes, Data, Name, Raw};
 
 /// A host (standalone or part of a node) with its JavaScript-specific state.
@@ -70,11 +71,7 @@ pub fn restore_host(snapshot: Bytes, given: Object<'_>, is_text: bool) -> Result
 /// Whether a warning about `subject` is due. A host allows one a minute for each subject.
 #[napi(catch_unwind)]
 pub fn may_warn(host: Handle<Host>, subject: String) -> bool {
-    #[cfg(not(target_family = "wasm"))]
-    let now = std::time::UNIX_EPOCH.elapsed().unwrap_or_default();
-    #[cfg(target_family = "wasm")]
-    let now = crate::wasm::now();
-    host.warnings.lock().unwrap_or_else(PoisonError::into_inner).allows(&subject, now)
+    host.warnings.lock().unwrap_or_else(PoisonError::into_inner).allows(&subject, now())
 }
 
 #[napi(catch_unwind)]

@@ -19,8 +19,6 @@ mod handle;
 mod host;
 mod hot;
 #[cfg(not(target_family = "wasm"))]
-mod news;
-#[cfg(not(target_family = "wasm"))]
 mod node;
 mod options;
 mod promise;
@@ -29,7 +27,6 @@ mod read;
 mod shared;
 mod slot;
 mod stream;
+mod sys;
 mod value;
-#[cfg(target_family = "wasm")]
-mod wasm;
 mod write;

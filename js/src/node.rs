@@ -11,7 +11,7 @@ use crate::error::js_error;
 use crate::handle::Handle;
 use crate::host::Host;
 use crate::options;
-use crate::promise;
+use crate::promise::catch_panic;
 use crate::value::{Count, Name, Number};
 
 /// Starts a node. The environment `variables` override the options in `given`. If the calling
@@ -77,7 +77,7 @@ pub fn node_readiness(node: Handle<Node>, is_last: bool) -> Result<Option<bool>>
 
 #[napi(catch_unwind)]
 pub fn node_close(env: &Env, node: Handle<Node>, host: Handle<Host>) -> Result<Object<'_>> {
-    promise::spawn(env, move || {
+    spawn(env, move || {
         host.flush();
         node.close()
     })
@@ -122,4 +122,21 @@ pub fn node_events(node: Handle<Node>, after: Number) -> Vec<Event> {
     let events = node.events(after.0, Duration::ZERO);
     let event = |event: plasmid::Event| Event { number: Count(event.number), text: event.text };
     events.into_iter().map(event).collect()
+}
+
+/// Runs `work` on a new thread and returns a promise for its result.
+///
+/// This is for work that waits for peers. The libuv pool has only four threads, and the rest of the
+/// program needs them.
+fn spawn(
+    env: &Env,
+    work: impl FnOnce() -> std::result::Result<(), plasmid::Error> + Send + 'static,
+) -> Result<Object<'_>> {
+    let (deferred, promise) = env.create_deferred()?;
+    let run = move || match catch_panic(work) {
+        Ok(()) => deferred.resolve(|_| Ok(())),
+        Err(error) => deferred.reject(error),
+    };
+    std::thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
+    Ok(promise)
 }

@@ -34,26 +34,8 @@ impl<R: ToNapiValue + TypeName + Send + 'static> Task for Job<R> {
     }
 }
 
-/// Runs `work` on a new thread and returns a promise for its result.
-///
-/// This is for work that waits for peers. The libuv pool has only four threads, and the rest of the
-/// program needs them.
-#[cfg(not(target_family = "wasm"))]
-pub(crate) fn spawn(
-    env: &Env,
-    work: impl FnOnce() -> Result<(), plasmid::Error> + Send + 'static,
-) -> napi::Result<napi::bindgen_prelude::Object<'_>> {
-    let (deferred, promise) = env.create_deferred()?;
-    let run = move || match catch_panic(work) {
-        Ok(()) => deferred.resolve(|_| Ok(())),
-        Err(error) => deferred.reject(error),
-    };
-    std::thread::Builder::new().spawn(run).map_err(|_| js_error(plasmid::Error::Threads))?;
-    Ok(promise)
-}
-
 /// Runs `work` and converts a panic to an error.
-fn catch_panic<R>(work: impl FnOnce() -> Result<R, plasmid::Error>) -> napi::Result<R> {
+pub(crate) fn catch_panic<R>(work: impl FnOnce() -> Result<R, plasmid::Error>) -> napi::Result<R> {
     let result = std::panic::catch_unwind(std::panic::AssertUnwindSafe(work));
     result.unwrap_or(Err(plasmid::Error::Panicked)).map_err(js_error)
 }

@@ -8,6 +8,8 @@ use napi::bindgen_prelude::{
     BigInt, BufferSlice, Either, Env, FromNapiValue, Result, ToNapiValue, TypeName, ValueType, sys,
 };
 
+use crate::sys::IS_WASM;
+
 /// The number of bytes that [`Bytes`] can store without a heap allocation.
 const INLINE_CAPACITY: usize = 48;
 
@@ -180,7 +182,7 @@ impl ToNapiValue for Raw {
     unsafe fn to_napi_value(env: sys::napi_env, Raw(bytes): Self) -> Result<sys::napi_value> {
         // SAFETY: napi-rs passes a valid environment.
         unsafe {
-            if cfg!(target_family = "wasm") || bytes.len() > MAX_LATIN1_LEN {
+            if IS_WASM || bytes.len() > MAX_LATIN1_LEN {
                 return buffer(env, &bytes);
             }
             let env = Env::from_raw(env);

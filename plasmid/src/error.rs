@@ -69,7 +69,7 @@ pub enum FileError {
         doing: &'static str,
         /// The kind of I/O error.
         kind: io::ErrorKind,
-        /// The operating system's error code (`errno`), if there is one.
+        /// The operating system's error code, if there is one. On Unix, it is an `errno`.
         code: Option<i32>,
         /// A human-readable description.
         text: String,

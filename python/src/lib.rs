@@ -25,6 +25,7 @@ mod secrets;
 mod shared_map;
 mod state;
 mod stream;
+mod sys;
 mod text;
 mod threads;
 mod value;

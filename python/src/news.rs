@@ -18,7 +18,7 @@ const FALLBACK_SIGNAL_INTERVAL: Duration = Duration::from_millis(500);
 pub(crate) struct News {
     /// Keeps the host open. Dropping the last `HostHandle` closes the host, with the GIL released.
     _host: HostHandle,
-    news: plasmid::News,
+    pub(crate) news: plasmid::News,
 }
 
 #[pymethods]
@@ -34,11 +34,6 @@ impl News {
     #[pyo3(signature = (timeout=None))]
     fn wait(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
         wait(py, timeout, |timeout| self.news.wait_or_signal(Some(timeout)))
-    }
-
-    #[cfg(unix)]
-    fn fileno(&self) -> i32 {
-        std::os::fd::AsRawFd::as_raw_fd(&self.news)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Fits the number of followers into the limit of open files.
 
-use nix::sys::resource::{Resource, getrlimit, setrlimit};
+use crate::sys::raise_file_limit;
 
 const DEFAULT_FOLLOWERS: u32 = 10_000;
 
@@ -11,10 +11,8 @@ const OTHER_FILES: u64 = 768;
 /// that fit, and fails if that is less than `wanted`.
 pub(super) fn reserve(wanted: Option<u32>) -> Result<u32, String> {
     let followers = wanted.unwrap_or(DEFAULT_FOLLOWERS);
-    let (soft, hard) = getrlimit(Resource::RLIMIT_NOFILE)
+    let files = raise_file_limit(u64::from(followers) + OTHER_FILES)
         .map_err(|error| format!("cannot read the limit of open files: {error}"))?;
-    let raised = (u64::from(followers) + OTHER_FILES).clamp(soft, hard);
-    let files = setrlimit(Resource::RLIMIT_NOFILE, raised, hard).map_or(soft, |()| raised);
     let room = u32::try_from(files.saturating_sub(OTHER_FILES)).unwrap_or(u32::MAX);
     if room < wanted.unwrap_or(1) {
         return Err(format!(

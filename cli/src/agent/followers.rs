@@ -49,10 +49,10 @@ impl Followers {
 
     /// Passes the node's changes on to the followers. Returns only after an error.
     pub(super) async fn publish(&self, state: &State) -> Result<(), Box<dyn Error>> {
-        let mut wakeups = state.wakeups()?;
+        let wakeups = state.wakeups()?;
         loop {
             match self.update(state).await {
-                Ok(()) => wakeups.next().await?,
+                Ok(()) => wakeups.wait_async().await?,
                 Err(plasmid::Error::Host(error)) => {
                     log::warn("update", format!("cannot publish the keys: {error}"));
                     self.is_serving.send_replace(false);

@@ -45,8 +45,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 
 pub(super) fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-    // A restarted agent must not wait for the connections of its predecessor to time out.
-    socket.set_reuseaddr(true)?;
+    crate::sys::allow_rebinding(&socket)?;
     socket.set_send_buffer_size(SOCKET_BYTES)?;
     socket.bind(address)?;
     socket.listen(BACKLOG)

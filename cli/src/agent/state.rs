@@ -1,13 +1,10 @@
 //! The node, as the handlers of requests use it.
 
 use std::error::Error;
-use std::os::fd::AsFd as _;
 use std::sync::Arc;
 use std::time::Duration;
 
 use plasmid::{News, Node};
-use tokio::io::AsyncReadExt as _;
-use tokio::net::unix::pipe;
 use tokio::sync::{Mutex, watch};
 
 /// The minimum time between two announcements of changes. A key that is written several times
@@ -71,33 +68,16 @@ impl State {
 
     /// Notifies the subscribers of changes. Returns only after an error.
     pub(super) async fn announce_news(&self) -> Result<(), Box<dyn Error>> {
-        let mut wakeups = self.wakeups()?;
+        let wakeups = self.wakeups()?;
         loop {
-            wakeups.next().await?;
+            wakeups.wait_async().await?;
             self.news.send_replace(());
             tokio::time::sleep(NEWS_INTERVAL).await;
         }
     }
 
     /// Returns a way to wait for changes without the delay of [`subscribe`](State::subscribe).
-    pub(super) fn wakeups(&self) -> Result<Wakeups, Box<dyn Error>> {
-        let news = self.node.host().news()?;
-        let pipe = pipe::Receiver::from_owned_fd(news.as_fd().try_clone_to_owned()?)?;
-        Ok(Wakeups { _news: news, pipe })
-    }
-}
-
-/// The node's [`News`], for a task.
-pub(super) struct Wakeups {
-    _news: News,
-    pipe: pipe::Receiver,
-}
-
-impl Wakeups {
-    pub(super) async fn next(&mut self) -> Result<(), Box<dyn Error>> {
-        match self.pipe.read(&mut [0; 4096]).await? {
-            0 => Err(plasmid::Error::Closed.into()),
-            _ => Ok(()),
-        }
+    pub(super) fn wakeups(&self) -> Result<News, plasmid::Error> {
+        self.node.host().news()
     }
 }

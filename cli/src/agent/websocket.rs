@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use futures_util::{SinkExt as _, StreamExt as _};
 use hyper::body::Bytes;
-use nix::sys::socket::{setsockopt, sockopt};
 use plasmid::Subscription;
+use socket2::SockRef;
 use tokio::io::{self, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 use tokio::sync::{OwnedSemaphorePermit, watch};
@@ -68,8 +68,8 @@ impl From<plasmid::Error> for End {
 impl Session {
     /// Serves the follower on a connection that has completed the handshake.
     pub(super) async fn run(mut self, stream: TcpStream) {
-        let _ = setsockopt(&stream, sockopt::SndBuf, &SOCKET_SEND_BYTES);
-        let _ = setsockopt(&stream, sockopt::RcvBuf, &SOCKET_RECEIVE_BYTES);
+        let _ = SockRef::from(&stream).set_send_buffer_size(SOCKET_SEND_BYTES);
+        let _ = SockRef::from(&stream).set_recv_buffer_size(SOCKET_RECEIVE_BYTES);
         let config = WebSocketConfig::default()
             .max_message_size(Some(Subscription::MAX_MESSAGE_BYTES))
             .max_frame_size(Some(Subscription::MAX_MESSAGE_BYTES))

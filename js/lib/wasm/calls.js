@@ -7,7 +7,7 @@ const { allBytes, bytesAt, useMemory, writeU32 } = require('./memory.js')
 const { OK } = require('./status.js')
 
 /**
- * The exports of the module. `../../src/wasm.rs` defines those that start with `plasmid_`.
+ * The exports of the module. `../../src/sys/wasm.rs` defines those that start with `plasmid_`.
  * @typedef {object} Exports
  * @property {WebAssembly.Memory} memory
  * @property {WebAssembly.Table} __indirect_function_table

@@ -13,7 +13,7 @@ const { refuseMissing } = require('./missing.js')
 const { readUtf8 } = require('./text.js')
 
 /**
- * The imports that `../../src/wasm.rs` declares.
+ * The imports that `../../src/sys/wasm.rs` declares.
  * @type {Record<string, (...args: number[]) => unknown>}
  */
 const platformFunctions = {

@@ -104,10 +104,13 @@ impl Error {
         }
     }
 
-    /// The operating system's error code (`errno`) of a failed file operation.
+    /// The operating system's error code (`errno`) of a failed file operation. On Windows, it is
+    /// the nearest `errno` of the C library, and [`FileError::Io`] has the original code.
     pub const fn os_code(&self) -> Option<i32> {
         match self {
-            Error::File { error: FileError::Io { code, .. }, .. } => *code,
+            Error::File { error: FileError::Io { kind, code: Some(code), .. }, .. } => {
+                Some(crate::sys::files::errno(*kind, *code))
+            }
             _ => None,
         }
     }

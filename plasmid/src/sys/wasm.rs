@@ -104,6 +104,10 @@ impl Flag {
         self.0.swap(false, Ordering::SeqCst)
     }
 
+    pub(crate) fn is_set(&self) -> bool {
+        self.0.load(Ordering::SeqCst)
+    }
+
     /// Fails, because nothing else could run during the sleep and set the flag.
     pub(crate) fn sleep(&self, _: Option<Duration>) -> Result<bool, &'static str> {
         Err("WebAssembly cannot block: use a timeout of zero, and try again after a message")

@@ -1,6 +1,8 @@
 //! Notifications that a host has unread changes.
 
+use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::{self, Poll};
 use std::time::Duration;
 
 use crate::error::Error;
@@ -79,9 +81,11 @@ impl Host {
 /// are possible. A node also signals it for each event and each step towards readiness, so an event
 /// loop needs no other descriptor.
 ///
-/// On Unix, an event loop can poll its file descriptor (`AsFd`). When the descriptor is readable,
-/// first drain it, which never blocks, and then read the changes. Each waiting thread or task needs
-/// its own `News`.
+/// A thread calls [`wait`](News::wait), and a task calls [`wait_async`](News::wait_async). Each
+/// waiting thread or task needs its own `News`.
+///
+/// On Unix, an event loop can also poll its file descriptor (`AsFd`). When the descriptor is
+/// readable, first drain it, which never blocks, and then read the changes.
 #[derive(Debug)]
 pub struct News {
     host: Host,
@@ -110,6 +114,33 @@ impl News {
     #[doc(hidden)]
     pub fn wait_or_signal(&self, timeout: Option<Duration>) -> Result<bool, Error> {
         self.wait_until(timeout, true)
+    }
+
+    /// Like [`wait`](News::wait) without a timeout, for a task of any async runtime. Cancelling
+    /// the future loses no signal.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`] and [`Error::Forked`], as in [`wait`](News::wait).
+    pub async fn wait_async(&self) -> Result<(), Error> {
+        poll_fn(|context| {
+            if self.wait(Some(Duration::ZERO))? {
+                return Poll::Ready(Ok(()));
+            }
+            self.wake_when_signalled(context.waker());
+            Poll::Pending
+        })
+        .await
+    }
+
+    /// Wakes `task` once, as soon as this handle is signalled, and does not reset the handle.
+    /// Language bindings use it where there is no descriptor.
+    ///
+    /// The thread that changes the host wakes `task`, and may hold the host's lock meanwhile. So
+    /// waking must neither block nor use the host.
+    #[doc(hidden)]
+    pub fn wake_when_signalled(&self, task: &task::Waker) {
+        self.waker.wake_when_set(task);
     }
 
     fn wait_until(&self, timeout: Option<Duration>, until_signal: bool) -> Result<bool, Error> {

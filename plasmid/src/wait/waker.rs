@@ -1,6 +1,8 @@
 //! Wakes a blocked thread or an event loop.
 
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::task;
 use std::time::Duration;
 
 use crate::error::Error;
@@ -12,6 +14,10 @@ pub(crate) struct Waker {
     pub(crate) flag: Flag,
     /// [`OFF`], or the state of a call of [`catch`](Waker::catch).
     catcher: AtomicU8,
+    /// The task to wake when the flag is set next.
+    task: Mutex<Option<task::Waker>>,
+    /// Whether a task has ever waited. Until then, [`wake`](Waker::wake) skips that lock.
+    has_tasks: AtomicBool,
 }
 
 const OFF: u8 = 0;
@@ -26,7 +32,8 @@ impl Waker {
     /// [`Error::Descriptors`] if the process cannot open another pipe.
     pub(crate) fn new() -> Result<Self, Error> {
         let flag = Flag::new().map_err(|_| Error::Descriptors)?;
-        Ok(Waker { flag, catcher: AtomicU8::new(OFF) })
+        let (task, has_tasks) = Default::default();
+        Ok(Waker { flag, catcher: AtomicU8::new(OFF), task, has_tasks })
     }
 
     /// Sets the flag and wakes the waiting thread. Never blocks.
@@ -35,7 +42,30 @@ impl Waker {
             self.catcher.compare_exchange(CATCHING, CAUGHT, Ordering::SeqCst, Ordering::SeqCst);
         if before == Err(OFF) {
             self.flag.wake();
+            if self.has_tasks.load(Ordering::SeqCst) {
+                self.wake_task();
+            }
         }
+    }
+
+    /// Wakes `task` once, as soon as the flag is set. It replaces any earlier task.
+    pub(crate) fn wake_when_set(&self, task: &task::Waker) {
+        self.has_tasks.store(true, Ordering::SeqCst);
+        let _earlier = self.task().replace(task.clone());
+        if self.flag.is_set() {
+            self.wake_task();
+        }
+    }
+
+    fn wake_task(&self) {
+        let task = self.task().take();
+        if let Some(task) = task {
+            task.wake();
+        }
+    }
+
+    fn task(&self) -> MutexGuard<'_, Option<task::Waker>> {
+        self.task.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Runs `work`, and returns whether the waker was woken meanwhile. Such a wakeup does not set

@@ -82,12 +82,9 @@ class Changes(Generic[T]):
 
 
 async def readable(news: _News) -> None:
-    """Wait until the host signals something new on its file descriptor."""
+    """Wait until the host signals something new."""
     import asyncio
 
-    loop, event = asyncio.get_running_loop(), asyncio.Event()
-    loop.add_reader(news.fileno(), event.set)
-    try:
-        await event.wait()
-    finally:
-        loop.remove_reader(news.fileno())
+    import plasmid._sys
+
+    await plasmid._sys.wait_for_either(news, asyncio.Event())

@@ -1,6 +1,7 @@
 # Type stubs of the extension module. test_stubs.py copies the docstrings here from the Rust source,
 # and generates the types of the options from the crate's table.
 
+import sys
 from collections.abc import ItemsView, Iterable, Iterator, KeysView, MutableMapping, ValuesView
 from os import PathLike
 from types import GenericAlias, TracebackType
@@ -1318,7 +1319,12 @@ class Exchange:
 class _News:
     def __new__(cls, host: Host[Any]) -> _News: ...
     def wait(self, timeout: float | None = None) -> bool: ...
-    def fileno(self) -> int: ...
+    if sys.platform == "win32":
+        def post_when_signalled(self, ticket: int) -> None: ...
+        @staticmethod
+        def take_tickets() -> list[int]: ...
+    else:
+        def fileno(self) -> int: ...
 
 @final
 class _Watch(Generic[T]):

@@ -66,7 +66,7 @@ fn only_the_listed_files_contain_unsafe_code() {
             "js/src/handle.rs",
             "js/src/hot.rs",
             "js/src/value.rs",
-            "js/src/wasm",
+            "js/src/sys/wasm",
         ];
         let is_allowed = allowed.iter().any(|directory| file.name.starts_with(directory));
         file.name.ends_with(".rs") && !is_allowed && marks.iter().any(|mark| line.contains(mark))

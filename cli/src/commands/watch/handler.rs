@@ -2,21 +2,18 @@
 
 use std::ffi::{OsStr, OsString};
 use std::io::Write as _;
-use std::os::unix::ffi::OsStrExt as _;
 use std::process::{Command, Stdio};
 
 use plasmid::Change;
 
 use crate::failure::{Failure, Result};
 use crate::output::tell;
+use crate::sys::{self, MAX_VARIABLE_BYTES, NOT_IN_VARIABLES};
 use crate::text::{base64, quoted};
-
-/// The size of the largest variable. Linux refuses to start a program with one of 128 KiB.
-const MAX_VARIABLE_BYTES: usize = 64 << 10;
 
 /// Runs the program, and waits for it. Its failure is reported, but does not end the watch.
 pub(super) fn run(program: &OsStr, arguments: &[OsString], change: &Change<'_>) -> Result {
-    let (origin, name) = (change.origin(), quoted(program.as_bytes()));
+    let (origin, name) = (change.origin(), quoted(program.as_encoded_bytes()));
     let subject =
         format!("{} {}", change.name(), quoted(change.key().unwrap_or(origin.participant)));
     let mut command = Command::new(program);
@@ -33,12 +30,14 @@ pub(super) fn run(program: &OsStr, arguments: &[OsString], change: &Change<'_>) 
         // This process may itself run under a watch.
         command.env_remove(variable).env_remove(&encoded);
         let Some(bytes) = bytes else { continue };
-        if bytes.len() <= MAX_VARIABLE_BYTES && !bytes.contains(&0) {
-            command.env(variable, OsStr::from_bytes(bytes));
+        if let Some(value) = sys::variable(bytes).filter(|_| bytes.len() <= MAX_VARIABLE_BYTES) {
+            command.env(variable, value);
         } else if variable == "PLASMID_VALUE" {
             tell(&format!("{subject}: {variable} cannot hold the value, so read standard input"));
         } else {
-            tell(&format!("{subject}: {variable} cannot hold a zero byte, so read {encoded}"));
+            tell(&format!(
+                "{subject}: {variable} cannot hold {NOT_IN_VARIABLES}, so read {encoded}"
+            ));
             command.env(encoded, base64(bytes));
         }
     }

@@ -4,9 +4,33 @@ use std::fs::{File, Metadata, OpenOptions};
 use std::io::{self, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 
+/// The codes of Windows for a file that another program has opened or locked.
+const SHARING_VIOLATION: i32 = 32;
+const LOCK_VIOLATION: i32 = 33;
+
 /// Windows has no limit on open files that a process reaches before its memory ends.
 pub(crate) const fn lacks_descriptors(_: Option<i32>) -> bool {
     false
+}
+
+/// The numbers are those of Microsoft's C library.
+pub(crate) const fn errno(kind: io::ErrorKind, code: i32) -> i32 {
+    use io::ErrorKind as Kind;
+    match (kind, code) {
+        (Kind::NotFound, _) => 2,
+        (Kind::OutOfMemory, _) => 12,
+        (Kind::PermissionDenied, _) => 13,
+        (Kind::ResourceBusy, _) | (_, SHARING_VIOLATION | LOCK_VIOLATION) => 16,
+        (Kind::AlreadyExists, _) => 17,
+        (Kind::NotADirectory, _) => 20,
+        (Kind::IsADirectory, _) => 21,
+        (Kind::InvalidInput | Kind::InvalidFilename, _) => 22,
+        (Kind::FileTooLarge, _) => 27,
+        (Kind::StorageFull | Kind::QuotaExceeded, _) => 28,
+        (Kind::ReadOnlyFilesystem, _) => 30,
+        // This is `EIO`.
+        _ => 5,
+    }
 }
 
 pub(crate) fn write_all_at(mut file: &File, at: u64, bytes: &[u8]) -> io::Result<()> {

@@ -11,6 +11,11 @@ pub(crate) const fn lacks_descriptors(code: Option<i32>) -> bool {
     matches!(code, Some(23 | 24))
 }
 
+/// The `errno` of the C library for an error with the operating system's `code`.
+pub(crate) const fn errno(_: io::ErrorKind, code: i32) -> i32 {
+    code
+}
+
 pub(crate) fn write_all_at(file: &File, at: u64, bytes: &[u8]) -> io::Result<()> {
     file.write_all_at(bytes, at)
 }

@@ -40,6 +40,11 @@ impl Flag {
         is_woken
     }
 
+    /// Whether the flag is set. If a signal interrupts the test, the answer is yes.
+    pub(crate) fn is_set(&self) -> bool {
+        wait_readable([self.descriptor()], Some(Duration::ZERO)) != Some([false])
+    }
+
     /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal interrupted
     /// the wait. Only a platform that cannot block returns an error.
     pub(crate) fn sleep(&self, timeout: Option<Duration>) -> Result<bool, &'static str> {

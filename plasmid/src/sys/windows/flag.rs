@@ -32,6 +32,10 @@ impl Flag {
         std::mem::take(&mut *self.is_woken())
     }
 
+    pub(crate) fn is_set(&self) -> bool {
+        *self.is_woken()
+    }
+
     pub(crate) fn sleep(&self, timeout: Option<Duration>) -> Result<bool, &'static str> {
         let timeout = timeout.unwrap_or(Duration::MAX);
         let _ = self.changed.wait_timeout_while(self.is_woken(), timeout, |woken| !*woken);

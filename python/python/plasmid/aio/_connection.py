@@ -8,6 +8,7 @@ from weakref import WeakKeyDictionary
 
 from plasmid import Exchange, Host, Stream
 from plasmid._native import _News
+from plasmid._sys import wait_for_either
 
 # The maximum size of one read or write.
 _CHUNK_BYTES = 65536
@@ -205,7 +206,7 @@ async def _keep_sending(
     has_output: asyncio.Event,
 ) -> None:
     """Send whenever `has_output` is set, or any thread changes the host."""
-    loop, news = asyncio.get_running_loop(), _News(host)
+    news = _News(host)
     cursor = None
     while True:
         # Reset both signals before sending, so that no write is missed.
@@ -218,11 +219,7 @@ async def _keep_sending(
             # Let other tasks run, because a writing thread can keep the output from ever ending.
             await asyncio.sleep(0)
             continue
-        loop.add_reader(news.fileno(), has_output.set)
-        try:
-            await has_output.wait()
-        finally:
-            loop.remove_reader(news.fileno())
+        await wait_for_either(news, has_output)
 
 
 async def _receive(

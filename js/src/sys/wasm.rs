@@ -1,4 +1,4 @@
-//! What the WebAssembly module needs besides Node-API. `../lib/wasm/` is the other side.
+//! What the WebAssembly module needs besides Node-API. `js/lib/wasm/` is the other side.
 
 #![allow(unsafe_code, reason = "JavaScript calls these functions, and provides the imports")]
 
