@@ -1,4 +1,4 @@
-"""Fifteen processes in five languages form a cluster, and share a flag.
+"""Eighteen processes in six languages form a cluster, and share a flag.
 
 This program starts the processes, and joins their cluster to see what happens. The exit status is 0
 only if everything has worked.
@@ -32,6 +32,8 @@ PROGRAMS: dict[str, list[str | Path]] = {
 }
 if NODE := shutil.which("node"):
     PROGRAMS["JavaScript"] = [NODE, HERE / "process.mjs"]
+if (BUILT / "process_go").exists():
+    PROGRAMS["Go"] = [BUILT / "process_go"]
 LANGUAGES = 3 * list(PROGRAMS)
 COLORS = {"alive": "green", "suspect": "yellow", "failed": "bold red"}
 
@@ -186,6 +188,8 @@ async def run(console: Console, pause: float) -> None:
     """Run the demo, and then kill any remaining processes."""
     if not NODE:
         console.print("SKIPPED: the processes in JavaScript, because Node.js is not installed")
+    if "Go" not in PROGRAMS:
+        console.print("SKIPPED: the processes in Go, because Go 1.24 or later is not installed")
     cluster = f"demo-{secrets.token_hex(4)}"
     with plasmid.Node(cluster) as node:
         demo = Demo(cluster, node, console, pause)

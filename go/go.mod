@@ -1,0 +1,3 @@
+module plasmid
+
+go 1.24

@@ -1,0 +1,231 @@
+package plasmid
+
+// #include <plasmid.h>
+import "C"
+
+import (
+	"errors"
+	"log/slog"
+	"runtime"
+	"sync"
+	"time"
+)
+
+// A Host is the state of one participant: its own map, copies of the maps of all others, and the
+// shared map. A host without a [Node] opens no connections. The program carries its messages, and
+// calls [Host.Tick].
+type Host struct {
+	// Only the collector frees the handle, so no call needs a lock against Close. In return, every
+	// call must keep the Host reachable until it has returned.
+	handle *C.plasmid_host
+	*resources
+	// The handle keeps only the latest error text for each code. See write.
+	gate sync.RWMutex
+}
+
+// resources are what Close releases. They do not refer to their Host, so the collector can find a
+// Host that the program has dropped.
+type resources struct {
+	id        string
+	host      *C.plasmid_host
+	node      *nodeHandle // nil for a host without a node
+	watcher   *watcher
+	receipts  receipts
+	logger    *slog.Logger
+	closeOnce sync.Once
+}
+
+// NewHost creates a host without a node. It needs [Options.ID]. With [Options.Path], it resumes
+// from that file.
+func NewHost(options Options) (*Host, error) {
+	return createHost(options, func(config *C.plasmid_config, host **C.plasmid_host) status {
+		return C.plasmid_host_new(chars(options.ID), size(options.ID), config, host)
+	})
+}
+
+// Restore creates a host in memory from the result of [Host.Snapshot], which also has its id. The
+// host starts a new generation, so peers replace their copies with the restored map.
+func Restore(snapshot []byte, options Options) (*Host, error) {
+	if options.ID != "" {
+		return nil, invalid("the id of a restored host comes from its snapshot: leave ID empty")
+	}
+	return createHost(options, func(config *C.plasmid_config, host **C.plasmid_host) status {
+		return C.plasmid_host_restore(data(snapshot), size(snapshot), config, host)
+	})
+}
+
+func createHost(
+	options Options, create func(*C.plasmid_config, **C.plasmid_host) status,
+) (*Host, error) {
+	if err := options.checkForHost(); err != nil {
+		return nil, err
+	}
+	config := options.config("")
+	defer C.plasmid_config_free(config)
+	var handle *C.plasmid_host
+	if err := check(&handle, create(config, &handle)); err != nil {
+		C.plasmid_host_free(handle)
+		return nil, err
+	}
+	return adopt(handle, nil, options.Logger), nil
+}
+
+// adopt returns a Host that owns the handles.
+func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host {
+	id := make([]byte, MaxIDBytes)
+	var length C.size_t
+	must(check(&handle, C.plasmid_host_id(handle, data(id), size(id), &length)))
+	h := &Host{handle: handle, resources: &resources{
+		id:       string(id[:length]),
+		host:     handle,
+		node:     node,
+		watcher:  newWatcher(handle),
+		receipts: receipts{taken: make(chan struct{}, maxReceipts)},
+		logger:   logger,
+	}}
+	// Closing can take two seconds, which must not delay the cleanups of other objects.
+	runtime.AddCleanup(h, func(r *resources) { go r.free() }, h.resources)
+	return h
+}
+
+// Close makes the host read-only, saves and releases its file, and ends all waiting calls.
+//
+// A node first hands its state to three other nodes, which takes at most two seconds. A node with
+// [Options.Path] remains a member, and can restart from its file. Any other node leaves the
+// cluster, and its keys disappear.
+//
+// The host is closed even after an error. Further calls wait for the first one, and return nil.
+func (h *Host) Close() error {
+	defer runtime.KeepAlive(h)
+	return h.close(false)
+}
+
+func (r *resources) close(isForgotten bool) (err error) {
+	r.closeOnce.Do(func() {
+		if r.node != nil {
+			if isForgotten {
+				r.warn("the program has dropped a running node, so the garbage collector closes " +
+					"it: keep the node until you call Close")
+			}
+			err = r.node.close()
+		} else {
+			err = check(&r.host, C.plasmid_host_close(r.host))
+		}
+		r.watcher.stop()
+		if r.node != nil {
+			r.node.free(r.warn)
+		}
+	})
+	return err
+}
+
+// free runs when the program has dropped the Host.
+func (r *resources) free() {
+	if err := r.close(true); err != nil {
+		r.warn("the garbage collector could not close a host: " + err.Error())
+	}
+	C.plasmid_host_free(r.host)
+}
+
+func (r *resources) warn(text string) {
+	logger := r.logger
+	if logger == nil {
+		logger = slog.Default()
+	}
+	logger.Warn("plasmid: "+text, "id", r.id)
+}
+
+// call runs a function of the library on the host.
+func (h *Host) call(function func(*C.plasmid_host) status) error {
+	handle := h.handle
+	collect()
+	var err error
+	if result := function(handle); result != C.PLASMID_OK {
+		err = check(&h.handle, result)
+	}
+	runtime.KeepAlive(h)
+	return err
+}
+
+// callAlone is like call, but no write can replace the text of its error.
+func (h *Host) callAlone(function func(*C.plasmid_host) status) error {
+	h.gate.Lock()
+	defer h.gate.Unlock()
+	return h.call(function)
+}
+
+// number runs a function that reads a number.
+func (h *Host) number(function func(*C.plasmid_host, *C.uint64_t) status) (uint64, error) {
+	var number C.uint64_t
+	err := h.call(func(host *C.plasmid_host) status { return function(host, &number) })
+	return uint64(number), err
+}
+
+// write runs a function that changes the host and returns a number. Writes run concurrently, so
+// that they can share a disk sync. Thus the text of an error may be that of another write. If the
+// text depends on the arguments, the write has changed nothing, and runs again alone.
+func (h *Host) write(function func(*C.plasmid_host, *C.uint64_t) status) (uint64, error) {
+	var number C.uint64_t
+	attempt := func(host *C.plasmid_host) status { return function(host, &number) }
+	h.gate.RLock()
+	err := h.call(attempt)
+	h.gate.RUnlock()
+	if errors.Is(err, ErrLimit) || errors.Is(err, ErrInvalid) {
+		err = h.callAlone(attempt)
+	}
+	return uint64(number), err
+}
+
+// ID returns the id of the host's own participant.
+func (h *Host) ID() string { return h.id }
+
+// Tick sets the clock of a host without a node. It also deletes expired keys, evicts silent
+// participants, and saves a relaxed host. Call it with [time.Now] about once a second, and before
+// the first write to the shared map.
+func (h *Host) Tick(now time.Time) error {
+	ms := now.UnixMilli()
+	if ms < 0 {
+		return invalid("the time of a tick is before 1970: %v", now)
+	}
+	return h.call(func(host *C.plasmid_host) status {
+		return C.plasmid_host_tick(host, C.uint64_t(ms))
+	})
+}
+
+// Snapshot returns the host's whole state, for [Restore].
+func (h *Host) Snapshot() ([]byte, error) {
+	defer runtime.KeepAlive(h)
+	handle := h.handle
+	return allocated(func(bytes **C.plasmid_bytes) status {
+		return C.plasmid_host_snapshot(handle, bytes)
+	})
+}
+
+// NewSecret returns a random secret as 64 hexadecimal digits. Give it to all nodes of a cluster.
+func NewSecret() (string, error) {
+	secret := make([]byte, C.PLASMID_SECRET_CHARS)
+	var length C.size_t
+	if result := C.plasmid_new_secret(data(secret), size(secret), &length); result != C.PLASMID_OK {
+		return "", &Error{Code: Code(result), Text: "the system provides no random numbers"}
+	}
+	return string(secret[:length]), nil
+}
+
+// SetSecrets replaces the secrets of a running host. To rotate a secret, call it three times on
+// every host: with (old, new), then (new, old), then (new). Finish each step on all hosts first.
+func (h *Host) SetSecrets(secrets ...string) error {
+	var pinner runtime.Pinner
+	defer pinner.Unpin()
+	slices := make([]C.plasmid_slice, len(secrets)+1)
+	for at, secret := range secrets {
+		// C may see a pointer to Go's memory inside a struct only while it is pinned.
+		pinner.Pin(chars(secret))
+		slices[at] = C.plasmid_slice{data: (*C.char)(chars(secret)), len: size(secret)}
+	}
+	return h.callAlone(func(host *C.plasmid_host) status {
+		return C.plasmid_host_set_secrets(host, &slices[0], C.size_t(len(secrets)))
+	})
+}
+
+// Version returns the version of the linked library, such as "0.1.0".
+func Version() string { return C.GoString(C.plasmid_version()) }

@@ -1,0 +1,119 @@
+package plasmid
+
+// #include <plasmid.h>
+import "C"
+
+import (
+	"errors"
+	"runtime"
+	"strings"
+)
+
+// A State says whether a member is running. Treat an unknown state as [StateSuspect].
+type State int
+
+// The states of members.
+const (
+	// StateAlive means that the member is reachable, as far as this node knows.
+	StateAlive State = C.PLASMID_MEMBER_ALIVE
+	// StateSuspect means that one node has reported the member as unreachable.
+	StateSuspect State = C.PLASMID_MEMBER_SUSPECT
+	// StateFailed means that the member's process has probably exited.
+	StateFailed State = C.PLASMID_MEMBER_FAILED
+	// StateStopped means that the member was closed, and may restart from its file.
+	StateStopped State = C.PLASMID_MEMBER_STOPPED
+)
+
+func (s State) String() string {
+	return nameOf([]string{"alive", "suspect", "failed", "stopped"}, int(s))
+}
+
+// A Member is a participant that has neither left nor been evicted.
+type Member struct {
+	ID      string
+	State   State
+	Address string // such as "10.0.0.7:7527", or empty if the member does not listen
+}
+
+// isOpen is for reads of a node, which have no result after Close.
+func isOpen(err error) bool { return !errors.Is(err, ErrClosed) && found(err) }
+
+// Members returns all members, including this node. A closed node has none.
+func (n *Node) Members() []Member {
+	var all *C.plasmid_members
+	err := n.call(func(node *C.plasmid_node) status { return C.plasmid_node_members(node, &all) })
+	defer C.plasmid_members_free(all)
+	if !isOpen(err) {
+		return nil
+	}
+	return collectAll(
+		func(member *C.plasmid_member) status { return C.plasmid_members_next(all, member) },
+		func(member *C.plasmid_member) Member {
+			return Member{textOf(member.id), State(member.state), textOf(member.address)}
+		})
+}
+
+// Stats returns the node's counters by name, such as "members_alive" and "bytes_in". The names are
+// the same in every language. A closed node has none.
+func (n *Node) Stats() map[string]uint64 {
+	var all *C.plasmid_counters
+	err := n.call(func(node *C.plasmid_node) status { return C.plasmid_node_counters(node, &all) })
+	defer C.plasmid_counters_free(all)
+	if !isOpen(err) {
+		return nil
+	}
+	stats := map[string]uint64{}
+	collectAll(
+		func(counter *C.plasmid_counter) status { return C.plasmid_counters_next(all, counter) },
+		func(counter *C.plasmid_counter) struct{} {
+			stats[textOf(counter.name)] = uint64(counter.value)
+			return struct{}{}
+		})
+	return stats
+}
+
+func (n *Node) text(function func(*C.plasmid_node, **C.plasmid_bytes) status) (string, error) {
+	defer runtime.KeepAlive(n.Host)
+	return n.node.text(function)
+}
+
+// Address returns the address at which the node accepts connections. It is empty if the node does
+// not listen, is closed, or listens on all interfaces and has had no connection yet.
+func (n *Node) Address() string {
+	address := make([]byte, 128)
+	var length C.size_t
+	err := n.call(func(node *C.plasmid_node) status {
+		return C.plasmid_node_address(node, data(address), size(address), &length)
+	})
+	if !isOpen(err) {
+		return ""
+	}
+	return string(address[:length])
+}
+
+// Problems returns what is wrong now, such as a seed that fails or a file that cannot be written.
+// A closed node has one problem, which says so.
+func (n *Node) Problems() []string {
+	text, err := n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
+		return C.plasmid_node_problems_bytes(node, text)
+	})
+	if err != nil {
+		return []string{err.Error()}
+	}
+	return strings.FieldsFunc(text, func(c rune) bool { return c == '\n' })
+}
+
+// Metrics returns the counters in the text format of Prometheus. Serve them with the content type
+// "text/plain; version=0.0.4".
+func (n *Node) Metrics() (string, error) {
+	return n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
+		return C.plasmid_node_metrics_bytes(node, text)
+	})
+}
+
+// Report returns the node's addresses, counters, members, problems and latest events as JSON.
+func (n *Node) Report() (string, error) {
+	return n.text(func(node *C.plasmid_node, text **C.plasmid_bytes) status {
+		return C.plasmid_node_report_bytes(node, text)
+	})
+}

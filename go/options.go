@@ -1,0 +1,121 @@
+package plasmid
+
+// #include <plasmid.h>
+import "C"
+
+import (
+	"log/slog"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+)
+
+// Options configure a node or a host. A field with its zero value keeps the default.
+type Options struct {
+	// Cluster is the name of the cluster. A node needs one.
+	Cluster string
+	// ID is unique in the cluster. A host without a node needs one. The default of a node is the id
+	// in its file, or else its hostname and port.
+	ID string
+
+	// Seeds are where a node looks for its cluster, besides this machine: addresses, DNS names, or
+	// "file:PATH".
+	Seeds []string
+	// Listen is the address on which a node listens, or "none". The default is the first free port
+	// from 7527: on all interfaces with a secret, and otherwise on loopback.
+	Listen string
+	// Advertise is the address that peers connect to, if the node cannot detect it.
+	Advertise string
+
+	// Secrets come from [NewSecret]. The first one seals messages, and any of them opens one.
+	Secrets []string
+	// SecretsFile is a file with one secret on each line. These follow the Secrets.
+	SecretsFile string
+
+	// DataDir is a directory in which a node keeps the shared keys. All processes of a machine can
+	// use the same one.
+	DataDir string
+	// Path is a file that keeps the whole state of one process.
+	Path string
+	// Relaxed lets writes return before they are in the file at Path.
+	Relaxed bool
+
+	// EvictAfter is how long a member can be silent before it is evicted. A negative time means
+	// never. The default is an hour for a node, and never for a host without a node.
+	EvictAfter time.Duration
+	// Compression compresses large messages on streams, if the peer does so too.
+	Compression bool
+
+	// More sets any option of the library by name, such as "value_bytes": "4MiB". It overrides the
+	// fields above. An unknown name is an error.
+	More map[string]string
+
+	// Logger receives the events of a node as warnings. The default is [slog.Default]. Its handler
+	// must not close the node.
+	Logger *slog.Logger
+}
+
+// byName returns the options that the library reads from text.
+func (o *Options) byName() map[string]string {
+	all := map[string]string{
+		"listen":       o.Listen,
+		"advertise":    o.Advertise,
+		"secrets_file": o.SecretsFile,
+	}
+	maps.DeleteFunc(all, func(_, text string) bool { return text == "" })
+	if o.Relaxed {
+		all["relaxed"] = "on"
+	}
+	if o.Compression {
+		all["compression"] = "on"
+	}
+	if o.EvictAfter != 0 {
+		all["evict_after_ms"] = strconv.FormatUint(uint64(millis(o.EvictAfter)), 10)
+	}
+	maps.Copy(all, o.More)
+	return all
+}
+
+// checkForHost refuses addresses. The C library accepts them for hosts, where they have no effect.
+func (o *Options) checkForHost() error {
+	named := o.byName()
+	for _, name := range []string{"listen", "advertise", "seeds"} {
+		if _, isSet := named[name]; isSet || name == "seeds" && len(o.Seeds) > 0 {
+			return invalid("the option %s is only for nodes: call NewNode", name)
+		}
+	}
+	return nil
+}
+
+// config returns the options for the library. Only for a node is the id one of them. The config
+// keeps the first error of a setter, and the call that uses the config returns it.
+func (o *Options) config(id string) *C.plasmid_config {
+	var config *C.plasmid_config
+	C.plasmid_config_new(&config)
+	C.plasmid_config_set_cluster(config, chars(o.Cluster), size(o.Cluster))
+	for _, seed := range o.Seeds {
+		C.plasmid_config_add_seed(config, chars(seed), size(seed))
+	}
+	for _, secret := range o.Secrets {
+		C.plasmid_config_add_secret(config, chars(secret), size(secret))
+	}
+	if o.Path != "" {
+		C.plasmid_config_set_path(config, chars(o.Path), size(o.Path))
+	}
+	if o.DataDir != "" {
+		C.plasmid_config_set_data_dir(config, chars(o.DataDir), size(o.DataDir))
+	}
+	named := o.byName()
+	if _, isSet := named["id"]; id != "" && !isSet {
+		named["id"] = id
+	}
+	for _, name := range slices.Sorted(maps.Keys(named)) {
+		text := named[name]
+		C.plasmid_config_set_text(config, chars(name), size(name), chars(text), size(text))
+	}
+	return config
+}
+
+// hasCluster lets NewNode name the missing field. The library would name a function of C.
+func (o *Options) hasCluster() bool { return o.Cluster != "" || o.More["cluster"] != "" }

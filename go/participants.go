@@ -1,0 +1,129 @@
+package plasmid
+
+// #include <plasmid.h>
+import "C"
+
+import (
+	"time"
+	"unsafe"
+)
+
+// Presence says whether a participant is still part of the cluster.
+type Presence int
+
+// The keys of a participant that has left or was evicted are gone.
+const (
+	AnyPresence Presence = C.PLASMID_PARTICIPANT_ANY // for [Host.Participants]
+	Present     Presence = C.PLASMID_PARTICIPANT_PRESENT
+	Left        Presence = C.PLASMID_PARTICIPANT_LEFT
+	Evicted     Presence = C.PLASMID_PARTICIPANT_EVICTED
+)
+
+func (p Presence) String() string { return nameOf([]string{"present", "left", "evicted"}, int(p)) }
+
+// Participants returns the sorted ids of the participants with this presence, including the host's
+// own. It panics if presence is none of the constants.
+func (h *Host) Participants(presence Presence) []string {
+	var all *C.plasmid_participants
+	err := h.call(func(host *C.plasmid_host) status {
+		return C.plasmid_host_participants(host, C.uint32_t(presence), &all)
+	})
+	defer C.plasmid_participants_free(all)
+	must(err)
+	return collectAll(
+		func(one *C.plasmid_participant) status { return C.plasmid_participants_next(all, one) },
+		func(one *C.plasmid_participant) string { return textOf(one.id) })
+}
+
+// A Participant reads what a host knows about the owner of one map. Each method returns the current
+// value, and whether the host has one.
+type Participant struct {
+	host *Host
+	id   string
+}
+
+// Participant returns a reader for the participant with this id, which may be the host's own.
+func (h *Host) Participant(id string) Participant { return Participant{h, id} }
+
+func (p Participant) number(
+	read func(host *C.plasmid_host, id unsafe.Pointer, len C.size_t, out *C.uint64_t) status,
+) (uint64, bool) {
+	number, err := p.host.number(func(host *C.plasmid_host, out *C.uint64_t) status {
+		return read(host, chars(p.id), size(p.id), out)
+	})
+	return number, found(err)
+}
+
+// Presence returns whether the participant is present, has left or was evicted.
+func (p Participant) Presence() (Presence, bool) {
+	var presence C.uint32_t
+	err := p.host.call(func(host *C.plasmid_host) status {
+		return C.plasmid_host_presence(host, chars(p.id), size(p.id), &presence)
+	})
+	return Presence(presence), found(err)
+}
+
+// Len returns the number of keys in the participant's map.
+func (p Participant) Len() (int, bool) {
+	var count C.size_t
+	err := p.host.call(func(host *C.plasmid_host) status {
+		return C.plasmid_host_key_count(host, chars(p.id), size(p.id), &count)
+	})
+	return int(count), found(err)
+}
+
+// Generation returns the number that increases when the participant starts over.
+func (p Participant) Generation() (uint64, bool) {
+	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_generation_of(h, id, n, out)
+	})
+}
+
+// MaxVersion returns the latest version in the host's copy of the map.
+func (p Participant) MaxVersion() (uint64, bool) {
+	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_max_version(h, id, n, out)
+	})
+}
+
+// CompactedVersion returns the version up to which the host's copy of the map is compacted.
+func (p Participant) CompactedVersion() (uint64, bool) {
+	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_compacted_version(h, id, n, out)
+	})
+}
+
+// AckedVersion returns the version of the host's own map that the participant has acknowledged.
+func (p Participant) AckedVersion() (uint64, bool) {
+	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_acked_version(h, id, n, out)
+	})
+}
+
+// LastHeard returns the time since the participant was last known to be alive.
+func (p Participant) LastHeard() (time.Duration, bool) {
+	ms, ok := p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, t *C.uint64_t) status {
+		return C.plasmid_host_last_heard(h, id, n, t)
+	})
+	return duration(ms), ok
+}
+
+// Staleness returns the time since the host's copy of the map was last known to be complete.
+func (p Participant) Staleness() (time.Duration, bool) {
+	ms, ok := p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, t *C.uint64_t) status {
+		return C.plasmid_host_staleness(h, id, n, t)
+	})
+	return duration(ms), ok
+}
+
+// AckedBy returns the number of peers that have acknowledged the host's own map up to a version.
+func (h *Host) AckedBy(version uint64) int {
+	count, err := h.number(func(host *C.plasmid_host, count *C.uint64_t) status {
+		return C.plasmid_host_acked_by(host, C.uint64_t(version), count)
+	})
+	must(err)
+	return int(count)
+}
+
+// MaxIDBytes is the maximum length of a participant's id.
+const MaxIDBytes = C.PLASMID_MAX_ID_BYTES
