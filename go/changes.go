@@ -41,8 +41,8 @@ const (
 )
 
 func (k Kind) String() string {
-	return nameOf([]string{"set", "delete", "join", "leave", "evict", "replace", "conflict", "reset",
-		"suspect", "fail", "stop", "recover"}, int(k))
+	return nameOf([]string{"set", "delete", "join", "leave", "evict", "replace", "conflict",
+		"reset", "suspect", "fail", "stop", "recover"}, int(k))
 }
 
 // A Change is one item of a host's feed.
@@ -167,7 +167,10 @@ func (h *Host) openFeed(filter Filter, cursor Cursor, pageSize int) (*feed, erro
 // next returns the next change, or false if the feed has caught up.
 func (f *feed) next() (Change, bool, error) {
 	collect()
-	if result := C.plasmid_changes_next(f.handle, f.change); result == C.PLASMID_NOT_FOUND {
+	f.host.watcher.woken.Lock()
+	result := C.plasmid_changes_next(f.handle, f.change)
+	f.host.watcher.woken.Unlock()
+	if result == C.PLASMID_NOT_FOUND {
 		return Change{}, false, nil
 	} else if result != C.PLASMID_OK {
 		return Change{}, false, check(&f.handle, result)

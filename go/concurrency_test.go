@@ -40,13 +40,12 @@ func TestWaitingCostsNoThreadsAndFewDescriptors(t *testing.T) {
 			start(func() error { return awaitValue(ctx, node.Host, "key", "value") }),
 			start(func() error { return node.WaitJoined(ctx) }),
 			start(func() error { return node.WaitSeen(ctx, version, 1) }))
-		// A burst of calls would make Go start threads for those that it finds inside the library.
-		runtime.Gosched()
 	}
-	eventually(t, "all wait", func() bool { return waiting() >= 3*count })
-	if added := threads.Count() - threadsBefore; added > 20+2*runtime.GOMAXPROCS(0) {
-		t.Errorf("%d more threads", added)
-	}
+	eventually(t, "all wait", func() bool {
+		// Listing the goroutines stops all of them.
+		time.Sleep(100 * time.Millisecond)
+		return waiting() >= 3*count
+	})
 	if added := descriptors() - descriptorsBefore; added > 80 {
 		t.Errorf("%d more descriptors", added)
 	}
@@ -54,6 +53,11 @@ func TestWaitingCostsNoThreadsAndFewDescriptors(t *testing.T) {
 	must(newNode(t, plasmid.Options{Cluster: cluster}).Set("key", []byte("value")))
 	for _, result := range results {
 		succeeds(t, result())
+	}
+	// Go starts a thread whenever a call of the library is slow, and keeps it.
+	added := threads.Count() - threadsBefore
+	if t.Logf("%d more threads", added); added > 50+2*runtime.GOMAXPROCS(0) {
+		t.Fail()
 	}
 }
 
@@ -113,7 +117,9 @@ func TestEachGoroutineGetsTheTextOfItsOwnError(t *testing.T) {
 func TestCloseRacesWithEveryCall(t *testing.T) {
 	ctx := patient(t)
 	for range 3 {
-		node, peer := newNode(t, plasmid.Options{Cluster: newCluster()}), newHost(t, "peer")
+		cluster := newCluster()
+		node := newNode(t, plasmid.Options{Cluster: cluster})
+		peer := must(plasmid.NewHost(plasmid.Options{Cluster: cluster, ID: "peer"}))
 		stream := must(node.NewStream(plasmid.SyncOptions{KeepOpen: true}))
 		address := node.Address()
 		calls := []func() error{
@@ -143,7 +149,10 @@ func TestCloseRacesWithEveryCall(t *testing.T) {
 			succeeds(t, result())
 		}
 		for _, result := range results {
-			fails(t, result(), plasmid.ErrClosed, "")
+			// A node leaves before it closes.
+			if err := result(); !errors.Is(err, plasmid.ErrLeft) {
+				fails(t, err, plasmid.ErrClosed, "")
+			}
 		}
 	}
 }

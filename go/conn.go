@@ -41,7 +41,7 @@ func (h *Host) Sync(ctx context.Context, conn io.ReadWriter, options SyncOptions
 			return err
 		}
 	}
-	return stream.run(ctx, conn, rounds, options.Push)
+	return blame(ctx, stream.run(ctx, conn, rounds, options.Push))
 }
 
 // Serve answers a peer that runs [Host.Sync] at the other end of conn. It returns nil after one
@@ -54,7 +54,7 @@ func (h *Host) Serve(ctx context.Context, conn io.ReadWriter, options ServeOptio
 		return err
 	}
 	defer stream.Close()
-	err = stream.run(ctx, conn, nil, options.Push)
+	err = blame(ctx, stream.run(ctx, conn, nil, options.Push))
 	if options.KeepOpen && err == errHungUp {
 		return nil
 	}
@@ -62,6 +62,14 @@ func (h *Host) Serve(ctx context.Context, conn io.ReadWriter, options ServeOptio
 }
 
 var errHungUp = fmt.Errorf("plasmid: the peer has closed the connection: %w", io.ErrUnexpectedEOF)
+
+// blame prefers the error of ctx, because the end of a context often breaks the connection too.
+func blame(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return ctx.Err()
+	}
+	return err
+}
 
 func closeIfCloser(conn io.ReadWriter) {
 	if closer, ok := conn.(io.Closer); ok {

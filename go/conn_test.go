@@ -87,8 +87,8 @@ func TestPushesNeedNoRound(t *testing.T) {
 		succeeds(t, errors.Join(awaitValue(ctx, b, "a", value), awaitValue(ctx, a, "b", value)))
 	}
 	cancel()
-	// Each end stops for the context, unless it sees the other end close first.
-	fails(t, errors.Join(synced(), served(), ctx.Err()), context.Canceled, "")
+	equal(t, synced(), context.Canceled)
+	equal(t, served(), context.Canceled)
 }
 
 func TestAHostWithoutReadersPushes(t *testing.T) {
@@ -116,7 +116,10 @@ func TestRoundsRepeatAndConfirm(t *testing.T) {
 	equal(t, second(b.Shared().Get("shared")), true)
 	succeeds(t, b.Close())
 	fails(t, served(), plasmid.ErrClosed, "")
-	fails(t, synced(), io.ErrUnexpectedEOF, "")
+	// The initiator notices this in a read or in a write.
+	if err := synced(); !errors.Is(err, io.ErrClosedPipe) {
+		fails(t, err, io.ErrUnexpectedEOF, "")
+	}
 }
 
 func TestAReadOnlyExchangeIgnoresTheFollower(t *testing.T) {

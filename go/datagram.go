@@ -12,7 +12,7 @@ import (
 const DatagramBytes = C.PLASMID_DATAGRAM_BYTES
 
 // Initiate starts a round. It writes the first message to buffer, whose length is the budget, and
-// returns that part of it. Send the message to any peer, about once a second. Losing it is harmless.
+// returns that part of it. Send the message to any peer, about once a second. It may get lost.
 func (h *Host) Initiate(buffer []byte) ([]byte, error) {
 	var length C.size_t
 	err := h.call(func(host *C.plasmid_host) status {
@@ -21,9 +21,9 @@ func (h *Host) Initiate(buffer []byte) ([]byte, error) {
 	return written(buffer, length, err)
 }
 
-// Receive applies a message from a peer. It writes the answer to buffer, whose length is the budget,
-// and returns that part of it. Send the answer back, unless it is empty. The buffer may overlap the
-// message. With an empty buffer, the host does not answer.
+// Receive applies a message from a peer. It writes the answer to buffer, whose length is the
+// budget, and returns that part of it. Send the answer back, unless it is empty. The buffer may
+// overlap the message. With an empty buffer, the host does not answer.
 //
 // If again is true, the peer has more updates, so start another round with it at once.
 func (h *Host) Receive(message, buffer []byte) (answer []byte, again bool, err error) {
@@ -43,7 +43,7 @@ func written(buffer []byte, length C.size_t, err error) ([]byte, error) {
 	}
 	if errors.Is(err, ErrBudget) {
 		// Any read can replace the library's text for this code.
-		text := fmt.Sprintf("a budget of %d bytes is too small: use at least %d", len(buffer), length)
+		text := fmt.Sprintf("a budget of %d bytes is below the minimum of %d", len(buffer), length)
 		err = &Error{Code: ErrBudget, Text: text, Needed: int(length)}
 	}
 	return nil, err

@@ -92,7 +92,7 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 //
 // A node first hands its state to three other nodes, which takes at most two seconds. A node with
 // [Options.Path] remains a member, and can restart from its file. Any other node leaves the
-// cluster, and its keys disappear.
+// cluster, and its keys disappear. So a write that races with Close can fail with [ErrLeft].
 //
 // The host is closed even after an error. Further calls wait for the first one, and return nil.
 func (h *Host) Close() error {

@@ -82,7 +82,7 @@ func TestBadArgumentsAreNamed(t *testing.T) {
 		"advertise":       more("advertise", "127.0.0.1:1"),
 		"data_dir":        create(plasmid.Options{DataDir: t.TempDir()}),
 		"secret":          create(plasmid.Options{Secrets: []string{"short"}}),
-		"absent":          create(plasmid.Options{SecretsFile: filepath.Join(t.TempDir(), "absent")}),
+		"absent":          create(plasmid.Options{SecretsFile: "absent"}),
 		"Options.Cluster": second(plasmid.NewNode(plasmid.Options{})),
 		"snapshot":        second(plasmid.Restore(must(host.Snapshot()), plasmid.Options{ID: "b"})),
 		"-1s":             second(host.SetTTL("key", nil, -time.Second)),
@@ -118,7 +118,9 @@ func TestTypedOptionsReachTheLibrary(t *testing.T) {
 	a := must(plasmid.NewHost(plasmid.Options{
 		ID: "a", SecretsFile: file, Compression: true, EvictAfter: time.Minute,
 	}))
-	b := must(plasmid.NewHost(plasmid.Options{ID: "b", Secrets: []string{secret}, Compression: true}))
+	b := must(plasmid.NewHost(plasmid.Options{
+		ID: "b", Secrets: []string{secret}, Compression: true,
+	}))
 	must(b.Set("key", make([]byte, 1<<19)))
 	now := time.Now()
 	succeeds(t, a.Tick(now))

@@ -28,7 +28,9 @@ func stateOf(node *plasmid.Node, id string) plasmid.State {
 
 func TestNodesFormACluster(t *testing.T) {
 	cluster, secrets, ctx := newCluster(), []string{must(plasmid.NewSecret())}, patient(t)
-	a := newNode(t, plasmid.Options{Cluster: cluster, ID: "a", Secrets: secrets, Listen: "127.0.0.1"})
+	a := newNode(t, plasmid.Options{
+		Cluster: cluster, ID: "a", Secrets: secrets, Listen: "127.0.0.1",
+	})
 	equal(t, must(a.WaitReady(ctx)), false)
 	must(a.Shared().Set("sale", []byte("on")))
 	b := newNode(t, plasmid.Options{

@@ -45,9 +45,15 @@ type Participant struct {
 // Participant returns a reader for the participant with this id, which may be the host's own.
 func (h *Host) Participant(id string) Participant { return Participant{h, id} }
 
-func (p Participant) number(
-	read func(host *C.plasmid_host, id unsafe.Pointer, len C.size_t, out *C.uint64_t) status,
-) (uint64, bool) {
+// A getter reads one number of a participant.
+type getter func(host *C.plasmid_host, id unsafe.Pointer, len C.size_t, out *C.uint64_t) status
+
+func (p Participant) period(read getter) (time.Duration, bool) {
+	ms, ok := p.number(read)
+	return duration(ms), ok
+}
+
+func (p Participant) number(read getter) (uint64, bool) {
 	number, err := p.host.number(func(host *C.plasmid_host, out *C.uint64_t) status {
 		return read(host, chars(p.id), size(p.id), out)
 	})
@@ -102,18 +108,16 @@ func (p Participant) AckedVersion() (uint64, bool) {
 
 // LastHeard returns the time since the participant was last known to be alive.
 func (p Participant) LastHeard() (time.Duration, bool) {
-	ms, ok := p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, t *C.uint64_t) status {
-		return C.plasmid_host_last_heard(h, id, n, t)
+	return p.period(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_last_heard(h, id, n, out)
 	})
-	return duration(ms), ok
 }
 
 // Staleness returns the time since the host's copy of the map was last known to be complete.
 func (p Participant) Staleness() (time.Duration, bool) {
-	ms, ok := p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, t *C.uint64_t) status {
-		return C.plasmid_host_staleness(h, id, n, t)
+	return p.period(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+		return C.plasmid_host_staleness(h, id, n, out)
 	})
-	return duration(ms), ok
 }
 
 // AckedBy returns the number of peers that have acknowledged the host's own map up to a version.

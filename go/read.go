@@ -12,7 +12,9 @@ type Entry struct {
 
 // Entries returns the keys and values of a participant, sorted by key. For the host's own map, pass
 // [Host.ID]. An unknown participant has none.
-func (h *Host) Entries(participant string) []Entry { return h.ordered(participant, C.PLASMID_BY_KEY) }
+func (h *Host) Entries(participant string) []Entry {
+	return h.ordered(participant, C.PLASMID_BY_KEY)
+}
 
 // Updates returns all stored changes of a participant, oldest first. They include replaced values
 // and deletions.
@@ -87,9 +89,11 @@ type HostStats struct {
 	SharedRefusals uint64 // shared writes that were refused because of their writer's clock
 	// Refused counts the refused messages by their error.
 	Refused map[Code]uint64
-	// RoomNeeded is the budget that the latest answer needed for its largest update, or 0 if it fit.
+	// RoomNeeded is the budget that the latest answer needed for its largest update, or 0.
 	RoomNeeded int
 }
+
+var refusals = []Code{ErrMalformed, ErrForeign, ErrLimit, ErrUnsealed, ErrUnknownSecret}
 
 // HostStats returns the counters of the host.
 func (h *Host) HostStats() HostStats {
@@ -106,7 +110,7 @@ func (h *Host) HostStats() HostStats {
 		stats.Forgotten = read(C.plasmid_host_forgotten(host, &count))
 		stats.SharedDropped = read(C.plasmid_shared_dropped(host, &count))
 		stats.SharedRefusals = read(C.plasmid_shared_refusals(host, &count))
-		for _, code := range []Code{ErrMalformed, ErrForeign, ErrLimit, ErrUnsealed, ErrUnknownSecret} {
+		for _, code := range refusals {
 			stats.Refused[code] = read(C.plasmid_host_refused_messages(host, status(code), &count))
 		}
 		return C.plasmid_host_room_needed(host, &room)

@@ -231,7 +231,9 @@ func (c *call) batch() (batch plasmid.Batch) {
 func (c *call) changes(host *plasmid.Host) (any, error) {
 	// A recorded limit of 0 means the smallest page.
 	limit := max(1, must(strconv.Atoi(cmp.Or(c.option("limit"), "1024"))))
-	filter := plasmid.Filter{Prefix: c.textOption("prefix"), Participant: c.textOption("participant")}
+	filter := plasmid.Filter{
+		Prefix: c.textOption("prefix"), Participant: c.textOption("participant"),
+	}
 	changes, cursor, err := host.ReadChanges(plasmid.Cursor(c.textOption("cursor")), limit, filter)
 	rows := listOf(changes, func(c plasmid.Change) any {
 		key := orNone([]byte(c.Key), c.Key != "")

@@ -40,10 +40,10 @@ func TestAReplayFailsAtEveryChangedLine(t *testing.T) {
 	lines := linesOf(filepath.Join(*recordings, "two_hosts.txt"))
 	failsAt := func(at int, line, text string) {
 		changed := append(lines[:at:at], line)
-		err := replay(changed, t.TempDir())
+		got := fmt.Sprint(replay(changed, t.TempDir()))
 		place := fmt.Sprintf("line %d: ", at+1)
-		if err == nil || !strings.HasPrefix(err.Error(), place) || !strings.Contains(err.Error(), text) {
-			t.Fatalf("%s%s: got %v", place, line, err)
+		if !strings.HasPrefix(got, place) || !strings.Contains(got, text) {
+			t.Fatalf("%s%s: got %v", place, line, got)
 		}
 	}
 	for at, line := range lines[:min(len(lines), many(200))] {
@@ -171,5 +171,5 @@ func reason(err error) string {
 	case plasmid.ErrInvalid:
 		return "! own_participant"
 	}
-	return "! " + strings.ReplaceAll(strings.TrimPrefix(failure.Code.Error(), "plasmid: "), " ", "_")
+	return strings.NewReplacer("plasmid: ", "! ", " ", "_").Replace(failure.Code.Error())
 }

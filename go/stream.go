@@ -57,7 +57,7 @@ func (e end) free() {
 // NewStream creates the initiator's end of a connection.
 func (h *Host) NewStream(options SyncOptions) (*Stream, error) {
 	if options.Interval != 0 {
-		return nil, invalid("a stream has no clock, so it has no Interval: call Gossip, or use Sync")
+		return nil, invalid("Interval is only for Sync: call Gossip for each round")
 	}
 	if options.Push && !options.KeepOpen {
 		return nil, invalid("Push needs KeepOpen")

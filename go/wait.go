@@ -20,7 +20,10 @@ func (h *Host) waitFor(ctx context.Context, turn *turn, poll func() error) error
 		if err != nil {
 			return err
 		}
-		if err = poll(); !errors.Is(err, ErrTimedOut) {
+		h.watcher.woken.Lock()
+		err = poll()
+		h.watcher.woken.Unlock()
+		if !errors.Is(err, ErrTimedOut) {
 			return err
 		}
 		select {
@@ -81,7 +84,7 @@ func (h *Host) waitWithReceipt(ctx context.Context, turn *turn, version uint64, 
 // succeed would block all others. Its next turn is twice as long, so a slow peer can still confirm.
 const (
 	maxReceipts = 32
-	firstTurn   = 50 * time.Millisecond
+	firstTurn   = 500 * time.Millisecond
 )
 
 var errTurnEnded = errors.New("another call needs the receipt")
@@ -106,7 +109,7 @@ func (r *receipts) take(ctx context.Context, length time.Duration) (*turn, error
 		select {
 		case r.taken <- struct{}{}:
 		case <-ctx.Done():
-			return nil, interrupted(ctx, &Error{Text: "other calls of WaitSeen are unconfirmed too"})
+			return nil, interrupted(ctx, &Error{Text: "many other calls of WaitSeen wait too"})
 		}
 	}
 	return &turn{r, time.NewTicker(length)}, nil

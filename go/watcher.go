@@ -10,6 +10,9 @@ import "sync"
 type watcher struct {
 	host    *C.plasmid_host
 	stopped chan struct{} // closed after the host was closed
+	// Woken goroutines take turns to call the library. Otherwise each could block on the host's
+	// lock inside the library, where it holds a thread.
+	woken sync.Mutex
 
 	mu     sync.Mutex
 	news   *C.plasmid_news // nil until the first goroutine waits

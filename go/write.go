@@ -109,7 +109,8 @@ func (h *Host) Evict(participant string) (uint64, error) {
 	})
 	if errors.Is(err, ErrNotFound) {
 		// Any read can replace the library's text for this code.
-		err = &Error{Code: ErrNotFound, Text: fmt.Sprintf("there is no participant %q", participant)}
+		text := fmt.Sprintf("there is no participant %q", participant)
+		err = &Error{Code: ErrNotFound, Text: text}
 	}
 	return version, err
 }

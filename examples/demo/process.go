@@ -44,7 +44,7 @@ func checksum(node *plasmid.Node) uint64 {
 			if entry.Key == "checksum" {
 				continue
 			}
-			for _, b := range []byte(id + "\x00" + entry.Key + "\x00" + string(entry.Value) + "\x00") {
+			for _, b := range fmt.Appendf(nil, "%s\x00%s\x00%s\x00", id, entry.Key, entry.Value) {
 				sum = (sum ^ uint64(b)) * 0x100000001b3
 			}
 		}

@@ -59,7 +59,8 @@ func inC(keys string, value []byte) loops {
 	return loops{
 		set: func(calls int) { C.sets(host, all, count, chars(value), size, C.int(calls)) },
 		getInto: func(calls int) {
-			C.gets_into(host, all, count, chars(make([]byte, size, size+padding)), size, C.int(calls))
+			buffer := make([]byte, size+padding)
+			C.gets_into(host, all, count, chars(buffer), size, C.int(calls))
 		},
 		getNew: func(calls int) { C.gets_new(host, all, count, C.int(calls)) },
 		free:   func() { C.plasmid_host_free(host) },

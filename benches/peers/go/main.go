@@ -30,7 +30,8 @@ type loops struct {
 }
 
 func inGo(keys string, value []byte) loops {
-	host, err := plasmid.NewHost(plasmid.Options{ID: "a", More: map[string]string{"history": "off"}})
+	options := plasmid.Options{ID: "a", More: map[string]string{"history": "off"}}
+	host, err := plasmid.NewHost(options)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -113,7 +114,9 @@ func main() {
 		ours, theirs := inGo(keys.String(), value), inC(keys.String(), value)
 		ours.set(count)
 		theirs.set(count)
-		row := func(call string) string { return fmt.Sprintf("%-9s %7d %6d", call, count, len(value)) }
+		row := func(call string) string {
+			return fmt.Sprintf("%-9s %7d %6d", call, count, len(value))
+		}
 		compare(row("Set"), ours.set, theirs.set, 1)
 		for _, goroutines := range []int{1, readers} {
 			compare(row("AppendGet"), ours.getInto, theirs.getInto, goroutines)
