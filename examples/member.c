@@ -24,7 +24,7 @@ int main(int argc, char **argv) {
       plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
   if (!status && argc > 2)
     status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
-  for (; !status; status = plasmid_news_wait(news, UINT64_MAX))
+  for (; !status; status = plasmid_news_wait_uninterrupted(news, UINT64_MAX))
     while (plasmid_changes_next(changes, &change) == PLASMID_OK)
       if (change.kind == PLASMID_CHANGE_SET)
         printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,

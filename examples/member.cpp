@@ -11,7 +11,7 @@ int main(int argc, char** argv) {
 
   auto news = node.host().news();
   auto changes = node.host().changes();
-  while (news.wait())
+  while (news.wait_uninterrupted())
     for (const auto& change : changes)
       if (change.kind == plasmid::ChangeKind::set)
         std::cout << change.participant << ": " << change.key << " is " << change.value

@@ -29,7 +29,7 @@
  *         plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
  *     if (!status && argc > 2)
  *       status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
- *     for (; !status; status = plasmid_news_wait(news, UINT64_MAX))
+ *     for (; !status; status = plasmid_news_wait_uninterrupted(news, UINT64_MAX))
  *       while (plasmid_changes_next(changes, &change) == PLASMID_OK)
  *         if (change.kind == PLASMID_CHANGE_SET)
  *           printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,
@@ -349,8 +349,8 @@ PLASMID_API plasmid_status plasmid_node_host(const plasmid_node *node, plasmid_h
  * Free a host. NULL is allowed.
  *
  * This closes the host's file like `plasmid_host_close`, but ignores errors. If a node, stream,
- * exchange, batch, notifier or reader of changes still refers to the host, the file stays open
- * until the last of them is freed.
+ * exchange, batch, receipt, notifier or reader of changes still refers to the host, the file stays
+ * open until the last of them is freed.
  */
 PLASMID_API void plasmid_host_free(plasmid_host *host);
 
@@ -725,7 +725,7 @@ typedef struct {
  *
  * A new reader first returns the host's entire state, and then later changes. Call
  * `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. Keep the reader, and read again
- * whenever the host may have changed: after `plasmid_news_wait`, or after receiving a message.
+ * whenever the host may have changed: after a wait on `plasmid_news`, or after receiving a message.
  *
  * `options` may be NULL, which selects all changes. Free `*changes` with `plasmid_changes_free`.
  */
@@ -881,8 +881,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
 #define PLASMID_LIMIT 5
 
 /**
- * Another thread is using this stream, exchange, batch or iterator. Nothing has changed. Try
- * again.
+ * Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.
+ * Try again.
  */
 #define PLASMID_BUSY 6
 

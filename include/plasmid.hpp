@@ -13,7 +13,7 @@
 //
 //     auto news = node.host().news();
 //     auto changes = node.host().changes();
-//     while (news.wait())
+//     while (news.wait_uninterrupted())
 //       for (const auto& change : changes)
 //         if (change.kind == plasmid::ChangeKind::set)
 //           std::cout << change.participant << ": " << change.key << " is " << change.value
@@ -434,6 +434,17 @@ inline std::string string(const plasmid_slice& slice) {
   return slice.len == 0 ? std::string() : std::string(slice.data, slice.len);
 }
 
+/// Throw an Error unless `status` is PLASMID_OK. The text comes from plasmid_error_text.
+inline void check_with_text(plasmid_status status, const void* handle) {
+  if (status == PLASMID_OK) return;
+  plasmid_bytes* bytes = nullptr;
+  plasmid_error_text(handle, status, &bytes);
+  const Owned<plasmid_bytes, plasmid_bytes_free> owned(bytes);
+  plasmid_slice text{};
+  if (plasmid_bytes_data(bytes, &text) != PLASMID_OK) check(status, handle);
+  fail(Error(status, string(text)));
+}
+
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
 inline std::uint64_t ms(std::chrono::milliseconds time) {
   return time.count() < 0 ? 0 : static_cast<std::uint64_t>(time.count());
@@ -617,26 +628,29 @@ class Changes {
 
 /// A notifier for changes to a host, created by Host::news. Use it together with Changes:
 ///
-/// `while (news.wait()) for (const auto& change : changes) ...`
+/// `while (news.wait_uninterrupted()) for (const auto& change : changes) ...`
 ///
-/// The first wait() returns immediately. After that, reading Changes to the end rearms the notifier
+/// The first wait returns immediately. After that, reading Changes to the end rearms the notifier
 /// for the next change. Spurious wakeups are possible. Each waiting thread needs its own notifier.
 /// A notifier can outlive its host.
 class News {
  public:
-  /// Block until the host may have changed, and return true. Returns false if `timeout` expires or
-  /// a signal handler runs in this thread.
+  /// Block until the host may have changed, and return true. Returns false if `timeout` expires.
+  /// Signals neither shorten nor extend the wait.
   ///
   /// After the host is closed, this returns true once more, and then throws PLASMID_CLOSED.
+  [[nodiscard]] bool wait_uninterrupted(
+      std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
+    return is_news(plasmid_news_wait_uninterrupted(handle(), detail::ms(timeout)));
+  }
+
+  /// Like wait_uninterrupted, but also return false when a signal handler has run in this thread.
   [[nodiscard]] bool wait(std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
-    const auto status = plasmid_news_wait(handle(), detail::ms(timeout));
-    if (status == PLASMID_TIMED_OUT) return false;
-    detail::check(status, handle());
-    return true;
+    return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
   }
 
   /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
-  /// the changes. Do not close it.
+  /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
   [[nodiscard]] int fd() const {
     std::int32_t fd = -1;
     detail::check(plasmid_news_fd(handle(), &fd), handle());
@@ -649,6 +663,12 @@ class News {
  private:
   friend class Host;
   explicit News(plasmid_news* handle) noexcept : handle_(handle) {}
+
+  bool is_news(plasmid_status status) const {
+    if (status == PLASMID_TIMED_OUT) return false;
+    detail::check(status, handle());
+    return true;
+  }
 
   detail::Owned<plasmid_news, plasmid_news_free> handle_;
 };
@@ -1351,6 +1371,16 @@ class Host {
   void wait_seen(std::chrono::milliseconds timeout, std::uint64_t version = 0,
                  std::uint64_t peers = 0) const {
     check(plasmid_host_wait_seen(handle(), version, peers, detail::ms(timeout)));
+  }
+
+  /// Like wait_seen, but signals neither shorten nor extend the wait.
+  void wait_seen_uninterrupted(std::chrono::milliseconds timeout, std::uint64_t version = 0,
+                               std::uint64_t peers = 0) const {
+    plasmid_receipt* receipt = nullptr;
+    const auto status = plasmid_receipt_new(handle(), version, peers, &receipt);
+    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
+    check(status);
+    detail::check_with_text(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
   }
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers

@@ -69,7 +69,7 @@ int main(int argc, char **argv) {
   check(plasmid_host_changes(host, NULL, &changes));
 
   for (int is_running = 1; is_running;) {
-    check(plasmid_news_wait(news, UINT64_MAX));
+    check(plasmid_news_wait_uninterrupted(news, UINT64_MAX));
     while (plasmid_changes_next(changes, &change) == PLASMID_OK) {
       const plasmid_slice value = change.value;
       if (!change.is_shared || change.kind != PLASMID_CHANGE_SET) continue;

@@ -29,7 +29,7 @@ int main(int argc, char** argv) {
 
   auto news = host.news();
   auto changes = host.changes();
-  while (news.wait())
+  while (news.wait_uninterrupted())
     for (const auto& change : changes) {
       if (!change.is_shared || change.kind != plasmid::ChangeKind::set) continue;
       if (change.key == "flag") host.set("flag", change.value);

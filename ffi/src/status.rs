@@ -29,8 +29,8 @@ pub const PLASMID_MALFORMED: plasmid_status = 4;
 /// A limit would be exceeded. The error text names the limit. Nothing has changed.
 pub const PLASMID_LIMIT: plasmid_status = 5;
 
-/// Another thread is using this stream, exchange, batch or iterator. Nothing has changed. Try
-/// again.
+/// Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.
+/// Try again.
 pub const PLASMID_BUSY: plasmid_status = 6;
 
 /// The message, snapshot or file belongs to another cluster, or the file belongs to another

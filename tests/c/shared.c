@@ -207,6 +207,12 @@ static void writes_from_the_future_are_refused(void) {
     OK(plasmid_shared_last_refusal(both[i], out, sizeof out - 1, &len));
     out[len] = 0;
     CHECK(strstr(out, "right has refused") && strstr(out, "the clock of ahead is 810 days ahead"));
+    plasmid_bytes *bytes = NULL;
+    plasmid_slice text;
+    OK(plasmid_shared_last_refusal_bytes(both[i], &bytes));
+    OK(plasmid_bytes_data(bytes, &text));
+    CHECK(text.len == len && memcmp(text.data, out, len) == 0);
+    plasmid_bytes_free(bytes);
     CHECK_STATUS(PLASMID_BUFFER_TOO_SHORT, plasmid_shared_last_refusal(both[i], out, 9, &len));
     CHECK(len > 9);
   }

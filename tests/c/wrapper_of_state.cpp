@@ -2,6 +2,7 @@
 
 #include <type_traits>
 
+#include "uninterrupted.h"
 #include "wrapper.h"
 
 using namespace std::chrono_literals;
@@ -137,6 +138,25 @@ void waiting() {
   fails_with(PLASMID_CLOSED, "PLASMID_CLOSED", [&] { (void)news.wait(); });
 }
 
+void waiting_through_signals() {
+  plasmid::Host a("a"), b("b");
+  auto news = a.news();
+  const auto version = a.set("k", "v");
+  const std::chrono::milliseconds timeout(WAIT_MS);
+  const auto sender = start_signals();
+  CHECK(news.wait_uninterrupted());
+  CHECK(!news.wait());
+  WAITS(CHECK(!news.wait_uninterrupted(timeout)));
+  WAITS(fails_with(PLASMID_TIMED_OUT, "but 2 must have version 1",
+                   [&] { a.wait_seen_uninterrupted(timeout, version, 2); }));
+  stop_signals(sender);
+  run_round(b, a);
+  run_round(b, a);
+  a.wait_seen_uninterrupted(0ms, version);
+  a.close();
+  fails_with(PLASMID_CLOSED, "closed", [&] { a.wait_seen_uninterrupted(0ms); });
+}
+
 void leaving_and_rejoining() {
   plasmid::Host a("a"), b("b"), c("c");
   a.set("k", "v");
@@ -242,6 +262,7 @@ int main(int argc, char** argv) {
   batches();
   following();
   waiting();
+  waiting_through_signals();
   leaving_and_rejoining();
   snapshots();
   secrets();

@@ -2,9 +2,10 @@
 
 use std::fs;
 use std::path::PathBuf;
+use std::process::Command;
 
 use crate::generate;
-use crate::toolchain::{Language, compile, repository};
+use crate::toolchain::{Language, compile, is_installed, repository, run};
 
 /// The functions under "Start here", sorted by name.
 const START_HERE: [&str; 42] = [
@@ -170,6 +171,22 @@ fn plasmid_h_compiles_alone_and_twice() {
     }
     for standard in CPP.into_iter().chain([OLDEST_CPP]) {
         compile(&format!("alone_{standard}"), Language::Cpp(standard), source);
+    }
+}
+
+/// windows.h comes first, because its macros, such as `min` and `DELETE`, can break a header.
+#[test]
+fn both_headers_compile_for_windows() {
+    const MINGW: &str = "x86_64-w64-mingw32-gcc";
+    if !is_installed(MINGW) {
+        return;
+    }
+    for (standard, example) in [("-std=c99", "member.c"), ("-std=c++17", "member.cpp")] {
+        run(Command::new(MINGW)
+            .args([standard, "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic", "-Werror"])
+            .args(["-DWIN32_LEAN_AND_MEAN", "-include", "windows.h", "-I", "include"])
+            .arg(format!("examples/{example}"))
+            .current_dir(repository()));
     }
 }
 

@@ -9,7 +9,9 @@
     allow(dead_code, unused_imports, reason = "the slow tests use more helpers")
 )]
 
+mod cdef;
 mod deprecated;
+mod embed;
 mod generate;
 mod header;
 mod install;
@@ -18,5 +20,6 @@ mod neighbours;
 mod packages;
 mod programs;
 mod recordings;
+mod running;
 mod symbols;
 mod toolchain;

@@ -1,67 +1,51 @@
-//! Runs the examples from the two headers as two processes, which must discover each other.
+//! Runs the examples from the two headers as processes, which must discover each other.
 
-use std::io::{BufRead, BufReader};
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
-use std::sync::mpsc::{Receiver, channel};
-use std::thread;
-use std::time::Duration;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::OnceLock;
 
-use crate::toolchain::{Language, Linking, build, prefix};
+use crate::running::Member;
+use crate::toolchain::{Language, Linking, build, compiler, prefix, repository, run, scratch};
 
-/// A running example program. It is killed on drop.
-struct Member {
-    process: Child,
-    lines: Receiver<String>,
+/// The example in C, and the one in C++.
+fn programs() -> &'static [PathBuf; 2] {
+    static PROGRAMS: OnceLock<[PathBuf; 2]> = OnceLock::new();
+    PROGRAMS.get_or_init(|| {
+        [("examples/member.c", Language::C("c99")), ("examples/member.cpp", Language::Cpp("c++17"))]
+            .map(|(source, language)| build(source, language, Linking::Shared, prefix()))
+    })
 }
 
-impl Member {
-    fn start(program: &Path, arguments: &[&str]) -> Member {
-        let mut process = Command::new(program)
-            .args(arguments)
-            .stdout(Stdio::piped())
-            .spawn()
-            .expect("the program runs");
-        let output = BufReader::new(process.stdout.take().expect("a pipe"));
-        let (sender, lines) = channel();
-        thread::spawn(move || {
-            for line in output.lines().map_while(Result::ok) {
-                if sender.send(line).is_err() {
-                    break;
-                }
-            }
-        });
-        Member { process, lines }
-    }
-
-    /// The first two lines that the process prints, sorted.
-    fn lines(&self) -> [String; 2] {
-        // The timeout keeps the test from hanging if the program prints nothing.
-        let next = |_| self.lines.recv_timeout(Duration::from_secs(60)).expect("a line");
-        let mut lines = [0, 1].map(next);
-        lines.sort_unstable();
-        lines
-    }
-}
-
-impl Drop for Member {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
+fn start(program: &Path, arguments: &[&str]) -> Member {
+    Member::start(Command::new(program).args(arguments))
 }
 
 #[test]
 fn members_set_the_flag_and_learn_from_each_other() {
-    let in_c = build("examples/member.c", Language::C("c99"), Linking::Shared, prefix());
-    let in_cpp = build("examples/member.cpp", Language::Cpp("c++17"), Linking::Shared, prefix());
     let cluster = format!("members-{}", std::process::id());
-    for program in [&in_c, &in_cpp] {
-        let lines = Member::start(program, &[&cluster, "on"]).lines();
+    for program in programs() {
+        let lines = start(program, &[&cluster, "on"]).lines(2);
         assert!(lines[1].ends_with(": sale is on"), "{lines:?}");
     }
-    let members = [in_c, in_cpp].map(|program| Member::start(&program, &[&cluster]));
-    let [first, second] = members.each_ref().map(Member::lines);
+    let members = programs().each_ref().map(|program| start(program, &[&cluster]));
+    let [first, second] = members.each_ref().map(|member| member.lines(2));
     assert!(first.iter().all(|line| line.ends_with(": load is 17")), "{first:?}");
     assert!(first[0] != first[1] && first == second, "{first:?} {second:?}");
+}
+
+#[test]
+fn members_survive_signals() {
+    let signals = scratch("signals").join("with_signals.so");
+    run(compiler(Language::C("c99"))
+        .args(["-shared", "-fPIC", "-o"])
+        .arg(&signals)
+        .arg(repository().join("tests/c/with_signals.c")));
+    for (number, program) in programs().iter().enumerate() {
+        let cluster = format!("signals-{number}-{}", std::process::id());
+        let member = Member::start(Command::new(program).arg(&cluster).env("LD_PRELOAD", &signals));
+        assert!(member.lines(2).contains(&"signals".to_owned()));
+        let _other = start(program, &[&cluster, "on"]);
+        let lines = member.lines(2);
+        assert!(lines[1].ends_with(": sale is on"), "{lines:?}");
+    }
 }

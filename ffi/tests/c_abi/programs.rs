@@ -15,16 +15,18 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 32] = [
+const PROGRAMS: [(&str, Language); 35] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
     ("tests/c/batch.c", C99),
+    ("tests/c/bindings.c", C99),
     ("tests/c/budget.c", C99),
     ("tests/c/changes.c", C99),
     ("tests/c/deprecated.c", C99),
     ("tests/c/deprecated.cpp", CPP17),
     ("tests/c/durable.c", C11),
+    ("tests/c/event_loop.c", C99),
     ("tests/c/failed.c", C99),
     ("tests/c/fork.c", C99),
     ("tests/c/host.c", C99),
@@ -43,6 +45,7 @@ const PROGRAMS: [(&str, Language); 32] = [
     ("tests/c/snapshot.c", C99),
     ("tests/c/stream.c", C99),
     ("tests/c/threads.c", C11),
+    ("tests/c/uninterrupted.c", C99),
     ("tests/c/writes.c", C99),
     ("tests/c/wrapper.cpp", CPP17),
     ("tests/c/wrapper_of_node.cpp", CPP17),

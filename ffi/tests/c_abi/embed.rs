@@ -1,0 +1,115 @@
+//! Runs the programs in examples/embed, which load the library into Java, Ruby and LuaJIT.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use plasmid::{Node, Status};
+
+use crate::running::{Member, TIMEOUT};
+use crate::toolchain::{is_installed, prefix, repository, run, scratch, skip};
+
+/// Where Debian's package libjna-java puts JNA.
+const JNA: &str = "/usr/share/java/jna.jar";
+
+/// The name that an example publishes, and the command that runs it.
+type Example = (&'static str, Vec<String>);
+
+fn example(file: &str) -> PathBuf {
+    repository().join("examples/embed").join(file)
+}
+
+fn words(words: &[&str], last: &Path) -> Vec<String> {
+    words.iter().map(|&word| word.to_owned()).chain([last.display().to_string()]).collect()
+}
+
+fn java() -> Option<Example> {
+    if !Path::new(JNA).exists() {
+        skip("libjna-java");
+        return None;
+    }
+    is_installed("javac").then(|| {
+        let classes = scratch("classes");
+        // The options after `-J` make the compiler start faster.
+        run(Command::new("javac")
+            .args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-Xlint:all", "-Werror"])
+            .args(["-cp", JNA, "-d"])
+            .args([&classes, &example("Member.java")]));
+        let path = format!("{JNA}:{}", classes.display());
+        ("Java", words(&["java", "-XX:TieredStopAtLevel=1", "-cp", &path], Path::new("Member")))
+    })
+}
+
+fn ruby() -> Option<Example> {
+    let has_ffi = Command::new("ruby").args(["-rffi", "-e", ""]).output();
+    if !has_ffi.is_ok_and(|output| output.status.success()) {
+        skip("ruby-ffi");
+        return None;
+    }
+    let warnings = run(Command::new("ruby").arg("-wc").arg(example("member.rb"))).stderr;
+    assert_eq!(String::from_utf8_lossy(&warnings), "");
+    let collecting = "Thread.new { loop { GC.start; sleep 0.02 } }; load ARGV.shift";
+    Some(("Ruby", words(&["ruby", "-e", collecting], &example("member.rb"))))
+}
+
+fn lua() -> Option<Example> {
+    if is_installed("luacheck") {
+        run(Command::new("luacheck")
+            .args(["--std", "luajit", "--max-line-length", "100"])
+            .args([example("member.lua"), repository().join("tests/c/cdef.lua")]));
+    }
+    // This collects all garbage before each line of the program.
+    let collecting = "debug.sethook(function() collectgarbage() end, 'l')";
+    is_installed("luajit")
+        .then(|| ("Lua", words(&["luajit", "-e", collecting], &example("member.lua"))))
+}
+
+fn command(words: &[String], cluster: &str) -> Command {
+    let mut command = Command::new(&words[0]);
+    command.args(&words[1..]).arg(cluster).env("LD_LIBRARY_PATH", prefix().join("lib"));
+    command
+}
+
+#[test]
+fn java_ruby_and_lua_form_one_cluster() {
+    let examples: Vec<Example> = [java(), lua(), ruby()].into_iter().flatten().collect();
+    for (language, words) in &examples {
+        let output = command(words, "").output().expect("the program runs");
+        let error = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success(), "{language}");
+        assert!(error.contains("a node needs the name of its cluster"), "{language}: {error}");
+    }
+
+    let cluster = format!("embed-{}", std::process::id());
+    let node = Node::builder(&*cluster).start().expect("a node");
+    let start = |(language, words): &Example| {
+        Member::start(command(words, &cluster).env("PLASMID_ID", language))
+    };
+    let members: Vec<Member> = examples.iter().map(start).collect();
+    let writes: Vec<String> = examples
+        .iter()
+        .map(|(language, _)| format!("{language}: language is {language}"))
+        .collect();
+    for member in &members {
+        assert_eq!(member.lines(writes.len()), writes);
+    }
+
+    node.host().shared().set("stop", "now").expect("a write");
+    for (mut member, (language, _)) in members.into_iter().zip(&examples) {
+        assert!(member.wait().success(), "{language}");
+        wait_until_left(&node, language);
+    }
+}
+
+/// A member that only exits stays present, so this shows that it has closed its node.
+fn wait_until_left(node: &Node, id: &str) {
+    let (host, news) = (node.host(), node.host().news().expect("a notifier"));
+    loop {
+        // Reading all changes rearms the notifier.
+        host.changes(None, usize::MAX, plasmid::Filter::default()).expect("the changes");
+        let status = host.read(|host| host.participant(id.as_bytes()).map(|one| one.status()));
+        if status.expect("a host") == Some(Status::Left) {
+            return;
+        }
+        assert!(news.wait(Some(TIMEOUT)).expect("a host"), "{id} has not left");
+    }
+}

@@ -1,0 +1,60 @@
+//! An example program that runs in the background.
+
+use std::io::{BufRead, BufReader};
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
+use std::thread;
+use std::time::Duration;
+
+/// A generous timeout, reached only if a test hangs.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A running example program. It is killed on drop.
+pub(crate) struct Member {
+    process: Child,
+    lines: Receiver<String>,
+}
+
+impl Member {
+    pub(crate) fn start(command: &mut Command) -> Member {
+        let mut process = command.stdout(Stdio::piped()).spawn().expect("the program runs");
+        let output = BufReader::new(process.stdout.take().expect("a pipe"));
+        let (sender, lines) = channel();
+        thread::spawn(move || {
+            for line in output.lines().map_while(Result::ok) {
+                if sender.send(line).is_err() {
+                    break;
+                }
+            }
+        });
+        Member { process, lines }
+    }
+
+    /// The next `count` lines that the process prints, sorted.
+    pub(crate) fn lines(&self, count: usize) -> Vec<String> {
+        let next = |_| self.lines.recv_timeout(TIMEOUT).expect("a line");
+        let mut lines: Vec<String> = (0..count).map(next).collect();
+        lines.sort_unstable();
+        lines
+    }
+
+    /// Waits until the process has ended.
+    pub(crate) fn wait(&mut self) -> ExitStatus {
+        loop {
+            match self.lines.recv_timeout(TIMEOUT) {
+                Ok(_) => {}
+                Err(RecvTimeoutError::Disconnected) => {
+                    return self.process.wait().expect("a status");
+                }
+                Err(RecvTimeoutError::Timeout) => panic!("the program keeps running"),
+            }
+        }
+    }
+}
+
+impl Drop for Member {
+    fn drop(&mut self) {
+        let _ = self.process.kill();
+        let _ = self.process.wait();
+    }
+}
