@@ -184,7 +184,7 @@ impl Reader {
 ///
 /// A new reader first returns the host's entire state, and then later changes. Call
 /// `plasmid_changes_next` until it returns `PLASMID_NOT_FOUND`. Keep the reader, and read again
-/// whenever the host may have changed: after a wait on `plasmid_news`, or after receiving a message.
+/// whenever the host may have changed: after a wait for news, or after receiving a message.
 ///
 /// `options` may be NULL, which selects all changes. Free `*changes` with `plasmid_changes_free`.
 #[unsafe(no_mangle)]

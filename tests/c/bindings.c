@@ -183,6 +183,8 @@ static void texts_of_a_node_have_any_length(void) {
   CHECK(last == 1);
   CHECK(*take(plasmid_node_report_bytes(node, &bytes)) == '{');
   CHECK(strstr(take(plasmid_node_metrics_bytes(node, &bytes)), "\nplasmid_keys{"));
+  // Closing would wait two seconds for the seed.
+  OK(plasmid_node_leave(node, 0));
   plasmid_node_free(node);
 }
 
