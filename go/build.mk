@@ -37,11 +37,11 @@ test-go: examples-cargo recordings
 	$(go-static) $(GO) -C ../benches/peers/go vet -race -tags plasmid_static .
 
 # The same tests with the collector before every call, with all checks of pointers, and with the
-# profiler's signals. The second run has the signals at full speed.
+# profiler's signals. Collections are much cheaper on one core. The second run is at full speed.
 test-go-deep: examples-cargo recordings
 	@mkdir -p target/go
 	$(go-static) GOEXPERIMENT=cgocheck2 MALLOC_PERTURB_=165 MallocScribble=1 $(GO) test \
-		-tags plasmid_static,plasmid_collect -ldflags=-s -count=1 -vet=off -short \
+		-tags plasmid_static,plasmid_collect -ldflags=-s -count=1 -vet=off -short -cpu 1 \
 		-o ../target/go/collect.test -cpuprofile ../target/go/collect.prof .
 	$(go-static) GOEXPERIMENT=cgocheck2 $(GO) test $(go-flags) -count=1 -vet=off \
 		-o ../target/go/signals.test -cpuprofile ../target/go/signals.prof .
