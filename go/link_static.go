@@ -6,5 +6,5 @@ package plasmid
 
 // #cgo CFLAGS: -I${SRCDIR}/../include -DPLASMID_STATIC
 // #cgo linux LDFLAGS: -lpthread -ldl -lm
-// #cgo windows LDFLAGS: -lws2_32 -lntdll -luserenv -lbcrypt
+// #cgo windows LDFLAGS: -lws2_32 -lntdll -luserenv -ldbghelp
 import "C"
