@@ -17,6 +17,8 @@ use crate::host::Host;
 #[derive(Debug, Default)]
 pub(crate) struct Receipts {
     peer: Option<Vec<u8>>,
+    /// The peer's generation in its last message.
+    pub(crate) peer_generation: u64,
     /// Whether the peer is another process with this host's id.
     pub(crate) has_same_id: bool,
     /// The generation in which the peer knew this host's id as present, when it first said so.
@@ -75,6 +77,7 @@ impl Receipts {
         if self.peer.is_none() {
             (self.peer, self.is_pulled) = (Some(message.sender.id.to_vec()), message.pull);
         }
+        self.peer_generation = message.sender.generation;
         let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
         self.held_generation = self.held_generation.or(held);
     }

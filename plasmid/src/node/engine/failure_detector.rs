@@ -212,6 +212,11 @@ impl FailureDetector {
         self.patient_until = self.patient_until.max(now + MAX_RECOVERY.min(2 * pause));
     }
 
+    /// Whether there is any evidence against a member.
+    pub(crate) fn doubts(&self, id: &[u8]) -> bool {
+        self.suspicions.contains_key(id)
+    }
+
     /// Whether this node has found that a member is lost.
     pub(crate) fn is_lost(&self, id: &[u8]) -> bool {
         self.suspicions.get(id).is_some_and(|suspicion| suspicion.is_lost)

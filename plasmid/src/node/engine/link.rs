@@ -164,6 +164,17 @@ impl Link {
         }
     }
 
+    /// Whether the peer is a later process than the member that `host` knows under its id. It may
+    /// never replace that member, because a new node avoids a default id that is taken.
+    pub(super) fn has_successor(&self, host: &Host) -> bool {
+        let generation = match &self.endpoint {
+            Endpoint::Initiator(stream) => stream.receipts.peer_generation,
+            Endpoint::Responder(exchange) => exchange.receipts.peer_generation,
+        };
+        let known = |peer| host.read(|host| Some(host.participant(peer)?.generation())).ok()?;
+        self.peer().and_then(known).is_some_and(|known| known < generation)
+    }
+
     /// The generation in which the peer knew this node's id as present. The second message
     /// of a round is the first that can say so.
     pub(super) const fn held_generation(&self) -> Option<u64> {

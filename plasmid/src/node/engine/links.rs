@@ -151,7 +151,9 @@ impl Engine {
         let was_asked = link.asked_at.take().is_some();
         self.must_plan |= was_asked;
         if let Some(peer) = link.member() {
-            self.must_plan |= self.peers.on_heard(peer, link.can_check(), now.uptime);
+            if self.peers.doubts(peer) && !link.has_successor(&self.host) {
+                self.must_plan |= self.peers.on_heard(peer, link.can_check(), now.uptime);
+            }
             if was_asked && link.rounds() > 0 {
                 self.peers.on_alive(peer, now.uptime);
             }

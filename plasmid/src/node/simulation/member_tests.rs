@@ -211,6 +211,25 @@ fn a_new_process_takes_a_default_id_only_from_one_that_has_left() {
 }
 
 #[test]
+fn a_new_process_with_the_default_id_of_a_failed_member_does_not_revive_it() {
+    with_seeds(8, |seed| {
+        let count = 2 + seed as usize % 4;
+        let (mut cluster, at) = (converged_cluster(count, seed), count - 1);
+        cluster.exit(at);
+        cluster.advance(KILLED);
+        (cluster.nodes[at].has_default_id, cluster.nodes[at].disk) = (true, None);
+        cluster.start(at);
+        for _ in 0..300 {
+            cluster.advance(SECOND / 100);
+            for survivor in 0..at {
+                let state = cluster.member_state(survivor, at);
+                assert_eq!(state, Some(MemberState::Failed), "SEED={seed}");
+            }
+        }
+    });
+}
+
+#[test]
 fn a_node_that_reopens_its_file_keeps_its_default_id() {
     let mut cluster = converged_cluster(4, 1);
     cluster.nodes[3].has_default_id = true;

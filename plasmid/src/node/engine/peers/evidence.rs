@@ -19,6 +19,11 @@ const CHECK_TIMEOUT: Duration = Duration::from_millis(2500);
 const CONNECT_AND_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Peers {
+    /// Whether this node has any evidence against a member.
+    pub(crate) fn doubts(&self, id: &[u8]) -> bool {
+        self.detector.doubts(id)
+    }
+
     /// Records a message from `peer`, on a connection that this node `can_check` or not. Returns
     /// whether the engine must plan again.
     pub(crate) fn on_heard(&mut self, peer: &[u8], can_check: bool, now: Duration) -> bool {
