@@ -111,7 +111,8 @@ function wrongType(name, type, given) {
 function typeName(given) {
   if (given === null) return 'null'
   if (Array.isArray(given)) return 'an array'
-  return ArrayBuffer.isView(given) ? given.constructor.name : typeof given
+  const isBinary = ArrayBuffer.isView(given) || given instanceof ArrayBuffer
+  return isBinary ? given.constructor.name : typeof given
 }
 
 exports.checkBytes = checkBytes

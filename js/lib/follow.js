@@ -37,7 +37,7 @@ const OPTIONS = ['encoding', 'signal', 'WebSocket', 'protocols']
  * @typedef {object} Events
  * @property {[import('./follow-changes.js').FollowerChange<E>]} change A key has changed. All keys
  *   of one message change before the first event.
- * @property {[]} connect The map is up to date, and changes arrive at once.
+ * @property {[]} connect The map equals that of the server, and changes arrive at once.
  * @property {[PlasmidError]} disconnect The connection is lost, or an attempt has failed.
  */
 
@@ -99,16 +99,20 @@ class Follower extends EventEmitter {
 
   /**
    * The value of a key, or `undefined` if the key does not exist. Keys include the prefix.
+   * @template {Encoding} [F=E]
    * @param {Word} key
-   * @returns {Value<E> | undefined}
+   * @param {object} [options]
+   * @param {F} [options.encoding] Default: the follower's encoding.
+   * @returns {Value<F> | undefined}
    */
-  get(key) {
-    return this.#describe(key, native.followerGet(this.#follower, encodeName(key))).value
+  get(key, options = {}) {
+    const encoding = checkEncoding(checkOptions(options, ['encoding']).encoding ?? this.#encoding)
+    return this.#read(key, encoding).value
   }
 
   /** @param {Word} key */
   has(key) {
-    return native.followerGet(this.#follower, encodeName(key)) !== null
+    return native.followerGet(this.#follower, encodeName(key), true) !== null
   }
 
   /** The keys with their values, sorted by key. @returns {[Name<E>, Value<E>][]} */
@@ -145,7 +149,7 @@ class Follower extends EventEmitter {
       readers: this.#readers,
       news: this.#news,
       keys: () => this.keys(),
-      describe: (key) => this.#describe(key, native.followerGet(this.#follower, encodeName(key))),
+      describe: (key) => this.#read(key, this.#encoding),
       isClosed: () => this.#isClosed,
     }
     return new FollowerChanges(source, signal)
@@ -221,14 +225,25 @@ class Follower extends EventEmitter {
   }
 
   /**
+   * Returns the change that leads to the current state of a key.
+   * @param {Word} key
+   * @param {Encoding} encoding
+   */
+  #read(key, encoding) {
+    const value = native.followerGet(this.#follower, encodeName(key), encoding !== 'buffer')
+    return this.#describe(key, value, encoding)
+  }
+
+  /**
    * Convert a stored value to a change. As in a host, invalid JSON gets `raw` and `error`.
    * @param {any} key
    * @param {string | Buffer | null} value
+   * @param {Encoding} encoding
    * @returns {any}
    */
-  #describe(key, value) {
+  #describe(key, value, encoding = this.#encoding) {
     if (value === null) return { kind: 'delete', key }
-    if (this.#encoding !== 'json') return { kind: 'set', key, value }
+    if (encoding !== 'json') return { kind: 'set', key, value }
     try {
       if (typeof value !== 'string') throw new SyntaxError('the value is not UTF-8')
       return { kind: 'set', key, value: JSON.parse(value) }

@@ -142,8 +142,13 @@ pub fn follower_disconnect(following: Handle<Following>) -> Result<()> {
 }
 
 #[napi(catch_unwind)]
-pub fn follower_get(following: Handle<Following>, key: Bytes) -> Result<Option<Data>> {
-    following.follower.with(|follower| Ok(follower.get(&*key).map(|value| following.data(value))))
+pub fn follower_get(
+    following: Handle<Following>,
+    key: Bytes,
+    is_text: bool,
+) -> Result<Option<Data>> {
+    let data = |value: &[u8]| Data { bytes: value.into(), is_text };
+    following.follower.with(|follower| Ok(follower.get(&*key).map(data)))
 }
 
 #[napi(catch_unwind)]

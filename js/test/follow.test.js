@@ -50,6 +50,8 @@ test('values have the encodings of a host', async (t) => {
   assert.deepEqual(text.values(), ['[1]', bytes, 'null'])
   assert.deepEqual(json.values(), [[1], bytes, null])
   assert.deepEqual(buffer.entries()[0], [Buffer.from('flags/a'), Buffer.from('[1]')])
+  assert.deepEqual(buffer.get('flags/a', { encoding: 'json' }), [1])
+  assert.deepEqual(json.get('flags/a', { encoding: 'buffer' }), Buffer.from('[1]'))
   assert.deepEqual([changes[1].raw, changes[1].error.name], [bytes, 'SyntaxError'])
   assert.match(warnings.join('\n'), /^the value of "flags\/b" is not JSON.*$/)
 })

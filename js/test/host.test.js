@@ -99,6 +99,7 @@ const mistakes = {
   'keyBytes must be a non-negative integer': () => new Host(1, { keyBytes: '100' }),
   'evictAfter must be a non-negative integer': () => new Host(1, { evictAfter: -1 }),
   'options must be an object, not string': (host) => host.get('a', 'participant'),
+  'message must be a Uint8Array, not ArrayBuffer': (host) => host.receive(new ArrayBuffer(1)),
   'options must be an object, not Buffer': (host) => host.get('a', BYTES),
   'options must be an object, not number': (host) => host.set('a', 'x', 5000),
   'options must be an object, not null': () => new Host(1, null),

@@ -138,3 +138,5 @@ node.publish({})
 follow('/flags').set('a', 1)
 // @ts-expect-error
 follow('/flags').on('change', (change) => change.participant)
+
+new Blob([new Host().snapshot(), new Host().initiate()])

@@ -7,7 +7,7 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hyper::header::{CONNECTION, HeaderValue, ORIGIN};
+use hyper::header::{CONNECTION, HeaderValue, ORIGIN, SEC_WEBSOCKET_PROTOCOL};
 use hyper::{Request, StatusCode};
 use plasmid::{Host, Publisher};
 use tokio::sync::{Mutex, Semaphore, watch};
@@ -124,7 +124,10 @@ impl Followers {
         })?;
         let subscription = self.publisher.lock().await.accept();
         let subscription = subscription.map_err(|_| unavailable("The server has stopped."))?;
-        let reply = handshake.map(|()| reply::whole(reply::TEXT, "").into_body());
+        let mut reply = handshake.map(|()| reply::whole(reply::TEXT, "").into_body());
+        reply
+            .headers_mut()
+            .extend(first_protocol(request).map(|one| (SEC_WEBSOCKET_PROTOCOL, one)));
         Ok((reply, Session { subscription, is_serving, _place: place }))
     }
 
@@ -143,4 +146,11 @@ impl Followers {
         let text = "Pages of this origin may not follow. Name it with --allow-origin.";
         Err(Refusal::new(StatusCode::FORBIDDEN, text))
     }
+}
+
+/// Returns the first subprotocol that a follower offers, for example to authenticate at a proxy. A
+/// browser closes the connection unless the server picks one.
+fn first_protocol(request: &Request<()>) -> Option<HeaderValue> {
+    let offered = request.headers().get(SEC_WEBSOCKET_PROTOCOL)?.to_str().ok()?;
+    offered.split(',').next()?.trim().parse().ok()
 }

@@ -28,6 +28,10 @@ fn handshake(agent: &Agent, headers: &str) -> (u16, TcpStream) {
 }
 
 fn handshake_on(mut stream: TcpStream, headers: &str) -> (u16, TcpStream) {
+    (reply_head(&mut stream, headers)[9..12].parse().expect("a status"), stream)
+}
+
+fn reply_head(stream: &mut TcpStream, headers: &str) -> String {
     stream.write_all(format!("{HANDSHAKE}{headers}\r\n").as_bytes()).expect("a connection");
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
@@ -35,7 +39,7 @@ fn handshake_on(mut stream: TcpStream, headers: &str) -> (u16, TcpStream) {
         stream.read_exact(&mut byte).expect("a reply");
         head.extend(byte);
     }
-    (String::from_utf8_lossy(&head[9..12]).parse().expect("a status"), stream)
+    String::from_utf8(head).expect("text")
 }
 
 fn refusal(agent: &Agent, headers: &str) -> (u16, String) {
@@ -174,6 +178,13 @@ fn a_follower_that_breaks_a_limit_is_closed_with_the_reason() {
     }
     agent.put("key=flags/sale", &[], b"on");
     bystander.wait_for("flags/sale", Some("on"));
+}
+
+#[test]
+fn the_agent_picks_the_first_subprotocol() {
+    let (agent, _tab) = publishing("subprotocol", &[]);
+    let head = reply_head(&mut agent.connect(b""), "Sec-WebSocket-Protocol: flags, token\r\n");
+    assert!(head.contains("sec-websocket-protocol: flags\r\n"), "{head}");
 }
 
 #[test]
