@@ -1,4 +1,4 @@
-#   make demo        runs a cluster in five languages
+#   make demo        runs a cluster in up to six languages
 #   make quick       runs the fastest checks, for use after each edit
 #   make test        runs all tests and linters; `make test-deep` and `make fuzz` search longer
 #   make test-compat checks that the programs, nodes and files of earlier releases still work
@@ -29,7 +29,7 @@ docs: $(VENV)/site wasm
 	$(BIN)/python docs/site/build.py
 	@echo "make docs: serve the site with: python3 -m http.server -d target/docs/site"
 
-test: test-rust test-python test-wasm test-js test-demo docs lint
+test: test-rust test-python test-wasm test-js test-go test-demo docs lint
 	@echo "make test: everything passed"
 
 quick:
@@ -80,6 +80,7 @@ $(VENV)/site: docs/site/requirements.txt $(VENV)/installed
 
 include js/build.mk
 include examples/demo/build.mk
+include go/build.mk
 include ffi/install.mk
 include benches/build.mk
 include benches/follow.mk

@@ -5,7 +5,7 @@
 
 .PHONY: test-deep test-random test-power test-fleets test-nodes test-c-deep test-python-deep soak
 test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python-deep test-js-deep \
-	test-wasm-deep
+	test-wasm-deep test-go-deep
 	@echo "make test-deep: everything passed"
 
 tests := $(CARGO) test -q -p plasmid-tests

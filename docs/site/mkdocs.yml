@@ -41,6 +41,7 @@ nav:
       - docs/options.md
       - docs/limits.md
       - docs/own-transport.md
+      - docs/embedding.md
   - Run:
       - docs/command.md
       - docs/agent.md
@@ -55,6 +56,7 @@ nav:
   - Reference:
       - Python: python/README.md
       - JavaScript: js/README.md
+      - Go: go/README.md
       - C: include/plasmid.h.md
       - C++: include/plasmid.hpp.md
       - docs/glossary.md

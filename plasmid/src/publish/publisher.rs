@@ -69,8 +69,9 @@ impl Publisher {
     ///
     /// # Errors
     ///
-    /// Same as [`update`](Publisher::update), and [`Error::Entropy`].
+    /// Same as [`update`](Publisher::update), and [`Error::Closed`] and [`Error::Entropy`].
     pub fn new(host: &Host, prefix: impl AsRef<[u8]>) -> Result<Self, Error> {
+        host.check_open()?;
         let process = new_process()?;
         let mut publisher = Publisher {
             source: host.clone(),
