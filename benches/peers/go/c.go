@@ -6,11 +6,18 @@ package main
 #cgo CFLAGS: -O2 -I${SRCDIR}/../../../include
 #include <plasmid.h>
 #include <stdlib.h>
+#include <time.h>
 
 enum { KEY = 16 };
 
 static void must(plasmid_status status) {
   if (status != PLASMID_OK) abort();
+}
+
+static double cpu_ns(void) {
+  struct timespec now;
+  clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &now);
+  return now.tv_sec * 1e9 + now.tv_nsec;
 }
 
 static plasmid_host *new_host(void) {
@@ -50,6 +57,9 @@ import "C"
 import "unsafe"
 
 const keyBytes = C.KEY
+
+// cpuNanos returns the CPU time of the process, which includes that of the collector.
+func cpuNanos() float64 { return float64(C.cpu_ns()) }
 
 func chars(bytes []byte) *C.char { return (*C.char)(unsafe.Pointer(&bytes[0])) }
 

@@ -1,4 +1,4 @@
-// Compares the time of a call in Go with that of the same call in C, in one process.
+// Compares the CPU time of a call in Go with that of the same call in C, in one process.
 package main
 
 import (
@@ -9,13 +9,12 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"plasmid"
 )
 
 const (
-	samples = 21
+	samples = 11
 	calls   = 50_000
 	// padding keeps the buffers of parallel readers in different cache lines.
 	padding = 128
@@ -68,11 +67,11 @@ func inGo(keys string, value []byte) loops {
 	}
 }
 
-// nanos returns the time of one call, while each of the goroutines runs the loop.
+// nanos returns the CPU time of one call, while each of the goroutines runs the loop.
 func nanos(loop func(int), goroutines int) float64 {
 	var running sync.WaitGroup
 	running.Add(goroutines)
-	start := time.Now()
+	start := cpuNanos()
 	for range goroutines {
 		go func() {
 			defer running.Done()
@@ -80,7 +79,7 @@ func nanos(loop func(int), goroutines int) float64 {
 		}()
 	}
 	running.Wait()
-	return float64(time.Since(start)) / calls
+	return (cpuNanos() - start) / float64(calls*goroutines)
 }
 
 // compare prints the medians of samples that alternate between the languages.
@@ -98,6 +97,9 @@ func compare(row string, ours, theirs func(int), goroutines int) {
 	}
 	fmt.Printf("%s %7d %7.0f %7.0f %6.2f%s\n", row, goroutines, a, b, a/b, verdict)
 }
+
+// kept makes the compiler allocate a copy.
+var kept []byte
 
 func main() {
 	fmt.Println("Set beside plasmid_host_set, AppendGet beside plasmid_host_get, and Get beside")
@@ -127,4 +129,10 @@ func main() {
 		theirs.free()
 	}
 	fmt.Printf("Allocations of Set, in total: %.0f\n", allocations)
+	value := make([]byte, 1024)
+	fmt.Printf("A new copy of 1024 bytes in Go, without plasmid: %.0f ns\n", nanos(func(calls int) {
+		for range calls {
+			kept = slices.Clone(value)
+		}
+	}, 1))
 }
