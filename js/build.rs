@@ -2,7 +2,7 @@
 //!
 //! On Linux, `nodelete` keeps the addon loaded until the process exits. Otherwise Node.js unloads
 //! it when the last `Worker` that uses it ends, while its threads and finalisers can still run. On
-//! macOS, a library that has used thread-local variables is never unloaded.
+//! other platforms, `keep_loaded` in `src/sys.rs` does the same.
 //!
 //! With the GNU toolchain for Windows, napi-rs demands a `libnode.dll` in `LIBNODE_PATH`. The addon
 //! looks Node-API up at run time and needs nothing from it, so an empty archive will do:

@@ -84,6 +84,7 @@ pub(crate) struct Args {
 
 /// Runs the node until the process is asked to end, or the node fails.
 pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>> {
+    capacity::reserve_others();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {
         let stop_request = sys::stop_request()?;

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use crate::failure::{Failure, Result};
 use crate::output::tell;
+use crate::sys::END_OF_INPUT;
 
 /// The name that stands for standard input.
 pub(crate) const STDIN: &str = "-";
@@ -19,7 +20,7 @@ pub(crate) fn name(path: &Path) -> String {
 pub(crate) fn read(path: &Path, max: u64) -> Result<Option<Vec<u8>>> {
     let result = if path == Path::new(STDIN) {
         if io::stdin().is_terminal() {
-            tell("reading from the terminal until Ctrl-D");
+            tell(&format!("reading from the terminal until {END_OF_INPUT}"));
         }
         read_at_most(io::stdin(), max)
     } else {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use unicode_width::UnicodeWidthStr as _;
 
 use crate::failure::{Failure, Result};
-use crate::text;
+use crate::{sys, text};
 
 /// The number of characters at which a cell of a table is cut off. No escaped key needs more.
 const MAX_CELL: usize = 800;
@@ -20,7 +20,7 @@ pub(crate) fn tell(message: &str) {
 
 /// Whether the terminal, if there is one, understands escape sequences.
 pub(crate) fn has_capable_terminal() -> bool {
-    std::env::var_os("TERM").is_some_and(|name| name != "dumb")
+    std::env::var_os("TERM").map_or_else(sys::enable_console_escapes, |name| name != "dumb")
 }
 
 /// Buffered standard output.

@@ -12,7 +12,7 @@ use crate::error::js_error;
 use crate::handle::Handle;
 use crate::options;
 use crate::queue::Queue;
-use crate::sys::now;
+use crate::sys::{keep_loaded, now};
 use crate::value::{Bytes, Data, Name, Raw};
 
 /// A host (standalone or part of a node) with its JavaScript-specific state.
@@ -26,6 +26,7 @@ pub struct Host {
 
 impl Host {
     pub(crate) fn new(host: plasmid::Host, is_text: bool) -> Self {
+        keep_loaded();
         Host { host, is_text, queue: Queue::default(), warnings: Mutex::default() }
     }
 

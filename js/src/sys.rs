@@ -18,6 +18,12 @@ pub(crate) fn now() -> std::time::Duration {
     std::time::UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
+/// Keeps the addon in memory until the process exits. `../build.rs` explains why.
+pub(crate) fn keep_loaded() {
+    #[cfg(not(any(target_os = "linux", target_family = "wasm")))]
+    napi::bindgen_prelude::retain_current_module_for_unload_safety();
+}
+
 /// Node.js uses the numbers of libuv, which differ from those of the C library on Windows.
 pub(crate) const fn node_errno(errno: i32) -> i32 {
     match errno {

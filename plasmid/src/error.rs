@@ -7,7 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::sys;
-use crate::sys::files::lacks_descriptors;
+use crate::sys::files::{is_held, lacks_descriptors};
 
 /// The error type of this crate. Unless a variant documents otherwise, the failed call had no
 /// effect.
@@ -99,7 +99,8 @@ impl Error {
         Error::File { path: path.map(Path::to_owned), error }
     }
 
-    /// Whether a file operation lacked space, descriptors or memory. Such trouble can pass.
+    /// Whether a file operation lacked space, descriptors or memory, or another program was in its
+    /// way. Such trouble can pass.
     pub(crate) fn is_shortage(&self) -> bool {
         use io::ErrorKind::{FileTooLarge, OutOfMemory, QuotaExceeded, StorageFull};
         let Error::File { error: FileError::Io { kind, code, .. }, .. } = self else {
@@ -107,6 +108,7 @@ impl Error {
         };
         matches!(kind, StorageFull | QuotaExceeded | FileTooLarge | OutOfMemory)
             || lacks_descriptors(*code)
+            || is_held(*code)
     }
 }
 
@@ -130,6 +132,7 @@ impl FileError {
             io::ErrorKind::FileTooLarge => format!("{error}; raise the limit (ulimit -f)"),
             io::ErrorKind::OutOfMemory => error.to_string(),
             _ if lacks_descriptors(error.raw_os_error()) => Error::Descriptors.to_string(),
+            _ if is_held(error.raw_os_error()) => "another program has it open".to_owned(),
             io::ErrorKind::ResourceBusy if doing == "replace" => {
                 "it is a mount point; mount its directory instead".to_owned()
             }

@@ -1,5 +1,9 @@
 //! Tests of change notifications (`News`).
 
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::task::{Context, Poll, Wake, Waker};
 use std::thread;
 use std::time::Duration;
 
@@ -145,6 +149,35 @@ fn a_reader_gets_the_last_changes_of_a_closed_host() {
     });
     let late = host.news().expect("a pipe");
     assert_eq!((late.wait(None), late.wait(None)), (Ok(true), Err(Error::Closed)));
+}
+
+#[test]
+fn a_task_is_woken_once_for_each_signal() {
+    struct Count(AtomicUsize);
+    impl Wake for Count {
+        fn wake(self: Arc<Self>) {
+            self.0.fetch_add(1, Ordering::SeqCst);
+        }
+    }
+    let (host, count) = (host("a"), Arc::new(Count(AtomicUsize::new(0))));
+    let (news, task) = (host.news().expect("a pipe"), Waker::from(count.clone()));
+    // Each poll has a new future, so this also shows that cancelling loses nothing.
+    let poll = || pin!(news.wait_async()).poll(&mut Context::from_waker(&task));
+    let wakeups = || count.0.swap(0, Ordering::SeqCst);
+    news.wake_when_signalled(&task);
+    assert_eq!((wakeups(), poll()), (1, Poll::Ready(Ok(()))));
+    let mut cursor = None;
+    for _ in 0..3 {
+        read(&host, &mut cursor);
+        assert_eq!((poll(), wakeups()), (Poll::Pending, 0));
+        host.set("k", "v").expect("within the limits");
+        host.set("k", "w").expect("within the limits");
+        assert_eq!((wakeups(), poll()), (1, Poll::Ready(Ok(()))));
+    }
+    assert_eq!(poll(), Poll::Pending);
+    host.close().expect("no file");
+    assert_eq!((wakeups(), poll()), (1, Poll::Ready(Ok(()))));
+    assert_eq!(poll(), Poll::Ready(Err(Error::Closed)));
 }
 
 #[cfg(unix)]

@@ -1,11 +1,19 @@
 //! Fits the number of followers into the limit of open files.
 
-use crate::sys::raise_file_limit;
+use crate::sys::{ALLOWS_FEW_FILES, raise_file_limit};
 
 const DEFAULT_FOLLOWERS: u32 = 10_000;
 
 /// The descriptors that followers must leave: 256 for HTTP, and the rest for the node.
 const OTHER_FILES: u64 = 768;
+
+/// Makes room for an agent without followers, where the default limit has none.
+pub(super) fn reserve_others() {
+    if ALLOWS_FEW_FILES {
+        // With fewer files, the agent only serves fewer clients.
+        let _ = raise_file_limit(OTHER_FILES);
+    }
+}
 
 /// Raises the limit of open files as far as needed and allowed. Returns the number of followers
 /// that fit, and fails if that is less than `wanted`.

@@ -14,6 +14,17 @@ pub(crate) const MAX_VARIABLE_BYTES: usize = 64 << 10;
 /// What [`variable`] refuses.
 pub(crate) const NOT_IN_VARIABLES: &str = "a zero byte";
 
+/// The keys that end the input from a terminal.
+pub(crate) const END_OF_INPUT: &str = "Ctrl-D";
+
+/// Whether the default limit of open files is too low for an agent. It is 256 on macOS.
+pub(crate) const ALLOWS_FEW_FILES: bool = cfg!(target_vendor = "apple");
+
+/// Makes a terminal without the variable `TERM` obey escape sequences. Returns whether it does.
+pub(crate) const fn enable_console_escapes() -> bool {
+    false
+}
+
 /// Returns `bytes` as the value of an environment variable, if a variable can hold them.
 pub(crate) fn variable(bytes: &[u8]) -> Option<&OsStr> {
     (!bytes.contains(&0)).then(|| OsStr::from_bytes(bytes))

@@ -11,6 +11,14 @@ pub(crate) const MAX_VARIABLE_BYTES: usize = 32_000;
 
 pub(crate) const NOT_IN_VARIABLES: &str = "a zero byte or invalid UTF-8";
 
+pub(crate) const END_OF_INPUT: &str = "Ctrl-Z and Enter";
+
+pub(crate) const ALLOWS_FEW_FILES: bool = false;
+
+pub(crate) fn enable_console_escapes() -> bool {
+    anstyle_query::windows::enable_ansi_colors() == Some(true)
+}
+
 pub(crate) fn variable(bytes: &[u8]) -> Option<&OsStr> {
     str::from_utf8(bytes).ok().filter(|text| !text.contains('\0')).map(OsStr::new)
 }

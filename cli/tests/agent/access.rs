@@ -42,6 +42,7 @@ fn only_the_agents_own_names_and_pages_are_answered() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn a_public_agent_needs_the_token_except_for_monitoring() {
     let token = unique_name();
     let mut command = command(&unique_name(), &["--http", "0.0.0.0:0", "--allow-writes"]);

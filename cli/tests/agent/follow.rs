@@ -95,6 +95,7 @@ impl Tab {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn a_follower_gets_the_changes_of_the_prefix_and_nothing_else() {
     let cluster = unique_name();
     let node = Node::builder(&cluster).id("member-7").start().expect("a node");
@@ -188,6 +189,7 @@ fn the_agent_picks_the_first_subprotocol() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn only_listed_origins_follow_and_they_reach_no_other_route() {
     let arguments =
         ["--http", "0", "--publish", "flags/", "--allow-origin", "https://shop.example"];
@@ -250,6 +252,7 @@ fn followers_are_refused_until_the_node_is_ready() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: Windows has no limit of open files")]
 fn the_number_of_followers_fits_the_limit_of_open_files() {
     let limited = |arguments: &[&str]| {
         let mut command = Command::new("/bin/sh");

@@ -26,6 +26,8 @@ pub(crate) fn unique_name() -> String {
 pub(crate) fn command(cluster: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plasmid"));
     command.env_clear().args(["agent", "--cluster", cluster]).args(arguments);
+    // The sockets of Windows need this variable.
+    command.envs(std::env::var_os("SystemRoot").map(|path| ("SystemRoot", path)));
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }

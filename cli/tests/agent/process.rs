@@ -10,6 +10,7 @@ use plasmid::{MemberState, Node};
 use crate::helpers::{Agent, command, unique_name, until};
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn an_agent_without_http_is_a_member_until_a_signal_ends_it() {
     let cluster = unique_name();
     let node = Node::builder(&cluster).start().expect("a node");
@@ -37,6 +38,7 @@ fn a_program_finds_the_page_in_json() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs signals")]
 fn shared_keys_outlive_an_agent_with_a_data_directory() {
     let cluster = unique_name();
     let directory = Path::new(env!("CARGO_TARGET_TMPDIR")).join(&cluster);

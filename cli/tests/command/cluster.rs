@@ -25,6 +25,8 @@ pub(crate) fn eventually(what: &str, mut is_true: impl FnMut() -> bool) {
 pub(crate) fn plasmid(arguments: &[impl AsRef<OsStr>]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_plasmid"));
     command.env_clear().env("PATH", "/usr/bin:/bin").args(arguments);
+    // The sockets of Windows need this variable.
+    command.envs(std::env::var_os("SystemRoot").map(|path| ("SystemRoot", path)));
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
     command
 }

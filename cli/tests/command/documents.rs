@@ -83,7 +83,9 @@ fn a_huge_file_is_refused_before_it_is_read() {
     let file = tempfile::NamedTempFile::new().expect("a file");
     file.as_file().set_len((256 << 20) + 1).expect("a sparse file");
     finish(plasmid(&["import"]).arg(file.path()), b"").fails(2, "is larger than 256 MiB");
-    finish(&mut plasmid(&["import", "/dev/zero"]), b"").fails(2, "is larger than 256 MiB");
+    if cfg!(unix) {
+        finish(&mut plasmid(&["import", "/dev/zero"]), b"").fails(2, "is larger than 256 MiB");
+    }
     finish(&mut plasmid(&["import", "/nowhere"]), b"").fails(2, "cannot read /nowhere");
 }
 

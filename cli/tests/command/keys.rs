@@ -1,9 +1,7 @@
 //! `get`, `set`, `delete` and `list`, and the exit codes.
 
-use std::ffi::OsStr;
 use std::io::Write as _;
 use std::net::TcpListener;
-use std::os::unix::ffi::OsStrExt as _;
 use std::time::Duration;
 
 use plasmid::{Host, Secret};
@@ -40,8 +38,21 @@ fn own_keys_are_read_with_member() {
     cluster.run("list --member m9").fails(1, "there is no member 'm9'");
 }
 
+#[cfg(windows)]
 #[test]
 fn any_bytes_pass_through_pipes_unchanged() {
+    let (cluster, value) = (Cluster::of(1), b"\0\xff\x1a\r\n\n");
+    cluster.feed("set 日本 -", value).ok();
+    assert_eq!(shared(cluster.host(), "日本".as_bytes()), Some(value.into()));
+    assert_eq!(cluster.run("get 日本").out, value);
+}
+
+#[cfg(unix)]
+#[test]
+fn any_bytes_pass_through_pipes_unchanged() {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt as _;
+
     let cluster = Cluster::of(1);
     let (key, value) = (OsStr::from_bytes(b"k\xff"), b"\0\xff\x1b\r\n");
     finish(&mut cluster.command(&["set".as_ref(), key, "-".as_ref()]), value).ok();

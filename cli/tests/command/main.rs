@@ -6,6 +6,8 @@ mod documents;
 mod inspect;
 mod keys;
 mod members;
+mod pipes;
 mod storage;
+#[cfg(unix)]
 mod terminal;
 mod watch;

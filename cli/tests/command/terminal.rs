@@ -1,4 +1,4 @@
-//! The output on a terminal, and into a closed pipe.
+//! The output on a terminal.
 
 use std::fs::File;
 use std::io::{Read as _, Write as _};
@@ -58,23 +58,4 @@ fn a_long_wait_shows_progress() {
         plasmid(&["get", "k", "--timeout=1s", "--cluster", &cluster.name, "--seed", &seed]);
     let ran = finish(get.env("TERM", "xterm"), b"").fails(3, "found no node");
     assert!(!ran.error.contains("Joining"), "{ran:?}");
-}
-
-#[test]
-fn a_closed_pipe_ends_a_command_quietly() {
-    let cluster = Cluster::of(1);
-    cluster.host().shared().set("k", vec![b'x'; 1 << 20]).expect("a write");
-    for line in ["get k", "list", "export", "watch", "completions bash"] {
-        let (reader, writer) = std::io::pipe().expect("a pipe");
-        drop(reader);
-        let ran = finish(cluster.command(&line.split(' ').collect::<Vec<_>>()).stdout(writer), b"");
-        assert_eq!((ran.code, &*ran.error), (Some(0), ""), "{line}");
-    }
-    let full = File::create("/dev/full").expect("a device");
-    finish(cluster.command(&["export"]).stdout(full), b"").fails(2, "cannot write the output");
-}
-
-#[test]
-fn completions_know_the_generated_flags() {
-    assert!(finish(&mut plasmid(&["completions", "bash"]), b"").ok().contains("--secrets-file"));
 }

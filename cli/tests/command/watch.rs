@@ -79,10 +79,11 @@ fn updates_skips_the_state() {
 }
 
 #[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs sh")]
 fn a_command_gets_each_change_and_may_fail() {
     let cluster = Cluster::of(1);
     let script = "echo \"$PLASMID_CHANGE $PLASMID_KEY ${PLASMID_VALUE-unset} $PLASMID_MEMBER \
-                  $(wc -c) $0\"; exit 7";
+                  $(($(wc -c))) $0\"; exit 7";
     cluster.host().shared().set("k", "$(id)").expect("a write");
     let watcher = Watcher::start(&cluster, &["--shared", "--", "sh", "-c", script, "$HOME"]);
     assert_eq!(watcher.line(), "set k $(id) m0 5 $HOME");
@@ -94,6 +95,23 @@ fn a_command_gets_each_change_and_may_fail() {
         watcher.message();
     }
     cluster.run("watch -- /nowhere").fails(2, "cannot run '/nowhere'");
+}
+
+#[cfg(windows)]
+#[test]
+fn a_variable_of_windows_holds_only_short_unicode_text() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("k", "on").expect("a write");
+    let shell = std::env::var("ComSpec").expect("the path of cmd");
+    let watcher = Watcher::start(&cluster, &["--shared", "--", &shell, "/c", "set PLASMID_V"]);
+    assert_eq!(watcher.line(), "PLASMID_VALUE=on");
+    for value in [vec![0xff], vec![b'x'; 40_000]] {
+        cluster.host().shared().set("k", &value).expect("a write");
+        while !watcher.message().contains("read standard input") {}
+    }
+    cluster.host().shared().set(b"\xff", "off").expect("a write");
+    while !watcher.message().contains("invalid UTF-8, so read PLASMID_KEY_BASE64") {}
+    assert_eq!(watcher.line(), "PLASMID_VALUE=off");
 }
 
 #[test]

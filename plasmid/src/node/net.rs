@@ -7,6 +7,7 @@ pub(crate) mod data_thread;
 pub(crate) mod disk_thread;
 pub(crate) mod listen;
 pub(crate) mod look_up;
+mod port;
 pub(crate) mod shared_loop;
 mod socket;
 
@@ -27,6 +28,7 @@ use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
 use crate::node::seeds::Seed;
+use crate::sys::net::REFUSES_SLOWLY;
 use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets};
 use crate::sys::{Causes, spawn, wall_clock};
 use crate::wait::news::News;
@@ -187,6 +189,9 @@ impl Driver {
                 Ok(false) => Some(Event::Blocked(id)),
                 Err(_) => Some(Event::Closed(id)),
             },
+            Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
+                Some(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))
+            }
             Action::Connect(id, address) => {
                 let added = TcpStream::connect(address).and_then(|tcp| self.add(id, tcp, true));
                 added.err().map(|error| Event::ConnectFailed(id, error))

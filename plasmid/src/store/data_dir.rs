@@ -174,9 +174,9 @@ impl DataDir {
                 for records in persist::all_shared(&view) {
                     file.write_all(&keys_file::frame(&records))?;
                 }
-                file.sync_data()?;
-                fs::rename(&new, &path)?;
-                files::sync_directory(&self.path)?;
+                files::sync(&file)?;
+                files::replace(&new, &path, &mut None)?;
+                files::sync_name(Some(&file), &self.path)?;
                 Ok(file.metadata()?.len())
             };
             let len: io::Result<u64> = fill();
@@ -237,7 +237,7 @@ impl DataDir {
             return self.rewrite(host);
         }
         if !own.is_synced
-            && let Err(error) = own.file.sync_data()
+            && let Err(error) = files::sync(&own.file)
         {
             // Nobody knows what the file contains now.
             own.position = None;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use crate::error::{Error, FileError, InvalidOption};
 use crate::store::lock_file::LockFile;
 use crate::store::paths::{create_like, resolve, with_suffix};
-use crate::sys::files::{sync_directory, write_all_at};
+use crate::sys::files;
 
 /// The suffixes that are appended to a state file's path for its lock file and its replacement.
 const LOCK_SUFFIX: &str = ".plasmid-lock";
@@ -135,9 +135,11 @@ impl FileDisk {
 fn check_is_file(path: &Path, found: Option<&fs::Metadata>) -> Result<(), FileError> {
     let last = path.as_os_str().as_encoded_bytes().last();
     let text = match found {
-        // Reading it gives the operating system's error code.
         Some(found) if found.is_dir() => {
-            return fs::read(path).map(drop).map_err(|error| FileError::io("read", &error));
+            return Err(FileError::io(
+                "read",
+                &io::Error::from_raw_os_error(files::IS_A_DIRECTORY),
+            ));
         }
         Some(found) if !found.is_file() => "it is a device, a pipe or a socket, not a file",
         _ if last.is_some_and(|last| std::path::is_separator(char::from(*last))) => {
@@ -175,15 +177,15 @@ impl Disk for FileDisk {
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        write_all_at(self.file()?, at, bytes)
+        files::write_all_at(self.file()?, at, bytes)
     }
 
     fn sync(&mut self) -> io::Result<()> {
-        self.file()?.sync_data()
+        files::sync(self.file()?)
     }
 
     fn replace(&mut self) -> io::Result<()> {
-        fs::rename(with_suffix(&self.path, NEW_SUFFIX), &self.path)?;
+        files::replace(&with_suffix(&self.path, NEW_SUFFIX), &self.path, &mut self.current)?;
         self.current = self.new.take();
         Ok(())
     }
@@ -197,9 +199,8 @@ impl Disk for FileDisk {
         self.current.is_some()
     }
 
-    /// Syncs the parent directory on Unix. On other platforms that is automatic or impossible.
     fn sync_place(&mut self) -> io::Result<()> {
         let parent = self.path.parent().filter(|parent| !parent.as_os_str().is_empty());
-        sync_directory(parent.unwrap_or(Path::new(".")))
+        files::sync_name(self.current.as_ref(), parent.unwrap_or(Path::new(".")))
     }
 }

@@ -1,4 +1,4 @@
-//! Checks that the crate `plasmid` keeps the differences between platforms in its module `sys`.
+//! Checks that each crate keeps the differences between platforms in its module `sys`.
 
 use crate::files::sources;
 
@@ -6,14 +6,17 @@ use crate::files::sources;
 const EXCEPTIONS: &[(&str, &str)] = &[
     ("plasmid/src/wait/news.rs", "::AsFd for News {"),
     ("plasmid/src/wait/news.rs", "::AsRawFd for News {"),
+    ("js/src/lib.rs", "mod node;"),
 ];
+
+const CRATES: [&str; 4] = ["plasmid", "cli", "python", "js"];
 
 /// Returns the paragraphs of code outside `sys`, without comments, and with their files' names.
 fn paragraphs() -> Vec<(String, String)> {
     let mut all = Vec::new();
     for file in sources() {
-        let Some(module) = file.name.strip_prefix("plasmid/src/") else { continue };
-        if module != "sys.rs" && !module.starts_with("sys/") {
+        let Some((directory, module)) = file.name.split_once("/src/") else { continue };
+        if CRATES.contains(&directory) && module != "sys.rs" && !module.starts_with("sys/") {
             let code = file.text.lines().filter(|line| !line.trim_start().starts_with("//"));
             let code = code.collect::<Vec<_>>().join("\n");
             all.extend(code.split("\n\n").map(|text| (file.name.clone(), text.to_owned())));
@@ -34,7 +37,7 @@ fn names_a_platform(code: &str) -> bool {
         let mut conditions = code.split(start).skip(1);
         conditions.any(|rest| rest.split([']', ';', '{']).take(1).flat_map(words).any(is_platform))
     });
-    let paths = ["nix::", "libc::", "std::os::", "::windows::", "windows_sys::"];
+    let paths = ["nix::", "libc::", "std::os::", "::unix::", "::windows::", "windows_sys::"];
     has_condition || paths.iter().any(|path| code.contains(path))
 }
 
@@ -46,7 +49,7 @@ fn only_sys_asks_for_the_platform() {
         let at = found.iter().position(|(name, code)| name == file && code.contains(item));
         found.remove(at.unwrap_or_else(|| panic!("{file} needs no exception for {item}")));
     }
-    assert!(found.is_empty(), "move this to plasmid/src/sys/: {found:#?}");
+    assert!(found.is_empty(), "move this to the crate's module `sys`: {found:#?}");
 }
 
 /// These calls compile for WebAssembly, but panic there. Nodes do not exist on that platform.
@@ -58,7 +61,10 @@ fn hosts_take_the_time_from_sys() {
             let mut names = rest.split(';').take(1).flat_map(words);
             names.any(|name| name == "Instant" || name == "SystemTime")
         });
-        uses_std_time && !name.starts_with("plasmid/src/node") && !name.ends_with("tests.rs")
+        uses_std_time
+            && name.starts_with("plasmid/")
+            && !name.starts_with("plasmid/src/node")
+            && !name.ends_with("tests.rs")
     });
     assert!(found.is_empty(), "use `sys::Instant` or `sys::wall_clock`: {found:#?}");
 }

@@ -10,6 +10,7 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Link};
+use crate::sys::net::MAX_INBOUND;
 use crate::wait::receipts::Arrivals;
 
 /// The time limit for establishing a TCP connection.
@@ -37,9 +38,6 @@ const MAX_DELAY: Duration = Duration::from_millis(250);
 
 /// The system clock is assumed to have been set if it gains more than this on the monotonic clock.
 const MAX_CLOCK_JUMP: Duration = Duration::from_secs(1);
-
-/// The maximum number of inbound connections.
-const MAX_INBOUND: usize = 256;
 
 /// The maximum number of inbound connections that have not completed a round, and so may come from
 /// strangers.

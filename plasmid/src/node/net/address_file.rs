@@ -9,6 +9,7 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use crate::store::paths::{create_like, resolve, with_suffix};
+use crate::sys::files;
 
 const SUFFIX: &str = ".peers";
 
@@ -38,7 +39,7 @@ pub(crate) fn write(path: &Path, addresses: &[SocketAddr]) -> io::Result<()> {
     let new = with_suffix(path, ".new");
     let written = create_like(&new, &path.with_extension(""))
         .and_then(|mut file| file.write_all(text.as_bytes()))
-        .and_then(|()| fs::rename(&new, path));
+        .and_then(|()| files::replace(&new, path, &mut None));
     // This is only cleanup, so its error is ignored.
     written.inspect_err(|_| drop(fs::remove_file(&new)))
 }

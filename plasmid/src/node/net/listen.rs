@@ -2,17 +2,21 @@
 
 use std::io;
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
-
-use socket2::{Domain, Socket, Type};
+use std::thread;
+use std::time::Duration;
 
 use crate::error::Error;
+use crate::node::net::port;
 use crate::node::seeds::address::{Address, Machine};
 use crate::node::seeds::text::show;
 use crate::node::seeds::{FIRST_PORT, ports};
-use crate::sys::net::allow_rebinding;
+use crate::sys::net::{REFUSES_SLOWLY, RESERVES_PORTS, SHARES_PORTS};
 
 /// The number of connections that can wait to be accepted, as in the standard library.
 const BACKLOG: i32 = 128;
+
+/// The time after which another node has surely ended its test of a port, which binds the port.
+const PROBE_TIME: Duration = Duration::from_millis(50);
 
 /// Opens the node's listening socket.
 ///
@@ -60,13 +64,20 @@ fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error
             address.set_port(port);
             match open(address) {
                 Ok(listener) => return Ok(listener),
-                Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
+                Err(error) if is_taken(&error) => {}
                 Err(_) => break,
             }
         }
     }
     address.set_port(port.unwrap_or(0));
-    open(address).map_err(|error| {
+    let opened = open(address).or_else(|error| {
+        if !REFUSES_SLOWLY {
+            return Err(error);
+        }
+        thread::sleep(PROBE_TIME);
+        open(address)
+    });
+    opened.map_err(|error| {
         Error::Address(match error.kind() {
             io::ErrorKind::AddrInUse => format!(
                 "cannot listen on {address}: another program uses the port; leave the port out to \
@@ -75,20 +86,28 @@ fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error
             io::ErrorKind::AddrNotAvailable => {
                 format!("cannot listen on {address}: this machine does not have the address")
             }
+            _ if is_taken(&error) => format!(
+                "cannot listen on {address}: the system or another program has reserved the port; \
+                 leave the port out to get a free one"
+            ),
             _ => format!("cannot listen on {address}: {error}"),
         })
     })
 }
 
-/// Opens a non-blocking socket. On `::`, it accepts IPv4 too, whatever the system's default is.
+/// Whether another port may work after this error.
+fn is_taken(error: &io::Error) -> bool {
+    error.kind() == io::ErrorKind::AddrInUse
+        || RESERVES_PORTS && error.kind() == io::ErrorKind::PermissionDenied
+}
+
+/// Opens a non-blocking listener.
 fn open(address: SocketAddr) -> io::Result<TcpListener> {
-    let socket = Socket::new(Domain::for_address(address), Type::STREAM, None)?;
-    if address.is_ipv6() {
-        socket.set_only_v6(false)?;
+    // Of two nodes with one port, the one on loopback would hide the other from the scan.
+    if SHARES_PORTS && address.port() != 0 && port::is_in_use(address) {
+        return Err(io::ErrorKind::AddrInUse.into());
     }
-    allow_rebinding(&socket)?;
-    socket.set_nonblocking(true)?;
-    socket.bind(&address.into())?;
+    let socket = port::bind(address)?;
     socket.listen(BACKLOG)?;
     Ok(socket.into())
 }

@@ -8,6 +8,11 @@ fn read(text: &str, allows_remote: bool) -> Result<String, String> {
     Ok(seeds.iter().map(ToString::to_string).collect::<Vec<_>>().join(" "))
 }
 
+/// Returns the seed of a file. On Windows, its path has a drive and backslashes.
+fn file(path: &str) -> String {
+    format!("file:{}", std::path::absolute(path).expect("a path").display())
+}
+
 #[test]
 fn every_form_of_a_seed_gives_the_clean_result() {
     for (text, clean) in [
@@ -46,7 +51,9 @@ fn every_form_of_a_seed_gives_the_clean_result() {
         ("\"file:/my seeds, #1\"\n", "file:/my seeds, #1"),
         ("a, file:/etc/seeds", "a:7527 file:/etc/seeds"),
     ] {
-        assert_eq!(read(text, true).as_deref(), Ok(clean), "{text:?}");
+        let clean = clean.replace("file:/etc/seeds", &file("/etc/seeds"));
+        let clean = clean.replace("file:/my seeds, #1", &file("/my seeds, #1"));
+        assert_eq!(read(text, true), Ok(clean), "{text:?}");
     }
 }
 

@@ -1,12 +1,22 @@
 //! Files without owners, modes or advisory locks.
 
-use std::fs::{File, Metadata, OpenOptions};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io::{self, Seek as _, SeekFrom, Write as _};
+#[cfg(windows)]
+use std::os::windows::fs::OpenOptionsExt as _;
 use std::path::Path;
+use std::thread;
+use std::time::Duration;
 
-/// The codes of Windows for a file that another program has opened or locked.
+// These are error codes of Windows.
+const ACCESS_DENIED: i32 = 5;
 const SHARING_VIOLATION: i32 = 32;
 const LOCK_VIOLATION: i32 = 33;
+pub(crate) const IS_A_DIRECTORY: i32 = 336;
+
+pub(crate) const fn is_held(code: Option<i32>) -> bool {
+    matches!(code, Some(SHARING_VIOLATION | LOCK_VIOLATION))
+}
 
 /// Windows has no limit on open files that a process reaches before its memory ends.
 pub(crate) const fn lacks_descriptors(_: Option<i32>) -> bool {
@@ -38,9 +48,52 @@ pub(crate) fn write_all_at(mut file: &File, at: u64, bytes: &[u8]) -> io::Result
     file.write_all(bytes)
 }
 
-/// Syncing a directory is automatic or impossible.
-pub(crate) const fn sync_directory(_: &Path) -> io::Result<()> {
-    Ok(())
+pub(crate) fn sync(file: &File) -> io::Result<()> {
+    file.sync_data()
+}
+
+/// Flushing a file also stores its metadata, which on NTFS includes its name. Not every file system
+/// can flush a directory, so that is only tried.
+pub(crate) fn sync_name(file: Option<&File>, directory: &Path) -> io::Result<()> {
+    let mut options = File::options();
+    #[cfg(windows)]
+    {
+        const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
+        options.custom_flags(FILE_FLAG_BACKUP_SEMANTICS);
+    }
+    let _ = options.write(true).open(directory).and_then(|directory| directory.sync_all());
+    file.map_or(Ok(()), File::sync_all)
+}
+
+/// Only NTFS can replace an open file, and only if every program that has it open allows that.
+pub(crate) fn replace(from: &Path, to: &Path, open: &mut Option<File>) -> io::Result<()> {
+    *open = None;
+    patiently(|| fs::rename(from, to)).map_err(|error| match error.raw_os_error() {
+        // Windows gives this code for an open target too. A writable target rules out the rest.
+        Some(ACCESS_DENIED) if is_writable(to) => io::Error::from_raw_os_error(SHARING_VIOLATION),
+        _ => error,
+    })
+}
+
+fn is_writable(path: &Path) -> bool {
+    File::options()
+        .write(true)
+        .open(path)
+        .map_or_else(|error| is_held(error.raw_os_error()), |_| true)
+}
+
+/// Repeats `work` for a quarter of a second while its file may be in use. Virus scanners and
+/// indexers open files briefly, and a deleted file denies access until its last handle is closed.
+fn patiently<T>(work: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    for pause in 0..8 {
+        match work().map_err(|error| (error.raw_os_error(), error)) {
+            Err((code, _)) if code == Some(ACCESS_DENIED) || is_held(code) => {
+                thread::sleep(Duration::from_millis(1 << pause));
+            }
+            result => return result.map_err(|(_, error)| error),
+        }
+    }
+    work()
 }
 
 /// A new file inherits the access rights of its directory.
@@ -61,17 +114,16 @@ pub(crate) fn open_and_test_claim(path: &Path) -> io::Result<(File, bool)> {
     {
         const FILE_SHARE_READ: u32 = 1;
         const FILE_SHARE_DELETE: u32 = 4;
-        use std::os::windows::fs::OpenOptionsExt as _;
         without_writers.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
     }
     match without_writers.read(true).open(path) {
         Ok(file) => Ok((file, true)),
-        Err(_) => Ok((File::open(path)?, false)),
+        Err(_) => Ok((patiently(|| File::open(path))?, false)),
     }
 }
 
 #[cfg(feature = "node")]
-pub(crate) const fn is_pipe(_: std::fs::FileType) -> bool {
+pub(crate) const fn is_pipe(_: fs::FileType) -> bool {
     false
 }
 

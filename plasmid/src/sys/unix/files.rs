@@ -1,9 +1,19 @@
 //! The operations on files that the standard library has only for Unix.
 
-use std::fs::{File, Metadata, OpenOptions};
+use std::fs::{self, File, Metadata, OpenOptions};
 use std::io;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::Path;
+
+use nix::errno::Errno;
+
+/// The operating system's code for a directory in place of a file.
+pub(crate) const IS_A_DIRECTORY: i32 = Errno::EISDIR as i32;
+
+/// Whether an operation has failed because another program has the file open. That can pass.
+pub(crate) const fn is_held(_: Option<i32>) -> bool {
+    false
+}
 
 /// Whether `code` is `ENFILE` or `EMFILE`. They have these numbers on every Unix, and no
 /// [`io::ErrorKind`].
@@ -20,9 +30,34 @@ pub(crate) fn write_all_at(file: &File, at: u64, bytes: &[u8]) -> io::Result<()>
     file.write_all_at(bytes, at)
 }
 
-/// Makes the names in a directory durable.
-pub(crate) fn sync_directory(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
+/// Makes the contents of a file durable.
+pub(crate) fn sync(file: &File) -> io::Result<()> {
+    file.sync_data().or_else(|error| sync_plainly(file, error))
+}
+
+/// Makes the name durable that `_file` has just got in `directory`.
+pub(crate) fn sync_name(_file: Option<&File>, directory: &Path) -> io::Result<()> {
+    let directory = File::open(directory)?;
+    directory.sync_all().or_else(|error| sync_plainly(&directory, error))
+}
+
+/// On macOS, the standard library syncs with `F_FULLFSYNC`. Network file systems refuse that call,
+/// and get `fsync`. Any other `error` stands, because a second sync could hide lost data.
+fn sync_plainly(file: &File, error: io::Error) -> io::Result<()> {
+    let refusals = [Errno::ENOTSUP, Errno::EOPNOTSUPP, Errno::ENOTTY, Errno::EINVAL];
+    let is_refused =
+        error.raw_os_error().is_some_and(|code| refusals.contains(&Errno::from_raw(code)));
+    if cfg!(target_vendor = "apple") && is_refused {
+        Ok(nix::unistd::fsync(file)?)
+    } else {
+        Err(error)
+    }
+}
+
+/// Renames a file, and replaces any file at `to`. `_open` is this process's handle of that file,
+/// which a platform may have to close first.
+pub(crate) fn replace(from: &Path, to: &Path, _open: &mut Option<File>) -> io::Result<()> {
+    fs::rename(from, to)
 }
 
 /// Makes `options` create a file that only this user can read.
@@ -62,7 +97,7 @@ pub(crate) fn open_and_test_claim(path: &Path) -> io::Result<(File, bool)> {
 
 /// Whether a file is a named pipe.
 #[cfg(feature = "node")]
-pub(crate) fn is_pipe(kind: std::fs::FileType) -> bool {
+pub(crate) fn is_pipe(kind: fs::FileType) -> bool {
     std::os::unix::fs::FileTypeExt::is_fifo(&kind)
 }
 

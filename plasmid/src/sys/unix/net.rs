@@ -1,8 +1,22 @@
-//! The name of the machine, and the options of sockets.
+//! The name of the machine, and the behaviour of sockets.
 
 use std::io;
 
 use socket2::Socket;
+
+const IS_LINUX: bool = cfg!(any(target_os = "linux", target_os = "android"));
+
+/// Whether one socket can listen on all addresses while another has the same port on one address.
+pub(crate) const SHARES_PORTS: bool = !IS_LINUX;
+
+/// Whether a connection to a closed port of loopback takes seconds to fail.
+pub(crate) const REFUSES_SLOWLY: bool = false;
+
+/// Whether ports can be reserved, so that binding one of them fails for lack of permission.
+pub(crate) const RESERVES_PORTS: bool = false;
+
+/// The maximum number of a node's inbound connections. macOS allows 256 open files by default.
+pub(crate) const MAX_INBOUND: usize = if cfg!(target_vendor = "apple") { 128 } else { 256 };
 
 /// The name of the machine, or an empty text.
 pub(crate) fn host_name() -> String {

@@ -1,8 +1,20 @@
-//! The name of the machine, and the options of sockets.
+//! The name of the machine, and the behaviour of sockets.
 
 use std::io;
 
 use socket2::Socket;
+
+/// `SO_EXCLUSIVEADDRUSE` would prevent this in one order only. It would also keep a restarted node
+/// from its port while old connections linger.
+pub(crate) const SHARES_PORTS: bool = true;
+
+/// Windows repeats a refused handshake for up to two seconds.
+pub(crate) const REFUSES_SLOWLY: bool = true;
+
+/// Hyper-V, WSL and Docker reserve blocks of ports.
+pub(crate) const RESERVES_PORTS: bool = true;
+
+pub(crate) const MAX_INBOUND: usize = 256;
 
 pub(crate) fn host_name() -> String {
     dns_lookup::get_hostname().unwrap_or_default()

@@ -74,7 +74,10 @@ fn names_and_problems_are_limited() {
 #[test]
 fn a_file_that_cannot_be_used_gets_its_cause() {
     let problem = |path: &Path| look_up(path, true).problems.concat();
-    assert!(problem(Path::new("/dev/zero")).ends_with("it is a device or a socket"));
+    match Path::new("/dev/zero") {
+        zero if zero.exists() => assert!(problem(zero).ends_with("it is a device or a socket")),
+        _ => eprintln!("SKIPPED: this platform has no /dev/zero"),
+    }
     assert!(problem(Path::new("/")).ends_with("it is a directory"));
     let path = temporary("large");
     assert!(problem(&path).contains("cannot be read"));
