@@ -3,10 +3,9 @@
 // `recordings.test.js` covers the behaviour that all languages share.
 
 const assert = require('node:assert/strict')
-const { constants } = require('node:os')
 const { join } = require('node:path')
 const { test } = require('node:test')
-const { inspect } = require('node:util')
+const { getSystemErrorName, inspect } = require('node:util')
 const plasmid = require('../lib/index.js')
 const { clusterName, gossip, tempDir } = require('./helpers.js')
 
@@ -151,8 +150,9 @@ test('an error has a code, and names the exceeded limit', () => {
   )
   assert.throws(() => host.initiate(1), { code: 'ERR_PLASMID_BUDGET', needed: 512 })
   assert.throws(() => host.receive(Buffer.alloc(9)), { code: 'ERR_PLASMID_MALFORMED' })
-  const state = new DurableState('/dev/null/state')
-  assert.throws(() => new Host(1, { state }), { errno: -constants.errno.ENOTDIR })
+  const state = new DurableState(__dirname)
+  const isDirectory = ({ errno }) => getSystemErrorName(errno) === 'EISDIR'
+  assert.throws(() => new Host(1, { state }), isDirectory)
   assert.throws(() => host.evict('nobody'), { code: 'ERR_PLASMID_UNKNOWN_PARTICIPANT' })
   assert.equal(host.maxVersion(), 1)
 })

@@ -75,6 +75,8 @@ test('a node continues from its file', async (t) => {
   const second = start(t, 'file', options)
   assert.equal(second.get('key'), 'value')
   assert.equal(second.get('other'), 'value')
+  // Not every file system can delete a directory with an open file.
+  await second.close()
 })
 
 test('a node with another secret is refused with a warning', async (t) => {

@@ -2,6 +2,7 @@
 
 import asyncio
 import os
+import sys
 import threading
 import time
 from collections.abc import Callable
@@ -73,6 +74,8 @@ def fuzz(*inputs: SearchStrategy[Any]) -> Callable[[Callable[..., None]], Callab
 def open_files() -> list[str]:
     """Return the paths of the files that this process has open."""
     directory = Path("/proc/self/fd")
+    if sys.platform != "linux":
+        pytest.skip("SKIPPED: this test needs /proc")
     return sorted(os.readlink(file) for file in directory.iterdir() if file.exists())
 
 

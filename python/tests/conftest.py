@@ -4,6 +4,19 @@ import os
 import uuid
 
 import pytest
+from platform_needs import UNUSABLE_FILES, missing_need
+
+collect_ignore = UNUSABLE_FILES
+
+
+def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
+    for name in UNUSABLE_FILES:
+        terminalreporter.write_line(f"SKIPPED: {name}, because it needs fork")
+
+
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    if need := missing_need(f"{item.path.name}::{item.name}"):
+        pytest.skip(f"SKIPPED: this test needs {need}")
 
 
 @pytest.fixture(autouse=True)

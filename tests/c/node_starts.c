@@ -34,7 +34,10 @@ static void start_and_free(int count) {
 }
 
 int main(void) {
-  if (access("/proc/self/task", F_OK) != 0) return 0;
+  if (access("/proc/self/task", F_OK) != 0) {
+    fputs("SKIPPED: a test that needs /proc\n", stderr);
+    return 0;
+  }
   start_and_free(100);
   const int threads = entries_of("/proc/self/task"), files = entries_of("/proc/self/fd");
   const long bytes = resident_bytes();

@@ -5,7 +5,11 @@
 
 # The driver asks for `compat-packages` itself, after it has found the releases.
 test-compat:
+ifeq ($(shell uname),Linux)
 	@MAKE="$(MAKE)" $(PYTHON) tests/compat/run.py $(ONLY)
+else
+	@echo "SKIPPED: the checks against earlier releases, because they need Linux"
+endif
 
 # Today's packages, as `make test` builds them. The checks have no network, so this fetches the
 # crates that they need.

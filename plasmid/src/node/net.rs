@@ -75,6 +75,8 @@ pub(crate) struct Driver {
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
     unread: BTreeSet<LinkId>,
+    /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
+    refused: BTreeSet<LinkId>,
     /// Whether more sockets may be ready than the last poll could report.
     has_more_events: bool,
     scratch: Option<Scratch>,
@@ -114,6 +116,7 @@ impl Driver {
             has_backlog: false,
             must_retry_accept: false,
             unread: BTreeSet::new(),
+            refused: BTreeSet::new(),
             has_more_events: false,
             scratch: None,
         })
@@ -135,6 +138,10 @@ impl Driver {
             self.scratch = Some(scratch);
         }
         self.accept()?;
+        for _ in 0..self.refused.len() {
+            let Some(id) = self.refused.pop_first() else { break };
+            self.report(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))?;
+        }
         if self.engine.next_at() <= self.started.elapsed() {
             self.perform_actions(self.now())?;
         }
@@ -143,7 +150,8 @@ impl Driver {
 
     /// Whether work is left over that no socket will report again.
     fn is_busy(&self) -> bool {
-        self.has_backlog || self.has_more_events || !self.unread.is_empty()
+        let has_links = !self.unread.is_empty() || !self.refused.is_empty();
+        self.has_backlog || self.has_more_events || has_links
     }
 
     fn serve_sockets(&mut self, Scratch { events, buffer }: &mut Scratch) -> Result<(), Error> {
@@ -190,7 +198,8 @@ impl Driver {
                 Err(_) => Some(Event::Closed(id)),
             },
             Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
-                Some(Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()))
+                self.refused.insert(id);
+                None
             }
             Action::Connect(id, address) => {
                 let added = TcpStream::connect(address).and_then(|tcp| self.add(id, tcp, true));
@@ -198,6 +207,7 @@ impl Driver {
             }
             Action::Close(id) => {
                 self.sockets.remove(&id);
+                self.refused.remove(&id);
                 None
             }
             Action::Store => {

@@ -375,7 +375,10 @@ async def _close(writer: asyncio.StreamWriter) -> None:
 
 @deprecated("aio.DatagramGossip is deprecated: use plasmid.Node, or Host.initiate and Host.receive")
 class DatagramGossip(_Driver[T]):
-    """Deprecated: use `plasmid.Node`. Like `Gossip`, but in UDP datagrams of up to `mtu` bytes."""
+    """Deprecated: use `plasmid.Node`. Like `Gossip`, but in UDP datagrams of up to `mtu` bytes.
+
+    On Windows, this needs an `asyncio.SelectorEventLoop`.
+    """
 
     def __init__(
         self,
@@ -405,7 +408,10 @@ class DatagramGossip(_Driver[T]):
         with self._socket:
             self._socket.setblocking(False)
             self._socket.bind(address)
-            loop.add_reader(self._socket, self._receive)
+            try:
+                loop.add_reader(self._socket, self._receive)
+            except NotImplementedError:
+                raise NotImplementedError("DatagramGossip needs a SelectorEventLoop") from None
             try:
                 yield self._socket.getsockname()[:2]
             finally:

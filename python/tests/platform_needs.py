@@ -1,0 +1,31 @@
+"""The tests that cannot run on every platform, each with what it needs."""
+
+import sys
+
+# A key is the start of `FILE::TEST`.
+_NEED_LINUX = {
+    "test_disks.py": "LD_PRELOAD",
+    "test_input.py::test_nodes_of_one_machine": "network namespaces",
+    "test_node.py::test_closed_nodes_leave_no_thread": "/proc",
+    "test_node.py::test_a_node_finds_seeds": "the address 127.0.0.2",
+}
+_NEED_UNIX = {
+    "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
+    "test_durable_files.py": "resource limits, fork and symbolic links",
+    "test_nats.py": "signals",
+    "test_recipes.py": "signals",
+    "test_reloads.py": "servers that fork",
+    "test_servers.py": "servers that fork",
+}
+
+# These files cannot even be imported without `fork`.
+_FORKING = ["test_durable_processes.py", "test_node_processes.py", "test_processes.py"]
+
+UNUSABLE_FILES = _FORKING if sys.platform == "win32" else []
+
+
+def missing_need(test: str) -> str | None:
+    """Return what this platform lacks for a test, which is named `FILE::TEST`."""
+    needs = {} if sys.platform == "linux" else _NEED_LINUX
+    needs = needs | _NEED_UNIX if sys.platform == "win32" else needs
+    return next((need for start, need in needs.items() if test.startswith(start)), None)
