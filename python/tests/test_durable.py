@@ -4,6 +4,8 @@ import copy
 import errno
 import os
 import pickle
+import re
+import sys
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -38,7 +40,7 @@ def test_durable_state_has_value_semantics(path: Path) -> None:
     assert eval(repr(durable)) == durable
     assert pickle.loads(pickle.dumps(durable)) == copy.copy(durable) == durable
     # A path can contain invalid UTF-8.
-    strange = os.fsdecode(b"\xff'")
+    strange = "\udcff'"
     assert DurableState(strange).path == strange
     assert eval(repr(DurableState(strange))) == DurableState(strange)
     with pytest.raises(AttributeError):
@@ -217,8 +219,9 @@ def test_a_file_belongs_to_one_participant(path: Path) -> None:
 
 def test_only_one_host_can_have_a_file_open(path: Path) -> None:
     with Host("a", state=DurableState(path)) as host:
+        text = re.escape(f"another host has '{path}' open")
         for _ in range(2):
-            with pytest.raises(plasmid.InUseError, match=f"another host has '{path}' open"):
+            with pytest.raises(plasmid.InUseError, match=text):
                 Host("a", state=DurableState(path, relaxed=True))
         with pytest.raises(plasmid.InUseError):
             Host("b", state=DurableState(path))
@@ -235,6 +238,9 @@ def test_io_errors_are_os_errors(path: Path) -> None:
         file / "a.state": (errno.ENOTDIR, "open", "a part of its path is not a directory"),
         path.parent: (errno.EISDIR, "read", "it is a directory, not a file"),
     }
+    if sys.platform == "win32":
+        # Windows does not tell a file in the path from a missing directory.
+        del places[file / "a.state"]
     for place, (number, doing, reason) in places.items():
         with pytest.raises(OSError, match="cannot") as caught:
             Host("a", state=DurableState(place))
@@ -245,7 +251,9 @@ def test_io_errors_are_os_errors(path: Path) -> None:
         same = pickle.loads(pickle.dumps(error))
         assert (str(same), same.errno, same.filename) == (str(error), number, str(place))
     # This path is refused before any system call, so there is no errno.
-    with pytest.raises(plasmid.StoreError, match="unexpected NUL byte") as caught:
+    with pytest.raises(
+        plasmid.StoreError, match=r"unexpected NUL byte|cannot contain NULs"
+    ) as caught:
         Host("a", state=DurableState("nul\0byte"))
     assert (caught.value.errno, caught.value.filename) == (None, "nul\0byte")
 

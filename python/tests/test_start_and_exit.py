@@ -48,7 +48,8 @@ def test_a_silent_seed_is_named_and_a_sibling_is_no_substitute(cluster: str) -> 
 def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path) -> None:
     options = f"data_dir={str(tmp_path / 'new' / 'data')!r}"
     for code in ["node.shared.update(a=1, b=2)", "del node.shared['a']"]:
-        assert script(cluster, code + "; os.kill(os.getpid(), 9)", options).returncode == -9
+        # On Windows, the number of the signal becomes the exit code.
+        assert abs(script(cluster, code + "; os.kill(os.getpid(), 9)", options).returncode) == 9
     with plasmid.Node(cluster, data_dir=tmp_path / "new" / "data") as node:
         assert dict(node.shared) == {"b": "2"}
         assert node.wait_ready(TIMEOUT) is True

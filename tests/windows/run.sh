@@ -20,10 +20,18 @@ isolated() {
   unshare --map-root-user --net sh -c 'ip link set lo up && exec "$@"' sh "$@"
 }
 
-# Windows Python and Node.js need pipes as their standard streams.
-piped() {
+# Under Wine, Node.js needs files as its standard streams.
+logged() {
+  status=0
+  wine "$@" < /dev/null > "$out/log" 2>&1 || status=$?
+  cat "$out/log"
+  return $status
+}
+
+# Python needs pipes.
+pytest() {
   echo 1 > "$out/status"
-  : | { wine "$@" && echo 0 > "$out/status"; } 2>&1 | cat
+  : | { wine "$out/tools/python.exe" -m pytest -q "$@" && echo 0 > "$out/status"; } 2>&1 | cat
   return "$(cat "$out/status")"
 }
 
@@ -55,15 +63,16 @@ run() {
   case $1 in
     # The simulations use nothing of the platform.
     rust) $CARGO test -q --offline $crates --tests --no-fail-fast -- --skip simulation ;;
-    programs) piped "$out/tools/python.exe" -m pytest -q tests/windows ;;
-    python) piped "$out/tools/python.exe" -m pytest -q ;;
-    node) piped "$out/tools/node.exe" --test $(printf 'js/test/%s.test.js ' $node_tests) ;;
+    programs) pytest tests/windows ;;
+    python) pytest $(printf 'python/tests/test_%s.py ' $python) ;;
+    node) logged "$out/tools/node.exe" --test $(printf 'js/test/%s.test.js ' $node) ;;
     *) echo "there is no part '$1'" >&2 && false ;;
   esac
 }
 
-# The other files need signals, browsers or npm.
-node_tests="changes exit host node original push streams"
+# These are the files of tests that use sockets, files or event loops.
+python="aio durable log node push start_and_exit waiting"
+node="exit host node"
 
 if [ -z "${IS_ISOLATED-}" ]; then
   for tool in wine x86_64-w64-mingw32-g++ micromamba; do
@@ -85,7 +94,8 @@ trap 'wineserver --kill' EXIT
 wine winecfg -v win10 > /dev/null 2>&1
 prng=$WINEPREFIX/drive_c/windows/system32/bcryptprimitives.dll
 [ -f "$prng" ] || x86_64-w64-mingw32-gcc -shared tests/windows/prng.c -o "$prng"
-export PYTHONPATH="Z:$out/bin" PYTHONUTF8=1 WINEPATH="Z:$out/bin;Z:$out/tools;Z:$out/tools/Library/bin"
+export PYTHONPATH="Z:$out/bin" PYTHONUTF8=1
+export WINEPATH="Z:$out/bin;Z:$out/tools;Z:$out/tools/Library/bin"
 failed=
 for part in $parts; do
   run "$part" || failed="$failed $part"
