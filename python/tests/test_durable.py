@@ -2,7 +2,6 @@
 
 import copy
 import errno
-import os
 import pickle
 import re
 import sys

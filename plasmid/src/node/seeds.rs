@@ -8,7 +8,7 @@ pub(crate) mod text;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
-use std::path::{self, PathBuf};
+use std::path::{self, Path, PathBuf};
 
 use crate::node::seeds::address::{Address, Machine, needs_brackets};
 use crate::node::seeds::text::{entries, lines, show, trim};
@@ -78,6 +78,10 @@ impl SeedParser {
         if let Some(path) = entry.strip_prefix("file:") {
             let path = Some(trim(path)).filter(|path| !path.is_empty());
             let path = path.ok_or("the path is missing")?;
+            // In a URL such as `file:///C:/seeds`, the slashes are no part of the path.
+            let path = path.strip_prefix("//").filter(|rest| rest.starts_with('/')).unwrap_or(path);
+            let path =
+                path.strip_prefix('/').filter(|rest| Path::new(rest).is_absolute()).unwrap_or(path);
             // The node reads the file again later, when the working directory may be another.
             return Ok(Seed::File(path::absolute(path).unwrap_or_else(|_| path.into())));
         }

@@ -55,6 +55,8 @@ fn every_form_of_a_seed_gives_the_clean_result() {
         let clean = clean.replace("file:/my seeds, #1", &file("/my seeds, #1"));
         assert_eq!(read(text, true), Ok(clean), "{text:?}");
     }
+    let url = file("/etc/seeds").replace('\\', "/").replace("file:", "file:///");
+    assert_eq!(read(&url, true), Ok(file("/etc/seeds")), "{url}");
 }
 
 #[test]
