@@ -3,7 +3,7 @@
 
 .PHONY: check-platforms test-windows
 
-# macOS also stands for ARM64. Other targets work too, such as x86_64-pc-windows-msvc.
+# macOS also stands for ARM64.
 PLATFORMS ?= x86_64-pc-windows-gnu aarch64-apple-darwin
 platform_crates := -p plasmid -p plasmid-cli -p plasmid-ffi -p plasmid-python -p plasmid-js
 has-target = $(wildcard $(shell rustc --print target-libdir --target $(1) 2>/dev/null))
