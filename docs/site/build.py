@@ -28,11 +28,13 @@ PLAYGROUND_FRAME = '<iframe title="Playground" src="playground/index.html"></ifr
 
 IMAGES = (".png", ".svg")
 TAB_NAMES = {"python": "Python", "js": "JavaScript", "rust": "Rust", "c": "C", "cpp": "C++"}
+TAB_NAMES |= {"go": "Go", "java": "Java", "ruby": "Ruby", "lua": "Lua"}
 LANGUAGES = {
     ".py": "python",
     ".mjs": "js",
     ".js": "js",
     ".rs": "rust",
+    ".rb": "ruby",
     ".h": "c",
     ".cpp": "cpp",
     ".hpp": "cpp",

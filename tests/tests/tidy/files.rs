@@ -14,7 +14,10 @@ pub(crate) fn root() -> PathBuf {
 }
 
 pub(crate) fn sources() -> Vec<File> {
-    with_extensions(&["rs", "py", "pyi", "js", "mjs", "html", "c", "h", "cpp", "hpp", "sh", "txt"])
+    let others = ["go", "java", "rb", "lua", "html", "sh", "txt"];
+    with_extensions(
+        &[&["rs", "py", "pyi", "js", "mjs", "c", "h", "cpp", "hpp"][..], &others].concat(),
+    )
 }
 
 pub(crate) fn documents() -> Vec<File> {
@@ -32,7 +35,8 @@ fn collect(directory: &str, extensions: &[&str], files: &mut Vec<File>) {
     for entry in fs::read_dir(root().join(directory)).expect("a readable directory") {
         let path = entry.expect("a file").path();
         let name = path.file_name().expect("a name").to_string_lossy().into_owned();
-        let is_built = ["target", "build", "dist", "__pycache__", "node_modules"].contains(&&*name);
+        let is_built = ["target", "build", "__pycache__", "node_modules"].contains(&&*name)
+            || (directory, &*name) == ("js/", "dist");
         if name.starts_with('.') || is_built {
             continue;
         }
