@@ -59,6 +59,7 @@ test-demo: examples extension
 	$(BIN)/python examples/demo/run.py --plain --pause 0
 
 include tests/deep.mk
+include tests/platforms.mk
 include fuzz/run.mk
 
 extension: $(VENV)/installed

@@ -1,10 +1,6 @@
 //! A tokio program that awaits the changes of its cluster.
 
-use std::os::fd::AsFd;
-
 use plasmid::{Change, Filter, Node, NodeOptions};
-use tokio::io::AsyncReadExt;
-use tokio::net::unix::pipe::Receiver;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -13,9 +9,8 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     node.host().set("load", "17")?;
 
     let news = node.host().news()?;
-    let mut pipe = Receiver::from_owned_fd(news.as_fd().try_clone_to_owned()?)?;
     let mut cursor = None;
-    while pipe.read(&mut [0; 64]).await? > 0 {
+    loop {
         let changes = node.host().changes(cursor.as_deref(), usize::MAX, Filter::default())?;
         for change in &changes {
             if let Change::Set { origin, key, value } = change {
@@ -24,6 +19,6 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
             }
         }
         cursor = Some(changes.cursor);
+        news.wait_async().await?;
     }
-    Ok(())
 }

@@ -4,7 +4,8 @@ fn main() {
     println!("cargo:rerun-if-changed=build.rs");
     // The name does not follow the version, because compiled programs must keep loading.
     let name = match std::env::var("CARGO_CFG_TARGET_OS").as_deref() {
-        Ok("linux") => "-soname,libplasmid.so.0.1",
+        // A runtime may close the library before its finalisers have freed the last handles.
+        Ok("linux") => "-soname,libplasmid.so.0.1,-z,nodelete",
         // The default is the path in the build directory. `@rpath` keeps the library relocatable.
         Ok("macos") => "-install_name,@rpath/libplasmid.0.1.dylib",
         _ => return,

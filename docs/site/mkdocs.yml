@@ -47,6 +47,7 @@ nav:
       - docs/agent.md
       - docs/monitoring.md
       - docs/operating.md
+      - docs/platforms.md
       - docs/performance.md
       - docs/upgrading.md
   - Coming from:

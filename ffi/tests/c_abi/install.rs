@@ -27,6 +27,7 @@ fn run_with_library(program: &Path) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn pkg_config_finds_the_library() {
     if !is_installed("pkg-config") {
         return;

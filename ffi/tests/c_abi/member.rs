@@ -34,6 +34,7 @@ fn members_set_the_flag_and_learn_from_each_other() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn members_survive_signals() {
     let signals = scratch("signals").join("with_signals.so");
     run(compiler(Language::C("c99"))

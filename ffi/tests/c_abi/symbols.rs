@@ -35,6 +35,7 @@ fn defined(library: &Path, flags: &[&str]) -> BTreeSet<String> {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn exported_symbols_are_those_of_the_header() {
     let declared = declared();
     assert!(declared.len() > 50, "only {} functions were found", declared.len());
@@ -54,6 +55,7 @@ fn every_function_is_called_with_wrong_arguments() {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn soname_names_the_abi() {
     let library = prefix().join("lib/libplasmid.so");
     let output = run(Command::new("readelf").arg("-d").arg(&library));

@@ -21,7 +21,7 @@ pub(crate) enum Linking {
     Shared,
     /// Only libplasmid is linked statically.
     Static,
-    /// All libraries are linked statically, including libc.
+    /// All libraries are linked statically, including libc. macOS allows that for no program.
     FullyStatic,
 }
 
@@ -34,8 +34,8 @@ impl Linking {
             Linking::Shared => {
                 vec![format!("-L{lib}"), "-lplasmid".into(), format!("-Wl,-rpath,{lib}")]
             }
-            Linking::Static => vec![archive],
-            Linking::FullyStatic => vec!["-static".into(), archive],
+            Linking::FullyStatic if cfg!(target_os = "linux") => vec!["-static".into(), archive],
+            Linking::Static | Linking::FullyStatic => vec![archive],
         }
     }
 }
