@@ -1,8 +1,9 @@
 #!/bin/sh
 # Builds Debian packages from the compiled library and command. `make deb` runs it as:
-# deb.sh DIR VERSION ABI
+# deb.sh DIR VERSION ABI [LICENCES]
+# LICENCES is a directory with the licences of the dependencies. `make dist` collects them.
 set -eu
-dir=$1 version=$2 shared=libplasmid$3
+dir=$1 version=$2 shared=libplasmid$3 licences=${4:-}
 architecture=$(dpkg --print-architecture)
 lib=usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH)
 
@@ -11,6 +12,7 @@ package() {
     mkdir -p "$dir/$1/DEBIAN" "$dir/$1/usr/share/doc/$1"
     # The library links Zstandard statically, so include its licence.
     cat LICENSE plasmid/LICENSE.zstd >"$dir/$1/usr/share/doc/$1/copyright"
+    [ -z "$licences" ] || install -m 644 "$licences"/LICENSE-* "$dir/$1/usr/share/doc/$1"
     cat >"$dir/$1/DEBIAN/control" <<END
 Package: $1
 Version: $version

@@ -180,4 +180,5 @@ deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command)
 packages: PLASMID_DEB ?= $(or $(CARGO_TARGET_DIR),target)/deb
 packages:
 	umask 022 && \
-		MAKE="$(plasmid_make)" sh ffi/deb.sh $(PLASMID_DEB) $(plasmid_version) $(plasmid_abi)
+		MAKE="$(plasmid_make)" sh ffi/deb.sh $(PLASMID_DEB) $(plasmid_version) $(plasmid_abi) \
+		$(PLASMID_LICENCES)

@@ -1,20 +1,25 @@
 # The npm package. `make js` builds it, and `npm pack` in js/ creates the file that users install.
 # Without Node.js, `make test` and `make demo` skip the package.
 
-.PHONY: js recordings test-js test-js-deep
+.PHONY: js js-types recordings test-js test-js-deep
 
 NODE := $(shell command -v node)
 
-js: js/node_modules | examples/node_modules/plasmid
-	$(CARGO) build -q --release -p plasmid-js
-	$(call install-addon,release)
+js: js-types | examples/node_modules/plasmid
+	$(release-addon)
+
+js-types: js/node_modules
 	cd js && npx tsc
 
-# Copies the addon to the path from which lib/native.js loads it. `install` replaces the file instead
+release-addon = $(CARGO) build -q --release -p plasmid-js && $(call install-addon,release)
+
+# Copies the addon to the path from which lib/addon.js loads it. `install` replaces the file instead
 # of overwriting it, because running programs may still have the old one mapped.
 install-addon = mkdir -p js/prebuilt && \
-	install target/$(1)/libplasmid_js.$(if $(filter Darwin,$(shell uname)),dylib,so) \
-		js/prebuilt/$$(node -p 'process.platform + "-" + process.arch').node
+	install $(CARGO_TARGET_DIR)/$(1)/$(addon-file) \
+		js/prebuilt/$$(node -p 'require("./js/lib/addon.js").platformName()').node
+addon-file = $(strip $(if $(filter Windows_NT,$(OS)),plasmid_js.dll,\
+	libplasmid_js.$(if $(filter Darwin,$(shell uname)),dylib,so)))
 
 # With this link, `import 'plasmid'` in the examples finds the package.
 examples/node_modules/plasmid:
@@ -79,7 +84,7 @@ test-on-wasm = cd js && $(2) NODE_OPTIONS='--no-addons --require "$(CURDIR)/js/t
 ifneq ($(WASM),)
 wasm: js/node_modules
 	RUSTC=$(WASM_RUSTC) $(WASM_CARGO) build -q -p plasmid-js --target $(WASM_TARGET) --profile wasm
-	node js/browser/build.js target/$(WASM_TARGET)/wasm/plasmid_js.wasm
+	node js/browser/build.js $(CARGO_TARGET_DIR)/$(WASM_TARGET)/wasm/plasmid_js.wasm
 
 # The browser module in Node.js and in Chromium, and the fallback of Node.js.
 test-wasm: wasm recordings

@@ -4,13 +4,32 @@
 
 const { PlasmidError } = require('./errors.js')
 
+/** Return whether this process uses musl. An addon for glibc does not work with it. */
+function usesMusl() {
+  try {
+    return require('node:fs').readFileSync('/proc/self/maps', 'latin1').includes('/ld-musl-')
+  } catch {
+    // The report needs neither /proc nor a permission, but it is slow.
+    const report = /** @type {any} */ (process.report.getReport())
+    return !report.header.glibcVersionRuntime
+  }
+}
+
+/** Return the name of this platform's addon, such as `darwin-arm64` or `linux-x64-musl`. */
+function platformName() {
+  const suffix = process.platform === 'linux' && usesMusl() ? '-musl' : ''
+  return `${process.platform}-${process.arch}${suffix}`
+}
+
 /**
  * Return the functions of the native addon, or else those of its WebAssembly build.
  * @returns {Record<string, any>}
  */
 function load() {
-  const platform = `${process.platform}-${process.arch}`
+  /** @type {string} */
+  let platform = process.platform
   try {
+    platform = platformName()
     return require(`../prebuilt/${platform}.node`)
   } catch (/** @type {any} */ error) {
     const fix =
@@ -35,3 +54,4 @@ function loadWasm(reason) {
 }
 
 exports.load = load
+exports.platformName = platformName

@@ -23,6 +23,35 @@ function call(cwd, program, ...args) {
 /** Run a tool from `devDependencies`. */
 const tool = (cwd, name, ...args) => call(cwd, join(ROOT, 'node_modules/.bin', name), ...args)
 
+test('the loader tells glibc from musl, also without /proc', (t) => {
+  const { platformName } = require('../lib/addon.js')
+  const plain = `${process.platform}-${process.arch}`
+  const musl = process.platform === 'linux' ? `${plain}-musl` : plain
+  let maps, header
+  t.mock.method(require('node:fs'), 'readFileSync', () => maps ?? assert.fail('no /proc'))
+  t.mock.method(process.report, 'getReport', () => ({ header }))
+  const cases = [
+    ['7f00-7f10 r-xp 0 08:01 7 /usr/lib/ld-linux-x86-64.so.2', {}, plain],
+    ['7f00-7f10 r-xp 0 08:01 7 /lib/ld-musl-x86_64.so.1', { glibcVersionRuntime: '2.36' }, musl],
+    [undefined, { glibcVersionRuntime: '2.36' }, plain],
+    [undefined, {}, musl],
+  ]
+  for (const row of cases) {
+    ;[maps, header] = row
+    assert.equal(platformName(), row[2])
+  }
+})
+
+test('the manifest for git URLs agrees with that of the package', () => {
+  const [outer, inner] = [require('../../package.json'), require('../package.json')]
+  for (const key of ['name', 'version', 'license', 'engines']) {
+    assert.deepEqual(outer[key], inner[key])
+  }
+  for (const folder of inner.files) assert.ok(outer.files.includes(`js/${folder}`), folder)
+  // With exports, `require('plasmid')` anywhere in the clone would ignore node_modules.
+  assert.equal(outer.exports, undefined)
+})
+
 test('the package can be installed, and is complete', async (t) => {
   const user = tempDir(t)
   call(ROOT, 'npm', 'pack', '--silent', '--ignore-scripts', '--pack-destination', user)

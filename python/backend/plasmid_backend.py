@@ -1,14 +1,19 @@
 """The build backend for pip: maturin, with the command `plasmid` added to the wheel.
 
 maturin puts either an extension or a program into a wheel. A Python script that calls the extension
-would need longer to start than the native command needs to finish.
+would need longer to start than the native command needs to finish. The sdist is our own too,
+because maturin includes the sources of the command only in a git checkout.
 """
 
 import base64
 import hashlib
+import io
 import json
+import re
 import stat
 import subprocess
+import tarfile
+import tempfile
 import zipfile
 from collections.abc import Mapping
 from pathlib import Path
@@ -17,7 +22,6 @@ from typing import Any
 import maturin  # type: ignore[import-untyped]
 from maturin import (
     build_editable,
-    build_sdist,
     get_requires_for_build_editable,
     get_requires_for_build_sdist,
     get_requires_for_build_wheel,
@@ -37,6 +41,40 @@ __all__ = [
 ]
 
 SHARED_OPTIONS = ("--profile", "--target", "--target-dir")
+
+SDIST_CRATES = ["core", "plasmid", "cli", "python"]
+SDIST_FILES = ["Cargo.toml", "Cargo.lock", "LICENSE", "README.md", "pyproject.toml"]
+
+
+def build_sdist(sdist_directory: str, config_settings: Mapping[str, Any] | None = None) -> str:
+    """Build the sdist, and return its name."""
+    with tempfile.TemporaryDirectory() as directory:
+        info: str = prepare_metadata_for_build_wheel(directory, config_settings)
+        metadata = Path(directory, info, "METADATA").read_bytes()
+    files = {path.as_posix(): path.read_bytes() for path in sdist_paths()} | {"PKG-INFO": metadata}
+    # Cargo refuses a workspace whose members are missing.
+    members = f"members = {json.dumps(SDIST_CRATES)}".encode()
+    files["Cargo.toml"] = re.sub(rb"(?ms)^members = \[.*?\]", members, files["Cargo.toml"])
+
+    name = info.removesuffix(".dist-info")
+    newest = max(int(path.stat().st_mtime) for path in sdist_paths())
+    with tarfile.open(Path(sdist_directory, f"{name}.tar.gz"), "w:gz") as archive:
+        for path, data in files.items():
+            entry = tarfile.TarInfo(f"{name}/{path}")
+            entry.size, entry.mtime = len(data), newest
+            archive.addfile(entry, io.BytesIO(data))
+    return f"{name}.tar.gz"
+
+
+def sdist_paths() -> list[Path]:
+    """Return the source files, without hidden files and the outputs of a development build."""
+
+    def is_source(path: Path) -> bool:
+        is_cache = any(part.startswith((".", "__pycache__")) for part in path.parts)
+        return path.is_file() and not is_cache and path.suffix not in (".so", ".pyd", ".pdb")
+
+    paths = [path for crate in SDIST_CRATES for path in sorted(Path(crate).rglob("*"))]
+    return [*map(Path, SDIST_FILES), *filter(is_source, paths)]
 
 
 def build_wheel(

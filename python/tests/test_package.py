@@ -50,39 +50,6 @@ def test_pip_finds_the_package_in_the_root_of_the_repository() -> None:
     assert f"Would install plasmid-{plasmid.__version__}" in installed
 
 
-@pytest.mark.deep
-@pytest.mark.timeout(1800)  # this compiles the package
-def test_a_source_distribution_contains_all_that_pip_needs(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    maturin = Path(sys.executable).parent / "maturin"
-    subprocess.run([maturin, "sdist", "-o", tmp_path], cwd=ROOT, capture_output=True, check=True)
-    (archive,) = tmp_path.iterdir()
-    # With the repository's target directory, cached builds could hide files missing from the sdist.
-    monkeypatch.setenv("CARGO_TARGET_DIR", str(tmp_path / "target"))
-    # Optimising takes minutes, and needs no other files.
-    for name, value in {"OPT_LEVEL": "0", "LTO": "off", "CODEGEN_UNITS": "16"}.items():
-        monkeypatch.setenv(f"CARGO_PROFILE_RELEASE_{name}", value)
-    site = tmp_path / "site"
-    pip_install("--target", str(site), str(archive))
-    code = "import plasmid; print(plasmid.__file__, plasmid.Host('a'))"
-    run = subprocess.run(
-        [sys.executable, "-c", code],
-        cwd=tmp_path,
-        env={**os.environ, "PYTHONPATH": str(site)},
-        capture_output=True,
-        text=True,
-        check=True,
-    )
-    host = "plasmid.Host('a', max_version=0, participants=1)"
-    assert run.stdout == f"{site / 'plasmid' / '__init__.py'} {host}\n"
-    # The command is a native program, which needs no Python.
-    command = site / "bin" / "plasmid"
-    run = subprocess.run([command, "--version"], env={}, capture_output=True, text=True, check=True)
-    assert run.stdout == f"plasmid {plasmid.__version__}\n"
-    assert not command.read_bytes().startswith(b"#!")
-
-
 def test_the_package_contains_the_licences_of_its_parts() -> None:
     files = importlib.metadata.files("plasmid") or []
     texts = "".join(file.read_text() for file in files if "licenses" in file.parts)

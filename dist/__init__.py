@@ -1,0 +1,1 @@
+"""Builds the packages of a release. `make dist` runs it."""

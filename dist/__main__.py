@@ -1,0 +1,56 @@
+"""Builds all packages into target/dist."""
+
+import argparse
+import hashlib
+import shutil
+from pathlib import Path
+
+from . import archives, binaries, npm, wheels
+from .project import OUTPUT, VERSION, empty_directory, quick_build, run
+from .targets import NATIVE, select
+
+CRATES = ["plasmid-core", "plasmid", "plasmid-cli", "plasmid-ffi", "plasmid-store"]
+
+
+def crates() -> None:
+    """Pack the crates. Cargo checks each one by compiling it from its package."""
+    env = quick_build()
+    packages = [f"--package={crate}" for crate in CRATES]
+    run("cargo", "package", "--quiet", "--locked", "--allow-dirty", *packages, env=env)
+    for crate in CRATES:
+        shutil.copy(Path(env["CARGO_TARGET_DIR"], f"package/{crate}-{VERSION}.crate"), OUTPUT)
+
+
+def checksums() -> None:
+    """Write SHA256SUMS, and list the packages."""
+    lines = []
+    for path in sorted(OUTPUT.iterdir()):
+        lines.append(f"{hashlib.sha256(path.read_bytes()).hexdigest()}  {path.name}\n")
+        print(f"make dist: {path.name}")
+    (OUTPUT / "SHA256SUMS").write_text("".join(lines))
+
+
+def main() -> None:
+    """Compile, and then pack."""
+    parser = argparse.ArgumentParser(prog="python -m dist", description=__doc__)
+    parser.add_argument("targets", nargs="*", help="Rust's names of the targets (default: all)")
+    parser.add_argument("--profile", default="release", help="the profile of Cargo")
+    arguments = parser.parse_args()
+    targets = select(arguments.targets)
+
+    # Empty it first, so that a failed build leaves no older packages to test or to release.
+    empty_directory(OUTPUT)
+    binaries.compile_all(targets, arguments.profile)
+    compiled = {target: binaries.directory(target, arguments.profile) for target in targets}
+    for target, directory in compiled.items():
+        wheels.wheel(target, directory)
+        archives.archive(target, directory)
+        if target.triple == NATIVE:
+            archives.debian(target, directory)
+    wheels.sdist()
+    npm.package(compiled)
+    crates()
+    checksums()
+
+
+main()

@@ -1,0 +1,63 @@
+"""Compiles the library, the command, the Python extension and the addon. Zig links them."""
+
+import os
+from pathlib import Path
+
+from .project import WORK, run
+from .targets import OLDEST_GLIBC, OLDEST_MACOS, Target
+
+CARGO_DIRECTORY = WORK / "cargo"
+
+RUST_FLAGS = {
+    # A shared library cannot contain its own copy of musl.
+    "musl": "-Ctarget-feature=-crt-static",
+    # The extension finds Python's functions in the program that loads it. This flag reaches all
+    # files, so `make test-dist` checks that the library and the command do not rely on it.
+    "macos": "-Clink-arg=-Wl,-undefined,dynamic_lookup",
+}
+
+
+def directory(target: Target, profile: str) -> Path:
+    """Return the directory of the compiled files."""
+    return CARGO_DIRECTORY / target.triple / ("debug" if profile == "dev" else profile)
+
+
+def compile_all(targets: list[Target], profile: str) -> None:
+    """Compile for all targets at once, so that they share build scripts and processors."""
+    if overriding := {"RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS"} & os.environ.keys():
+        raise SystemExit(f"Unset {min(overriding)}, which would replace the flags of each target")
+    options = ["--locked", f"--profile={profile}"]
+    for target in targets:
+        if not Path(run("rustc", "--print=target-libdir", "--target", target.triple)[:-1]).exists():
+            run("rustup", "target", "add", target.triple)
+        glibc = f".{OLDEST_GLIBC}" if target.system == "glibc" else ""
+        options.append(f"--target={target.triple}{glibc}")
+
+    env = variables(targets)
+    packages = [f"--package=plasmid-{name}" for name in ("cli", "python", "js")]
+    run("cargo-zigbuild", "build", *options, *packages, env=env)
+    # `build` would also make the library's rlib, which turns link-time optimisation off.
+    kinds = ["--lib", "--crate-type=cdylib,staticlib"]
+    run("cargo-zigbuild", "rustc", *options, "--package=plasmid-ffi", *kinds, env=env)
+
+
+def variables(targets: list[Target]) -> dict[str, str]:
+    """Return the environment variables for Cargo."""
+    # napi-rs demands this file for Windows. The addon uses nothing from it, so it can be empty.
+    libnode = WORK / "libnode/libnode.dll"
+    if not libnode.exists():
+        libnode.parent.mkdir(parents=True, exist_ok=True)
+        libnode.write_text("!<arch>\n")
+    flags = {
+        f"CARGO_TARGET_{target.triple.upper().replace('-', '_')}_RUSTFLAGS": flag
+        for target in targets
+        if (flag := RUST_FLAGS.get(target.system))
+    }
+    return flags | {
+        "CARGO_TARGET_DIR": str(CARGO_DIRECTORY),
+        "LIBNODE_PATH": str(libnode.parent),
+        "MACOSX_DEPLOYMENT_TARGET": OLDEST_MACOS,
+        # The extension uses the stable ABI, so its build needs no Python of the target.
+        "PYO3_NO_PYTHON": "1",
+        "PYO3_BUILD_EXTENSION_MODULE": "1",
+    }

@@ -1,0 +1,163 @@
+"""Runs installed programs as one cluster, and lets each of them open the others' state files.
+
+A *member* is one of the programs member.c, member.py and member.mjs. For each id and file in its
+arguments, it starts a node, waits for the shared key `sale`, and prints its own key `name` (or
+`new`) and that value. It then writes its id to `name`, and closes the node when its input ends.
+
+A *command* is the program `plasmid`.
+"""
+
+import functools
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+from contextlib import ExitStack, chdir
+from dataclasses import asdict, dataclass, field
+
+from dist.project import ROOT
+
+# Seconds. Only a program that hangs reaches this limit.
+PATIENCE = 180
+
+
+@dataclass
+class Program:
+    name: str
+    words: list[str]
+    env: dict[str, str] = field(default_factory=dict)
+
+
+@dataclass
+class Programs:
+    members: list[Program] = field(default_factory=list)
+    commands: list[Program] = field(default_factory=list)
+
+
+def without_rust() -> str:
+    """Return PATH without the directories that have Rust's tools."""
+    directories = os.environ["PATH"].split(os.pathsep)
+    return os.pathsep.join(
+        directory
+        for directory in directories
+        if not any(shutil.which(tool, path=directory) for tool in ("cargo", "rustc"))
+    )
+
+
+def check(programs: Programs) -> None:
+    """Run the checks in a new network namespace if possible, so that they meet no other nodes."""
+    user = [] if sys.platform == "win32" or os.geteuid() == 0 else ["--map-root-user"]
+    isolate = ["unshare", "--net", *user, "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
+    if not shutil.which("unshare") or subprocess.run([*isolate, "true"]).returncode:
+        print("The nodes use this machine's loopback interface.")
+        isolate = []
+    arguments = [sys.executable, "-u", "-m", __name__, json.dumps(asdict(programs))]
+    if subprocess.run([*isolate, *arguments], cwd=ROOT).returncode:
+        raise SystemExit("The test of the cluster has failed")
+
+
+def start(stack: ExitStack, program: Program, *arguments: str) -> subprocess.Popen[str]:
+    """Start a program, which is killed when it hangs or when `stack` closes."""
+    # Python under Wine needs pipes for all three streams.
+    process = subprocess.Popen(
+        [*program.words, *arguments],
+        env={"PATH": without_rust(), "HOME": os.getcwd(), **program.env},
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+    )
+    timer = threading.Timer(PATIENCE, process.kill)
+    timer.start()
+    stack.callback(timer.cancel)
+    stack.callback(process.kill)
+    return process
+
+
+def finish(program: Program, process: subprocess.Popen[str]) -> str:
+    """End a program's input, and return the rest of its output."""
+    output, errors = process.communicate(timeout=PATIENCE)
+    assert process.returncode == 0, f"{program.name}: exit code {process.returncode}: {errors}"
+    return output
+
+
+def call(program: Program, *arguments: str) -> str:
+    with ExitStack() as stack:
+        return finish(program, start(stack, program, *arguments))
+
+
+def wait_for_members(command: Program, cluster: str, names: set[str]) -> None:
+    deadline = time.monotonic() + PATIENCE
+    while True:
+        with ExitStack() as stack:
+            process = start(stack, command, "members", "--cluster", cluster, "--state", "alive")
+            output, errors = process.communicate()
+        missing = names - {line.split("\t")[0] for line in output.splitlines()}
+        if not missing:
+            return
+        assert time.monotonic() < deadline, f"not in the cluster: {sorted(missing)} {errors}"
+        time.sleep(0.5)
+
+
+def form_cluster(programs: Programs, cluster: str, flag: str) -> None:
+    members, commands = programs.members, programs.commands
+    with ExitStack() as stack:
+        processes = [start(stack, one, cluster, one.name, f"{one.name}.state") for one in members]
+        try:
+            wait_for_members(commands[0], cluster, {member.name for member in members})
+        except AssertionError:
+            for member, process in zip(members, processes, strict=True):
+                if process.poll() is not None:
+                    finish(member, process)
+            raise
+        call(commands[-1], "set", "sale", flag, "--cluster", cluster, "--timeout", "60s")
+        for member, process in zip(members, processes, strict=True):
+            assert process.stdout
+            line = process.stdout.readline()
+            assert line == f"new {flag}\n", f"{member.name}: {line}{finish(member, process)}"
+            print(f"ok: {member.name} is in the cluster, and has the flag")
+        for command in commands:
+            value = call(command, "get", "sale", "--cluster", cluster, "--timeout", "60s")
+            assert value == flag, f"{command.name}: {value}"
+            print(f"ok: the command from {command.name} reads the flag")
+        for member, process in zip(members, processes, strict=True):
+            finish(member, process)
+    print(f"ok: {len(members)} members formed one cluster. {commands[-1].name} set the flag.")
+
+
+def exchange_files(members: list[Program], cluster: str, flag: str) -> None:
+    """Only one node runs at a time, so it can have the values from its file only."""
+    for reader in members:
+        arguments = []
+        for writer in members:
+            copy = shutil.copy(f"{writer.name}.state", f"{writer.name}.for.{reader.name}")
+            arguments += [writer.name, copy]
+        lines = call(reader, cluster, *arguments).splitlines()
+        assert lines == [f"{writer.name} {flag}" for writer in members], f"{reader.name}: {lines}"
+    print(f"ok: each of the {len(members)} members opens the state files of all of them")
+
+
+def main() -> None:
+    lists = json.loads(sys.argv[1])
+    programs = Programs(**{kind: [Program(**one) for one in lists[kind]] for kind in lists})
+    cluster, flag = f"packages-{secrets.token_hex(4)}", f"on-{secrets.token_hex(4)}"
+    wine = [one.env for one in programs.members if "WINEPREFIX" in one.env]
+    with tempfile.TemporaryDirectory() as directory, ExitStack() as stack:
+        stack.enter_context(chdir(directory))
+        if wine:
+            # Otherwise the first program starts Wine's services, which then keep its pipes open.
+            quietly = functools.partial(subprocess.run, env=os.environ | wine[0])
+            quietly(["wineserver", "--persistent"], check=True)
+            stack.callback(quietly, ["wineserver", "--kill"])
+            quietly(["wine", "wineboot"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        form_cluster(programs, cluster, flag)
+        exchange_files(programs.members, cluster, flag)
+
+
+if __name__ == "__main__":
+    main()
