@@ -1,7 +1,6 @@
 """Finds or installs what runs the programs of a target: C libraries, qemu, Wine, interpreters."""
 
 import os
-import platform
 import shutil
 import subprocess
 import sys
@@ -68,36 +67,29 @@ def conda(name: str, subdirectory: str, *packages: str) -> Path:
     return prefix
 
 
-def emulator(target: Target) -> list[str]:
-    if target.cpu == platform.machine():
-        return []
-    need(f"qemu-{target.cpu}")
-    return [f"qemu-{target.cpu}"]
-
-
-def describe(library: str, target: Target) -> str:
-    return library + (" under qemu" if emulator(target) else "")
-
-
 def old_glibc(target: Target) -> Runtime:
-    """Each program starts through the loader of the oldest glibc, which then is its only one."""
-    qemu, subdirectory = emulator(target), CONDA_PLATFORMS[target.cpu]
-    sysroot = f"sysroot_{subdirectory}={OLDEST_GLIBC}"
-    prefix = conda(target.triple, subdirectory, sysroot, "python=3.11")
-    libraries = prefix / f"{target.cpu}-conda-linux-gnu/sysroot/lib64"
-    loader = libraries / f"ld-{OLDEST_GLIBC}.so"
-    launcher = [*qemu, str(loader), "--library-path", f"{libraries}:{prefix}/lib"]
-    runtime = Runtime(describe(f"glibc {OLDEST_GLIBC}", target), launcher)
+    """Use qemu for this machine's processor too, because it can replace the loader and glibc."""
+    qemu, subdirectory = f"qemu-{target.cpu}", CONDA_PLATFORMS[target.cpu]
+    need(qemu)
+    packages = [f"sysroot_{subdirectory}={OLDEST_GLIBC}", "python=3.11"]
+    prefix = conda(target.triple, subdirectory, *packages)
+    sysroot = prefix / f"{target.cpu}-conda-linux-gnu/sysroot"
+    launcher = [qemu, "-L", str(sysroot), "-E", f"LD_LIBRARY_PATH={sysroot}/lib64"]
+    runtime = Runtime(f"glibc {OLDEST_GLIBC} under qemu", launcher)
     runtime.python = [*launcher, f"{prefix}/bin/python3.11"]
+    found = run(*runtime.python, "-c", "import os; print(os.confstr('CS_GNU_LIBC_VERSION'))")
+    assert found == f"glibc {OLDEST_GLIBC}\n", found
     with suppress(Missing):
         node = conda(f"{target.triple}-node", subdirectory, "nodejs=20")
-        runtime.node = [*launcher[:-1], f"{libraries}:{node}/lib", f"{node}/bin/node"]
+        runtime.node = [*launcher, f"{node}/bin/node"]
     return runtime
 
 
 def musl(target: Target) -> Runtime:
     """Neither Debian nor conda-forge has Python or Node.js for musl."""
-    qemu, directory = emulator(target), CACHE / target.triple
+    qemu = [] if NATIVE.startswith(target.cpu) else [f"qemu-{target.cpu}"]
+    need(*qemu)
+    directory = CACHE / target.triple
     if not list(directory.glob("root/**/libc.so")):
         need("apt-get", "dpkg-deb")
         (directory / "lists/partial").mkdir(parents=True, exist_ok=True)
@@ -111,7 +103,8 @@ def musl(target: Target) -> Runtime:
         subprocess.run([*apt, "update"], capture_output=True)
         attempt(*apt, "download", "musl", cwd=directory)
         attempt("dpkg-deb", "-x", next(directory.glob("musl_*.deb")), "root", cwd=directory)
-    return Runtime(describe("musl", target), [*qemu, str(next(directory.glob("root/**/libc.so")))])
+    loader = next(directory.glob("root/**/libc.so"))
+    return Runtime("musl under qemu" if qemu else "musl", [*qemu, str(loader)])
 
 
 def wine(target: Target) -> Runtime:
