@@ -75,8 +75,8 @@ def of_crate(package: dict[str, Any]) -> Iterator[Notice]:
     directory = Path(package["manifest_path"]).parent
     found = [
         path
-        for path in sorted(directory.iterdir())
-        if path.is_file() and path.name.upper().startswith(LICENCE_FILES)
+        for path in sorted([*directory.iterdir(), *directory.glob("LICENSES/*")])
+        if path.is_file() and str(path.relative_to(directory)).upper().startswith(LICENCE_FILES)
     ]
     for path in found:
         yield name, path.read_text(encoding="utf-8")
