@@ -21,9 +21,10 @@ def make(goal: str, target: Target, compiled: Path, *variables: str) -> None:
 def cross_tools() -> list[str]:
     """Return the variables that replace the tools which work for one processor only."""
     llvm = Path(run("rustc", "--print=target-libdir").strip()).parent / "bin"
+    start = f"LD_LIBRARY_PATH={run('rustc', '--print=sysroot').strip()}/lib {llvm}"
     return [
-        f"LD={llvm}/rust-lld -flavor gnu",
-        f"OBJCOPY={llvm}/rust-objcopy",
+        f"LD={start}/rust-lld -flavor gnu",
+        f"OBJCOPY={start}/rust-objcopy",
         f"AR={shlex.join(ZIG)} ar",
         f"DLLTOOL={shlex.join(ZIG)} dlltool -m i386:x86-64",
     ]

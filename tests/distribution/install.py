@@ -79,7 +79,9 @@ def debian(packages: list[Path], directory: Path) -> Path:
         (directory / name).mkdir(parents=True)
     shutil.copy("/var/lib/dpkg/status", directory / "database")
     places = [f"--admindir={directory}/database", f"--instdir={directory}/root", "--log=/dev/null"]
-    as_user("dpkg", "--force-not-root", *places, "--install", *packages, cwd=directory)
+    # dpkg warns of each package whose list of files is missing, so show its text only on failure.
+    dpkg = ["sh", "-c", 'exec dpkg "$@" 2>&1', "dpkg", "--force-not-root"]
+    as_user(*dpkg, *places, "--install", *packages, cwd=directory)
     return directory / "root/usr"
 
 
