@@ -88,10 +88,12 @@ archive:
 plasmid_list_names = $(NM) -g $(built) 2>/dev/null | sed -n 's/.* T \(_*plasmid_\)/\1/p' > $(names) \
 	&& test -s $(names) || { echo "$(NM) finds no function in $(built): set NM" >&2; exit 1; }
 
-# musl has no stack unwinder, which panics need, so Rust's libunwind is linked in.
+# musl has no stack unwinder, which panics need, so Rust's libunwind is linked in. LLVM's linker must
+# keep the unused code, because it would also drop the tables for unwinding.
+plasmid_collect = $(if $(findstring LLD,$(shell $(LD) --version)),,--gc-sections)
 define plasmid_archive_elf
 @$(plasmid_list_names)
-@$(LD) -r --force-group-allocation --gc-sections $$(sed 's/^/-u /' $(names)) \
+@$(LD) -r --force-group-allocation $(plasmid_collect) $$(sed 's/^/-u /' $(names)) \
 	-o $(object) $(built) $(if $(findstring musl,$(TARGET)),\
 		$$(rustc --print target-libdir --target $(TARGET))/self-contained/libunwind.a)
 @$(OBJCOPY) --strip-debug -R .llvmbc -R .llvmcmd --keep-global-symbols=$(names) $(object)

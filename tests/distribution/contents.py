@@ -112,6 +112,9 @@ def archive(prefix: Path, target: Target) -> None:
     assert len(declared) > 50
     assert exported == declared, f"{library} and its header differ in {exported ^ declared}"
     assert (prefix / "include/plasmid.hpp").exists()
+    if target.system in ("glibc", "musl"):
+        # Without these tables, a panic would end the process.
+        assert b".rela.eh_frame\0" in (prefix / "lib/libplasmid.a").read_bytes()
     for name in ("pkgconfig/plasmid.pc", "cmake/plasmid/plasmidConfig.cmake"):
         text = (prefix / "lib" / name).read_text()
         assert prefix.name not in text, f"{name} is not relocatable"
