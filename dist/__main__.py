@@ -12,11 +12,11 @@ from .targets import NATIVE, select
 CRATES = ["plasmid-core", "plasmid", "plasmid-cli", "plasmid-ffi", "plasmid-store"]
 
 
-def crates() -> None:
-    """Pack the crates. Cargo checks each one by compiling it from its package."""
+def crates(*, verify: bool) -> None:
+    """Pack the crates. Cargo verifies each one by compiling it from its package."""
     env = quick_build()
-    packages = [f"--package={crate}" for crate in CRATES]
-    run("cargo", "package", "--quiet", "--locked", "--allow-dirty", *packages, env=env)
+    options = [f"--package={crate}" for crate in CRATES] + ([] if verify else ["--no-verify"])
+    run("cargo", "package", "--quiet", "--locked", "--allow-dirty", *options, env=env)
     for crate in CRATES:
         shutil.copy(Path(env["CARGO_TARGET_DIR"], f"package/{crate}-{VERSION}.crate"), OUTPUT)
 
@@ -35,6 +35,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m dist", description=__doc__)
     parser.add_argument("targets", nargs="*", help="Rust's names of the targets (default: all)")
     parser.add_argument("--profile", default="release", help="the profile of Cargo")
+    parser.add_argument("--no-verify", action="store_true", help="do not compile the crates")
     arguments = parser.parse_args()
     targets = select(arguments.targets)
 
@@ -49,7 +50,7 @@ def main() -> None:
             archives.debian(target, directory)
     wheels.sdist()
     npm.package(compiled)
-    crates()
+    crates(verify=not arguments.no_verify)
     checksums()
 
 

@@ -34,7 +34,7 @@ test-deep: test-dist-native
 
 ifneq ($(and $(WASM),$(filter Linux,$(plasmid_host))),)
 test-dist-native: $(dist_tools)/installed wasm js-types
-	$(dist_python) -m dist $(dist_native)
+	$(dist_python) -m dist --no-verify $(dist_native)
 	$(dist_python) -m tests.distribution packages --no-runtimes $(dist_native)
 
 # The slow tests of JavaScript use the addon of the package, which saves a release build.
