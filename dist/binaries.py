@@ -43,11 +43,12 @@ def compile_all(targets: list[Target], profile: str) -> None:
 
 def variables(targets: list[Target]) -> dict[str, str]:
     """Return the environment variables for Cargo."""
-    # napi-rs demands this file for Windows. The addon uses nothing from it, so it can be empty.
-    libnode = WORK / "libnode/libnode.dll"
-    if not libnode.exists():
-        libnode.parent.mkdir(parents=True, exist_ok=True)
-        libnode.write_text("!<arch>\n")
+    # For Windows, napi-rs demands the first file, and the linker the second. The addon finds the
+    # functions of Node.js at run time, so both can be empty archives.
+    libnode = WORK / "libnode"
+    libnode.mkdir(parents=True, exist_ok=True)
+    for name in ("libnode.dll", "libnode.a"):
+        (libnode / name).write_text("!<arch>\n")
     flags = {
         f"CARGO_TARGET_{target.triple.upper().replace('-', '_')}_RUSTFLAGS": flag
         for target in targets
@@ -55,7 +56,7 @@ def variables(targets: list[Target]) -> dict[str, str]:
     }
     return flags | {
         "CARGO_TARGET_DIR": str(CARGO_DIRECTORY),
-        "LIBNODE_PATH": str(libnode.parent),
+        "LIBNODE_PATH": str(libnode),
         "MACOSX_DEPLOYMENT_TARGET": OLDEST_MACOS,
         # The extension uses the stable ABI, so its build needs no Python of the target.
         "PYO3_NO_PYTHON": "1",
