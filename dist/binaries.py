@@ -26,19 +26,21 @@ def compile_all(targets: list[Target], profile: str) -> None:
     """Compile for all targets at once, so that they share build scripts and processors."""
     if overriding := {"RUSTFLAGS", "CARGO_ENCODED_RUSTFLAGS"} & os.environ.keys():
         raise SystemExit(f"Unset {min(overriding)}, which would replace the flags of each target")
-    options = ["--locked", f"--profile={profile}"]
+    options, platforms = ["--locked", f"--profile={profile}"], []
     for target in targets:
         if not Path(run("rustc", "--print=target-libdir", "--target", target.triple)[:-1]).exists():
             run("rustup", "target", "add", target.triple)
         glibc = f".{OLDEST_GLIBC}" if target.system == "glibc" else ""
-        options.append(f"--target={target.triple}{glibc}")
+        platforms.append(f"--target={target.triple}{glibc}")
 
     env = variables(targets)
     packages = [f"--package=plasmid-{name}" for name in ("cli", "python", "js")]
-    run("cargo-zigbuild", "build", *options, *packages, env=env)
-    # `build` would also make the library's rlib, which turns link-time optimisation off.
-    kinds = ["--lib", "--crate-type=cdylib,staticlib"]
-    run("cargo-zigbuild", "rustc", *options, "--package=plasmid-ffi", *kinds, env=env)
+    run("cargo-zigbuild", "build", *options, *platforms, *packages, env=env)
+    # `build` would also make the library's rlib, which turns link-time optimisation off. With
+    # `--crate-type`, Cargo accepts only one target.
+    library = ["--package=plasmid-ffi", "--lib", "--crate-type=cdylib,staticlib"]
+    for platform in platforms:
+        run("cargo-zigbuild", "rustc", *options, platform, *library, env=env)
 
 
 def variables(targets: list[Target]) -> dict[str, str]:
