@@ -91,30 +91,23 @@ def call(program: Program, *arguments: str) -> str:
         return finish(program, start(stack, program, *arguments))
 
 
-def wait_for_members(command: Program, cluster: str, names: set[str]) -> None:
-    deadline = time.monotonic() + PATIENCE
-    while True:
-        with ExitStack() as stack:
-            process = start(stack, command, "members", "--cluster", cluster, "--state", "alive")
-            output, errors = process.communicate()
-        missing = names - {line.split("\t")[0] for line in output.splitlines()}
-        if not missing:
-            return
-        assert time.monotonic() < deadline, f"not in the cluster: {sorted(missing)} {errors}"
-        time.sleep(0.5)
+def missing_members(command: Program, cluster: str, members: list[Program]) -> set[str]:
+    with ExitStack() as stack:
+        process = start(stack, command, "members", "--cluster", cluster, "--state", "alive")
+        output, _ = process.communicate()
+    return {one.name for one in members} - {line.split("\t")[0] for line in output.splitlines()}
 
 
 def form_cluster(programs: Programs, cluster: str, flag: str) -> None:
     members, commands = programs.members, programs.commands
     with ExitStack() as stack:
         processes = [start(stack, one, cluster, one.name, f"{one.name}.state") for one in members]
-        try:
-            wait_for_members(commands[0], cluster, {member.name for member in members})
-        except AssertionError:
+        deadline = time.monotonic() + PATIENCE / 2
+        while missing := missing_members(commands[0], cluster, members):
             for member, process in zip(members, processes, strict=True):
-                if process.poll() is not None:
-                    finish(member, process)
-            raise
+                assert process.poll() is None, f"{member.name} has ended: {process.communicate()}"
+            assert time.monotonic() < deadline, f"not in the cluster: {sorted(missing)}"
+            time.sleep(0.5)
         call(commands[-1], "set", "sale", flag, "--cluster", cluster, "--timeout", "60s")
         for member, process in zip(members, processes, strict=True):
             assert process.stdout
