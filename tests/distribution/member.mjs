@@ -1,16 +1,16 @@
 // Usage: member CLUSTER ID FILE [ID FILE ...]. cluster.py describes what it does.
 
-import { text } from 'node:stream/consumers'
+import { readFileSync, writeSync } from 'node:fs'
 import { setTimeout } from 'node:timers/promises'
 import { Node } from 'plasmid'
 
 const [cluster, ...pairs] = process.argv.slice(2)
-const endOfInput = text(process.stdin)
 for (let at = 0; at < pairs.length; at += 2) {
   const node = new Node(cluster, { id: pairs[at], path: pairs[at + 1] })
   while (node.shared.get('sale') === undefined) await setTimeout(20)
-  console.log(node.get('name') ?? 'new', node.shared.get('sale'))
+  // Under Wine, `process.stdin` and `console` cannot use the pipes.
+  writeSync(1, `${node.get('name') ?? 'new'} ${node.shared.get('sale')}\n`)
   await node.set('name', pairs[at])
-  await endOfInput
+  readFileSync(0)
   await node.close()
 }
