@@ -81,7 +81,9 @@ def old_glibc(target: Target) -> Runtime:
     assert found == f"glibc {OLDEST_GLIBC}\n", found
     with suppress(Missing):
         node = conda(f"{target.triple}-node", subdirectory, "nodejs=20")
-        runtime.node = [*launcher, f"{node}/bin/node"]
+        # Node.js is slow under qemu. Unlike Python, it also starts through the old loader.
+        loader = [f"{sysroot}/lib64/ld-{OLDEST_GLIBC}.so", "--library-path", f"{sysroot}/lib64"]
+        runtime.node = [*(loader if target.triple == NATIVE else launcher), f"{node}/bin/node"]
     return runtime
 
 
