@@ -1,5 +1,6 @@
-# Builds libplasmid with Cargo, for FetchContent and add_subdirectory. It defines the same targets as
-# find_package(plasmid): plasmid::plasmid is the shared library, and plasmid::static the static one.
+# Builds libplasmid with Cargo, for FetchContent and add_subdirectory. It defines the same targets
+# as find_package(plasmid): plasmid::plasmid is the shared library, and plasmid::static the static
+# one.
 
 cmake_minimum_required(VERSION 3.16)
 project(plasmid C)

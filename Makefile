@@ -83,6 +83,7 @@ include js/build.mk
 include examples/demo/build.mk
 include go/build.mk
 include ffi/install.mk
+include dist/build.mk
 include benches/build.mk
 include benches/follow.mk
 include tests/compat/compat.mk

@@ -16,7 +16,7 @@
  *     plasmid_news *news;
  *     plasmid_changes *changes;
  *     plasmid_change change;
- *     setvbuf(stdout, NULL, _IOLBF, 0);
+ *     setvbuf(stdout, NULL, _IONBF, 0);
  *     plasmid_config_new(&config);
  *     plasmid_config_set_cluster(config, PLASMID_TEXT(argc > 1 ? argv[1] : "shop"));
  *     plasmid_node_new(NULL, 0, config, &node);
