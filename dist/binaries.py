@@ -1,9 +1,10 @@
 """Compiles the library, the command, the Python extension and the addon. Zig links them."""
 
 import os
+import re
 from pathlib import Path
 
-from .project import WORK, run
+from .project import ROOT, WORK, run
 from .targets import OLDEST_GLIBC, OLDEST_MACOS, Target
 
 CARGO_DIRECTORY = WORK / "cargo"
@@ -39,8 +40,18 @@ def compile_all(targets: list[Target], profile: str) -> None:
     # `build` would also make the library's rlib, which turns link-time optimisation off. With
     # `--crate-type`, Cargo accepts only one target.
     library = ["--package=plasmid-ffi", "--lib", "--crate-type=cdylib,staticlib"]
-    for platform in platforms:
-        run("cargo-zigbuild", "rustc", *options, platform, *library, env=env)
+    for target, platform in zip(targets, platforms, strict=True):
+        flags = ["--", f"-Clink-arg={dll_exports()}"] if target.system == "windows" else []
+        run("cargo-zigbuild", "rustc", *options, platform, *library, *flags, env=env)
+
+
+def dll_exports() -> Path:
+    """List the header's functions. Zig does not get rustc's list, and would export everything."""
+    header = re.sub(r"(?s)/\*.*?\*/", "", (ROOT / "include/plasmid.h").read_text())
+    names = sorted(set(re.findall(r"\b(plasmid_\w+)\(", header)))
+    path = WORK / "plasmid.def"
+    path.write_text("\n".join(["EXPORTS", *names, ""]))
+    return path
 
 
 def variables(targets: list[Target]) -> dict[str, str]:
