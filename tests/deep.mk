@@ -8,7 +8,9 @@ test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python
 	test-wasm-deep test-go-deep
 	@echo "make test-deep: everything passed"
 
-tests := $(CARGO) test -q -p plasmid-tests
+# These are the programs of `make test`. A single package would have other features, and so would
+# compile again.
+tests := $(CARGO) test -q --workspace
 
 test-random:
 	RUNS=6000 $(tests) --test convergence copies::
@@ -16,15 +18,15 @@ test-random:
 	RUNS=700 $(tests) --test convergence large_rounds::
 	RUNS=5000 $(tests) --test convergence the_newest_write
 	RUNS=2000 $(tests) --test hostile_peers no_hostile_message
-	RUNS=500 $(CARGO) test -q -p plasmid --features node --test following random
+	RUNS=500 $(tests) --test following random
 	DEEP=1 $(tests) --test model_check
 	FUZZ=6 $(tests) --test fuzz
-	DIFFERENCES=500000 $(CARGO) test -q -p plasmid-core --lib sketch::peel
+	DIFFERENCES=500000 $(tests) --lib sketch::peel
 
 test-power:
 	RUNS=1000 $(tests) --test durable nothing_acknowledged
 	RUNS=250 $(tests) --test durable nothing_lost
-	KILLS=1000 CUTS=300 $(tests) --features fuse --test crash
+	KILLS=1000 CUTS=300 $(tests) --features plasmid-tests/fuse --test crash
 
 test-fleets:
 	DEEP=1 $(tests) --test fleets
@@ -32,19 +34,19 @@ test-fleets:
 # Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
 # run sequentially, because some of them need an idle machine.
 test-nodes:
-	DEEP=1 $(CARGO) test -q -p plasmid --features node --lib simulation
-	SIMULATION_SCALE=15 $(CARGO) test -q -p plasmid --features node --lib deployment_tests
+	DEEP=1 $(tests) --lib simulation
+	SIMULATION_SCALE=15 $(tests) --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
 # More seeds, and a fault in 1,000 simulated nodes. Then the real nodes again, with faults that last
 # two minutes.
 soak:
-	DEEP=1 SIMULATION_SCALE=2 $(CARGO) test -q -p plasmid --features node --lib simulation
-	DEEP=2 $(CARGO) test -q -p plasmid --features node --lib a_thousand_nodes_survive
+	DEEP=1 SIMULATION_SCALE=2 $(tests) --lib simulation
+	DEEP=2 $(tests) --lib a_thousand_nodes_survive
 	FAULT=120 $(tests) --test nodes -- --test-threads=1
 
 # The C tests under valgrind and with forced panics, and the recordings with a file for every host.
-# Also Debian packages and a library for musl, which take two release builds.
+# Also a library for musl, which takes a release build.
 # They run one after the other, because valgrind needs a whole processor for programs with threads.
 test-c-deep:
 	$(CARGO) test -q -p plasmid-ffi --features deep-tests -- --test-threads=1

@@ -2,7 +2,7 @@
 //! files, and programs that use them.
 //!
 //! The feature `deep-tests` adds the slow tests: valgrind, forced panics, replays with durable
-//! hosts, Debian packages, and musl.
+//! hosts, and musl.
 
 #![cfg_attr(
     not(feature = "deep-tests"),
