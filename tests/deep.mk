@@ -34,7 +34,7 @@ test-fleets:
 # Nodes with network faults and stopped processes: first simulated ones, then real ones. The real ones
 # run sequentially, because some of them need an idle machine.
 test-nodes:
-	DEEP=1 $(tests) --lib simulation
+	DEEP=1 $(tests) --lib -- hundred_nodes a_thousand_nodes
 	SIMULATION_SCALE=15 $(tests) --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
@@ -49,7 +49,8 @@ soak:
 # Also a library for musl, which takes a release build.
 # They run one after the other, because valgrind needs a whole processor for programs with threads.
 test-c-deep:
-	$(CARGO) test -q -p plasmid-ffi --features deep-tests -- --test-threads=1
+	$(CARGO) test -q -p plasmid-ffi --features deep-tests -- --test-threads=1 \
+		valgrind a_panic_becomes in_c_with_files musl
 
 test-python-deep: extension $(VENV)/checked
 	$(BIN)/python -m pytest -q -m deep

@@ -23,7 +23,7 @@ pub(super) fn is_deep(level: u32) -> bool {
         std::env::var("DEEP").is_ok_and(|text| text.parse().is_ok_and(|n: u32| n >= level));
     if !is_deep {
         // `eprintln` would be hidden for a test that passes.
-        let _ = writeln!(std::io::stderr(), "SKIPPED: a test with 1,000 nodes needs DEEP={level}");
+        let _ = writeln!(std::io::stderr(), "SKIPPED: a large simulation needs DEEP={level}");
     }
     is_deep
 }

@@ -45,12 +45,16 @@ fn thirty_nodes_survive_all_faults() {
 
 #[test]
 fn a_hundred_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(converged_cluster(100, seed), 50, 5, seed));
+    if is_deep(1) {
+        with_seeds(1, |seed| survive(converged_cluster(100, seed), 50, 5, seed));
+    }
 }
 
 #[test]
 fn three_hundred_nodes_survive_all_faults() {
-    with_seeds(1, |seed| survive(converged_cluster(300, seed), 5, 2, seed));
+    if is_deep(1) {
+        with_seeds(1, |seed| survive(converged_cluster(300, seed), 5, 2, seed));
+    }
 }
 
 #[test]
