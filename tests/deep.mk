@@ -47,6 +47,7 @@ soak:
 
 # The C tests under valgrind and with forced panics, and the recordings with a file for every host.
 # Also a library for musl, which takes a release build.
+# The names select these tests, because `make test` has run the others.
 # They run one after the other, because valgrind needs a whole processor for programs with threads.
 test-c-deep:
 	$(CARGO) test -q -p plasmid-ffi --features deep-tests -- --test-threads=1 \
