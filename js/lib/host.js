@@ -25,10 +25,6 @@ const { waitUntil } = require('./wait.js')
 const STREAM_OPTIONS = ['end', 'push', 'signal', 'highWaterMark']
 const FEED_OPTIONS = ['cursor', 'prefix', 'participant']
 
-/**
- * A `Buffer` whose memory is not shared. The types of `WebSocket` and `Blob` accept no other.
- * @typedef {ReturnType<typeof Buffer.alloc>} Bytes
- */
 /** @typedef {import('./encoding.js').Word} Word */
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./changes.js').ChangesOptions} ChangesOptions */
@@ -194,7 +190,7 @@ class Host extends Maps {
    * Start a round. Returns the first message, which you should send to a random peer.
    * @param {number} [budget] The maximum size of the message. Default: 1,200 bytes, which fit into
    *   a datagram on every network.
-   * @returns {Bytes}
+   * @returns {Buffer}
    */
   initiate(budget = DEFAULT_BUDGET) {
     return toBuffer(native.initiate(this.#handle.host, checkInteger('budget', budget)))
@@ -206,7 +202,7 @@ class Host extends Maps {
    * immediately. An empty `message` is ignored.
    * @param {Uint8Array} message
    * @param {number} [budget] The maximum size of the answer.
-   * @returns {Bytes & { again: boolean }}
+   * @returns {Buffer & { again: boolean }}
    */
   receive(message, budget = DEFAULT_BUDGET) {
     const given = checkBytes('message', message)
@@ -334,7 +330,7 @@ class Host extends Maps {
 
   /**
    * Serialize the host's state for `Host.restore`. Use this to keep the state in your own storage.
-   * @returns {Bytes}
+   * @returns {Buffer}
    */
   snapshot() {
     return toBuffer(native.snapshot(this.#handle.host))

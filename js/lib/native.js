@@ -32,8 +32,8 @@ for (const [name, inner] of Object.entries(load())) native[name] = withErrorConv
 /**
  * Convert bytes returned by the addon to a `Buffer`. Short results arrive as Latin-1 strings, which
  * Node-API creates faster than buffers.
- * @param {string | ReturnType<typeof Buffer.alloc>} packed
- * @returns {ReturnType<typeof Buffer.alloc>}
+ * @param {string | Buffer} packed
+ * @returns {Buffer}
  */
 function toBuffer(packed) {
   return typeof packed === 'string' ? Buffer.from(packed, 'latin1') : packed

@@ -138,5 +138,3 @@ node.publish({})
 follow('/flags').set('a', 1)
 // @ts-expect-error
 follow('/flags').on('change', (change) => change.participant)
-
-new Blob([new Host().snapshot(), new Host().initiate()])

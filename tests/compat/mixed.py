@@ -4,6 +4,7 @@ The tree has none of the release's own packages, so no test can use them by mist
 setup, because `.venv` contains today's package.
 """
 
+import json
 import shutil
 import tomllib
 from pathlib import Path
@@ -66,6 +67,14 @@ def add_rust_workspace(release: Release) -> None:
 def add_npm_package(release: Release) -> None:
     for name in NPM_PACKAGE:
         copy(ROOT / name, release.mixed / name)
+    if (ROOT / "js/dist").exists():
+        copy(ROOT / "js/dist", release.mixed / "js/dist")
+    else:
+        # The browser module is optional, and the release's tests do not use it.
+        path = release.mixed / "js/package.json"
+        package = json.loads(path.read_text())
+        del package["unpkg"], package["jsdelivr"], package["exports"]["module"]
+        path.write_text(json.dumps(package))
     (release.mixed / "js/node_modules").symlink_to(ROOT / "js/node_modules")
     (release.mixed / "examples/node_modules").mkdir()
     (release.mixed / "examples/node_modules/plasmid").symlink_to(release.mixed / "js")

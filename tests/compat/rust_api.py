@@ -8,10 +8,17 @@ from typing import Any
 def exports(description: Path) -> set[str]:
     """Return the names in the root of a crate, including those that come from other crates."""
     crate = json.loads(description.read_text())
-    root = crate["index"][str(crate["root"])]["inner"]["module"]
-    items = [crate["index"][str(number)] for number in root["items"]]
-    public = [item for item in items if item["visibility"] == "public"]
-    return {item["name"] or item["inner"]["use"]["name"] for item in public}
+
+    def names(module: int) -> set[str]:
+        numbers = crate["index"][str(module)]["inner"]["module"]["items"]
+        items = [crate["index"][str(number)] for number in numbers]
+        found = set()
+        for item in (item for item in items if item["visibility"] == "public"):
+            use = item["inner"].get("use", {})
+            found |= names(use["id"]) if use.get("is_glob") else {item["name"] or use["name"]}
+        return found
+
+    return names(crate["root"])
 
 
 def types(description: Path) -> set[tuple[str, str]]:
