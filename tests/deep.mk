@@ -12,16 +12,20 @@ test-deep: test-random test-power test-fleets test-nodes test-c-deep test-python
 # compile again.
 tests := $(CARGO) test -q --workspace
 
+# SEARCH is the percentage of the random seeds to try.
+SEARCH ?= 100
+share = $$(( ($(1) * $(SEARCH) + 99) / 100 ))
+
 test-random:
-	RUNS=6000 $(tests) --test convergence copies::
-	RUNS=10000 $(tests) --test convergence long_schedules::
-	RUNS=700 $(tests) --test convergence large_rounds::
-	RUNS=5000 $(tests) --test convergence the_newest_write
-	RUNS=2000 $(tests) --test hostile_peers no_hostile_message
-	RUNS=500 $(tests) --test following random
+	RUNS=$(call share,6000) $(tests) --test convergence copies::
+	RUNS=$(call share,10000) $(tests) --test convergence long_schedules::
+	RUNS=$(call share,700) $(tests) --test convergence large_rounds::
+	RUNS=$(call share,5000) $(tests) --test convergence the_newest_write
+	RUNS=$(call share,2000) $(tests) --test hostile_peers no_hostile_message
+	RUNS=$(call share,500) $(tests) --test following random
 	DEEP=1 $(tests) --test model_check
-	FUZZ=6 $(tests) --test fuzz
-	DIFFERENCES=500000 $(tests) --lib sketch::peel
+	FUZZ=$(call share,6) $(tests) --test fuzz
+	DIFFERENCES=$(call share,500000) $(tests) --lib sketch::peel
 
 test-power:
 	RUNS=1000 $(tests) --test durable nothing_acknowledged
@@ -35,7 +39,7 @@ test-fleets:
 # run sequentially, because some of them need an idle machine.
 test-nodes:
 	DEEP=1 $(tests) --lib -- hundred_nodes a_thousand_nodes
-	SIMULATION_SCALE=15 $(tests) --lib deployment_tests
+	SIMULATION_SCALE=$(call share,15) $(tests) --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
 # More seeds, and a fault in 1,000 simulated nodes. Then the real nodes again, with faults that last
