@@ -38,7 +38,7 @@ test-dist-native: $(dist_tools)/installed wasm js-types
 	$(dist_python) -m tests.distribution packages --no-runtimes $(dist_native)
 
 # The slow tests of JavaScript use the addon of the package, which saves a release build.
-ifneq ($(filter test-deep,$(MAKECMDGOALS)),)
+ifneq ($(filter test-deep test-dist-native,$(MAKECMDGOALS)),)
 js: test-dist-native
 js: release-addon = $(call install-addon,dist-build/cargo/$(dist_native)/release)
 endif

@@ -125,14 +125,17 @@ def form_cluster(programs: Programs, cluster: str, flag: str) -> None:
 
 def exchange_files(members: list[Program], cluster: str, flag: str) -> None:
     """Only one node runs at a time, so it can have the values from its file only."""
+    # Each file takes two seconds, so one member stands for its platform, such as `linux-x64-musl`.
+    platforms = {one.name.rpartition("-")[0] if "64-" in one.name else "": one for one in members}
+    writers = list(platforms.values())
     for reader in members:
         arguments = []
-        for writer in members:
+        for writer in writers:
             copy = shutil.copy(f"{writer.name}.state", f"{writer.name}.for.{reader.name}")
             arguments += [writer.name, copy]
         lines = call(reader, cluster, *arguments).splitlines()
-        assert lines == [f"{writer.name} {flag}" for writer in members], f"{reader.name}: {lines}"
-    print(f"ok: each of the {len(members)} members opens the state files of all of them")
+        assert lines == [f"{writer.name} {flag}" for writer in writers], f"{reader.name}: {lines}"
+    print(f"ok: each of the {len(members)} members opens a state file of each platform")
 
 
 def main() -> None:
