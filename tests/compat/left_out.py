@@ -33,6 +33,9 @@ JAVASCRIPT = {
     "package.test.js::publint and attw find nothing": REPOSITORY,
     "host.test.js::the addon never gets memory that another thread can change": PRIVATE,
     "process.test.js::errors are converted in a separate VM context, as under Jest": PRIVATE,
+    "process.test.js::with permissions, the package needs --allow-addons, and the error says so": (
+        "expects the import to fail. It now works with WebAssembly, and `new Node` gives that error"
+    ),
 }
 
 # The classes whose constructors only the npm package itself calls. Their arguments are private.
