@@ -27,7 +27,8 @@ TEST_FILES = [
 def test_file(release, name):
     entries = [entry.partition("::") for entry in left_out.JAVASCRIPT]
     titles = [title for file, _, title in entries if file == name]
-    others = f"--test-name-pattern=^(?!(?:{'|'.join(map(re.escape, titles))})$)"
+    # A test also runs if the pattern matches one of its ancestors, the first of which is `<root>`.
+    others = f"--test-name-pattern=^(?!(?:<root>|{'|'.join(map(re.escape, titles))})$)"
     flags = ["--test", "--test-reporter=tap", *([others] if titles else [])]
     printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js")
     skipped = re.findall(r"^ *ok \d+ - (.*) # SKIP ?(.*)", printed, re.MULTILINE)
