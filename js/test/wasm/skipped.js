@@ -23,6 +23,7 @@ const NEEDS = {
     'a member prints what another one writes',
     'a follower gets the writes of a cluster, and no other byte of it',
     'own and shared keys expire on an idle node',
+    'a node greets followers only when it is ready',
     'the example with authentication serves only the right token',
     'an unknown option gets one warning, and the call works',
     'known options get no warning',
