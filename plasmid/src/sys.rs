@@ -23,6 +23,8 @@ mod native;
 mod portable;
 #[cfg(unix)]
 mod unix;
+#[cfg(feature = "node")]
+mod wakeup;
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 mod wasm;
 #[cfg(not(any(unix, all(target_family = "wasm", target_os = "unknown"))))]
@@ -34,29 +36,17 @@ pub(crate) use self::native::*;
 pub(crate) use self::portable::*;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
+#[cfg(feature = "node")]
+pub(crate) use self::wakeup::{Causes, Sleep};
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 pub(crate) use self::wasm::*;
 #[cfg(not(any(unix, all(target_family = "wasm", target_os = "unknown"))))]
 pub(crate) use self::windows::*;
 
-/// The reasons why a node's background thread has woken up, besides a deadline.
-#[cfg(feature = "node")]
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Causes {
-    /// Whether the thread's flag may be set.
-    pub(crate) flag: bool,
-    /// Whether a socket may be ready.
-    pub(crate) sockets: bool,
-}
-
-/// The reason why a reader that has borrowed a node's sockets has woken up.
-#[cfg(feature = "node")]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(windows, expect(dead_code, reason = "no reader can borrow the sockets"))]
-pub(crate) enum Sleep {
-    /// The reader's flag is set, or the time has passed.
-    Over,
-    SocketIsReady,
-    /// A signal handler has run in this thread.
-    Interrupted,
+/// The public items that only some platforms have.
+pub(crate) mod exports {
+    #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
+    pub use crate::sys::native::compression::ZSTD;
+    #[cfg(all(target_family = "wasm", target_os = "unknown"))]
+    pub use crate::sys::wasm::set_platform;
 }

@@ -1,6 +1,6 @@
 //! What all operating systems have in common.
 
-mod compression;
+pub(crate) mod compression;
 
 use std::ffi::OsString;
 pub(crate) use std::time::Instant;
@@ -8,11 +8,6 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crc_fast::{CrcAlgorithm, Digest};
 use plasmid_core::Compression;
-
-/// The public items that only these platforms have.
-pub(crate) mod exports {
-    pub use super::compression::ZSTD;
-}
 
 pub(crate) const HAS_FILES: bool = true;
 

@@ -12,11 +12,6 @@ use std::time::Duration;
 use crc::{CRC_32_ISCSI, Crc};
 use plasmid_core::Compression;
 
-/// The public items that only this platform has.
-pub(crate) mod exports {
-    pub use super::set_platform;
-}
-
 pub(crate) const HAS_FILES: bool = false;
 
 pub(crate) const COMPRESSION: Option<Compression> = None;

@@ -11,7 +11,7 @@ use mio::unix::SourceFd;
 use mio::{Events, Interest, Poll, Registry, Token};
 
 use super::flag::{Flag, wait_readable};
-use crate::sys::{Causes, Sleep};
+use crate::sys::wakeup::{Causes, Sleep};
 
 /// Whether [`Lender::lend`] can succeed.
 pub(crate) const CAN_LEND: bool = true;

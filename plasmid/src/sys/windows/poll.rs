@@ -10,7 +10,7 @@ use std::time::Duration;
 use mio::{Events, Poll, Registry, Token, Waker};
 
 use super::flag::Flag;
-use crate::sys::{Causes, Sleep};
+use crate::sys::wakeup::{Causes, Sleep};
 
 pub(crate) const CAN_LEND: bool = false;
 
