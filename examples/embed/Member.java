@@ -1,5 +1,5 @@
 // Publishes its language, and prints everything that the members of its cluster write.
-// Usage: java -cp jna.jar Member.java [CLUSTER]. It leaves when the shared key "stop" is set.
+// Usage: java -cp jna.jar Member.java [CLUSTER]. It leaves at Ctrl-C, or at the shared key "stop".
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
 public final class Member {
-  static final int OK = 0, NOT_FOUND = 1, CHANGE_SET = 1;
+  static final int OK = 0, NOT_FOUND = 1, CLOSED = 12, CHANGE_SET = 1;
   static final long FOREVER = -1;
   static final Plasmid C = Native.load("plasmid", Plasmid.class);
 
@@ -96,9 +96,9 @@ public final class Member {
         var changes =
             Handle.of(out -> C.plasmid_host_changes(host, null, out), C::plasmid_changes_free)) {
       var change = new Change();
-      while (true) {
-        news.check(C.plasmid_news_wait_uninterrupted(news.pointer, FOREVER));
-        int status;
+      int status;
+      while ((status = C.plasmid_news_wait_uninterrupted(news.pointer, FOREVER)) != CLOSED) {
+        news.check(status);
         while ((status = C.plasmid_changes_next(changes.pointer, change)) == OK) {
           if (change.kind != CHANGE_SET) continue;
           String key = change.key.text();
@@ -119,12 +119,14 @@ public final class Member {
 
   public static void main(String[] args) {
     byte[] key = "language".getBytes(UTF_8), value = "Java".getBytes(UTF_8);
-    try (var node = start((args.length > 0 ? args[0] : "shop").getBytes(UTF_8));
-        var host =
-            Handle.of(out -> C.plasmid_node_owning_host(node.pointer, out), C::plasmid_host_free)) {
+    var node = start((args.length > 0 ? args[0] : "shop").getBytes(UTF_8));
+    // The hook also runs at Ctrl-C and SIGTERM, while `main` goes on. So nothing frees the node.
+    Runnable close = () -> node.check(C.plasmid_node_close(node.pointer));
+    Runtime.getRuntime().addShutdownHook(new Thread(close));
+    try (var host =
+        Handle.of(out -> C.plasmid_node_owning_host(node.pointer, out), C::plasmid_host_free)) {
       host.check(C.plasmid_host_set(host.pointer, key, key.length, value, value.length, null));
       follow(host.pointer);
-      node.check(C.plasmid_node_close(node.pointer));
     }
   }
 }

@@ -93,23 +93,34 @@ fn java_ruby_and_lua_form_one_cluster() {
         assert_eq!(member.lines(writes.len()), writes);
     }
 
+    // A second process of each example is stopped with Ctrl-C.
+    for (language, words) in &examples {
+        let id = format!("{language}-2");
+        let mut member = Member::start(command(words, &cluster).env("PLASMID_ID", &id));
+        member.lines(1);
+        wait_until(&node, &id, Status::Present);
+        member.interrupt();
+        member.wait();
+        wait_until(&node, &id, Status::Left);
+    }
+
     node.host().shared().set("stop", "now").expect("a write");
     for (mut member, (language, _)) in members.into_iter().zip(&examples) {
         assert!(member.wait().success(), "{language}");
-        wait_until_left(&node, language);
+        wait_until(&node, language, Status::Left);
     }
 }
 
-/// A member that only exits stays present, so this shows that it has closed its node.
-fn wait_until_left(node: &Node, id: &str) {
+/// A member that only exits stays present, so `Left` shows that it has closed its node.
+fn wait_until(node: &Node, id: &str, wanted: Status) {
     let (host, news) = (node.host(), node.host().news().expect("a notifier"));
     loop {
         // Reading all changes rearms the notifier.
         host.changes(None, usize::MAX, plasmid::Filter::default()).expect("the changes");
         let status = host.read(|host| host.participant(id.as_bytes()).map(|one| one.status()));
-        if status.expect("a host") == Some(Status::Left) {
+        if status.expect("a host") == Some(wanted) {
             return;
         }
-        assert!(news.wait(Some(TIMEOUT)).expect("a host"), "{id} has not left");
+        assert!(news.wait(Some(TIMEOUT)).expect("a host"), "{id} is not {wanted:?}");
     }
 }

@@ -1,6 +1,7 @@
 //! An example program that runs in the background.
 
 use std::io::{BufRead, BufReader};
+use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
@@ -17,6 +18,14 @@ pub(crate) struct Member {
 
 impl Member {
     pub(crate) fn start(command: &mut Command) -> Member {
+        // A shell ignores SIGINT in its background jobs, and their children inherit that.
+        // SAFETY: `signal` is safe to call between fork and exec.
+        unsafe {
+            command.pre_exec(|| {
+                libc::signal(libc::SIGINT, libc::SIG_DFL);
+                Ok(())
+            })
+        };
         let mut process = command.stdout(Stdio::piped()).spawn().expect("the program runs");
         let output = BufReader::new(process.stdout.take().expect("a pipe"));
         let (sender, lines) = channel();
@@ -36,6 +45,13 @@ impl Member {
         let mut lines: Vec<String> = (0..count).map(next).collect();
         lines.sort_unstable();
         lines
+    }
+
+    /// Sends the signal of Ctrl-C.
+    pub(crate) fn interrupt(&self) {
+        let id = self.process.id().try_into().expect("a process id");
+        // SAFETY: the call takes no pointers. Nobody has waited for the child, so the id is its own.
+        assert_eq!(unsafe { libc::kill(id, libc::SIGINT) }, 0);
     }
 
     /// Waits until the process has ended.
