@@ -10,6 +10,7 @@ from dist.targets import NATIVE, Target, select
 
 from . import cluster, contents, install, runtimes, sources
 from .cluster import Program, Programs
+from .downloads import Missing
 
 
 def for_this_machine(directory: Path, programs: Programs) -> None:
@@ -49,7 +50,7 @@ def for_target(target: Target, directory: Path, programs: Programs, *, emulate: 
 
     try:
         runtime = runtimes.find(target) if emulate else runtimes.this_machine()
-    except runtimes.Missing as reason:
+    except Missing as reason:
         print(f"SKIPPED: running the packages for {target.triple}: {reason}")
         return
     print(f"The programs named {name} run on {runtime.description}")

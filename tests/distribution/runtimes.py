@@ -1,22 +1,32 @@
 """Finds or installs what runs the programs of a target: C libraries, qemu, Wine, interpreters."""
 
 import os
-import shutil
-import subprocess
 import sys
-from contextlib import suppress
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from dist.project import WORK, ZIG, run
+from dist.project import ZIG, empty_directory, run
 from dist.targets import NATIVE, OLDEST_GLIBC, Target
 
-CACHE = WORK / "runtimes"
+from .downloads import CACHE, Missing, attempt, conda, debian, debian_source, need
+
+# The parts of Python's standard library that are written in C, and that the package needs.
+PYTHON_MODULES = """
+_contextvars _contextvarsmodule.c
+_posixsubprocess _posixsubprocess.c
+_random _randommodule.c
+_sha512 sha512module.c
+_socket socketmodule.c
+_struct _struct.c
+array arraymodule.c
+binascii binascii.c -UUSE_ZLIB_CRC32
+fcntl fcntlmodule.c
+math mathmodule.c
+select selectmodule.c
+"""
 CONDA_PLATFORMS = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}
-
-
-class Missing(Exception):
-    """This machine cannot run the programs of a target. The text says why."""
 
 
 @dataclass
@@ -40,31 +50,13 @@ def find(target: Target) -> Runtime:
     return {"glibc": old_glibc, "musl": musl, "windows": wine}[target.system](target)
 
 
-def need(*tools: str) -> None:
-    for tool in tools:
-        if not shutil.which(tool):
-            raise Missing(f"{tool} is not installed")
-
-
-def attempt(*command: str | Path, cwd: Path) -> None:
-    # With this variable, micromamba chooses builds for the oldest glibc.
-    env = os.environ | {"CONDA_OVERRIDE_GLIBC": OLDEST_GLIBC}
-    result = subprocess.run(command, cwd=cwd, env=env, capture_output=True, text=True)
-    if result.returncode:
-        raise Missing(f"{command[0]} has failed: {result.stderr.strip()[-300:]}")
-
-
-def conda(name: str, subdirectory: str, *packages: str) -> Path:
-    """Install packages from conda-forge, once."""
-    prefix = CACHE / name
-    if not (prefix / "installed").exists():
-        need("micromamba")
-        shutil.rmtree(prefix, ignore_errors=True)
-        CACHE.mkdir(parents=True, exist_ok=True)
-        options = ["-qy", "-c", "conda-forge", "--platform", subdirectory]
-        attempt("micromamba", "create", *options, "-p", prefix, *packages, cwd=CACHE)
-        (prefix / "installed").touch()
-    return prefix
+@contextmanager
+def optional(interpreter: str) -> Iterator[None]:
+    """Go on without an interpreter that cannot be installed, and say why."""
+    try:
+        yield
+    except Missing as reason:
+        print(f"{interpreter} cannot be installed: {reason}")
 
 
 def old_glibc(target: Target) -> Runtime:
@@ -79,11 +71,16 @@ def old_glibc(target: Target) -> Runtime:
     runtime.python = [*launcher, f"{prefix}/bin/python3.11"]
     found = run(*runtime.python, "-c", "import os; print(os.confstr('CS_GNU_LIBC_VERSION'))")
     assert found == f"glibc {OLDEST_GLIBC}\n", found
-    with suppress(Missing):
-        node = conda(f"{target.triple}-node", subdirectory, "nodejs=20")
-        # Node.js is slow under qemu. Unlike Python, it also starts through the old loader.
-        loader = [f"{sysroot}/lib64/ld-{OLDEST_GLIBC}.so", "--library-path", f"{sysroot}/lib64"]
-        runtime.node = [*(loader if target.triple == NATIVE else launcher), f"{node}/bin/node"]
+    with optional("Node.js"):
+        if target.triple == NATIVE:
+            node = conda(f"{target.triple}-node", subdirectory, "nodejs=20")
+            # Node.js is slow under qemu. Unlike Python, it also starts through the old loader.
+            loader = [f"{sysroot}/lib64/ld-{OLDEST_GLIBC}.so", "--library-path", f"{sysroot}/lib64"]
+            runtime.node = [*loader, f"{node}/bin/node"]
+        else:
+            root = debian("nodejs", target.cpu)
+            runtime.node = [qemu, "-L", str(root), f"{root}/usr/bin/node"]
+            runtime.description += ", and Node.js on Debian's glibc"
     return runtime
 
 
@@ -91,22 +88,29 @@ def musl(target: Target) -> Runtime:
     """Neither Debian nor conda-forge has Python or Node.js for musl."""
     qemu = [] if NATIVE.startswith(target.cpu) else [f"qemu-{target.cpu}"]
     need(*qemu)
-    directory = CACHE / target.triple
-    if not list(directory.glob("root/**/libc.so")):
-        need("apt-get", "dpkg-deb")
-        (directory / "lists/partial").mkdir(parents=True, exist_ok=True)
-        # With package lists of its own, apt needs no root and changes nothing on this machine.
-        architecture = {"x86_64": "amd64", "aarch64": "arm64"}[target.cpu]
-        settings = {"APT::Architecture": architecture, "APT::Architectures": architecture}
-        settings |= {"Dir::State::lists": f"{directory}/lists", "Dir::Cache": str(directory)}
-        settings |= {"Dir::State::status": "/dev/null"}
-        apt = ["apt-get", "-q", *(f"-o{name}={value}" for name, value in settings.items())]
-        # An unrelated source of this machine can fail. The download shows whether that matters.
-        subprocess.run([*apt, "update"], capture_output=True)
-        attempt(*apt, "download", "musl", cwd=directory)
-        attempt("dpkg-deb", "-x", next(directory.glob("musl_*.deb")), "root", cwd=directory)
-    loader = next(directory.glob("root/**/libc.so"))
-    return Runtime("musl under qemu" if qemu else "musl", [*qemu, str(loader)])
+    loader = next(debian("musl", target.cpu).glob("**/libc.so"))
+    runtime = Runtime("musl under qemu" if qemu else "musl", [*qemu, str(loader)])
+    if not qemu:
+        with optional("Python"):
+            runtime.python = [str(python_for_musl())]
+    return runtime
+
+
+def python_for_musl() -> Path:
+    """Compile Python for this machine's processor, once."""
+    directory = CACHE / "musl-python"
+    if not (directory / "installed").exists():
+        need("musl-gcc")
+        debian_source("python3.11", empty_directory(directory))
+        # musl-gcc answers this option with the name of glibc's directory, which stops the script.
+        script = directory / "configure"
+        script.write_text(script.read_text().replace("$CC --print-multiarch", "true"))
+        attempt("./configure", "CC=musl-gcc", "OPT=-O0", "--disable-test-modules", cwd=directory)
+        # The usual build of the modules would use glibc's headers, so link them into the program.
+        (directory / "Modules/Setup.local").write_text(PYTHON_MODULES)
+        attempt("make", f"-j{os.cpu_count()}", "pybuilddir.txt", cwd=directory)
+        (directory / "installed").touch()
+    return directory / "python"
 
 
 def wine(target: Target) -> Runtime:
