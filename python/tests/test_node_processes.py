@@ -1,6 +1,7 @@
 """Nodes and their processes: forks, Ctrl-C, a blocked GIL, and process exit."""
 
 import multiprocessing
+import os
 import signal
 import subprocess
 import sys
@@ -109,6 +110,8 @@ except KeyboardInterrupt:
         assert a.stdout.readline() == "joined\n"
         # Freeze the only peer, so that `leave` blocks.
         b.send_signal(signal.SIGSTOP)
+        # The node's thread runs on until the main thread has received the signal.
+        os.waitid(os.P_PID, b.pid, os.WSTOPPED)
         print(file=a.stdin, flush=True)
         time.sleep(0.2)
         a.send_signal(signal.SIGINT)
