@@ -32,6 +32,26 @@ docs: $(VENV)/site wasm
 test: test-rust test-python test-wasm test-js test-go test-demo docs lint
 	@echo "make test: everything passed"
 
+# The tests run one after the other, because their nodes share this machine's ports. Meanwhile, a
+# second job installs, builds and lints.
+ifeq ($(MAKECMDGOALS),test)
+MAKEFLAGS += -j2
+# Cargo and CMake would look for the job server, which they do not inherit.
+unexport MAKEFLAGS MFLAGS
+test-python: | test-rust
+test-wasm: | test-python
+test-js: | test-wasm
+test-go: | test-js
+test-demo: | test-go
+# These use or replace the programs of the Rust tests.
+recordings agent-page examples-cargo: | test-rust
+# Only one job can install into the virtual environment.
+$(VENV)/site: | $(VENV)/checked
+extension: | $(VENV)/site
+# Clippy would make these builds wait for Cargo's lock.
+lint: | extension examples-cargo
+endif
+
 quick:
 	$(CARGO) fmt --check
 	$(CARGO) clippy -q -p plasmid-core -- -D warnings

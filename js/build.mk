@@ -33,7 +33,8 @@ js/node_modules: js/package.json js/package-lock.json
 # In `make test`, the Rust tests have built these programs. A build of one package would have other
 # features, and so would compile them again.
 build-program = $(CARGO) build -q $(1)
-test test-js-deep test-wasm-deep test-go-deep: build-program = $(CARGO) test -q --workspace --no-run
+test: build-program =
+test-js-deep test-wasm-deep test-go-deep: build-program = $(CARGO) test -q --workspace --no-run
 
 recordings:
 	$(call build-program,-p plasmid-tests --bin record)

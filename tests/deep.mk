@@ -39,6 +39,7 @@ test-fleets:
 # run sequentially, because some of them need an idle machine.
 test-nodes:
 	DEEP=1 $(tests) --lib -- hundred_nodes a_thousand_nodes
+	SEED=3 SIMULATION_SCALE=2 $(tests) --lib -- thirty_nodes_survive pauses_and_latency
 	SIMULATION_SCALE=$(call share,15) $(tests) --lib deployment_tests
 	FAULT=10 $(tests) --test nodes -- --test-threads=1
 
@@ -50,12 +51,12 @@ soak:
 	FAULT=120 $(tests) --test nodes -- --test-threads=1
 
 # The C tests under valgrind and with forced panics, and the recordings with a file for every host.
-# Also a library for musl, which takes a release build.
+# Also the examples in every standard, and a library for musl, which takes a release build.
 # The names select these tests, because `make test` has run the others.
 # They run one after the other, because valgrind needs a whole processor for programs with threads.
 test-c-deep:
 	$(CARGO) test -q -p plasmid-ffi --features deep-tests -- --test-threads=1 \
-		valgrind a_panic_becomes in_c_with_files musl
+		valgrind a_panic_becomes in_c_with_files musl every_way
 
 test-python-deep: extension $(VENV)/checked
 	$(BIN)/python -m pytest -q -m deep

@@ -104,8 +104,8 @@ fn the_wrapper_works_without_exceptions() {
     run(&mut Command::new(program));
 }
 
-/// Builds the examples with gcc and clang, in every supported standard, and with both shared and
-/// static linking.
+/// Builds the examples with gcc and clang, and with both shared and static linking. The deep tests
+/// try every supported standard. Otherwise this tries the newest, as other tests try the oldest.
 #[test]
 fn the_examples_can_be_built_in_every_way() {
     let expected = "a knows that b's shape is round\nb knows that a's color is red\n";
@@ -117,7 +117,8 @@ fn the_examples_can_be_built_in_every_way() {
                 Language::C(_) => ["c99", "c11", "c17", "c2x"].map(Language::C).to_vec(),
                 Language::Cpp(_) => ["c++17", "c++20", "c++2b"].map(Language::Cpp).to_vec(),
             };
-            for language in standards {
+            let first = if cfg!(feature = "deep-tests") { 0 } else { standards.len() - 1 };
+            for &language in &standards[first..] {
                 run(compiler_of(family, language)
                     .arg("-I")
                     .arg(prefix().join("include"))

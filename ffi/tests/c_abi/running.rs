@@ -50,7 +50,7 @@ impl Member {
     /// Sends the signal of Ctrl-C.
     pub(crate) fn interrupt(&self) {
         let id = self.process.id().try_into().expect("a process id");
-        // SAFETY: the call takes no pointers. Nobody has waited for the child, so the id is its own.
+        // SAFETY: the call takes no pointers. The child is not reaped, so the id is its own.
         assert_eq!(unsafe { libc::kill(id, libc::SIGINT) }, 0);
     }
 

@@ -40,7 +40,7 @@ fn ten_nodes_survive_all_faults() {
 
 #[test]
 fn thirty_nodes_survive_all_faults() {
-    with_seeds(6, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
+    with_seeds(2, |seed| survive(converged_cluster(30, seed), 15, 10, seed));
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn a_seed_reproduces_a_run() {
 
 #[test]
 fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
-    with_seeds(5, |seed| {
+    with_seeds(2, |seed| {
         let mut cluster = converged_cluster(30, seed);
         let sick = 20..30;
         cluster.follow();
