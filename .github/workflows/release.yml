@@ -25,7 +25,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 20 }
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo apt-get update && sudo apt-get install -y gcc-mingw-w64-x86-64 qemu-user wine
+      - run: sudo apt-get update && sudo apt-get install -y gcc-mingw-w64-x86-64 musl-tools qemu-user wine
       - run: rustup target add wasm32-unknown-unknown
       - run: make dist
       - if: github.ref_type == 'tag'
