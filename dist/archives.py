@@ -6,7 +6,7 @@ import tarfile
 from pathlib import Path
 
 from . import licences
-from .project import OUTPUT, VERSION, WORK, ZIG, empty_directory, run
+from .project import OUTPUT, VERSION, WORK, ZIG, empty_directory, llvm_tool, run
 from .targets import Target
 
 CRATES = ["plasmid-ffi", "plasmid-cli"]
@@ -20,11 +20,9 @@ def make(goal: str, target: Target, compiled: Path, *variables: str) -> None:
 
 def cross_tools() -> list[str]:
     """Return the variables that replace the tools which work for one processor only."""
-    llvm = Path(run("rustc", "--print=target-libdir").strip()).parent / "bin"
-    start = f"LD_LIBRARY_PATH={run('rustc', '--print=sysroot').strip()}/lib {llvm}"
     return [
-        f"LD={start}/rust-lld -flavor gnu",
-        f"OBJCOPY={start}/rust-objcopy",
+        f"LD={shlex.join(llvm_tool('rust-lld'))} -flavor gnu",
+        f"OBJCOPY={shlex.join(llvm_tool('rust-objcopy'))}",
         f"AR={shlex.join(ZIG)} ar",
         f"DLLTOOL={shlex.join(ZIG)} dlltool -m i386:x86-64",
     ]

@@ -2,9 +2,10 @@
 
 import os
 import re
+import sysconfig
 from pathlib import Path
 
-from .project import ROOT, WORK, run
+from .project import ROOT, WORK, llvm_tool, run
 from .targets import OLDEST_GLIBC, OLDEST_MACOS, Target
 
 CARGO_DIRECTORY = WORK / "cargo"
@@ -13,7 +14,7 @@ RUST_FLAGS = {
     # A shared library cannot contain its own copy of musl.
     "musl": "-Ctarget-feature=-crt-static",
     # The extension finds Python's functions in the program that loads it. This flag reaches all
-    # files, so `make test-dist` checks that the library and the command do not rely on it.
+    # files, so `make test-dist` checks that the command and the addon do not rely on it.
     "macos": "-Clink-arg=-Wl,-undefined,dynamic_lookup",
 }
 
@@ -39,19 +40,45 @@ def compile_all(targets: list[Target], profile: str) -> None:
     run("cargo-zigbuild", "build", *options, *platforms, *packages, env=env)
     # `build` would also make the library's rlib, which turns link-time optimisation off. With
     # `--crate-type`, Cargo accepts only one target.
-    library = ["--package=plasmid-ffi", "--lib", "--crate-type=cdylib,staticlib"]
     for target, platform in zip(targets, platforms, strict=True):
+        kinds = "staticlib" if target.system == "macos" else "cdylib,staticlib"
+        library = ["--package=plasmid-ffi", "--lib", f"--crate-type={kinds}"]
         flags = ["--", f"-Clink-arg={dll_exports()}"] if target.system == "windows" else []
         run("cargo-zigbuild", "rustc", *options, platform, *library, *flags, env=env)
+        if target.system == "macos":
+            link_dylib(target, directory(target, profile))
+
+
+def functions() -> list[str]:
+    """Return the names of the header's functions, which are all that the library may export."""
+    header = re.sub(r"(?s)/\*.*?\*/", "", (ROOT / "include/plasmid.h").read_text())
+    return sorted(set(re.findall(r"\b(plasmid_\w+)\(", header)))
 
 
 def dll_exports() -> Path:
-    """List the header's functions. Zig does not get rustc's list, and would export everything."""
-    header = re.sub(r"(?s)/\*.*?\*/", "", (ROOT / "include/plasmid.h").read_text())
-    names = sorted(set(re.findall(r"\b(plasmid_\w+)\(", header)))
+    """Write the list of exports. Zig does not get rustc's list, and would export everything."""
     path = WORK / "plasmid.def"
-    path.write_text("\n".join(["EXPORTS", *names, ""]))
+    path.write_text("\n".join(["EXPORTS", *functions(), ""]))
     return path
+
+
+def link_dylib(target: Target, compiled: Path) -> None:
+    """Link the shared library for macOS with LLVM's linker, because Zig exports every name."""
+    exports = [word for name in functions() for word in ("-exported_symbol", f"_{name}")]
+    # Zig's description of the system library names a processor that this linker does not know.
+    stub = Path(sysconfig.get_path("purelib"), "ziglang/lib/libc/darwin/libSystem.tbd")
+    system = compiled / stub.name
+    system.write_text(stub.read_text().replace("arm64e.x1-", "arm64e-"))
+    output = compiled / target.library("plasmid_ffi")
+    run(
+        *llvm_tool("rust-lld"),
+        *("-flavor", "darwin", "-dylib", "-dead_strip", "-S", *exports),
+        *("-arch", {"aarch64": "arm64"}.get(target.cpu, target.cpu)),
+        *("-platform_version", "macos", OLDEST_MACOS, OLDEST_MACOS),
+        # ffi/build.rs sets the same name.
+        *("-install_name", "@rpath/libplasmid.0.1.dylib"),
+        *("-o", output, output.with_suffix(".a"), system),
+    )
 
 
 def variables(targets: list[Target]) -> dict[str, str]:

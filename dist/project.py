@@ -30,6 +30,13 @@ def run(*command: str | Path, cwd: Path = ROOT, env: Mapping[str, str] | None = 
     return result.stdout
 
 
+def llvm_tool(name: str) -> list[str]:
+    """Return the command that starts one of the LLVM tools which come with Rust."""
+    tools = Path(run("rustc", "--print=target-libdir").strip()).parent / "bin"
+    libraries = Path(run("rustc", "--print=sysroot").strip()) / "lib"
+    return ["env", f"LD_LIBRARY_PATH={libraries}", str(tools / name)]
+
+
 def empty_directory(path: Path) -> Path:
     """Create a directory, or delete its contents."""
     if path.exists():
