@@ -46,7 +46,7 @@ func TestWaitingCostsNoThreadsAndFewDescriptors(t *testing.T) {
 		time.Sleep(100 * time.Millisecond)
 		return waiting() >= 3*count
 	})
-	if added := descriptors() - descriptorsBefore; added > 80 {
+	if added := descriptors() - descriptorsBefore; added > 8 {
 		t.Errorf("%d more descriptors", added)
 	}
 
@@ -65,10 +65,13 @@ func TestHopelessCallsOfWaitSeenDoNotBlockOthers(t *testing.T) {
 	a, b, ctx := newHost(t, "a"), newHost(t, "b"), patient(t)
 	version := must(a.Set("key", nil))
 	var hopeless []func() error
-	for range 40 {
+	for range many(1000) {
 		hopeless = append(hopeless, start(func() error { return a.WaitSeen(ctx, version, 9) }))
 	}
-	eventually(t, "all wait", func() bool { return waiting() >= len(hopeless) })
+	eventually(t, "all wait", func() bool {
+		time.Sleep(100 * time.Millisecond)
+		return waiting() >= len(hopeless)
+	})
 	seen := start(func() error { return a.WaitSeen(ctx, version, 1) })
 	// Datagrams confirm a version too.
 	buffer := make([]byte, plasmid.DatagramBytes)

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -21,6 +22,8 @@ type Host struct {
 	*resources
 	// The handle keeps only the latest error text for each code. See write.
 	gate sync.RWMutex
+	// hasTicked is also set after the warning that the host has not.
+	hasTicked atomic.Bool
 }
 
 // resources are what Close releases. They do not refer to their Host, so the collector can find a
@@ -30,7 +33,6 @@ type resources struct {
 	host      *C.plasmid_host
 	node      *nodeHandle // nil for a host without a node
 	watcher   *watcher
-	receipts  receipts
 	logger    *slog.Logger
 	closeOnce sync.Once
 }
@@ -76,12 +78,11 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 	var length C.size_t
 	must(check(&handle, C.plasmid_host_id(handle, data(id), size(id), &length)))
 	h := &Host{handle: handle, resources: &resources{
-		id:       string(id[:length]),
-		host:     handle,
-		node:     node,
-		watcher:  newWatcher(handle),
-		receipts: receipts{taken: make(chan struct{}, maxReceipts)},
-		logger:   logger,
+		id:      string(id[:length]),
+		host:    handle,
+		node:    node,
+		watcher: newWatcher(handle),
+		logger:  logger,
 	}}
 	// Closing can take two seconds, which must not delay the cleanups of other objects.
 	runtime.AddCleanup(h, func(r *resources) { go r.free() }, h.resources)
@@ -92,7 +93,8 @@ func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host 
 //
 // A node first hands its state to three other nodes, which takes at most two seconds. A node with
 // [Options.Path] remains a member, and can restart from its file. Any other node leaves the
-// cluster, and its keys disappear. So a write that races with Close can fail with [ErrLeft].
+// cluster, and its keys disappear. A write that races with Close is handed over, or it fails with
+// [ErrClosed] or [ErrLeft].
 //
 // The host is closed even after an error. Further calls wait for the first one, and return nil.
 func (h *Host) Close() error {
@@ -187,6 +189,7 @@ func (h *Host) Tick(now time.Time) error {
 	if ms < 0 {
 		return invalid("the time of a tick is before 1970: %v", now)
 	}
+	h.hasTicked.Store(true)
 	return h.call(func(host *C.plasmid_host) status {
 		return C.plasmid_host_tick(host, C.uint64_t(ms))
 	})

@@ -163,7 +163,7 @@ func (n *Node) call(function func(*C.plasmid_node) status) error {
 // [ErrTimedOut] and [context.DeadlineExceeded]. The node keeps trying.
 func (n *Node) WaitReady(ctx context.Context) (bool, error) {
 	var hasState C.uint32_t
-	err := n.waitFor(ctx, nil, func() error {
+	err := n.waitFor(ctx, func() error {
 		return n.call(func(node *C.plasmid_node) status {
 			return C.plasmid_node_wait_ready(node, 0, &hasState)
 		})
@@ -174,7 +174,7 @@ func (n *Node) WaitReady(ctx context.Context) (bool, error) {
 // WaitJoined waits until the node has received the whole state of another node. Its errors are
 // those of [Node.WaitReady], which most programs need instead.
 func (n *Node) WaitJoined(ctx context.Context) error {
-	return n.waitFor(ctx, nil, func() error {
+	return n.waitFor(ctx, func() error {
 		return n.call(func(node *C.plasmid_node) status {
 			return C.plasmid_node_wait_joined(node, 0)
 		})

@@ -81,6 +81,7 @@ pub unsafe extern "C" fn plasmid_receipt_new(
 /// no timeout. Signals neither shorten nor extend the wait.
 ///
 /// An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+/// A receipt then needs no descriptor.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired. The error text names a host that has not confirmed

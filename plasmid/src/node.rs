@@ -217,7 +217,7 @@ impl Node {
     }
 
     /// Closes the node. It first waits up to two seconds until three other hosts have received its
-    /// state, or all of them if there are fewer.
+    /// state, or all of them if there are fewer. Meanwhile, writes fail with [`Error::Closed`].
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.
@@ -261,6 +261,8 @@ impl Node {
     /// Waits until enough peers have received this host's state, or no live peer is left.
     fn hand_over(&self, timeout: Duration) -> Result<(), Error> {
         let start = Instant::now();
+        // The wait covers only the state at its start, so a later write could be lost.
+        self.host.refuse_writes();
         // A short-lived program can close its node before it has discovered any peer.
         self.control.wait_discovery(timeout);
         let writes = self.host.shared_write_count();

@@ -74,6 +74,33 @@ fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
 }
 
 #[test]
+fn a_write_that_races_with_close_arrives_or_fails() -> Result<(), Error> {
+    let directory = std::env::temp_dir().join(cluster("plasmid-race"));
+    std::fs::create_dir_all(&directory).expect("a directory");
+    let witness = start("race", with_id("witness"))?;
+    for turn in 0..12 {
+        let state = (turn % 3 == 2).then(|| DurableState::new(directory.join(turn.to_string())));
+        let writer = start("race", NodeOptions { state, ..with_id(&format!("writer-{turn}")) })?;
+        writer.wait_joined(TIMEOUT)?;
+        let host = writer.host().clone();
+        let writing = std::thread::spawn(move || {
+            let results =
+                (0_u64..).map(|at| (at, host.shared().set("flag", format!("{turn}.{at}"))));
+            results.take_while(|(_, result)| result.is_ok()).last().map(|(at, _)| at)
+        });
+        wait_until("the writes arrive", || {
+            let flag = witness.host().shared().get("flag")?.unwrap_or_default();
+            Ok(flag.starts_with(format!("{turn}.").as_bytes()))
+        })?;
+        if turn % 3 == 1 { writer.leave(TIMEOUT) } else { writer.close() }?;
+        let last = format!("{turn}.{}", writing.join().expect("a thread").expect("a write"));
+        wait_until("the last accepted write arrives", || knows_flag(&witness, &last))?;
+    }
+    std::fs::remove_dir_all(&directory).expect("a removable directory");
+    Ok(())
+}
+
+#[test]
 fn a_node_with_a_file_comes_back_with_its_id_and_its_map() -> Result<(), Error> {
     let directory = std::env::temp_dir().join(cluster("plasmid-nodes"));
     std::fs::create_dir_all(&directory).expect("a directory");

@@ -55,7 +55,7 @@ impl Host {
         self.check_open()?;
         // Peers do not acknowledge single shared writes. The whole state includes the write.
         let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
-        let waiter = self.waiters().register()?;
+        let waiter = self.waiters().register();
         // Wake the thread that gossips for this host, so that it starts rounds now.
         self.lock().wake();
         Ok(WaitSeen { host: self.clone(), waiter, version, peers, skips_suspects: false })
@@ -103,12 +103,20 @@ impl WaitSeen {
         timeout: Option<Duration>,
         until_signal: bool,
     ) -> Result<bool, Error> {
-        self.waiter.waker.wait(timeout, until_signal, || {
-            self.host.check_process()?;
-            self.waiter.waker.take();
+        let is_done = || {
             // If enough hosts have confirmed, succeed even if this host has since been closed.
             let open = self.host.check_open();
             if self.is_seen()? { Ok(true) } else { open.map(|()| false) }
+        };
+        self.host.check_process()?;
+        if timeout == Some(Duration::ZERO) {
+            return is_done();
+        }
+        let waker = self.waiter.waker()?;
+        waker.wait(timeout, until_signal, || {
+            self.host.check_process()?;
+            waker.take();
+            is_done()
         })
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::error::Error;
 use crate::wait::waker::Waker;
@@ -20,7 +20,8 @@ pub(crate) struct Waiters {
 #[derive(Debug)]
 pub(crate) struct Waiter {
     number: u64,
-    pub(crate) waker: Waker,
+    /// A waker costs descriptors, so a call gets one only when it first blocks.
+    waker: OnceLock<Waker>,
     /// The ids of the peers that have received the state that this host had when the call started.
     holders: Mutex<BTreeSet<Vec<u8>>>,
 }
@@ -34,13 +35,12 @@ impl Waiters {
         }
     }
 
-    pub(crate) fn register(&self) -> Result<Arc<Waiter>, Error> {
-        let waker = Waker::new()?;
+    pub(crate) fn register(&self) -> Arc<Waiter> {
         let mut waiting = self.waiting();
         let number = self.started.fetch_add(1, Ordering::SeqCst) + 1;
-        let waiter = Arc::new(Waiter { number, waker, holders: Mutex::default() });
+        let waiter = Arc::new(Waiter { number, waker: OnceLock::new(), holders: Mutex::default() });
         waiting.push(waiter.clone());
-        Ok(waiter)
+        waiter
     }
 
     pub(crate) fn unregister(&self, waiter: &Waiter) {
@@ -66,14 +66,14 @@ impl Waiters {
         }
         for waiter in self.waiting().iter().filter(|waiter| waiter.number <= started) {
             waiter.holders().insert(peer.to_vec());
-            waiter.waker.wake();
+            waiter.wake();
         }
     }
 
     /// Wakes all pending calls, so that they recheck their conditions.
     pub(crate) fn wake(&self) {
         if self.is_any() {
-            self.waiting().iter().for_each(|waiter| waiter.waker.wake());
+            self.waiting().iter().for_each(|waiter| waiter.wake());
         }
     }
 
@@ -83,6 +83,19 @@ impl Waiters {
 }
 
 impl Waiter {
+    /// Returns the waker. The caller must then check its condition, before it blocks.
+    pub(crate) fn waker(&self) -> Result<&Waker, Error> {
+        if let Some(waker) = self.waker.get() {
+            return Ok(waker);
+        }
+        let waker = Waker::new()?;
+        Ok(self.waker.get_or_init(|| waker))
+    }
+
+    fn wake(&self) {
+        self.waker.get().inspect(|waker| waker.wake());
+    }
+
     pub(crate) fn holders(&self) -> MutexGuard<'_, BTreeSet<Vec<u8>>> {
         self.holders.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -108,7 +108,7 @@ impl Engine {
         let number = self.rng.u16(..);
         let new = [&id, format!("-{number:04x}").as_bytes()].concat();
         // After an error, the next tick tries again.
-        self.host.change(|host| host.rename(&new))??;
+        self.host.change_while_closing(|host| host.rename(&new))??;
         self.generated_id = None;
         // Each peer knows a connection by the id in its first message.
         for link in Vec::from_iter(self.links.keys().copied()) {

@@ -17,6 +17,7 @@ impl Cluster {
         let Some(process) = &mut node.process else { return };
         process.paused_until = Duration::ZERO;
         process.control.announce_close(&process.host, node.disk.is_some());
+        process.host.refuse_writes();
         process.hand_over = process.host.begin_wait_seen(None, None).ok();
         self.handle(at, Event::Woken);
         self.perform_actions(at);
