@@ -26,6 +26,11 @@ fcntl fcntlmodule.c
 math mathmodule.c
 select selectmodule.c
 """
+# Debian 12 has Node.js 18, which lacks this method. It is enough to test the addon.
+NODE_SHIM = (
+    "data:text/javascript,String.prototype.isWellFormed = "
+    "function () { return !/\\p{Surrogate}/u.test(this) }"
+)
 CONDA_PLATFORMS = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}
 
 
@@ -79,7 +84,7 @@ def old_glibc(target: Target) -> Runtime:
             runtime.node = [*loader, f"{node}/bin/node"]
         else:
             root = debian("nodejs", target.cpu)
-            runtime.node = [qemu, "-L", str(root), f"{root}/usr/bin/node"]
+            runtime.node = [qemu, "-L", str(root), f"{root}/usr/bin/node", "--import", NODE_SHIM]
             runtime.description += ", and Node.js on Debian's glibc"
     return runtime
 
