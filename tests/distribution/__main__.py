@@ -55,12 +55,14 @@ def for_target(target: Target, directory: Path, programs: Programs, *, emulate: 
         return
     print(f"The programs named {name} run on {runtime.description}")
 
-    def launch(kind: str, program: Path) -> Program:
-        return Program(f"{name}-{kind}", [*runtime.launcher, str(program)], runtime.env)
+    def launch(kind: str, program: Path, launcher: list[str] | None = None) -> Program:
+        launcher = runtime.launcher if launcher is None else launcher
+        return Program(f"{name}-{kind}", [*launcher, str(program)], runtime.env)
 
     programs.members += [launch(program.stem, program) for program in linked]
     for kind, place in {"wheel": site, "archive": prefix}.items():
-        programs.commands.append(launch(kind, place / "bin" / target.command))
+        command = place / "bin" / target.command
+        programs.commands.append(launch(kind, command, runtime.command_launcher))
     scripts = [
         ("wheel", "Python", runtime.python, site / "member.py"),
         ("npm", "Node.js", runtime.node, directory / "npm/member.mjs"),

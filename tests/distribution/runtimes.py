@@ -43,6 +43,8 @@ class Runtime:
     env: dict[str, str] = field(default_factory=dict)
     python: list[str] | None = None
     node: list[str] | None = None
+    # Replaces `launcher` for the command `plasmid`.
+    command_launcher: list[str] | None = None
 
 
 def this_machine() -> Runtime:
@@ -95,6 +97,8 @@ def musl(target: Target) -> Runtime:
     need(*qemu)
     loader = next(debian("musl", target.cpu).glob("**/libc.so"))
     runtime = Runtime("musl under qemu" if qemu else "musl", [*qemu, str(loader)])
+    # The command is static, and the loader cannot start such a program.
+    runtime.command_launcher = qemu
     if not qemu:
         with optional("Python"):
             runtime.python = [str(python_for_musl())]
