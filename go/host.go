@@ -22,7 +22,7 @@ type Host struct {
 	*resources
 	// The handle keeps only the latest error text for each code. See write.
 	gate sync.RWMutex
-	// hasTicked is also set after the warning that the host has not.
+	// Tick sets this. So does the warning about a missing tick, which thus appears only once.
 	hasTicked atomic.Bool
 }
 

@@ -110,6 +110,8 @@ impl Host {
     #[cfg(feature = "node")]
     pub(crate) fn refuse_writes(&self) {
         self.inner.refuses_writes.store(true, Ordering::SeqCst);
+        // Peers can get an earlier write only once it is stored. Its own call reports a failure.
+        let _ = self.change_while_closing(|_| ());
     }
 
     /// The answer is reliable only under the lock.
