@@ -22,7 +22,7 @@ type Host struct {
 	*resources
 	// The handle keeps only the latest error text for each code. See write.
 	gate sync.RWMutex
-	// Tick sets this. So does the warning about a missing tick, which thus appears only once.
+	// hasTicked is set by Tick. The warning about a missing tick sets it too, so it appears once.
 	hasTicked atomic.Bool
 }
 

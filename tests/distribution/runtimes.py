@@ -26,7 +26,7 @@ fcntl fcntlmodule.c
 math mathmodule.c
 select selectmodule.c
 """
-# Debian 12 has Node.js 18, which lacks this method. It is enough to test the addon.
+# Debian 12 has Node.js 18, which needs this one method to run the test of the addon.
 NODE_SHIM = (
     "data:text/javascript,String.prototype.isWellFormed = "
     "function () { return !/\\p{Surrogate}/u.test(this) }"

@@ -106,15 +106,16 @@ impl Host {
         self.inner.host.try_write(is_ready, work)
     }
 
-    /// Makes every write of the program fail that gets the lock from now on. Gossip continues.
+    /// Makes all later writes of the program fail. Gossip continues.
     #[cfg(feature = "node")]
     pub(crate) fn refuse_writes(&self) {
         self.inner.refuses_writes.store(true, Ordering::SeqCst);
-        // Peers can get an earlier write only once it is stored. Its own call reports a failure.
+        // Store the pending writes, because peers cannot get them before that. If this fails, the
+        // calls that made these writes return the error.
         let _ = self.change_while_closing(|_| ());
     }
 
-    /// The answer is reliable only under the lock.
+    /// Whether the program may write. Call this under the lock, so that no write slips through.
     fn accepts_writes(&self) -> bool {
         !self.inner.refuses_writes.load(Ordering::SeqCst)
     }
