@@ -22,6 +22,8 @@ class Cache:
         self.ttl_ms = ttl_ms
         self.node = plasmid.Node.from_env("shop")
         self.node.wait_ready(timeout=20)
+        self.changes = self.node.changes(prefix="stale/")
+        next(self.changes)  # start to follow before any entry exists, even if the thread is late
         threading.Thread(target=self.follow, daemon=True).start()
 
     def get(self, key: str, load: Callable[[str], Any]) -> Any:
@@ -36,7 +38,7 @@ class Cache:
         self.node.shared.set(f"stale/{digest(key)}/{uuid.uuid4().hex}", "", self.ttl_ms)
 
     def follow(self) -> None:
-        for change in self.node.changes(prefix="stale/"):
+        for change in self.changes:
             if change.kind == "reset":
                 self.entries.clear()
             elif change.key:  # "set", or "delete" if the TTL has ended meanwhile

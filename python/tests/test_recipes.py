@@ -132,6 +132,16 @@ def test_a_cache_that_is_paused_beyond_the_ttl_drops_the_entry(start: Start) -> 
     wait_until(lambda: cached(reader, "k", "new") == "new")
 
 
+def test_a_cache_whose_thread_starts_late_drops_the_entry(start: Start) -> None:
+    writer = start("cache.Cache(ttl_ms=50)")
+    reader = start("type('Late', (cache.Cache,), {'follow': lambda _: None})()")
+    assert cached(reader, "k", "old") == "old"
+    writer("it.invalidate('k'), it.node.wait_seen()")
+    wait_until(lambda: reader("len(it.node.shared)") == 0)
+    reader("cache.threading.Thread(target=cache.Cache.follow, args=[it], daemon=True).start()")
+    wait_until(lambda: cached(reader, "k", "new") == "new")
+
+
 def test_a_cache_that_misses_a_burst_drops_everything(start: Start) -> None:
     writer, reader = start("cache.Cache()"), start("cache.Cache()")
     assert cached(reader, "k", "old") == "old"
