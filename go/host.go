@@ -8,7 +8,6 @@ import (
 	"log/slog"
 	"runtime"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -22,8 +21,6 @@ type Host struct {
 	*resources
 	// The handle keeps only the latest error text for each code. See write.
 	gate sync.RWMutex
-	// hasTicked is set by Tick. The warning about a missing tick sets it too, so it appears once.
-	hasTicked atomic.Bool
 }
 
 // resources are what Close releases. They do not refer to their Host, so the collector can find a
@@ -189,7 +186,6 @@ func (h *Host) Tick(now time.Time) error {
 	if ms < 0 {
 		return invalid("the time of a tick is before 1970: %v", now)
 	}
-	h.hasTicked.Store(true)
 	return h.call(func(host *C.plasmid_host) status {
 		return C.plasmid_host_tick(host, C.uint64_t(ms))
 	})

@@ -199,18 +199,3 @@ func TestAContextEndsEveryWait(t *testing.T) {
 	cancel()
 	equal(t, waiting(), context.Canceled)
 }
-
-func TestASharedWriteBeforeTheFirstTickIsReported(t *testing.T) {
-	for _, ticks := range []bool{true, false} {
-		var log journal
-		host := must(plasmid.NewHost(plasmid.Options{ID: "a", Logger: log.logger()}))
-		warnings := 1
-		if ticks {
-			succeeds(t, host.Tick(time.Now()))
-			warnings = 0
-		}
-		must(host.Shared().Set("key", nil))
-		must(host.Shared().SetTTL("key", nil, time.Hour))
-		equal(t, log.count("call Tick first"), warnings)
-	}
-}

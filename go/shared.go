@@ -19,17 +19,8 @@ type Shared struct{ host *Host }
 // Shared returns the shared map.
 func (h *Host) Shared() Shared { return Shared{h} }
 
-// checkClock warns once about a write that has no time.
-func (s Shared) checkClock() {
-	if h := s.host; h.node == nil && !h.hasTicked.Load() && !h.hasTicked.Swap(true) {
-		h.warn("a shared write before the first Tick can lose to older writes, and its TTL can " +
-			"end at once: call Tick first")
-	}
-}
-
 // Set sets a key of 1 to 128 bytes, and returns the version of this write.
 func (s Shared) Set(key string, value []byte) (uint64, error) {
-	s.checkClock()
 	return s.host.set(sharedMap, key, value)
 }
 
@@ -38,7 +29,6 @@ func (s Shared) SetTTL(key string, value []byte, ttl time.Duration) (uint64, err
 	if ttl < 0 {
 		return 0, invalid("the TTL is negative: %v", ttl)
 	}
-	s.checkClock()
 	return s.host.write(func(host *C.plasmid_host, version *C.uint64_t) status {
 		return C.plasmid_shared_set_expiring(
 			host, chars(key), size(key), data(value), size(value), millis(ttl), version)
@@ -48,7 +38,6 @@ func (s Shared) SetTTL(key string, value []byte, ttl time.Duration) (uint64, err
 // Delete deletes a key at all hosts. It returns the version of the deletion, or 0 if the key had no
 // value.
 func (s Shared) Delete(key string) (uint64, error) {
-	s.checkClock()
 	return s.host.write(func(host *C.plasmid_host, version *C.uint64_t) status {
 		return C.plasmid_shared_delete(host, chars(key), size(key), version)
 	})

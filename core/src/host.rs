@@ -24,6 +24,7 @@ mod read_ahead;
 pub(crate) mod refused;
 mod secrets;
 mod sent;
+mod stamp;
 mod visitors;
 
 use alloc::boxed::Box;
@@ -31,6 +32,7 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
+use core::time::Duration;
 
 use fastrand::Rng;
 
@@ -137,7 +139,7 @@ pub(crate) struct Upkeep {
     /// start at that tick.
     pub(crate) untimed_above: Option<u64>,
     /// The wall-clock time at which the host's node started. `None` if it has no node.
-    pub(crate) node_started_ms: Option<u64>,
+    pub(crate) node_started: Option<Duration>,
 }
 
 impl Host {

@@ -12,6 +12,8 @@ pub(crate) type Clock = Arc<dyn Fn() -> Duration + Send + Sync>;
 impl Host {
     /// Makes the host read the time from `clock` whenever it stamps a write or checks a TTL.
     pub(crate) fn follow_clock(&self, clock: Clock) -> Result<(), Error> {
+        // The node turns the warnings into events.
+        self.keep_warnings();
         self.tick_at(clock())?;
         self.lock().write(|host| host.follow_clock(clock))
     }

@@ -51,6 +51,7 @@ impl Host {
         let len = budget.max(message.len());
         if let Some(answer) = self.try_fast_path(len, |host| host.receive(message, budget))? {
             self.wake_waiters();
+            self.report_lost_writes();
             return Ok(answer?);
         }
         let terms = self.terms(|view| view.datagram_terms(budget))??;
@@ -140,6 +141,7 @@ impl Host {
         };
         lock.write(|host| host.learn(&message, &answer))?;
         self.wake_waiters();
+        self.report_lost_writes();
         lock.yield_if_contended();
         Ok(answer)
     }

@@ -1,6 +1,7 @@
 //! The thread-safe host: creation, writes and shutdown.
 
 mod change;
+mod warnings;
 
 use std::fmt;
 use std::sync::Arc;
@@ -42,6 +43,8 @@ struct Inner {
     is_closed: AtomicBool,
     /// Set while a node hands over its state, before it closes the host.
     refuses_writes: AtomicBool,
+    /// Whether a node or a language binding takes the host's warnings.
+    keeps_warnings: AtomicBool,
     waiters: Waiters,
     node_parts: NodeParts,
     /// The value of [`forks`] when the host was created. It differs in a forked child.
@@ -122,6 +125,7 @@ impl Host {
             is_relaxed,
             is_closed: AtomicBool::new(false),
             refuses_writes: AtomicBool::new(false),
+            keeps_warnings: AtomicBool::new(false),
             waiters: Waiters::new(),
             node_parts: NodeParts::default(),
             forks: forks(),
@@ -237,6 +241,7 @@ impl Host {
         // Advance the clock even if the file has failed, because the host still gossips. With a
         // stopped clock, it would report silent participants to its peers as alive.
         self.inner.host.write(|host| host.tick(now))?;
+        self.report_lost_writes();
         self.with_store(Store::maintain)
     }
 

@@ -67,8 +67,6 @@ mod store;
 mod sys;
 mod text_file;
 mod throttle;
-#[cfg(feature = "node")]
-mod warnings;
 
 #[doc(hidden)]
 pub mod deprecated;

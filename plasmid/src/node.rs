@@ -21,7 +21,6 @@ mod stats;
 mod survey;
 
 use std::fmt;
-use std::io::Write as _;
 use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -36,7 +35,7 @@ use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::control::Control;
 use crate::node::network::parse_seeds;
-use crate::sys::wall_clock;
+use crate::sys::{show_warning, wall_clock};
 use crate::wait::news::News;
 
 pub use crate::node::events::Event;
@@ -320,7 +319,7 @@ impl Node {
         for text in warnings {
             if !self.control.has_listener() && !log::log_enabled!(target: "plasmid", Level::Warn) {
                 // Nobody reads the events of this node, and this is the last chance to be heard.
-                let _ = writeln!(std::io::stderr(), "plasmid: {text}");
+                show_warning(&text);
             }
             self.control.add_event(text, wall_clock());
         }

@@ -38,8 +38,8 @@ impl Host {
 /// are no locks, and there is no compare-and-set.
 ///
 /// Writes are ordered by the hosts' clocks, and a node reads its clock for each write. Without a
-/// node, call [`Host::tick`] before the first write, and then about once a second. A write always
-/// wins over the writes that its host has seen.
+/// node, call [`Host::tick`] before the first write, and then about once a second. The host warns
+/// about earlier writes. A write always wins over the writes that its host has seen.
 ///
 /// A host that starts without a file has no shared keys until it has gossiped. Do not write
 /// defaults at startup: they would overwrite the cluster's current values.

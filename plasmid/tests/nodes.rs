@@ -60,10 +60,14 @@ fn nodes_of_one_machine_find_each_other() -> Result<(), Error> {
 #[test]
 fn a_node_that_closes_hands_over_what_it_wrote() -> Result<(), Error> {
     let witness = start("close", with_id("witness"))?;
-    for turn in 0..5 {
+    // A turn can take less than a millisecond. Each writer writes before it has heard of the last.
+    for turn in 0..50 {
         let value = turn.to_string();
         let writer = start("close", with_id("writer"))?;
         writer.host().set("mine", &value)?;
+        if turn % 10 == 0 {
+            (0..1000).try_for_each(|_| writer.host().shared().set("flag", "burst").map(drop))?;
+        }
         writer.host().shared().set("flag", &value)?;
         writer.close()?;
         // The write and the departure must both have arrived by the time `close` returns.

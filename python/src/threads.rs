@@ -132,6 +132,7 @@ impl HostOwner {
 
 impl HostHandle {
     pub(crate) fn new(host: plasmid::Host, node: Option<Arc<NodeLog>>, output: OutputType) -> Self {
+        host.keep_warnings();
         let owner = HostOwner { host, node, warned: Mutex::default(), created: Instant::now() };
         HostHandle { owner: Arc::new(owner), output }
     }
@@ -194,9 +195,14 @@ impl HostHandle {
         result.inspect_err(|error| self.owner.log_error(py, error))
     }
 
-    /// Logs a warning if a received message has revealed another process using the host's id, or a
-    /// refused write of a shared key.
+    /// Logs a warning if a received message or a tick has revealed another process using the host's
+    /// id, or a refused or lost write of a shared key.
     pub(crate) fn log_new_warnings(&self, py: Python<'_>) {
+        if self.owner.node.is_none()
+            && let Some(text) = self.inner().try_take_lost_writes()
+        {
+            self.owner.warn(py, &text);
+        }
         // If another thread has locked the host, the warning is logged after the next message.
         let Ok(Ok(texts)) = self.inner().try_read(|host| self.owner.new_warnings(host)) else {
             return;

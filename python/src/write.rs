@@ -98,10 +98,11 @@ impl Host {
                  system, or pass milliseconds"
             )));
         }
-        Ok(self.host.detached(py, |host| match now_ms {
+        let result = self.host.detached(py, |host| match now_ms {
             Some(now) => Ok(host.tick_at(Duration::from_millis(now.0))?),
             None => Ok(host.tick()?),
-        })?)
+        });
+        Ok(result.inspect(|()| self.host.log_new_warnings(py))?)
     }
 
     /// Remove the host's own tombstones and replaced values up to the version `up_to` (by default,

@@ -111,3 +111,22 @@ def test_a_log_handler_can_use_the_host(caplog: pytest.LogCaptureFixture) -> Non
         logger.removeHandler(handler)
     assert len(caplog.messages) == 1
     assert two["warnings"] == "1"
+
+
+@pytest.mark.parametrize("event", ["tick", "round", "stream"])
+def test_a_shared_write_before_the_first_tick_is_reported(
+    event: str, caplog: pytest.LogCaptureFixture, capfd: pytest.CaptureFixture[str]
+) -> None:
+    server, script = plasmid.Host("server"), plasmid.Host("script")
+    server.tick()
+    server.shared["flag"] = "old"
+    script.shared["flag"] = "new"
+    if event == "tick":
+        script.tick()
+    elif event == "round":
+        exchange(script, server)
+    else:
+        pump(script.create_stream(), server.exchange())
+    [message] = caplog.messages
+    assert message.startswith("host 'script': this host has made a shared write before its first")
+    assert capfd.readouterr().err == ""

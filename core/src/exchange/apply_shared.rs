@@ -119,7 +119,8 @@ mod tests {
     /// Applies a write with the given timestamp. A `value` of `None` is a delete.
     fn write(state: &mut State, key: &[u8], time_ms: u64, value: Option<&[u8]>) -> Outcome {
         let mut bytes = Vec::new();
-        SharedValue { writer: b"w", end_ms: 0, value }.put(&mut bytes, time_ms, key, 18);
+        let stamp = crate::wire::shared::Stamp { lowest: time_ms << 18, bits: 18 };
+        SharedValue { writer: b"w", end_ms: 0, value }.put(&mut bytes, key, stamp);
         let short = shared_short_id(state.cluster, key);
         apply_write(state, key, short, &Entry::stored(&bytes, 0))
     }

@@ -7,6 +7,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
+use crate::host::stamp::{self, Seen, version_at};
 use crate::push::outbox::Item;
 use crate::record::put_copy;
 use crate::replica::copy::{Replica, Withheld};
@@ -14,7 +15,7 @@ use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::{Entry, Op};
-use crate::wire::shared::{SharedValue, time_of};
+use crate::wire::shared::{SharedValue, Stamp};
 use crate::wire::short::shared_short_id;
 
 impl Host {
@@ -53,9 +54,9 @@ impl Host {
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
         self.config().limits.check_op(Op { key, value: Some(value) })?;
-        let now = self.state.shared_now();
-        let end_ms = ttl.map_or(0, |ttl| now.saturating_add(millis(ttl)).clamp(1, MAX_VERSION));
-        self.write_shared(key, Some(value), end_ms, now)
+        let now = self.state.shared_time();
+        let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
+        self.write_shared(key, Some(value), ttl.map_or(0, end_ms), now)
     }
 
     /// Deletes a shared key. Returns the version of this write, or `None` if the key has no value
@@ -68,7 +69,7 @@ impl Host {
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     pub fn delete_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.delete_shared_until(key, u64::MAX)
+        self.delete_shared_until(key, Duration::MAX)
     }
 
     /// Like [`delete_shared`](Host::delete_shared), but a value that has not arrived yet is deleted
@@ -80,24 +81,24 @@ impl Host {
     /// The same as for [`set_shared`](Host::set_shared).
     #[doc(hidden)]
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.delete_shared_until(key, self.upkeep.node_started_ms.unwrap_or(0))
+        self.delete_shared_until(key, self.upkeep.node_started.unwrap_or_default())
     }
 
     /// Deletes a shared key. If it has no value here, a node deletes the values that were written
-    /// before the time `until_ms`.
-    fn delete_shared_until(&mut self, key: &[u8], until_ms: u64) -> Result<Option<u64>, Error> {
-        let now = self.state.shared_now();
+    /// before the time `until`.
+    fn delete_shared_until(&mut self, key: &[u8], until: Duration) -> Result<Option<u64>, Error> {
+        let now = self.state.shared_time();
         let held = self.written_shared(key, self.state.shared_copy(key));
         let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
-        if held.is_some_and(|held| self.state.shared_value_at(held, || now).is_some()) {
+        if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
             return self.write_shared(key, None, end_ms, now).map(Some);
         }
         let floor = self.state.remembered.floor(end_ms, self.config().remembered);
-        let is_possible = self.upkeep.node_started_ms.is_some()
+        let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
-            && time_of(held.map_or(0, Replica::gossiped_version).max(floor)) < until_ms;
+            && held.map_or(0, Replica::gossiped_version).max(floor) < version_at(until);
         if is_possible {
-            self.write_shared(key, None, end_ms, now.min(until_ms))?;
+            self.write_shared(key, None, end_ms, now.min(until))?;
         }
         Ok(None)
     }
@@ -133,6 +134,23 @@ impl Host {
         self.state.losses.take_warnings(elapsed_ms, max, ahead, &refusals)
     }
 
+    /// Returns only the warning about writes of this host that a wrong time may have cost. The
+    /// program can see the other problems in the counters of a host without a node.
+    #[doc(hidden)]
+    pub fn take_lost_writes(&mut self) -> Option<String> {
+        if self.is_untimed() {
+            let now_ms = self.state.shared_now();
+            self.state.losses.untimed.compare_with(now_ms);
+        }
+        let elapsed_ms = self.state.elapsed_ms;
+        self.state.losses.take_lost_writes(elapsed_ms)
+    }
+
+    /// Whether this process has not ticked yet. A restored host has an outdated clock until then.
+    pub(super) const fn is_untimed(&self) -> bool {
+        self.state.view().clock.is_none() || self.upkeep.untimed_above.is_some()
+    }
+
     /// The number of times that a write of a shared key was refused because the writer's clock is
     /// too far ahead. This counts both refusals by this host, and refusals of this host's writes
     /// that peers have reported. One write can be refused several times.
@@ -157,12 +175,25 @@ impl Host {
         written.into_iter().chain(shown).max_by_key(order)
     }
 
+    /// Stamps a write that replaces `held`, and that must exceed the version `floor`.
+    fn stamp(&self, now: Duration, held: Option<&Replica>, floor: u64) -> Result<Stamp, Error> {
+        // A write always wins over the one that its writer has seen, even if that is from a host
+        // whose clock is ahead.
+        let held = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
+        let version = held.map_or(0, |held| held.max_version);
+        if self.state.time_source.is_none() || floor >= version_at(now) {
+            return stamp::coarse(now, version.max(floor), self.config().hash_bits);
+        }
+        let is_own = held.and_then(Replica::shared).is_some_and(|held| held.writer == self.id());
+        stamp::exact(now, Seen { version, is_own })
+    }
+
     fn write_shared(
         &mut self,
         key: &[u8],
         value: Option<&[u8]>,
         end_ms: u64,
-        now_ms: u64,
+        now: Duration,
     ) -> Result<u64, Error> {
         Limit::KeyBytes.check(key.len() as u64, 1, MAX_ID_BYTES as u64)?;
         if self.is_read_only() {
@@ -178,26 +209,22 @@ impl Host {
             let count = self.state.remembered.permanent + 1;
             Limit::SharedKeys.check(count, 0, config.limits.shared_keys)?;
         }
-        // A write always wins over the one that its writer has seen, even if that is from a host
-        // whose clock is ahead.
-        let seen = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
-        let seen = seen.map_or(0, |held| held.max_version);
         // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
         let floor =
             if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
-        let after = seen.max(floor);
-        let after = if after > 0 { time_of(after) + 1 } else { 1 };
-        let time_ms = now_ms.max(after);
-        Limit::Version.check(time_ms, 1, time_of(MAX_VERSION))?;
+        let stamp = self.stamp(now, held, floor)?;
 
         let mut bytes = Vec::new();
         let written = SharedValue { writer: self.id(), end_ms, value };
-        let version = written.put(&mut bytes, time_ms, key, config.hash_bits);
+        let version = written.put(&mut bytes, key, stamp);
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
         let entry = Entry::stored(&bytes, 0);
         self.state.check_shared_limits(shown, key, &entry)?;
+        if self.is_untimed() {
+            self.state.losses.untimed.add(millis(now), value.is_some() && end_ms > 0);
+        }
         let Host { state, durable, outbox, .. } = self;
         state.shared_writes += 1;
         if let Some(durable) = durable {

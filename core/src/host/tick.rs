@@ -34,11 +34,13 @@ impl Host {
     /// another process with its id, it resumes writing when that process has been silent for a
     /// minute.
     pub fn tick(&mut self, now: Duration) {
-        let before = self.state.clock;
+        let (before, is_first) = (self.state.clock, self.is_untimed());
         let clock = Clock::advance(before, millis(now));
         self.state.view_mut().clock = Some(clock);
         self.state.note_expiries();
-        let is_first = before.is_none() || self.upkeep.untimed_above.is_some();
+        if is_first {
+            self.state.losses.untimed.compare_with(clock.wall_ms);
+        }
         if is_first || before.is_some_and(|before| clock.wall_ms < before.wall_ms) {
             self.state.forget_future_generations();
             self.withhold_future_writes();
@@ -73,7 +75,7 @@ impl Host {
     #[doc(hidden)]
     pub fn follow_clock(&mut self, read: Arc<dyn Fn() -> Duration + Send + Sync>) {
         self.state.view_mut().time_source = Some(TimeSource::Running(AssertUnwindSafe(read)));
-        self.upkeep.node_started_ms = Some(self.state.shared_now());
+        self.upkeep.node_started = Some(self.state.shared_time());
         // Reading the file has repeated the drops of earlier processes.
         self.state.losses.dropped.count = 0;
     }

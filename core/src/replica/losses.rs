@@ -9,6 +9,12 @@ use crate::replica::refusal::Refusals;
 /// The minimum time between two warnings of one kind.
 const REPEAT_MS: u64 = 60_000;
 
+/// The time by which the clock of a host without a node can lag without a fault. Only ticks set it.
+pub(crate) const MAX_TICK_LAG_MS: u64 = 10_000;
+
+/// A time in the year 1970 comes from no real clock. Hosts without one only count their writes.
+const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
+
 /// The occurrences of one kind of problem.
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
@@ -39,6 +45,37 @@ pub(crate) struct Overruled {
     pub(crate) ahead_ms: u64,
 }
 
+/// The shared writes that a process has made before its first tick.
+#[derive(Debug, Default)]
+pub(crate) struct Untimed {
+    /// The number of these writes.
+    count: u64,
+    /// The time that the first of them has got.
+    first_ms: u64,
+    /// The count as of the last time that their times were known to be wrong.
+    wrong: Tally,
+}
+
+impl Untimed {
+    pub(crate) const fn add(&mut self, time_ms: u64, has_ttl: bool) {
+        if self.count == 0 {
+            self.first_ms = time_ms;
+        }
+        self.count += 1;
+        if has_ttl && time_ms < FIRST_REAL_MS {
+            self.wrong.count = self.count;
+        }
+    }
+
+    /// Compares the writes with the time of the first tick, or with that of a received write. A
+    /// cluster without any clock orders its writes correctly, so only a real time counts.
+    pub(crate) fn compare_with(&mut self, now_ms: u64) {
+        if now_ms > FIRST_REAL_MS.max(self.first_ms + MAX_TICK_LAG_MS) {
+            self.wrong.count = self.count;
+        }
+    }
+}
+
 /// The problems with shared keys that the program should know of.
 #[derive(Debug, Default)]
 pub(crate) struct Losses {
@@ -50,6 +87,7 @@ pub(crate) struct Losses {
     refused: Tally,
     /// The number of writes that were overruled since the last warning, and the last of them.
     pub(crate) overruled: Option<(u64, Overruled)>,
+    pub(crate) untimed: Untimed,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,
 }
@@ -81,17 +119,32 @@ impl Losses {
         self.refused.count = refusals.count;
         let refused = self.refused.take(elapsed_ms).and(refusals.last.as_ref());
         let refused = refused.map(ToString::to_string);
-        let overruled = self.overruled.take().map(|(count, last)| {
+        let lost = self.take_lost_writes(elapsed_ms);
+        [dropped, ahead, refused, lost].into_iter().flatten().collect()
+    }
+
+    /// Returns the warning about the writes of this host that a wrong time may have cost.
+    pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
+        let overruled = self.overruled.take();
+        if let Some(count) = self.untimed.wrong.take(elapsed_ms) {
+            let what =
+                if count == 1 { "a shared write".into() } else { format!("{count} shared writes") };
+            return Some(format!(
+                "this host has made {what} before its first tick. Such a write has no right time: \
+                 it can lose to older writes, and its TTL can end at once. Call `tick`, then write \
+                 again"
+            ));
+        }
+        overruled.map(|(count, last)| {
             let (key, winner) = (last.key.escape_ascii(), last.winner.escape_ascii());
             let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
             format!(
-                "this node's write of the shared key '{key}'{more} has lost to a write of {winner} \
+                "this host's write of the shared key '{key}'{more} has lost to a write of {winner} \
                  whose time is {} s ahead of this machine's clock. Check both clocks. Then write \
-                 the key again after `wait_joined`: a write wins over the value that its node \
-                 holds",
+                 the key again: a write wins over the value that its host holds. A new node holds \
+                 it after `wait_joined`",
                 last.ahead_ms / 1000
             )
-        });
-        [dropped, ahead, refused, overruled].into_iter().flatten().collect()
+        })
     }
 }

@@ -1,15 +1,17 @@
 //! The shared map: all shared keys that a host holds.
 
 use alloc::vec::Vec;
+use core::time::Duration;
 
 use crate::error::{Error, Limit};
 use crate::log::memory::Size;
 use crate::log::subject::Update;
 use crate::replica::copy::{COPY_COST, Replica, Settings, Withheld};
-use crate::replica::losses::Overruled;
+use crate::replica::losses::{MAX_TICK_LAG_MS, Overruled};
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::replica::state::{OtherUsage, State};
+use crate::replica::time_source::TimeSource;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::Entry;
@@ -21,7 +23,7 @@ use crate::wire::short::{ShortId, shared_short_id};
 const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 
 /// A write whose time is this far in the future comes from a clock that is ahead. A smaller lead is
-/// ordinary: clocks differ a little, and each write of a key adds at least a millisecond.
+/// ordinary: clocks differ a little, and a write is raised above the one that it replaces.
 const MIN_AHEAD_MS: u64 = 1000;
 
 impl View {
@@ -34,6 +36,12 @@ impl View {
     /// newest write that it has seen.
     pub(crate) fn shared_now(&self) -> u64 {
         self.current_clock().map_or(time_of(self.newest_shared), |clock| clock.wall_ms)
+    }
+
+    /// Like [`shared_now`](View::shared_now), but a node also has the parts of a millisecond.
+    pub(crate) fn shared_time(&self) -> Duration {
+        let ticked = || Duration::from_millis(self.shared_now());
+        self.time_source.as_ref().map_or_else(ticked, TimeSource::wall)
     }
 
     /// Returns the value of a shared key. `None` if the key was deleted, or has expired.
@@ -155,11 +163,13 @@ impl State {
     ) -> Option<Overruled> {
         let time = time_of(version);
         let is_own = self.shared_writes > 0
+            && self.clock.is_some()
             && time >= time_of(lost.max_version) + MIN_AHEAD_MS
             && lost.shared().is_some_and(|lost| lost.writer == self.id());
         let ahead_ms = is_own.then(|| time.saturating_sub(self.shared_now()))?;
         let details = || Overruled { key: lost.id.to_vec(), winner: winner.into(), ahead_ms };
-        (ahead_ms >= MIN_AHEAD_MS).then(details)
+        let min_ms = if self.time_source.is_some() { MIN_AHEAD_MS } else { MAX_TICK_LAG_MS };
+        (ahead_ms >= min_ms).then(details)
     }
 
     /// Records the result of [`overruled`](State::overruled), for a warning.

@@ -12,9 +12,9 @@ use super::varint;
 /// field of the participant delta.
 const ENTRY_KEY: &[u8] = b"=";
 
-/// The number of low bits in a shared key's version that hold a hash of the write. The higher bits
-/// hold the timestamp.
-const HASH_BITS: u32 = 18;
+/// The number of low bits in a shared key's version that can hold a hash of the write. The higher
+/// bits hold the time in milliseconds.
+pub(crate) const HASH_BITS: u32 = 18;
 
 /// The number of additional hash bits that break ties between writes with equal versions.
 const TIE_BITS: u32 = 14;
@@ -22,6 +22,15 @@ const TIE_BITS: u32 = 14;
 /// An upper bound on the header size of a `SharedValue`, and on that of its entry. Used to reserve
 /// capacity.
 const MAX_HEAD_LEN: usize = 32;
+
+/// The versions that a write can get. The hash of the write picks one, so that concurrent writes
+/// seldom have equal versions.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stamp {
+    pub(crate) lowest: u64,
+    /// The number of hash bits that are added to `lowest`.
+    pub(crate) bits: u32,
+}
 
 /// One write of a shared key: a new value or a delete.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,18 +72,15 @@ impl<'a> SharedValue<'a> {
         Some(SharedValue { writer, end_ms, value })
     }
 
-    /// Appends the entry that writes this value to `key` at `time_ms`, and returns its version.
-    ///
-    /// `bits` is the number of hash bits in the version. It is 18, except in tests that need equal
-    /// versions.
-    pub(crate) fn put(&self, out: &mut Vec<u8>, time_ms: u64, key: &[u8], bits: u32) -> u64 {
+    /// Appends the entry that writes this value to `key`, and returns its version.
+    pub(crate) fn put(&self, out: &mut Vec<u8>, key: &[u8], stamp: Stamp) -> u64 {
         let (writer, value) = (self.writer, self.value.unwrap_or_default());
         let mut stored = Vec::with_capacity(MAX_HEAD_LEN + writer.len() + value.len());
         stored.push(u8::from(self.value.is_some()));
         varint::put(&mut stored, self.end_ms);
         varint::put_bytes(&mut stored, writer);
         stored.extend_from_slice(value);
-        let version = time_ms << HASH_BITS | hash(key, &stored) & ((1 << bits) - 1);
+        let version = stamp.lowest + (hash(key, &stored) & ((1 << stamp.bits) - 1));
         out.reserve(MAX_HEAD_LEN + stored.len());
         put_set(out, version, ENTRY_KEY, &stored);
         version

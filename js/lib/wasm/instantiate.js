@@ -19,6 +19,11 @@ const { readUtf8 } = require('./text.js')
 const platformFunctions = {
   wall_clock: () => Date.now(),
   fill_random: (start, length) => crypto.getRandomValues(bytesAt(start, length)),
+  show_warning(start, length) {
+    const text = readUtf8(start, length)
+    // A replaced `console.warn` must not throw into the module, or call it.
+    queueMicrotask(() => console.warn(`plasmid: ${text}`))
+  },
   report_panic: (start, length) => notePanic(readUtf8(start, length)),
 }
 

@@ -14,6 +14,8 @@ unsafe extern "C" {
     safe fn wall_clock() -> f64;
     /// Overwrites `len` bytes at `start` with random ones.
     fn fill_random(start: *mut u8, len: usize);
+    /// Reads a warning, and shows it.
+    fn show_warning(start: *const u8, len: usize);
     /// Reads the message of a panic. The module traps afterwards.
     fn report_panic(start: *const u8, len: usize);
 }
@@ -37,9 +39,13 @@ extern "C" fn plasmid_start() {
         // SAFETY: JavaScript reads only these bytes.
         unsafe { report_panic(text.as_ptr(), text.len()) };
     }));
-    plasmid::set_platform(now, |bytes| {
+    let random = |bytes: &mut [u8]| {
         // SAFETY: JavaScript writes only these bytes.
         unsafe { fill_random(bytes.as_mut_ptr(), bytes.len()) };
+    };
+    plasmid::set_platform(now, random, |text| {
+        // SAFETY: JavaScript reads only these bytes.
+        unsafe { show_warning(text.as_ptr(), text.len()) };
     });
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod compression;
 
 use std::ffi::OsString;
+use std::io::Write as _;
 pub(crate) use std::time::Instant;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -28,6 +29,12 @@ pub(crate) fn wall_clock() -> Duration {
 /// Fills `bytes` with random numbers that are fit for secrets.
 pub(crate) fn fill_random(bytes: &mut [u8]) -> Option<()> {
     getrandom::fill(bytes).ok()
+}
+
+/// Shows a warning that no log of the program takes.
+pub(crate) fn show_warning(text: &str) {
+    // A closed standard error must not make the call fail that has the warning.
+    let _ = writeln!(std::io::stderr(), "plasmid: {text}");
 }
 
 /// The names and values of the environment variables.

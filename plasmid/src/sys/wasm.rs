@@ -23,19 +23,22 @@ pub(crate) const NO_ENTROPY: &str =
 struct Platform {
     now: fn() -> Duration,
     fill_random: fn(&mut [u8]),
+    warn: fn(&str),
 }
 
 static PLATFORM: Mutex<Option<Platform>> = Mutex::new(None);
 
-/// Supplies the clock and the random numbers that WebAssembly lacks. Call this before you create a
-/// host or a secret. A later call replaces both functions.
+/// Supplies the clock, the random numbers and the output that WebAssembly lacks. Call this before
+/// you create a host or a secret. A later call replaces all three functions.
 ///
 /// `now` returns the time since the Unix epoch, like `Date.now`. `fill_random` fills its argument
-/// with random bytes that are fit for secrets, like `crypto.getRandomValues`.
+/// with random bytes that are fit for secrets, like `crypto.getRandomValues`. `warn` shows a
+/// warning, like `console.warn`.
 ///
 /// This function exists only on `wasm32-unknown-unknown`.
-pub fn set_platform(now: fn() -> Duration, fill_random: fn(&mut [u8])) {
-    *PLATFORM.lock().unwrap_or_else(PoisonError::into_inner) = Some(Platform { now, fill_random });
+pub fn set_platform(now: fn() -> Duration, fill_random: fn(&mut [u8]), warn: fn(&str)) {
+    let platform = Platform { now, fill_random, warn };
+    *PLATFORM.lock().unwrap_or_else(PoisonError::into_inner) = Some(platform);
 }
 
 fn platform() -> Option<Platform> {
@@ -52,6 +55,10 @@ pub(crate) fn wall_clock() -> Duration {
 
 pub(crate) fn fill_random(bytes: &mut [u8]) -> Option<()> {
     platform().map(|platform| (platform.fill_random)(bytes))
+}
+
+pub(crate) fn show_warning(text: &str) {
+    platform().inspect(|platform| (platform.warn)(text));
 }
 
 pub(crate) const fn variables() -> Option<Vec<(OsString, OsString)>> {

@@ -46,6 +46,8 @@ impl Recorder {
             }
             _ => return Err(unknown(verb, arguments)),
         };
+        // The recordings have writes before the first tick on purpose.
+        Host::keep_warnings(&host);
         Ok(self.add(Object::Host(host, path)))
     }
 

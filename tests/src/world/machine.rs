@@ -165,7 +165,9 @@ impl World {
         }
         let state = (spec.mount)(disk.clone()).with_process(process);
         let state = if spec.storage == Storage::Relaxed { state.relaxed() } else { state };
-        plasmid::Host::open(&spec.id, config, state).map(AnyHost::Stored)
+        // The hosts write before their first ticks on purpose.
+        let host = plasmid::Host::open(&spec.id, config, state);
+        host.inspect(plasmid::Host::keep_warnings).map(AnyHost::Stored)
     }
 
     /// Cuts the power of a machine. The caller must restart its host.

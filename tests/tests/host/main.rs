@@ -8,7 +8,9 @@ mod rename;
 mod rounds;
 mod sealed;
 mod ttl_limit;
+mod untimed;
 mod views;
+mod write_order;
 
 use plasmid_core::Host;
 

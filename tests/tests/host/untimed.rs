@@ -1,0 +1,108 @@
+//! The warnings of a host without a node about shared writes that have no right time.
+
+use std::time::Duration;
+
+use plasmid_core::{Config, Host, Process};
+
+use crate::gossip;
+
+const NOW: Duration = Duration::from_secs(1_766_000_000);
+const HOUR: Duration = Duration::from_secs(3600);
+
+fn process(number: u8) -> Process {
+    Process { generation: number.into(), nonce: number.into(), seed: 1 }
+}
+
+fn host(id: u8) -> Host {
+    Host::new(&[id], process(id), Config::default()).expect("a valid id")
+}
+
+fn set(host: &mut Host, value: &str, ttl: Option<Duration>) {
+    host.set_shared(b"flag", value.as_bytes(), ttl).expect("a small value");
+}
+
+#[track_caller]
+fn assert_warns(host: &mut Host, what: &str) {
+    let warning = host.take_lost_writes().expect("a warning");
+    let expected = format!("this host has made {what} before its first tick");
+    assert!(warning.starts_with(&expected), "{warning}");
+    assert_eq!(host.take_lost_writes(), None, "a warning is given once");
+}
+
+#[test]
+fn a_script_that_never_ticks_learns_that_its_write_has_lost() {
+    let (mut server, mut script) = (host(b'a'), host(b'b'));
+    server.tick(NOW);
+    set(&mut server, "old", None);
+    set(&mut script, "new", None);
+    assert_eq!(script.take_lost_writes(), None);
+    gossip(&mut script, &mut server, 4096);
+    assert_eq!(script.view().get_shared(b"flag"), Some(&b"old"[..]));
+    assert_warns(&mut script, "a shared write");
+    assert_eq!(server.take_lost_writes(), None);
+
+    // The advice works.
+    script.tick(NOW);
+    set(&mut script, "new", None);
+    gossip(&mut script, &mut server, 4096);
+    assert_eq!(server.view().get_shared(b"flag"), Some(&b"new"[..]));
+    script.tick(NOW + HOUR);
+    assert_eq!(script.take_lost_writes(), None);
+}
+
+#[test]
+fn the_first_tick_reports_the_earlier_writes() {
+    let mut a = host(b'a');
+    set(&mut a, "on", None);
+    a.delete_shared(b"flag").expect("a short key");
+    a.tick(NOW);
+    assert_warns(&mut a, "2 shared writes");
+}
+
+#[test]
+fn a_ttl_without_a_clock_is_reported_at_once() {
+    let mut a = host(b'a');
+    set(&mut a, "on", Some(HOUR));
+    assert_warns(&mut a, "a shared write");
+}
+
+#[test]
+fn a_restored_host_is_told_only_if_its_clock_was_outdated() {
+    let mut earlier = host(b'a');
+    earlier.tick(NOW);
+    let snapshot = earlier.snapshot();
+    for downtime in [Duration::from_secs(2), HOUR] {
+        let mut a = Host::restore(&snapshot, process(200), Config::default()).expect("a snapshot");
+        set(&mut a, "on", Some(HOUR));
+        a.tick(NOW + downtime);
+        if downtime == HOUR {
+            assert_warns(&mut a, "a shared write");
+        }
+        a.tick(NOW + 2 * HOUR);
+        assert_eq!(a.take_lost_writes(), None);
+    }
+}
+
+#[test]
+fn a_cluster_without_clocks_gets_no_warning() {
+    let (mut a, mut b) = (host(b'a'), host(b'b'));
+    set(&mut a, "first", None);
+    gossip(&mut a, &mut b, 4096);
+    (0..20_000).for_each(|turn| set(&mut b, &turn.to_string(), None));
+    gossip(&mut a, &mut b, 4096);
+    assert_eq!([a.take_lost_writes(), b.take_lost_writes()], [None, None]);
+}
+
+#[test]
+fn a_write_that_loses_to_a_clock_that_is_ahead_is_reported_but_a_late_tick_is_not() {
+    for lead in [Duration::from_secs(3), HOUR] {
+        let (mut a, mut ahead) = (host(b'a'), host(b'b'));
+        a.tick(NOW);
+        ahead.tick(NOW + lead);
+        set(&mut ahead, "on", None);
+        set(&mut a, "off", None);
+        gossip(&mut a, &mut ahead, 4096);
+        let names_lead = a.take_lost_writes().map(|text| text.contains("is 3600 s ahead"));
+        assert_eq!(names_lead, (lead == HOUR).then_some(true));
+    }
+}

@@ -1,0 +1,143 @@
+//! The order of the shared writes of nodes that have not heard of each other's writes yet.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::time::Duration;
+
+use plasmid_core::{Config, Host, Process};
+
+use crate::gossip;
+
+const START_NS: u64 = 1_766_000_000_000_000_000;
+const MICROSECOND: u64 = 1000;
+
+/// The true time, in nanoseconds since 1970.
+#[derive(Clone)]
+struct Time(Arc<AtomicU64>);
+
+impl Time {
+    fn new() -> Self {
+        Time(Arc::new(START_NS.into()))
+    }
+
+    fn pass(&self, ns: u64) {
+        self.0.fetch_add(ns, Relaxed);
+    }
+
+    fn now_ms(&self) -> u64 {
+        self.0.load(Relaxed) / 1_000_000
+    }
+
+    /// Returns the host of a node whose clock is `lead_ns` ahead.
+    fn node(&self, id: &str, lead_ns: u64) -> Host {
+        let process = Process { generation: 1, nonce: u64::from(id.as_bytes()[0]), seed: 1 };
+        let mut host = Host::new(id.as_bytes(), process, Config::default()).expect("a valid id");
+        let time = self.clone();
+        let read = move || Duration::from_nanos(time.0.load(Relaxed) + lead_ns);
+        host.tick(read());
+        host.follow_clock(Arc::new(read));
+        host
+    }
+}
+
+fn set(host: &mut Host, value: &str) -> u64 {
+    host.set_shared(b"flag", value.as_bytes(), None).expect("a small value")
+}
+
+/// Lets two hosts gossip, and returns the value on which they agree.
+fn winner(a: &mut Host, b: &mut Host) -> Option<String> {
+    gossip(a, b, 4096);
+    gossip(b, a, 4096);
+    assert_eq!(a.view().get_shared(b"flag"), b.view().get_shared(b"flag"));
+    a.view().get_shared(b"flag").map(|value| String::from_utf8_lossy(value).into())
+}
+
+fn written_ms(host: &Host) -> u64 {
+    host.view().shared_write(b"flag").expect("a write").time_ms
+}
+
+#[test]
+fn a_write_that_is_one_microsecond_later_wins() {
+    let time = Time::new();
+    let (mut a, mut b) = (time.node("a", 0), time.node("b", 0));
+    // The writes fall on every microsecond of a millisecond.
+    for turn in 0..1000 {
+        set(&mut a, &format!("earlier {turn}"));
+        time.pass(MICROSECOND);
+        set(&mut b, &format!("later {turn}"));
+        assert_eq!(winner(&mut a, &mut b), Some(format!("later {turn}")));
+        time.pass(2 * MICROSECOND);
+    }
+}
+
+#[test]
+fn a_burst_of_writes_does_not_beat_the_write_of_a_successor() {
+    for pause_ns in [100, MICROSECOND, 20 * MICROSECOND] {
+        let time = Time::new();
+        let mut old = time.node("a", 0);
+        let mut last = 0;
+        for turn in 0..10_000 {
+            let version = set(&mut old, &turn.to_string());
+            assert!(version > std::mem::replace(&mut last, version));
+            time.pass(pause_ns);
+        }
+        time.pass(2 * MICROSECOND);
+        let mut new = time.node("b", 0);
+        set(&mut new, "new");
+        assert_eq!(winner(&mut old, &mut new).as_deref(), Some("new"), "every {pause_ns} ns");
+    }
+}
+
+#[test]
+fn writers_with_different_clocks_take_turns_without_outrunning_the_faster_clock() {
+    let time = Time::new();
+    let (mut slow, mut fast) = (time.node("a", 0), time.node("b", 5000 * MICROSECOND));
+    for turn in 0..2000 {
+        let writer = if turn % 2 == 0 { &mut fast } else { &mut slow };
+        set(writer, &turn.to_string());
+        assert_eq!(winner(&mut slow, &mut fast), Some(turn.to_string()));
+        time.pass(50 * MICROSECOND);
+    }
+    assert!(written_ms(&slow) <= time.now_ms() + 5);
+}
+
+/// A sketch does not tell equal versions apart, so these would be slow to converge.
+#[test]
+fn concurrent_writes_seldom_get_equal_versions() {
+    // With a lead, both writers must raise their versions above the write that they have seen.
+    for lead_ns in [0, 1000 * MICROSECOND] {
+        let time = Time::new();
+        let mut hosts = [time.node("a", 0), time.node("b", 0)];
+        let mut third = time.node("c", lead_ns);
+        let mut equal = 0;
+        for turn in 0..500 {
+            time.pass(100 * MICROSECOND);
+            set(&mut third, &turn.to_string());
+            time.pass(2 * MICROSECOND);
+            let versions = hosts.each_mut().map(|host| {
+                gossip(host, &mut third, 4096);
+                set(host, &turn.to_string())
+            });
+            equal += u32::from(versions[0] == versions[1]);
+        }
+        assert!(equal <= if lead_ns == 0 { 8 } else { 1 }, "{equal} of 500");
+    }
+}
+
+#[test]
+fn take_deletes_exactly_the_values_that_are_older_than_the_node() {
+    for (turn, is_older) in (0..100).map(|turn| (turn, turn % 2 == 0)) {
+        let (time, value) = (Time::new(), turn.to_string());
+        let mut writer = time.node("a", 0);
+        set(&mut writer, &value);
+        time.pass(10 * MICROSECOND);
+        let mut taker = time.node("b", 0);
+        time.pass(10 * MICROSECOND);
+        if !is_older {
+            set(&mut writer, &value);
+        }
+        time.pass(10 * MICROSECOND);
+        assert_eq!(taker.take_shared(b"flag"), Ok(None));
+        assert_eq!(winner(&mut writer, &mut taker), (!is_older).then_some(value));
+    }
+}
