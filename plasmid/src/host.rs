@@ -277,6 +277,7 @@ impl Host {
             // Another thread may be closing the file. Wait for it.
             return self.with_store(|_, _| Ok(()));
         }
+        self.report_lost_writes();
         let saved = self.node_parts().data_dir().map_or(Ok(()), |mut dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
         self.lock().wake();
@@ -349,7 +350,10 @@ impl Drop for Inner {
             && !self.is_closed.load(Ordering::Relaxed)
         {
             // A destructor cannot return an error, and must not panic.
-            let close = || committer.with(&self.host, Store::close);
+            let close = || {
+                let _ = committer.with(&self.host, Store::close);
+                self.report_lost_writes();
+            };
             let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(close));
         }
     }

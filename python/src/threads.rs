@@ -55,14 +55,16 @@ impl Drop for HostOwner {
         // Python holds the GIL while it drops objects, so release it for the close. If the
         // interpreter has already shut down, the host's own `Drop` closes it.
         Python::try_attach(|py| {
-            if let Err(error) = py.detach(|| catch_panic(|| Ok(self.close()?))) {
-                // Python can drop objects while an exception propagates. Logging runs Python code,
-                // which is not allowed with a pending exception. So save and restore the exception.
-                let pending = PyErr::take(py);
-                self.log_error(py, &error);
-                if let Some(error) = pending {
-                    error.restore(py);
-                }
+            let closed = py.detach(|| catch_panic(|| Ok(self.close()?)));
+            // Python can drop objects while an exception propagates. Logging runs Python code,
+            // which is not allowed with a pending exception. So save and restore the exception.
+            let pending = PyErr::take(py);
+            match closed {
+                Ok(()) => self.log_lost_writes(py),
+                Err(error) => self.log_error(py, &error),
+            }
+            if let Some(error) = pending {
+                error.restore(py);
             }
         });
     }
@@ -71,6 +73,15 @@ impl Drop for HostOwner {
 impl HostOwner {
     fn close(&self) -> Result<(), plasmid::Error> {
         self.node.as_ref().map_or_else(|| self.host.close(), |log| log.node.close())
+    }
+
+    /// Logs the shared writes that a host without a node may have lost. A node has its own log.
+    fn log_lost_writes(&self, py: Python<'_>) {
+        if self.node.is_none()
+            && let Some(text) = self.host.try_take_lost_writes()
+        {
+            self.warn(py, &text);
+        }
     }
 
     /// Logs file errors, and messages with the wrong cluster or secret. Programs often catch these
@@ -198,11 +209,7 @@ impl HostHandle {
     /// Logs a warning if a received message or a tick has revealed another process using the host's
     /// id, or a refused or lost write of a shared key.
     pub(crate) fn log_new_warnings(&self, py: Python<'_>) {
-        if self.owner.node.is_none()
-            && let Some(text) = self.inner().try_take_lost_writes()
-        {
-            self.owner.warn(py, &text);
-        }
+        self.owner.log_lost_writes(py);
         // If another thread has locked the host, the warning is logged after the next message.
         let Ok(Ok(texts)) = self.inner().try_read(|host| self.owner.new_warnings(host)) else {
             return;
@@ -225,7 +232,7 @@ impl HostHandle {
             }
             _ => py.detach(|| catch_panic(|| Ok(self.inner().close()?))),
         };
-        Ok(self.log_if_error(py, result)?)
+        Ok(self.log_if_error(py, result).map(|()| self.owner.log_lost_writes(py))?)
     }
 
     /// Closes the host at the end of a `with` block. Does nothing in a forked child, because the

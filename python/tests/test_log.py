@@ -130,3 +130,17 @@ def test_a_shared_write_before_the_first_tick_is_reported(
     [message] = caplog.messages
     assert message.startswith("host 'script': this host has made a shared write before its first")
     assert capfd.readouterr().err == ""
+
+
+@pytest.mark.parametrize("closes", [True, False])
+def test_a_host_with_a_file_reports_a_write_without_a_time_when_it_ends(
+    closes: bool, caplog: pytest.LogCaptureFixture, tmp_path: Path
+) -> None:
+    host = plasmid.Host("script", state=plasmid.DurableState(tmp_path / "state"))
+    host.shared["flag"] = "new"
+    if closes:
+        host.close()
+    else:
+        del host
+    [message] = caplog.messages
+    assert "has made a shared write before its first tick" in message

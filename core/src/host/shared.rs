@@ -7,7 +7,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::host::stamp::{self, Seen, version_at};
+use crate::host::stamp::version_at;
 use crate::push::outbox::Item;
 use crate::record::put_copy;
 use crate::replica::copy::{Replica, Withheld};
@@ -15,7 +15,7 @@ use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::entry::{Entry, Op};
-use crate::wire::shared::{SharedValue, Stamp};
+use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::shared_short_id;
 
 impl Host {
@@ -74,26 +74,30 @@ impl Host {
 
     /// Like [`delete_shared`](Host::delete_shared), but a value that has not arrived yet is deleted
     /// only if it is older than the node. So a program that polls for a value, and removes it when
-    /// it is there, does not destroy a value that is on its way.
+    /// it is there, does not destroy a value that is on its way. That holds also if an earlier
+    /// value has arrived.
     ///
     /// # Errors
     ///
     /// The same as for [`set_shared`](Host::set_shared).
     #[doc(hidden)]
     pub fn take_shared(&mut self, key: &[u8]) -> Result<Option<u64>, Error> {
-        self.delete_shared_until(key, self.upkeep.node_started.unwrap_or_default())
+        self.delete_shared_until(key, self.upkeep.node_started.unwrap_or(Duration::MAX))
     }
 
-    /// Deletes a shared key. If it has no value here, a node deletes the values that were written
-    /// before the time `until`.
+    /// Deletes the value that a shared key has here. A node also deletes the values that have not
+    /// arrived yet, if they were written before the time `until`.
     fn delete_shared_until(&mut self, key: &[u8], until: Duration) -> Result<Option<u64>, Error> {
         let now = self.state.shared_time();
         let held = self.written_shared(key, self.state.shared_copy(key));
         let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
-        if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
-            return self.write_shared(key, None, end_ms, now).map(Some);
-        }
         let floor = self.state.remembered.floor(end_ms, self.config().remembered);
+        if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
+            // Hosts forget the oldest delete of a full list, so this one must not be near its end.
+            let middle = if floor > 0 { time_of(floor).midpoint(millis(now)) } else { 0 };
+            let time = now.min(until.max(Duration::from_millis(middle)));
+            return self.write_shared(key, None, end_ms, time).map(Some);
+        }
         let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, Replica::gossiped_version).max(floor) < version_at(until);
@@ -140,7 +144,7 @@ impl Host {
     pub fn take_lost_writes(&mut self) -> Option<String> {
         if self.is_untimed() {
             let now_ms = self.state.shared_now();
-            self.state.losses.untimed.compare_with(now_ms);
+            self.state.losses.untimed.note_time(now_ms);
         }
         let elapsed_ms = self.state.elapsed_ms;
         self.state.losses.take_lost_writes(elapsed_ms)
@@ -175,19 +179,6 @@ impl Host {
         written.into_iter().chain(shown).max_by_key(order)
     }
 
-    /// Stamps a write that replaces `held`, and that must exceed the version `floor`.
-    fn stamp(&self, now: Duration, held: Option<&Replica>, floor: u64) -> Result<Stamp, Error> {
-        // A write always wins over the one that its writer has seen, even if that is from a host
-        // whose clock is ahead.
-        let held = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
-        let version = held.map_or(0, |held| held.max_version);
-        if self.state.time_source.is_none() || floor >= version_at(now) {
-            return stamp::coarse(now, version.max(floor), self.config().hash_bits);
-        }
-        let is_own = held.and_then(Replica::shared).is_some_and(|held| held.writer == self.id());
-        stamp::exact(now, Seen { version, is_own })
-    }
-
     fn write_shared(
         &mut self,
         key: &[u8],
@@ -214,7 +205,7 @@ impl Host {
         // would forget it immediately.
         let floor =
             if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
-        let stamp = self.stamp(now, held, floor)?;
+        let stamp = self.stamp(now, held, floor, value.is_none())?;
 
         let mut bytes = Vec::new();
         let written = SharedValue { writer: self.id(), end_ms, value };
@@ -223,7 +214,8 @@ impl Host {
         let entry = Entry::stored(&bytes, 0);
         self.state.check_shared_limits(shown, key, &entry)?;
         if self.is_untimed() {
-            self.state.losses.untimed.add(millis(now), value.is_some() && end_ms > 0);
+            // With a file, the write outlives this process, which could not warn of it later.
+            self.state.losses.untimed.add(value.is_some() && end_ms > 0 || self.durable.is_some());
         }
         let Host { state, durable, outbox, .. } = self;
         state.shared_writes += 1;

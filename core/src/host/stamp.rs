@@ -5,10 +5,13 @@
 //! microseconds there too. Otherwise the hash would decide between two writes in one millisecond.
 //! And a key that is written often would gain a millisecond with each write, and outrun the clock.
 
+use core::ops::Range;
 use core::time::Duration;
 
 use crate::config::millis;
 use crate::error::{Error, Limit};
+use crate::host::Host;
+use crate::replica::copy::Replica;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
 
@@ -20,16 +23,13 @@ const MICROSECOND_BITS: u32 = 8;
 /// message takes.
 const STEP_BITS: u32 = 14;
 
-/// Likewise, above a write of this host. The mean step is 32 ns, which is less than a write takes.
-const OWN_STEP_BITS: u32 = 4;
+/// Likewise above a write of this host, and for a delete. The mean step is 32 ns, which is less
+/// than a write takes.
+const SMALL_STEP_BITS: u32 = 4;
 
-/// The write of a key that its next write must win over.
-#[derive(Clone, Copy)]
-pub(super) struct Seen {
-    /// The version, or 0 if the key has no write.
-    pub(super) version: u64,
-    pub(super) is_own: bool,
-}
+/// A host without a node raises its writes by whole milliseconds, unless its own last write is this
+/// far ahead of its clock. A greater lead comes from another clock.
+const BURST_LEAD_MS: Range<u64> = 10..1000;
 
 /// The lowest version of a node's write at the time `now`.
 pub(super) fn version_at(now: Duration) -> u64 {
@@ -37,21 +37,32 @@ pub(super) fn version_at(now: Duration) -> u64 {
     millis(now).saturating_mul(1 << HASH_BITS).saturating_add(fraction)
 }
 
-/// Stamps a write with a whole millisecond that is above the version `after`.
-pub(super) fn coarse(now: Duration, after: u64, bits: u32) -> Result<Stamp, Error> {
-    let time_ms = millis(now).max(time_of(after) + 1);
-    Limit::Version.check(time_ms, 1, time_of(MAX_VERSION))?;
-    Ok(Stamp { lowest: time_ms << HASH_BITS, bits })
-}
-
-/// Stamps a write with its microsecond, or else just above the write that its node has `seen`.
-pub(super) fn exact(now: Duration, seen: Seen) -> Result<Stamp, Error> {
-    let (lowest, bits) = match version_at(now).max(1 << HASH_BITS) {
-        version if version > seen.version => (version, MICROSECOND_BITS),
-        _ if seen.is_own => (seen.version + 1, OWN_STEP_BITS),
-        _ => (seen.version + 1, STEP_BITS),
-    };
-    let highest = lowest.saturating_add((1 << bits) - 1);
-    Limit::Version.check(time_of(highest), 1, time_of(MAX_VERSION))?;
-    Ok(Stamp { lowest, bits })
+impl Host {
+    /// Stamps a write at the time `now` that replaces `held`, and must exceed the version `floor`.
+    pub(super) fn stamp(
+        &self,
+        now: Duration,
+        held: Option<&Replica>,
+        floor: u64,
+        is_delete: bool,
+    ) -> Result<Stamp, Error> {
+        // A write always wins over the one that its writer has seen, even if that is from a host
+        // whose clock is ahead.
+        let held = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
+        let seen = held.map_or(0, |held| held.max_version);
+        let is_own = held.and_then(Replica::shared).is_some_and(|held| held.writer == self.id());
+        let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
+        let exact = version_at(now);
+        let (lowest, bits) = if floor >= exact || self.state.time_source.is_none() && !is_burst {
+            let time_ms = millis(now).max(time_of(seen.max(floor)) + 1);
+            (version_at(Duration::from_millis(time_ms)), self.config().hash_bits)
+        } else if exact > seen {
+            (exact.max(1 << HASH_BITS), MICROSECOND_BITS)
+        } else {
+            (seen + 1, if is_own || is_delete { SMALL_STEP_BITS } else { STEP_BITS })
+        };
+        let highest = lowest.saturating_add((1 << bits) - 1);
+        Limit::Version.check(time_of(highest), 1, time_of(MAX_VERSION))?;
+        Ok(Stamp { lowest, bits })
+    }
 }

@@ -39,7 +39,7 @@ impl Host {
         self.state.view_mut().clock = Some(clock);
         self.state.note_expiries();
         if is_first {
-            self.state.losses.untimed.compare_with(clock.wall_ms);
+            self.state.losses.untimed.note_time(clock.wall_ms);
         }
         if is_first || before.is_some_and(|before| clock.wall_ms < before.wall_ms) {
             self.state.forget_future_generations();

@@ -9,10 +9,7 @@ use crate::replica::refusal::Refusals;
 /// The minimum time between two warnings of one kind.
 const REPEAT_MS: u64 = 60_000;
 
-/// The time by which the clock of a host without a node can lag without a fault. Only ticks set it.
-pub(crate) const MAX_TICK_LAG_MS: u64 = 10_000;
-
-/// A time in the year 1970 comes from no real clock. Hosts without one only count their writes.
+/// A time in the year 1970 comes from no real clock.
 const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
 
 /// The occurrences of one kind of problem.
@@ -50,28 +47,24 @@ pub(crate) struct Overruled {
 pub(crate) struct Untimed {
     /// The number of these writes.
     count: u64,
-    /// The time that the first of them has got.
-    first_ms: u64,
-    /// The count as of the last time that their times were known to be wrong.
-    wrong: Tally,
+    /// The number of those that the program must be told of.
+    due: Tally,
 }
 
 impl Untimed {
-    pub(crate) const fn add(&mut self, time_ms: u64, has_ttl: bool) {
-        if self.count == 0 {
-            self.first_ms = time_ms;
-        }
+    /// Counts a write. `needs_time` is whether it needs one even in a cluster without clocks.
+    pub(crate) const fn add(&mut self, needs_time: bool) {
         self.count += 1;
-        if has_ttl && time_ms < FIRST_REAL_MS {
-            self.wrong.count = self.count;
+        if needs_time {
+            self.due.count = self.count;
         }
     }
 
-    /// Compares the writes with the time of the first tick, or with that of a received write. A
-    /// cluster without any clock orders its writes correctly, so only a real time counts.
-    pub(crate) fn compare_with(&mut self, now_ms: u64) {
-        if now_ms > FIRST_REAL_MS.max(self.first_ms + MAX_TICK_LAG_MS) {
-            self.wrong.count = self.count;
+    /// Records the time of the first tick, or that of a received write. A cluster without any clock
+    /// only counts its writes, so it gets no warning.
+    pub(crate) const fn note_time(&mut self, time_ms: u64) {
+        if time_ms > FIRST_REAL_MS {
+            self.due.count = self.count;
         }
     }
 }
@@ -85,8 +78,8 @@ pub(crate) struct Losses {
     ahead: u64,
     /// A copy of the count in `Refusals`.
     refused: Tally,
-    /// The number of writes that were overruled since the last warning, and the last of them.
-    pub(crate) overruled: Option<(u64, Overruled)>,
+    /// The writes that were overruled, and the last of them.
+    pub(crate) overruled: (Tally, Overruled),
     pub(crate) untimed: Untimed,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,
@@ -125,8 +118,8 @@ impl Losses {
 
     /// Returns the warning about the writes of this host that a wrong time may have cost.
     pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
-        let overruled = self.overruled.take();
-        if let Some(count) = self.untimed.wrong.take(elapsed_ms) {
+        let (overruled, last) = (self.overruled.0.take(elapsed_ms), &self.overruled.1);
+        if let Some(count) = self.untimed.due.take(elapsed_ms) {
             let what =
                 if count == 1 { "a shared write".into() } else { format!("{count} shared writes") };
             return Some(format!(
@@ -135,7 +128,7 @@ impl Losses {
                  again"
             ));
         }
-        overruled.map(|(count, last)| {
+        overruled.map(|count| {
             let (key, winner) = (last.key.escape_ascii(), last.winner.escape_ascii());
             let more = if count > 1 { format!(" (and {} more)", count - 1) } else { String::new() };
             format!(

@@ -7,7 +7,7 @@ use crate::error::{Error, Limit};
 use crate::log::memory::Size;
 use crate::log::subject::Update;
 use crate::replica::copy::{COPY_COST, Replica, Settings, Withheld};
-use crate::replica::losses::{MAX_TICK_LAG_MS, Overruled};
+use crate::replica::losses::Overruled;
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::replica::state::{OtherUsage, State};
@@ -25,6 +25,9 @@ const MAX_WRITE_MS: u64 = time_of(MAX_VERSION) - 365 * 24 * 3600 * 1000;
 /// A write whose time is this far in the future comes from a clock that is ahead. A smaller lead is
 /// ordinary: clocks differ a little, and a write is raised above the one that it replaces.
 const MIN_AHEAD_MS: u64 = 1000;
+
+/// The same for a host without a node. Its clock lags, because only ticks set it.
+const MAX_TICK_LAG_MS: u64 = 10_000;
 
 impl View {
     /// Returns the copy of a shared key, even if the key is deleted or has expired.
@@ -175,8 +178,8 @@ impl State {
     /// Records the result of [`overruled`](State::overruled), for a warning.
     pub(crate) fn note_overruled(&mut self, overruled: Option<Overruled>) {
         if let Some(overruled) = overruled {
-            let count = self.losses.overruled.as_ref().map_or(0, |(count, _)| *count);
-            self.losses.overruled = Some((count + 1, overruled));
+            let (tally, last) = &mut self.losses.overruled;
+            (tally.count, *last) = (tally.count + 1, overruled);
         }
     }
 

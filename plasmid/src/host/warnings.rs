@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::host::Host;
+use crate::host::{Host, Inner};
 use crate::sys;
 
 impl Host {
@@ -28,10 +28,16 @@ impl Host {
 
     /// Logs or shows the new warning, unless the host [keeps](Host::keep_warnings) it.
     pub(crate) fn report_lost_writes(&self) {
-        if self.inner.keeps_warnings.load(Ordering::Relaxed) {
+        self.inner.report_lost_writes();
+    }
+}
+
+impl Inner {
+    pub(super) fn report_lost_writes(&self) {
+        if self.keeps_warnings.load(Ordering::Relaxed) {
             return;
         }
-        let Ok(Some(text)) = self.lock().write(plasmid_core::Host::take_lost_writes) else {
+        let Ok(Some(text)) = self.host.write(plasmid_core::Host::take_lost_writes) else {
             return;
         };
         #[cfg(feature = "node")]

@@ -440,7 +440,8 @@ class Host(Generic[T]):
     is a `StoreError`.
 
     Call `tick` about once a second, as a node does. Without it, keys do not expire, `last_heard`
-    and `staleness` are unknown, and silent participants are not evicted. Everything else works.
+    and `staleness` are unknown, silent participants are not evicted, and a shared write can
+    lose to an older one. Everything else works.
 
     An update that exceeds the budget (the maximum size of a message) is sent in fragments, over
     several rounds. Later updates of the same participant wait for it.

@@ -51,7 +51,8 @@ pub fn run(input: &[u8]) {
 fn open(disk: &SimDisk, nonce: u64) -> Result<plasmid::Host, Error> {
     let process = Process { generation: seeds::GENERATION, nonce, seed: nonce };
     let state = DurableState::on(disk.clone()).with_process(process);
-    plasmid::Host::open(OWN, Config::default(), state)
+    // The host writes before its first tick on purpose.
+    plasmid::Host::open(OWN, Config::default(), state).inspect(plasmid::Host::keep_warnings)
 }
 
 /// Builds a state file with valid checksums: a header containing `number`, then one frame per

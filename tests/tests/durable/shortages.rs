@@ -53,7 +53,9 @@ impl ShortDisk {
     fn open(&self, is_relaxed: bool) -> Host {
         let state = DurableState::on(self.clone()).with_process(process(1, 1));
         let state = if is_relaxed { state.relaxed() } else { state };
-        Host::open("a", Config::default(), state).expect("the file opens")
+        // The host writes before its first tick on purpose.
+        let host = Host::open("a", Config::default(), state);
+        host.inspect(Host::keep_warnings).expect("the file opens")
     }
 
     /// Runs one call. If it is to fail, the simulated disk has `faults` during the call.

@@ -67,17 +67,15 @@ fn a_ttl_without_a_clock_is_reported_at_once() {
 }
 
 #[test]
-fn a_restored_host_is_told_only_if_its_clock_was_outdated() {
+fn a_restored_host_is_told_that_its_clock_was_outdated() {
     let mut earlier = host(b'a');
     earlier.tick(NOW);
     let snapshot = earlier.snapshot();
-    for downtime in [Duration::from_secs(2), HOUR] {
+    for downtime in [Duration::from_millis(1), HOUR] {
         let mut a = Host::restore(&snapshot, process(200), Config::default()).expect("a snapshot");
-        set(&mut a, "on", Some(HOUR));
+        set(&mut a, "on", None);
         a.tick(NOW + downtime);
-        if downtime == HOUR {
-            assert_warns(&mut a, "a shared write");
-        }
+        assert_warns(&mut a, "a shared write");
         a.tick(NOW + 2 * HOUR);
         assert_eq!(a.take_lost_writes(), None);
     }
@@ -105,4 +103,29 @@ fn a_write_that_loses_to_a_clock_that_is_ahead_is_reported_but_a_late_tick_is_no
         let names_lead = a.take_lost_writes().map(|text| text.contains("is 3600 s ahead"));
         assert_eq!(names_lead, (lead == HOUR).then_some(true));
     }
+}
+
+#[test]
+fn the_time_of_a_received_write_is_no_clock() {
+    let (mut server, mut script) = (host(b'a'), host(b'b'));
+    server.tick(NOW);
+    set(&mut server, "old", None);
+    gossip(&mut script, &mut server, 4096);
+    set(&mut script, "new", None);
+    assert_warns(&mut script, "a shared write");
+}
+
+#[test]
+fn lost_writes_are_reported_at_most_once_a_minute() {
+    let (mut a, mut ahead) = (host(b'a'), host(b'b'));
+    ahead.tick(NOW + HOUR);
+    let warnings = [0, 1, 59, 60].map(|second| {
+        a.tick(NOW + Duration::from_secs(second));
+        for host in [&mut ahead, &mut a] {
+            host.set_shared(&[b'k', second as u8], b"", None).expect("a small value");
+        }
+        gossip(&mut a, &mut ahead, 4096);
+        a.take_lost_writes().map(|text| text.contains("(and 2 more)"))
+    });
+    assert_eq!(warnings, [Some(false), None, None, Some(true)]);
 }

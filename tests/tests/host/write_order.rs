@@ -30,14 +30,21 @@ impl Time {
 
     /// Returns the host of a node whose clock is `lead_ns` ahead.
     fn node(&self, id: &str, lead_ns: u64) -> Host {
-        let process = Process { generation: 1, nonce: u64::from(id.as_bytes()[0]), seed: 1 };
-        let mut host = Host::new(id.as_bytes(), process, Config::default()).expect("a valid id");
+        self.start(host(id, Config::default()), lead_ns)
+    }
+
+    fn start(&self, mut host: Host, lead_ns: u64) -> Host {
         let time = self.clone();
         let read = move || Duration::from_nanos(time.0.load(Relaxed) + lead_ns);
         host.tick(read());
         host.follow_clock(Arc::new(read));
         host
     }
+}
+
+fn host(id: &str, config: Config) -> Host {
+    let process = Process { generation: 1, nonce: u64::from(id.as_bytes()[0]), seed: 1 };
+    Host::new(id.as_bytes(), process, config).expect("a valid id")
 }
 
 fn set(host: &mut Host, value: &str) -> u64 {
@@ -140,4 +147,51 @@ fn take_deletes_exactly_the_values_that_are_older_than_the_node() {
         assert_eq!(taker.take_shared(b"flag"), Ok(None));
         assert_eq!(winner(&mut writer, &mut taker), (!is_older).then_some(value));
     }
+}
+
+#[test]
+fn a_burst_of_a_host_without_a_node_stays_near_its_clock() {
+    let time = Time::new();
+    let mut plain = host("a", Config::default());
+    plain.tick(Duration::from_millis(time.now_ms()));
+    let versions = Vec::from_iter((0..10_000).map(|turn| set(&mut plain, &turn.to_string())));
+    assert!(versions.is_sorted_by(|earlier, later| earlier < later));
+    time.pass(12_000 * MICROSECOND);
+    let mut node = time.node("b", 0);
+    set(&mut node, "later");
+    assert_eq!(winner(&mut plain, &mut node).as_deref(), Some("later"));
+}
+
+#[test]
+fn take_spares_the_successor_of_the_value_that_it_returns() {
+    let time = Time::new();
+    let (mut writer, mut taker) = (time.node("a", 0), time.node("b", 0));
+    for turn in 0..100 {
+        time.pass(2 * MICROSECOND);
+        set(&mut writer, &format!("first {turn}"));
+        winner(&mut writer, &mut taker);
+        time.pass(2 * MICROSECOND);
+        let second = (turn % 2 == 0).then(|| format!("second {turn}"));
+        second.iter().for_each(|value| _ = set(&mut writer, value));
+        time.pass(2 * MICROSECOND);
+        assert!(taker.take_shared(b"flag").is_ok_and(|version| version.is_some()));
+        assert_eq!(winner(&mut writer, &mut taker), second);
+    }
+}
+
+#[test]
+fn the_take_of_an_old_value_is_not_the_next_delete_to_be_forgotten() {
+    let time = Time::new();
+    let config = Config { remembered: 8, ..Config::default() };
+    let [mut writer, mut taker] = ["a", "b"].map(|id| time.start(host(id, config.clone()), 0));
+    set(&mut writer, "old");
+    winner(&mut writer, &mut taker);
+    for key in 0..10 {
+        time.pass(1_000_000 * MICROSECOND);
+        if key == 8 {
+            taker.take_shared(b"flag").expect("a short key");
+        }
+        taker.delete_shared(&[key]).expect("a short key");
+    }
+    assert_eq!(winner(&mut writer, &mut taker), None);
 }
