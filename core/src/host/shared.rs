@@ -91,13 +91,14 @@ impl Host {
         let now = self.state.shared_time();
         let held = self.written_shared(key, self.state.shared_copy(key));
         let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
-        let floor = self.state.remembered.floor(end_ms, self.config().remembered);
+        let (remembered, max) = (&self.state.remembered, self.config().remembered);
         if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
-            // Hosts forget the oldest delete of a full list, so this one must not be near its end.
-            let middle = if floor > 0 { time_of(floor).midpoint(millis(now)) } else { 0 };
-            let time = now.min(until.max(Duration::from_millis(middle)));
+            // Hosts forget the oldest delete first, so an old time must not make this one the next.
+            let newest_ms = time_of(remembered.newest_if_crowded(end_ms, max));
+            let time = now.min(until.max(Duration::from_millis(newest_ms)));
             return self.write_shared(key, None, end_ms, time).map(Some);
         }
+        let floor = remembered.floor(end_ms, max);
         let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, Replica::gossiped_version).max(floor) < version_at(until);

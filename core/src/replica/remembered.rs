@@ -133,6 +133,14 @@ impl Remembered {
         self.oldest(end_ms, max).map_or(0, |(version, _)| version)
     }
 
+    /// Returns the highest version in the list for this expiry time, if that list is at least half
+    /// full. Otherwise returns 0.
+    pub(crate) fn newest_if_crowded(&self, end_ms: u64, max: usize) -> u64 {
+        let newest =
+            if end_ms > 0 { self.expiring.keys().next_back() } else { self.deleted.last() };
+        self.oldest(end_ms, max / 2).and(newest).map_or(0, |(version, _)| *version)
+    }
+
     /// Returns the next key to forget: the oldest one of a list that has more than `max` keys.
     pub(crate) fn surplus(&self, max: usize) -> Option<ShortId> {
         let len = max.saturating_add(1);

@@ -180,18 +180,23 @@ fn take_spares_the_successor_of_the_value_that_it_returns() {
 }
 
 #[test]
-fn the_take_of_an_old_value_is_not_the_next_delete_to_be_forgotten() {
-    let time = Time::new();
-    let config = Config { remembered: 8, ..Config::default() };
-    let [mut writer, mut taker] = ["a", "b"].map(|id| time.start(host(id, config.clone()), 0));
-    set(&mut writer, "old");
-    winner(&mut writer, &mut taker);
-    for key in 0..10 {
-        time.pass(1_000_000 * MICROSECOND);
-        if key == 8 {
-            taker.take_shared(b"flag").expect("a short key");
+fn the_take_of_an_old_value_is_remembered_for_half_a_list_of_deletes() {
+    for (earlier, ttl) in (1..12).flat_map(|count| [(count, None), (count, Some(Duration::MAX))]) {
+        let time = Time::new();
+        let config = Config { remembered: 8, ..Config::default() };
+        let [mut writer, mut taker] = ["a", "b"].map(|id| time.start(host(id, config.clone()), 0));
+        writer.set_shared(b"flag", b"old", ttl).expect("a small value");
+        winner(&mut writer, &mut taker);
+        for key in 0..earlier + 4 {
+            // The first delete is much older than the others.
+            time.pass(if key == 1 { 1_000_000 } else { 2000 } * MICROSECOND);
+            if key == earlier {
+                taker.take_shared(b"flag").expect("a short key");
+            }
+            taker.set_shared(&[key], b"", ttl).expect("a short key");
+            taker.delete_shared(&[key]).expect("a short key");
         }
-        taker.delete_shared(&[key]).expect("a short key");
+        assert!(taker.view().shared_write(b"flag").is_some(), "after {earlier} deletes");
+        assert_eq!(winner(&mut writer, &mut taker), None, "after {earlier} deletes");
     }
-    assert_eq!(winner(&mut writer, &mut taker), None);
 }
