@@ -2,6 +2,7 @@
 
 import argparse
 import hashlib
+import os
 import shutil
 from pathlib import Path
 
@@ -12,8 +13,22 @@ from .targets import NATIVE, select
 CRATES = ["plasmid-core", "plasmid", "plasmid-cli", "plasmid-ffi", "plasmid-store"]
 
 
+def forget_unpacked_crates() -> None:
+    """Remove the copies that Cargo has unpacked to verify an earlier build of this version.
+
+    Cargo would use them instead of the new packages. They belong to its temporary registry, whose
+    directory has no host in its name.
+    """
+    sources = Path(os.environ.get("CARGO_HOME") or Path.home() / ".cargo", "registry/src")
+    for crate in CRATES:
+        for copy in sources.glob(f"-*/{crate}-{VERSION}"):
+            shutil.rmtree(copy)
+
+
 def crates(*, verify: bool) -> None:
     """Pack the crates. Cargo verifies each one by compiling it from its package."""
+    if verify:
+        forget_unpacked_crates()
     env = quick_build()
     options = [f"--package={crate}" for crate in CRATES] + ([] if verify else ["--no-verify"])
     run("cargo", "package", "--quiet", "--locked", "--allow-dirty", *options, env=env)
