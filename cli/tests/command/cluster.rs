@@ -135,7 +135,7 @@ pub(crate) fn shared(host: &Host, key: impl AsRef<[u8]>) -> Option<Vec<u8>> {
 }
 
 /// Answers connections with a host that is no node, so it publishes no limits and its clock can be
-/// set. Calls `before` before it handles any bytes. Returns the address.
+/// set. Calls `before` before it handles each message. Returns the address.
 pub(crate) fn serve(host: Host, before: impl FnMut(&Host) + Send + 'static) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
@@ -148,10 +148,13 @@ pub(crate) fn serve(host: Host, before: impl FnMut(&Host) + Send + 'static) -> S
                 let mut buffer = [0; 4096];
                 while let Ok(len @ 1..) = socket.read(&mut buffer) {
                     let mut before = before.lock().expect("no panic");
-                    before(&host);
-                    let Ok(()) = exchange.receive(&buffer[..len]) else { return };
-                    drop(before);
+                    // One read can bring several messages, so the host gets single bytes.
+                    for byte in buffer[..len].chunks(1) {
+                        before(&host);
+                        let Ok(()) = exchange.receive(byte) else { return };
+                    }
                     let answer = exchange.transmit(usize::MAX).expect("an open host");
+                    drop(before);
                     let Ok(()) = socket.write_all(&answer) else { return };
                 }
             });
