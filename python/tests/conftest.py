@@ -1,12 +1,16 @@
 """Fixtures that several tests use."""
 
 import os
+import signal
 import uuid
 
 import pytest
 from platform_needs import UNUSABLE_FILES, missing_need
 
 collect_ignore = UNUSABLE_FILES
+
+# A shell makes its background jobs ignore SIGINT. The tests and their programs need that signal.
+signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

@@ -65,8 +65,6 @@ class Fleet:
 
 @pytest.fixture
 def fleet(tmp_path: Path) -> Iterator[Fleet]:
-    # If the tests run in the background, SIGINT is ignored, and the members would inherit that.
-    signal.signal(signal.SIGINT, signal.default_int_handler)
     fleet = Fleet(tmp_path)
     yield fleet
     for member in fleet.members.values():

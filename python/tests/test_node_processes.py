@@ -16,10 +16,8 @@ import plasmid
 
 FORK = multiprocessing.get_context("fork")
 
-# If the tests run in the background, SIGINT is ignored, and the programs would inherit that.
 START = """
-import ctypes, signal, sys, plasmid
-signal.signal(signal.SIGINT, signal.default_int_handler)
+import ctypes, sys, plasmid
 node = plasmid.Node(sys.argv[1])
 """
 
@@ -100,6 +98,7 @@ node.wait_joined()
 print("joined", flush=True)
 sys.stdin.readline()
 try:
+    print("leaving", flush=True)
     node.leave(3600)
 except KeyboardInterrupt:
     print("interrupted")
@@ -113,6 +112,7 @@ except KeyboardInterrupt:
         # The node's thread runs on until the main thread has received the signal.
         os.waitid(os.P_PID, b.pid, os.WSTOPPED)
         print(file=a.stdin, flush=True)
+        assert a.stdout.readline() == "leaving\n"
         time.sleep(0.2)
         a.send_signal(signal.SIGINT)
         assert a.communicate(timeout=TIMEOUT) == ("interrupted\n", "")

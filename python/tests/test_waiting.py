@@ -4,11 +4,11 @@ import asyncio
 import signal
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import pytest
-from common import exchange, run_concurrently
+from common import exchange, run_concurrently, wait_until
 
 import plasmid
 
@@ -16,12 +16,13 @@ TIMEOUT = 60
 
 
 @contextmanager
-def delayed_signals(*numbers: signal.Signals) -> Iterator[None]:
-    """Send signals to this process soon, one after the other."""
+def two_signals(is_ready: Callable[[], bool], is_handled: Callable[[], bool]) -> Iterator[None]:
+    """Send SIGUSR1 to this process after `is_ready`, and then SIGINT after `is_handled`."""
 
     def send() -> None:
-        for number in numbers:
-            time.sleep(0.05)
+        for number, is_due in (signal.SIGUSR1, is_ready), (signal.SIGINT, is_handled):
+            wait_until(is_due)
+            time.sleep(0.05)  # The main thread starts to wait meanwhile.
             signal.pthread_kill(threading.main_thread().ident or 0, number)
 
     thread = threading.Thread(target=send)
@@ -94,12 +95,14 @@ def test_control_c_interrupts_a_wait() -> None:
     host["k"] = "v"
     signal.signal(signal.SIGUSR1, lambda *_: host.set("signal", "v"))
     # A signal handler that raises no exception does not interrupt the wait.
-    seen = []
-    with pytest.raises(KeyboardInterrupt), delayed_signals(signal.SIGUSR1, signal.SIGINT):
+    seen: list[str | None] = []
+    signals = two_signals(lambda: "k" in seen, lambda: "signal" in seen)
+    with pytest.raises(KeyboardInterrupt), signals:
         for change in plasmid.Changes(host):
             seen.append(change.key)
     assert seen == [None, "k", "signal"]
-    with pytest.raises(KeyboardInterrupt), delayed_signals(signal.SIGUSR1, signal.SIGINT):
+    del host["signal"]
+    with pytest.raises(KeyboardInterrupt), two_signals(lambda: True, lambda: "signal" in host):
         host.wait_seen()
 
 
