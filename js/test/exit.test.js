@@ -18,7 +18,7 @@ for (const [name, end] of [
     const program = `
       const { Node } = require('./lib/index.js')
       const nodes = [new Node('${cluster}'), new Node('${cluster}')]
-      Promise.all(nodes.map((node) => node.waitJoined())).then(() => { ${end} })`
+      Promise.all(nodes.map((node) => node.waitReady())).then(() => { ${end} })`
     spawn(process.execPath, ['-e', program], { cwd: `${__dirname}/..`, stdio: 'ignore' })
     let left = 0
     for await (const { kind } of node.changes()) {

@@ -262,16 +262,18 @@ impl Node {
         let start = Instant::now();
         // The wait covers only the state at its start, so a later write could be lost.
         self.host.refuse_writes();
-        // A short-lived program can close its node before it has discovered any peer.
-        self.control.wait_discovery(timeout);
         let writes = self.host.shared_write_count();
         let mut waiting = self.host.begin_wait_seen(None, None)?;
         waiting.skips_suspects = true;
+        // A short-lived program can close its node before it has discovered any peer.
+        let is_found = self.control.wait_discovery(writes, timeout);
         // Wait in short steps, because the last peer may leave meanwhile.
         while self.host.read(plasmid_core::Host::others_alive)? > 0 {
             let rest = timeout.saturating_sub(start.elapsed());
             if waiting.wait(Some(rest.min(POLL_INTERVAL)), false)? {
-                self.control.note_received(writes);
+                if is_found {
+                    self.control.note_received(writes);
+                }
                 return Ok(());
             }
             if rest.is_zero() {

@@ -141,3 +141,40 @@ def test_a_program_that_writes_and_ends_at_once_loses_nothing(cluster: str) -> N
             with program(f"with node: node.shared['{number}'] = 'done'", cluster) as process:
                 assert process.communicate(timeout=TIMEOUT) == ("", "")
             assert b.shared.get(number) == "done"
+
+
+# The writer meets a second new node, which confirms the write and then ends too.
+TWO_NEW_NODES = """
+with node, plasmid.Node(sys.argv[1]) as writer:
+    writer.wait_joined()
+    writer.shared["flag"] = "on"
+    print("closing", flush=True)
+"""
+
+
+@contextmanager
+def frozen_member(cluster: str) -> "Iterator[subprocess.Popen[str]]":
+    """Start a member and freeze it. After a line of input, it prints the shared key `flag`."""
+    code = "print(node.wait_ready(), flush=True); input(); print(node.shared.get('flag'))"
+    with program(code, cluster) as member:
+        assert member.stdout
+        assert member.stdout.readline() == "False\n"
+        member.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, member.pid, os.WSTOPPED)
+        yield member
+
+
+def test_a_closing_writer_waits_for_a_slow_member(cluster: str) -> None:
+    with frozen_member(cluster) as member, program(TWO_NEW_NODES, cluster) as script:
+        assert script.stdout
+        assert script.stdout.readline() == "closing\n"
+        time.sleep(0.1)  # A script that does not wait ends meanwhile.
+        member.send_signal(signal.SIGCONT)
+        assert script.communicate(timeout=TIMEOUT) == ("", "")
+        assert member.communicate("\n", timeout=TIMEOUT) == ("on\n", "")
+
+
+def test_a_closing_writer_warns_if_only_new_nodes_answer(cluster: str) -> None:
+    with frozen_member(cluster), program(TWO_NEW_NODES, cluster) as script:
+        _, warnings = script.communicate(timeout=TIMEOUT)
+        assert "a shared write: a port of this machine has not answered" in warnings

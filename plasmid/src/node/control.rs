@@ -248,15 +248,19 @@ impl Control {
         }
     }
 
-    /// Waits up to `timeout` until the node has found a peer, tried all addresses, or stopped.
-    pub(crate) fn wait_discovery(&self, timeout: Duration) {
-        let is_looking = |state: &mut ControlState| {
-            !state.is_discovery_done
-                && !state.progress.is_joined
-                && !state.is_closing
-                && state.failure.is_none()
+    /// Waits up to `timeout` until the node has found the peers to hand over to, or has stopped.
+    /// Returns whether it has found them. `writes` is the number of its shared writes.
+    pub(crate) fn wait_discovery(&self, writes: u64, timeout: Duration) -> bool {
+        let is_found = |state: &ControlState| {
+            // The first peer can be another new node, with which the writes would soon end.
+            let is_one_enough = state.progress.is_joined && state.received_writes >= writes;
+            state.is_discovery_done || state.progress.is_settled || is_one_enough
         };
-        drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
+        let is_looking = |state: &mut ControlState| {
+            !is_found(state) && !state.is_closing && state.failure.is_none()
+        };
+        let wait = self.changed.wait_timeout_while(self.state(), timeout, is_looking);
+        is_found(&wait.unwrap_or_else(PoisonError::into_inner).0)
     }
 
     /// Waits until the node's progress `is_enough`, and returns it. A timeout says what is missing.
