@@ -7,6 +7,7 @@ no user can rely on. An entry is a file, or `FILE::TEST`. It applies to every re
 REPOSITORY = "checks the repository, not the interface"
 PRIVATE = "uses a private name"
 BYTES = "pins the bytes or sizes of the messages that a host sends, which may gain sections"
+RACE = "can fail on a busy machine, so only today's version of it runs. It assumes that "
 
 # In python/tests. A test with parameters can be named by the start of its id.
 PYTHON = {
@@ -19,6 +20,12 @@ PYTHON = {
     "test_node.py::test_closed_nodes_leave_no_thread_and_no_descriptor": (
         "does not wait for the thread of the log, so it sometimes fails with the release itself"
     ),
+    "test_node.py::test_members_have_an_id_a_state_and_an_address": (
+        RACE + "a new node has not found its peer yet"
+    ),
+    "test_node_processes.py::test_control_c_interrupts_leave": (
+        RACE + "SIGSTOP stops all threads at once"
+    ),
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
@@ -30,6 +37,7 @@ PYTHON = {
 # In js/test.
 JAVASCRIPT = {
     "recordings.test.js": BYTES,
+    "exit.test.js": RACE + "two new nodes meet an older one before they meet each other",
     "package.test.js::publint and attw find nothing": REPOSITORY,
     "host.test.js::the addon never gets memory that another thread can change": PRIVATE,
     "process.test.js::errors are converted in a separate VM context, as under Jest": PRIVATE,
