@@ -315,7 +315,8 @@ PLASMID_API plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t
 
 /**
  * Shut down a node. The node first sends its state to three other nodes, or to all if there are
- * fewer, which takes at most two seconds. Closing it again does nothing.
+ * fewer. This takes at most two seconds, or ten if a large state delays shared writes. Closing it
+ * again does nothing.
  *
  * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
  * file. A node without a file leaves the cluster, and its keys disappear.

@@ -4,8 +4,10 @@ pub(crate) mod builder;
 mod card;
 mod control;
 mod default_id;
+mod deliveries;
 mod engine;
 mod events;
+mod hand_over;
 mod limits;
 mod metrics;
 pub(crate) mod net;
@@ -25,28 +27,22 @@ use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use log::Level;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::control::Control;
+use crate::node::hand_over::HandOver;
 use crate::node::network::parse_seeds;
-use crate::sys::{show_warning, wall_clock};
+use crate::sys::wall_clock;
 use crate::wait::news::News;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
 pub use crate::node::stats::Stats;
-
-/// The maximum time that a closing node waits for peers to receive its state.
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// The interval at which a closing node checks whether any live peer is left to wait for.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A host that discovers the other hosts of its cluster, and gossips with them automatically.
 ///
@@ -216,7 +212,8 @@ impl Node {
     }
 
     /// Closes the node. It first waits up to two seconds until three other hosts have received its
-    /// state, or all of them if there are fewer. Meanwhile, writes fail with [`Error::Closed`].
+    /// state, or all of them if there are fewer. If a large state delays its shared writes, it
+    /// waits up to ten. Meanwhile, writes fail with [`Error::Closed`].
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.
@@ -230,10 +227,8 @@ impl Node {
         }
         self.control.announce_close(&self.host, self.has_file);
         // A visitor has no departure to announce, and waits for its writes by itself.
-        if !self.control.own_card.is_visitor {
-            let _ = self.hand_over(CLOSE_TIMEOUT);
-        }
-        self.stop()
+        let is_member = !self.control.own_card.is_visitor;
+        self.stop(is_member.then(|| self.hand_over_for_close()).flatten())
     }
 
     /// Leaves the cluster, and closes the node. Waits until three other hosts have learned of the
@@ -247,8 +242,8 @@ impl Node {
     /// Otherwise the same as [`Host::leave`].
     pub fn leave(&self, timeout: Duration) -> Result<(), Error> {
         self.host.leave()?;
-        let known = self.hand_over(timeout);
-        self.stop().and(known)
+        let HandOver { result, lacking } = self.hand_over(timeout);
+        self.stop(lacking).and(result)
     }
 
     /// Whether the node was inherited through a fork. If so, its threads do not exist in this
@@ -257,36 +252,10 @@ impl Node {
         matches!(self.host.check_process(), Err(Error::Forked))
     }
 
-    /// Waits until enough peers have received this host's state, or no live peer is left.
-    fn hand_over(&self, timeout: Duration) -> Result<(), Error> {
-        let start = Instant::now();
-        // The wait covers only the state at its start, so a later write could be lost.
-        self.host.refuse_writes();
-        let writes = self.host.shared_write_count();
-        let mut waiting = self.host.begin_wait_seen(None, None)?;
-        waiting.skips_suspects = true;
-        // A short-lived program can close its node before it has discovered any peer.
-        let is_found = self.control.wait_discovery(writes, timeout);
-        // Wait in short steps, because the last peer may leave meanwhile.
-        while self.host.read(plasmid_core::Host::others_alive)? > 0 {
-            let rest = timeout.saturating_sub(start.elapsed());
-            if waiting.wait(Some(rest.min(POLL_INTERVAL)), false)? {
-                if is_found {
-                    self.control.note_received(writes);
-                }
-                return Ok(());
-            }
-            if rest.is_zero() {
-                return Err(waiting.timed_out()?);
-            }
-        }
-        Ok(())
-    }
-
-    /// Stops the background threads, and closes the host.
-    fn stop(&self) -> Result<(), Error> {
+    /// Stops the background threads, and closes the host. `lacking` is from the [`HandOver`].
+    fn stop(&self, lacking: Option<Vec<u8>>) -> Result<(), Error> {
         if !self.control.is_closing() {
-            self.warn_of_losses();
+            self.warn_of_losses(lacking);
         }
         self.control.close();
         self.host.lock().wake();
@@ -297,34 +266,6 @@ impl Node {
             let _ = thread.join();
         }
         self.host.close()
-    }
-
-    /// Logs the last warnings, among them that of shared writes which die with this process.
-    fn warn_of_losses(&self) {
-        let writes = self.host.shared_write_count();
-        let lost = writes.saturating_sub(self.control.received_writes());
-        let mut warnings = self.host.take_warnings();
-        let is_saved = || {
-            self.host
-                .node_parts()
-                .data_dir()
-                .is_some_and(|mut dir| dir.save(self.host.lock()).is_ok())
-        };
-        if lost > 0 && !self.has_file && !self.control.own_card.is_visitor && !is_saved() {
-            let reason = self.control.explain_timeout();
-            let what =
-                if lost == 1 { "a shared write".into() } else { format!("{lost} shared writes") };
-            warnings.push(format!(
-                "the node closes, but no other node is known to have received {what}: {reason}"
-            ));
-        }
-        for text in warnings {
-            if !self.control.has_listener() && !log::log_enabled!(target: "plasmid", Level::Warn) {
-                // Nobody reads the events of this node, and this is the last chance to be heard.
-                show_warning(&text);
-            }
-            self.control.add_event(text, wall_clock());
-        }
     }
 }
 

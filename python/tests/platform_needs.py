@@ -12,6 +12,7 @@ _NEED_LINUX = {
 _NEED_UNIX = {
     "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
     "test_durable_files.py": "resource limits, fork and symbolic links",
+    "test_hand_over.py": "signals",
     "test_log.py::test_a_file_that_cannot_be_closed": "resource limits",
     "test_log.py::test_a_file_that_fails": "to delete a directory with an open file",
     "test_nats.py": "signals",

@@ -121,5 +121,7 @@ fn one_connection_too_many_closes_the_oldest() {
     assert_eq!(agent.ask("GET /metrics", &[]).status, 200);
     // An open stream sends something every second.
     let mut chunk = [0; 4096];
-    assert!((0..100).any(|_| oldest.read(&mut chunk).expect("no error") == 0));
+    let reads = std::iter::repeat_with(|| oldest.read(&mut chunk).map_err(|error| error.kind()));
+    let reads = reads.filter(|read| *read != Err(std::io::ErrorKind::Interrupted));
+    assert!(reads.take(100).any(|read| read.expect("no error") == 0));
 }

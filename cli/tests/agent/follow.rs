@@ -1,12 +1,12 @@
 //! Tests `--publish` with real followers, over real WebSockets.
 
-use std::io::{Read as _, Write as _};
+use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
 use std::process::{Command, Stdio};
 
 use plasmid::{Follower, Node, Subscription};
 use tokio_tungstenite::tungstenite::protocol::Role;
-use tokio_tungstenite::tungstenite::{Message, WebSocket};
+use tokio_tungstenite::tungstenite::{Error, Message, WebSocket};
 
 use crate::helpers::{Agent, command, unique_name, until};
 
@@ -58,6 +58,16 @@ struct Tab {
 }
 
 impl Tab {
+    fn read(&mut self) -> Message {
+        loop {
+            match self.socket.read() {
+                // The end of another test's process can interrupt a read that has a timeout.
+                Err(Error::Io(error)) if error.kind() == ErrorKind::Interrupted => {}
+                result => return result.expect("a message"),
+            }
+        }
+    }
+
     fn admitted(agent: &Agent) -> Tab {
         let mut stream = None;
         until(|| stream.insert(handshake(agent, "")).0 == 101);
@@ -68,7 +78,7 @@ impl Tab {
     fn follow_until(&mut self, condition: impl Fn(&Follower) -> bool) {
         let mut heartbeats = 0;
         while !condition(&self.follower) {
-            let Message::Binary(message) = self.socket.read().expect("a message") else { continue };
+            let Message::Binary(message) = self.read() else { continue };
             heartbeats += usize::from(message.is_empty());
             assert!(heartbeats < 12, "the condition is still false");
             self.received.extend_from_slice(&message);
@@ -86,7 +96,7 @@ impl Tab {
 
     fn close_code(mut self) -> u16 {
         for _ in 0..12 {
-            if let Message::Close(frame) = self.socket.read().expect("a message") {
+            if let Message::Close(frame) = self.read() {
                 return frame.expect("a reason").code.into();
             }
         }
@@ -152,7 +162,7 @@ fn a_quiet_connection_has_heartbeats_and_answers_pings() {
     tab.socket.send(Message::Ping("hello".into())).expect("an open connection");
     let mut missing = vec![Message::Pong("hello".into()), Message::binary(Vec::new())];
     for _ in 0..4 {
-        let message = tab.socket.read().expect("a message");
+        let message = tab.read();
         missing.retain(|one| *one != message);
         if missing.is_empty() {
             return;

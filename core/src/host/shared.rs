@@ -124,6 +124,12 @@ impl Host {
         self.state.shared_writes
     }
 
+    /// The number of shared sets and deletes that this process has made or received.
+    #[doc(hidden)]
+    pub const fn shared_change_count(&self) -> u64 {
+        self.state.shared_changes
+    }
+
     /// Whether `version` is that of a shared write, and not of the host's own map.
     #[doc(hidden)]
     pub fn is_shared_version(&self, version: u64) -> bool {

@@ -108,6 +108,7 @@ impl View {
 impl State {
     /// Stores a write of a shared key. The caller has checked that it wins over the current one.
     pub(crate) fn put_shared(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>) {
+        self.shared_changes += 1;
         self.put(short, key, entry, None);
     }
 

@@ -69,6 +69,8 @@ pub(crate) struct State {
     pub(crate) excess: Option<Excess>,
     /// The number of shared sets and deletes that this process has made.
     pub(crate) shared_writes: u64,
+    /// The number of shared sets and deletes that this process has made or received.
+    pub(crate) shared_changes: u64,
     pub(crate) journal: Journal,
     /// The time up to which the journal contains the expiries of shared keys.
     pub(crate) feed_ms: u64,
@@ -114,6 +116,7 @@ impl State {
             losses: Losses::default(),
             excess: None,
             shared_writes: 0,
+            shared_changes: 0,
             journal,
             feed_ms: 0,
             member_changes: 0,

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::deliveries::Deliveries;
 use crate::node::engine::io::Now;
 use crate::node::events::{Event, Events};
 use crate::node::own_card::OwnCard;
@@ -67,6 +68,7 @@ struct ControlState {
     progress: Progress,
     /// The number of this node's shared writes that some settled peer has received.
     received_writes: u64,
+    deliveries: Deliveries,
     /// Whether the program has ever asked for events.
     has_listener: bool,
     /// The error that stopped a background thread.
@@ -88,6 +90,11 @@ struct ControlState {
 }
 
 impl ControlState {
+    /// Whether the node has found its cluster, or has tried all its initial addresses.
+    const fn has_searched(&self) -> bool {
+        self.is_discovery_done || self.progress.is_settled
+    }
+
     fn all_problems(&self) -> Vec<String> {
         let incidents = self.incidents.values().map(|(_, text)| text);
         self.problems.values().chain(incidents).chain(&self.data_problem).cloned().collect()
@@ -235,6 +242,15 @@ impl Control {
         self.state().received_writes
     }
 
+    /// Records that `peer` has received the first `changes` shared changes of this node's host.
+    pub(crate) fn note_delivered(&self, peer: &[u8], changes: u64) {
+        self.state().deliveries.note(peer, changes);
+    }
+
+    pub(crate) fn delivered_to(&self, peer: &[u8]) -> u64 {
+        self.state().deliveries.of(peer)
+    }
+
     pub(crate) fn stats(&self) -> Stats {
         self.state().stats
     }
@@ -248,19 +264,19 @@ impl Control {
         }
     }
 
+    pub(crate) fn has_searched(&self) -> bool {
+        self.state().has_searched()
+    }
+
     /// Waits up to `timeout` until the node has found the peers to hand over to, or has stopped.
-    /// Returns whether it has found them. `writes` is the number of its shared writes.
-    pub(crate) fn wait_discovery(&self, writes: u64, timeout: Duration) -> bool {
-        let is_found = |state: &ControlState| {
+    /// `writes` is the number of its shared writes.
+    pub(crate) fn wait_discovery(&self, writes: u64, timeout: Duration) {
+        let is_looking = |state: &mut ControlState| {
             // The first peer can be another new node, with which the writes would soon end.
             let is_one_enough = state.progress.is_joined && state.received_writes >= writes;
-            state.is_discovery_done || state.progress.is_settled || is_one_enough
+            !state.has_searched() && !is_one_enough && !state.is_closing && state.failure.is_none()
         };
-        let is_looking = |state: &mut ControlState| {
-            !is_found(state) && !state.is_closing && state.failure.is_none()
-        };
-        let wait = self.changed.wait_timeout_while(self.state(), timeout, is_looking);
-        is_found(&wait.unwrap_or_else(PoisonError::into_inner).0)
+        drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
     }
 
     /// Waits until the node's progress `is_enough`, and returns it. A timeout says what is missing.

@@ -7,6 +7,7 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::deliveries::SharedCounts;
 use crate::node::engine::io::Ends;
 use crate::stream::{Exchange, Stream};
 use crate::wait::receipts::Arrivals;
@@ -65,8 +66,8 @@ pub(super) struct Link {
     pub(super) first_byte_at: Option<Duration>,
     /// The number of complete rounds since the peer is known to be settled.
     pub(super) settled_rounds: u8,
-    /// The host's count of shared writes at the start of the current round.
-    pub(super) shared_writes: Option<u64>,
+    /// The host's counts at the start of the current round.
+    pub(super) shared_counts: Option<SharedCounts>,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
     /// The peer's short id, once the connection is ready for pushes.
@@ -93,7 +94,7 @@ impl Link {
             drained_at: Duration::ZERO,
             first_byte_at: None,
             settled_rounds: 0,
-            shared_writes: None,
+            shared_counts: None,
             has_differed,
             push_peer,
             client_peers,

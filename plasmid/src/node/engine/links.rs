@@ -7,6 +7,7 @@ use std::time::Duration;
 use plasmid_core::{Mode, Rounds};
 
 use crate::error::Error;
+use crate::node::deliveries::SharedCounts;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Link};
@@ -94,7 +95,7 @@ impl Engine {
         }
         (link.deadline, link.has_differed) = (now.uptime + ROUND_TIMEOUT, false);
         link.asked_at.get_or_insert(now.uptime);
-        link.shared_writes = Some(self.host.shared_write_count());
+        link.shared_counts = Some(SharedCounts::of(&self.host));
         self.transmit_round(id, now);
     }
 
@@ -195,7 +196,7 @@ impl Engine {
         let has_answered = arrivals.has_round_message && self.transmit_round(id, now);
         let Some(link) = self.links.get_mut(&id) else { return };
         if arrivals.has_round_message {
-            link.shared_writes.get_or_insert_with(|| self.host.shared_write_count());
+            link.shared_counts.get_or_insert_with(|| SharedCounts::of(&self.host));
         }
         link.has_differed |= arrivals.has_round_news || has_answered;
         self.routes.is_outdated |= link.update_client();

@@ -45,12 +45,13 @@ impl Engine {
             Some(member) if member.status() != Status::Present => None,
             Some(member) => Some(Card::parse(member.card().unwrap_or_default()).phase),
         });
-        let (peer, writes) = (peer.to_vec(), link.shared_writes.take().unwrap_or(0));
+        let (peer, counts) = (peer.to_vec(), link.shared_counts.take().unwrap_or_default());
+        self.control.note_delivered(&peer, counts.changes);
         let phase = phase.ok().flatten().filter(|phase| phase.is_settled());
         // A peer that is leaving has no card any more, but has received the writes all the same.
         let was_settled = |link: &Link| link.settled_rounds > 0 && link.peer() == Some(&peer);
         if phase.is_some() || self.links.values().any(was_settled) {
-            self.control.note_received(writes);
+            self.control.note_received(counts.writes);
         }
         let Some((phase, link)) = phase.zip(self.links.get_mut(&id)) else { return };
         link.settled_rounds = link.settled_rounds.saturating_add(1);
