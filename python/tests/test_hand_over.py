@@ -16,6 +16,9 @@ from common import TIMEOUT, wait_until
 
 import plasmid
 
+Process = subprocess.Popen[str]
+Log = pytest.LogCaptureFixture
+
 # After a line of input, this program prints the shared key `flag`.
 MEMBER = """
 import sys, plasmid
@@ -27,7 +30,7 @@ with plasmid.Node(sys.argv[1], "member") as node:
 
 
 @pytest.fixture
-def member(cluster: str) -> "Iterator[subprocess.Popen[str]]":
+def member(cluster: str) -> Iterator[Process]:
     """Start the first member of the cluster in another process."""
     command, pipe = [sys.executable, "-c", MEMBER, cluster], subprocess.PIPE
     with subprocess.Popen(command, stdin=pipe, stdout=pipe, text=True) as process:
@@ -39,18 +42,20 @@ def member(cluster: str) -> "Iterator[subprocess.Popen[str]]":
             process.kill()
 
 
-def freeze(process: "subprocess.Popen[str]") -> None:
+def freeze(process: Process) -> None:
     process.send_signal(signal.SIGSTOP)
     os.waitpid(process.pid, os.WUNTRACED)
 
 
-def losses(caplog: pytest.LogCaptureFixture) -> list[str]:
+def losses(caplog: Log) -> list[str]:
     return [
         text.partition("the node closes, but ")[2] for text in caplog.messages if "closes," in text
     ]
 
 
-def test_a_writer_that_has_met_only_a_new_node_waits_for_a_slow_member(cluster, member, caplog):
+def test_a_writer_that_has_met_only_a_new_node_waits_for_a_slow_member(
+    cluster: str, member: Process, caplog: Log
+) -> None:
     freeze(member)
     with plasmid.Node(cluster), plasmid.Node(cluster) as writer:
         writer.wait_joined(TIMEOUT)
@@ -63,7 +68,9 @@ def test_a_writer_that_has_met_only_a_new_node_waits_for_a_slow_member(cluster, 
     assert losses(caplog) == []
 
 
-def test_a_writer_that_has_met_only_a_new_node_warns(cluster, member, caplog):
+def test_a_writer_that_has_met_only_a_new_node_warns(
+    cluster: str, member: Process, caplog: Log
+) -> None:
     freeze(member)
     with plasmid.Node(cluster), plasmid.Node(cluster) as writer:
         writer.wait_joined(TIMEOUT)
@@ -74,7 +81,9 @@ def test_a_writer_that_has_met_only_a_new_node_warns(cluster, member, caplog):
     ]
 
 
-def test_the_last_node_with_a_write_warns_if_a_member_is_silent(cluster, member, caplog):
+def test_the_last_node_with_a_write_warns_if_a_member_is_silent(
+    cluster: str, member: Process, caplog: Log
+) -> None:
     with plasmid.Node(cluster) as reader:
         with plasmid.Node(cluster) as writer:
             assert reader.wait_ready(TIMEOUT)
@@ -89,7 +98,9 @@ def test_the_last_node_with_a_write_warns_if_a_member_is_silent(cluster, member,
     ]
 
 
-def test_a_silent_member_that_has_all_writes_causes_no_warning(cluster, member, caplog):
+def test_a_silent_member_that_has_all_writes_causes_no_warning(
+    cluster: str, member: Process, caplog: Log
+) -> None:
     with plasmid.Node(cluster) as node:
         node.shared["flag"] = "on"
         # The second wait ends after the node has recorded the first one's round.
@@ -109,13 +120,14 @@ def copy_slowly(source: socket.socket, target: socket.socket) -> None:
         target.shutdown(socket.SHUT_WR)
 
 
-def test_a_writer_waits_while_a_large_state_arrives(cluster, caplog):
+def test_a_writer_waits_while_a_large_state_arrives(cluster: str, caplog: Log) -> None:
     hidden = plasmid.Node(cluster, listen="127.0.0.1:0")
     with hidden, socket.create_server(("127.0.0.1", 0)) as proxy:
         hidden.shared["large"] = random.Random(1).randbytes(1_000_000)
         hidden.wait_ready(TIMEOUT)
         seed = "{}:{}".format(*proxy.getsockname())
         writer = plasmid.Node(cluster, listen="", seeds=[seed])
+        assert hidden.address
         host, _, port = hidden.address.rpartition(":")
         with proxy.accept()[0] as near, socket.create_connection((host, int(port))) as far:
             pairs = [(near, far), (far, near)]
