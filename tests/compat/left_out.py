@@ -56,5 +56,10 @@ C = {
     "neighbours.c": "checks how the static library is packaged",
 }
 
+# The checks in tests/c that fail by chance. A program that fails at one of them runs once more.
+C_BY_CHANCE = {
+    "durable.c:98:": "damages a random byte by writing 0xee, which it already is in 1 of 256 runs",
+}
+
 # The constants of plasmid.h that change with every version.
 VERSION_CONSTANTS = "PLASMID_VERSION_"

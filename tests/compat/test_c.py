@@ -8,7 +8,7 @@ import c_abi
 import left_out
 import pytest
 from c_programs import compile_program, todays_lib
-from commands import ROOT, run
+from commands import ROOT, CommandError, run
 from releases import FULL_RELEASES
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -76,8 +76,15 @@ def test_programs_load_todays_library(build):
 
 
 @pytest.mark.parametrize(("release", "name"), TEST_PROGRAMS)
-def test_program(build, name, tmp_path):
-    run(build(name), tmp_path, cwd=tmp_path)
+def test_program(build, name, tmp_path_factory):
+    program = build(name)
+    first, second = (tmp_path_factory.mktemp("run") for _ in range(2))
+    try:
+        run(program, first, cwd=first)
+    except CommandError as error:
+        if not any(f"/{check}" in str(error) for check in left_out.C_BY_CHANCE):
+            raise
+        run(program, second, cwd=second)
 
 
 @each_release
