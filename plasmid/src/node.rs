@@ -253,7 +253,7 @@ impl Node {
     }
 
     /// Stops the background threads, and closes the host. `lacking` is from the [`HandOver`].
-    fn stop(&self, lacking: Option<Vec<u8>>) -> Result<(), Error> {
+    fn stop(&self, lacking: Option<String>) -> Result<(), Error> {
         if !self.control.is_closing() {
             self.warn_of_losses(lacking);
         }

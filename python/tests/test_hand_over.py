@@ -3,6 +3,7 @@
 import contextlib
 import os
 import random
+import re
 import signal
 import socket
 import subprocess
@@ -96,6 +97,22 @@ def test_the_last_node_with_a_write_warns_if_a_member_is_silent(
     assert losses(caplog) == [
         "no member that stays is known to have the latest shared writes: 'member' does not answer"
     ]
+
+
+@pytest.mark.deep
+def test_the_last_node_with_a_write_warns_if_a_member_has_never_answered(
+    cluster: str, member: Process, caplog: Log
+) -> None:
+    freeze(member)
+    with plasmid.Node(cluster) as reader:
+        with plasmid.Node(cluster) as writer:
+            # The nodes give up on the member's port, and found a cluster of their own.
+            reader.wait_ready(TIMEOUT)
+            writer.wait_ready(TIMEOUT)
+            writer.shared["flag"] = "on"
+        assert losses(caplog) == []
+    [loss] = losses(caplog)
+    assert re.fullmatch(r"no member that stays .*: port \d+ of this machine does not answer", loss)
 
 
 def test_a_silent_member_that_has_all_writes_causes_no_warning(

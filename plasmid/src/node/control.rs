@@ -83,6 +83,8 @@ struct ControlState {
     incidents: BTreeMap<String, (Duration, String)>,
     /// The message about the local nodes that have refused this node, while it is alone.
     neighbours: Option<String>,
+    /// A port of this machine that has not answered in time.
+    silent_port: Option<u16>,
     events: Events,
     /// The addresses of current and former members, to be saved in the address file.
     member_addresses: Vec<SocketAddr>,
@@ -333,8 +335,13 @@ impl Control {
         self.state().incidents.retain(|_, (at, _)| now.uptime < *at + INCIDENT_LIFETIME);
     }
 
-    pub(crate) fn set_neighbours(&self, text: Option<String>) {
-        self.state().neighbours = text;
+    pub(crate) fn set_neighbours(&self, text: Option<String>, silent_port: Option<u16>) {
+        let mut state = self.state();
+        (state.neighbours, state.silent_port) = (text, silent_port);
+    }
+
+    pub(crate) fn silent_port(&self) -> Option<u16> {
+        self.state().silent_port
     }
 
     pub(crate) fn add_event(&self, text: String, at: Duration) {

@@ -25,13 +25,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// The outcome of a hand-over.
 pub(super) struct HandOver {
     pub(super) result: Result<(), Error>,
-    /// A member that may lack shared writes, if no member that stays is known to have them all.
-    pub(super) lacking: Option<Vec<u8>>,
+    /// Names a member that may lack shared writes, if no member that stays is known to have them.
+    pub(super) lacking: Option<String>,
 }
 
 impl Node {
     /// Hands over in the time that `close` has. Returns the [lacking](HandOver::lacking) member.
-    pub(super) fn hand_over_for_close(&self) -> Option<Vec<u8>> {
+    pub(super) fn hand_over_for_close(&self) -> Option<String> {
         let moved = || self.control.stats().bytes_in + self.control.stats().bytes_out;
         let mut waits = 1;
         loop {
@@ -83,19 +83,22 @@ impl Node {
         Ok(false)
     }
 
-    /// Returns a member that may still run, if no member has received the first `changes` shared
+    /// Names a member that may still run, if no member has received the first `changes` shared
     /// changes. Peers that have left do not count, because they may not have passed them on.
-    fn lacking_member(&self, changes: u64) -> Option<Vec<u8>> {
+    fn lacking_member(&self, changes: u64) -> Option<String> {
         let members = self.host.read(|host| {
             let others = host.view().participants().into_iter().filter(|one| one.id() != host.id());
             let present = others.filter(|one| one.status() == Status::Present);
             present.map(|one| (one.id().to_vec(), one.member_state())).collect::<Vec<_>>()
         });
         let members = members.ok()?;
-        if members.iter().any(|(id, _)| self.control.delivered_to(id) >= changes) {
+        if changes == 0 || members.iter().any(|(id, _)| self.control.delivered_to(id) >= changes) {
             return None;
         }
-        members.into_iter().find(|(_, state)| *state != MemberState::Stopped).map(|(id, _)| id)
+        match members.iter().find(|(_, state)| *state != MemberState::Stopped) {
+            Some((id, _)) => Some(format!("'{}'", id.escape_ascii())),
+            None => self.control.silent_port().map(|port| format!("port {port} of this machine")),
+        }
     }
 
     /// The number of this node's shared writes that no peer is known to have received.
@@ -104,14 +107,13 @@ impl Node {
     }
 
     /// Logs the last warnings, among them that of shared writes which die with this process.
-    pub(super) fn warn_of_losses(&self, lacking: Option<Vec<u8>>) {
+    pub(super) fn warn_of_losses(&self, lacking: Option<String>) {
         let mut warnings = self.host.take_warnings();
         let loss = match self.unreceived_writes() {
-            0 => lacking.map(|id| {
+            0 => lacking.map(|member| {
                 format!(
                     "the node closes, but no member that stays is known to have the latest shared \
-                     writes: '{}' does not answer",
-                    id.escape_ascii()
+                     writes: {member} does not answer"
                 )
             }),
             lost => {

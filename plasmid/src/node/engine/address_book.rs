@@ -233,6 +233,13 @@ impl AddressBook {
         unknown.copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
     }
 
+    /// Returns a local port at which the last attempt got no answer, as from a paused node.
+    pub(crate) fn silent_port(&self) -> Option<u16> {
+        let is_silent = |one: &Attempts| !one.is_own && one.outcome == Some(Outcome::Silent);
+        let port = self.local_ports.iter().find(|at| self.attempts(at).is_some_and(is_silent));
+        port.map(SocketAddr::port)
+    }
+
     /// Returns the local ports at which a program has closed the last connection without an answer.
     pub(crate) fn rejecting_ports(&self) -> Vec<u16> {
         let rejects = |one: &Attempts| !one.is_own && one.outcome == Some(Outcome::Rejected);

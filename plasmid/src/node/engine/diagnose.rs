@@ -41,7 +41,7 @@ impl Engine {
         let explain =
             |host: &plasmid_core::Host| refusals::explain_neighbours(&ports, host.config());
         let text = if ports.is_empty() { None } else { self.host.read(explain).ok() };
-        self.control.set_neighbours(text);
+        self.control.set_neighbours(text, self.peers.book.silent_port());
     }
 
     /// Logs the limit that has last made the host skip an update.
