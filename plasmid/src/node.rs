@@ -213,7 +213,7 @@ impl Node {
 
     /// Closes the node. It first waits up to two seconds until three other hosts have received its
     /// state, or all of them if there are fewer. If a large state delays its shared writes, it
-    /// waits up to ten. Meanwhile, writes fail with [`Error::Closed`].
+    /// waits up to ten seconds. Meanwhile, writes fail with [`Error::Closed`].
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.

@@ -13,7 +13,7 @@ use crate::sys::{show_warning, wall_clock};
 /// The time that a closing node waits for peers to receive its state.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// How often a closing node waits that long, if a large state delays its shared writes.
+/// The maximum number of waits of `CLOSE_TIMEOUT`, if a large state delays the shared writes.
 const MAX_WAITS: usize = 5;
 
 /// A state is in transit if one wait moves this many bytes.

@@ -66,7 +66,7 @@ pub(super) struct Link {
     pub(super) first_byte_at: Option<Duration>,
     /// The number of complete rounds since the peer is known to be settled.
     pub(super) settled_rounds: u8,
-    /// The host's counts at the start of the current round.
+    /// The host's counts of shared writes at the start of the current round.
     pub(super) shared_counts: Option<SharedCounts>,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
