@@ -50,24 +50,6 @@ def fleet() -> list[plasmid.Host]:
     return hosts
 
 
-def test_without_a_cursor_changes_starts_with_the_full_state() -> None:
-    a, b = plasmid.Host("a", generation=1), plasmid.Host("b", generation=2)
-    b["l"] = "1"
-    b["k"] = "2"
-    b["l"] = "3"
-    exchange(a, b)
-    a["own"] = "v"
-    changes, cursor = a.changes()
-    assert isinstance(cursor, bytes)
-    assert [change for change in changes if change.participant == "b"] == [
-        ("join", "b", None, None, 3, 2, False),
-        ("set", "b", "k", "2", 2, 2, False),
-        ("set", "b", "l", "3", 3, 2, False),
-    ]
-    assert [change.kind for change in changes if change.participant == "a"] == ["join", "set"]
-    assert a.changes(cursor)[0] == []
-
-
 def test_with_a_cursor_each_changed_key_comes_once() -> None:
     host = plasmid.Host("a", generation=1)
     host["k"] = "0"
@@ -84,40 +66,6 @@ def test_with_a_cursor_each_changed_key_comes_once() -> None:
     # A cursor can be reused, and passed as any bytes-like object.
     assert host.changes(bytearray(cursor))[0] == changes
     assert host.changes(memoryview(later))[0] == []
-
-
-def test_changes_of_participants_are_included() -> None:
-    a, b, c = fleet()
-    mirror: Mirror = {}
-    cursor = follow(a, mirror, None)
-    assert mirror == all_maps(a)
-    b.leave()
-    exchange(a, b)
-    a.evict("c")
-    kinds = {change.participant: change.kind for change in a.changes(cursor)[0]}
-    assert kinds["b"] == "leave"
-    assert kinds["c"] == "evict"
-    cursor = follow(a, mirror, cursor)
-    assert set(mirror) == {"a"}
-    exchange(a, c)
-    exchange(a, c)
-    follow(a, mirror, cursor)
-    assert mirror == all_maps(a)
-    assert set(mirror) == {"a", "c"}
-
-
-def test_a_newer_generation_replaces_all_keys() -> None:
-    reader = plasmid.Host("r")
-    old, new = plasmid.Host("a", generation=1), plasmid.Host("a", generation=2)
-    old["k"], new["l"] = "old", "new"
-    exchange(reader, old)
-    mirror: Mirror = {}
-    cursor = follow(reader, mirror, None)
-    exchange(reader, new)
-    kinds = [change.kind for change in reader.changes(cursor)[0]]
-    assert kinds == ["replace", "set"]
-    follow(reader, mirror, cursor)
-    assert mirror["a"] == {"l": "new"}
 
 
 @pytest.mark.parametrize("limit", [1, 2, 7, 2**64 - 1])
@@ -139,18 +87,6 @@ def test_a_page_has_at_most_limit_changes() -> None:
         host[key] = "v"
     assert len(host.changes()[0]) == 1024
     assert len(host.changes(limit=10)[0]) == 10
-
-
-def test_a_page_never_splits_a_batch() -> None:
-    host = plasmid.Host("a")
-    host["k"] = "v"
-    _, cursor = host.changes()
-    with host.batch() as batch:
-        for key in range(10):
-            batch.set(key, "v")
-    changes, _ = host.changes(cursor, limit=1)
-    assert {change.version for change in changes} == {batch.version}
-    assert len(changes) == 10
 
 
 def test_filters_select_changes() -> None:
@@ -187,36 +123,6 @@ def test_a_cursor_of_another_host_causes_a_reset() -> None:
     assert mirror == all_maps(host) == {"a": {"l": "v"}}
 
 
-def test_a_cursor_that_is_too_old_causes_a_reset() -> None:
-    host = plasmid.Host("a", departed=1, change_records=3)
-
-    def meet_and_evict(number: int) -> None:
-        other = plasmid.Host(f"gone {number}", generation=number + 1)
-        other["k"] = "v"
-        exchange(host, other)
-        host.evict(other.id)
-
-    first = host.changes()[1]
-    meet_and_evict(0)
-    mirror: Mirror = {}
-    cursor = follow(host, mirror, None)
-    for number in range(1, 4):
-        meet_and_evict(number)
-    # The change records still cover the most recently forgotten participants.
-    kinds = {change.participant: change.kind for change in host.changes(cursor)[0]}
-    assert kinds["gone 0"] == kinds["gone 1"] == kinds["gone 3"] == "evict"
-    for number in range(4, 8):
-        meet_and_evict(number)
-    everything = host.changes()[0]
-    for late in (first, cursor):
-        reset, *rest = host.changes(late)[0]
-        assert reset == RESET
-        assert rest == everything
-    # The reset also works with pages of a single change.
-    follow(host, mirror, cursor, limit=1)
-    assert mirror == all_maps(host)
-
-
 def test_an_empty_page_means_that_there_are_no_more_changes() -> None:
     # The case to hit: the filter empties the last page, while a participant of an earlier page has
     # changed. The order of participants depends on their ids, so try several ids.
@@ -234,21 +140,6 @@ def test_an_empty_page_means_that_there_are_no_more_changes() -> None:
         changes, cursor = host.changes(cursor, limit=1, prefix="k")
         keys.append([change.key for change in changes])
     assert keys == [["k"]] * 20
-
-
-def test_a_reader_that_missed_compacted_deletes_gets_all_keys_again() -> None:
-    host = plasmid.Host("a", auto_compact=False)
-    for key in range(20):
-        host[key] = "v"
-    mirror: Mirror = {}
-    cursor = follow(host, mirror, None)
-    for key in range(19):
-        host.delete(key)
-    assert {change.kind for change in host.changes(cursor)[0]} == {"delete"}
-    host.compact()
-    assert [change.kind for change in host.changes(cursor)[0]] == ["replace", "set"]
-    follow(host, mirror, cursor)
-    assert mirror == {"a": {"19": "v"}}
 
 
 @pytest.mark.parametrize("cursor", [b"", b"x", bytes(40), b"\xff" * 100])

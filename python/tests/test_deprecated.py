@@ -1,4 +1,4 @@
-"""The names and arguments of release a18b765, except for the drivers of `plasmid.aio`."""
+"""The names and arguments of the first release, except for the drivers of `plasmid.aio`."""
 
 import inspect
 import pickle
@@ -155,7 +155,7 @@ def test_change_creates_the_changes_of_a_host_with_bytes() -> None:
         Change("set", "a", "k", "v", 1, -1)
 
 
-def test_a_pickled_change_of_release_a18b765_loads() -> None:
+def test_a_pickled_change_of_the_first_release_loads() -> None:
     data = b"cplasmid\nChange\n(Vset\nC\x01aC\x01kC\x01vK\x03K\x02tR."
     with deprecation("use SetChange"):
         assert pickle.loads(data) == SetChange("set", b"a", b"k", b"v", 3, 2, False)

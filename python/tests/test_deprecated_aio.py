@@ -155,7 +155,8 @@ async def test_bad_peers_are_counted_and_gossip_continues(driver: Any) -> None:
         await until(lambda: isinstance(a.last_error, ValueError))
         a.host["k"] = "v"
         await until(lambda: in_sync([a.host, b.host]))
-    assert b.failures == 1
+        # Closing can cut off a round, which would count too.
+        assert b.failures == 1
 
 
 async def test_a_silent_peer_is_called_once_until_the_timeout() -> None:

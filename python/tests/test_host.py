@@ -5,30 +5,9 @@ import pickle
 from typing import Any
 
 import pytest
-from common import exchange, state
+from common import exchange
 
 import plasmid
-
-
-def test_two_hosts_exchange_their_maps() -> None:
-    a = plasmid.Host("a")
-    b = plasmid.Host("b")
-    a.set("k", "v")
-    d = b.receive(a.initiate())
-    a.receive(d)
-    exchange(a, b)
-    assert b.get("k", participant="a") == "v"
-
-
-def test_every_set_has_a_new_version() -> None:
-    host = plasmid.Host("a")
-    assert host.max_version() == 0
-    assert host.set("k", "1") == 1
-    assert host.set("k", "1") == 2
-    assert host.set("l", "2") == 3
-    assert host.max_version() == 3
-    assert host.history("k") == [(2, "1"), (1, "1")]
-    assert host.history("absent") == []
 
 
 def test_a_missing_key_is_none_or_raises_a_key_error() -> None:
@@ -116,19 +95,6 @@ def test_the_empty_id_belongs_to_no_participant() -> None:
     assert host.items("") == []
 
 
-def test_without_history_hosts_keep_and_send_only_newest_values() -> None:
-    short = plasmid.Host("a", state=plasmid.LocalState(history=False))
-    long = plasmid.Host("b")
-    for value in range(3):
-        short["k"] = value
-        long["k"] = value
-    exchange(short, long)
-    assert short.history("k") == [(3, "2")]
-    assert short.history("k", participant="b") == [(3, "2")]
-    assert long.history("k", participant="a") == [(3, "2")]
-    assert long.history("k") == [(3, "2"), (2, "1"), (1, "0")]
-
-
 def test_the_same_seed_produces_the_same_messages() -> None:
     def talk(seed: int) -> list[bytes]:
         hosts = [
@@ -155,69 +121,6 @@ def test_the_generation_grows_with_time_and_is_an_option() -> None:
     # The bound is January 2020, in milliseconds since 1970.
     assert plasmid.Host("a").generation >> 16 > 1_577_836_800_000
     assert plasmid.Host("a", generation=7).generation == 7
-    old, new = plasmid.Host("a", generation=1), plasmid.Host("a", generation=2)
-    reader = plasmid.Host("r")
-    old["k"], new["l"] = "old", "new"
-    exchange(old, reader)
-    exchange(new, reader)
-    assert reader.items("a") == [("l", "new")]
-
-
-def test_hosts_with_the_same_id_count_conflicts() -> None:
-    one, two = plasmid.Host("a", generation=1), plasmid.Host("a", generation=1)
-    one["k"], two["k"] = "1", "2"
-    exchange(one, two)
-    exchange(two, one)
-    assert one.conflicts > 0
-    assert two.conflicts > 0
-    assert (one["k"], two["k"]) == ("1", "2")
-
-
-def test_a_large_update_is_sent_in_fragments() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["large"] = bytes(5000)
-    for _ in range(5):
-        answer = a.receive(b.initiate(512), 512)
-        assert 0 < len(answer) <= 512
-        b.receive(answer, 512)
-        assert b.max_version("a") == 0
-    for _ in range(20):
-        exchange(b, a, 512)
-    assert b.get("large", participant="a") == "\0" * 5000
-
-
-def test_a_large_update_is_sent_whole_if_the_budget_allows_it() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["large"] = bytes(5000)
-    exchange(b, a, 512)
-    assert b.max_version("a") == 0
-    assert a.room_needed > 5000
-    exchange(b, a, a.room_needed)
-    assert b.get("large", participant="a") == "\0" * 5000
-
-
-def test_the_largest_update_arrives() -> None:
-    a, b = plasmid.Host("a", message_bytes=512), plasmid.Host("b", message_bytes=512)
-    with pytest.raises(plasmid.LimitError) as caught:
-        a["k"] = bytes(512)
-    assert (caught.value.limit, caught.value.max) == ("message_bytes", 512)
-    # The limit also counts the key and the length prefixes, so subtract that overhead.
-    value = "\0" * (512 - (caught.value.value - 512))
-    with pytest.raises(plasmid.LimitError):
-        a["k"] = value + "\0"
-    a["k"] = value
-    for _ in range(3):
-        exchange(b, a)
-    assert b.get("k", participant="a") == value
-
-
-def test_fragment_bytes_limits_unfinished_updates() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b", fragment_bytes=1000)
-    a["large"] = bytes(5000)
-    for _ in range(20):
-        exchange(b, a, 512)
-    assert b.max_version("a") == 0
-    assert b.skipped > 0
 
 
 def test_with_a_budget_of_0_there_is_no_answer() -> None:
@@ -229,34 +132,12 @@ def test_with_a_budget_of_0_there_is_no_answer() -> None:
     assert b.receive(a.initiate(), budget=0) == b""
 
 
-def test_refused_updates_are_counted() -> None:
-    small = plasmid.Host("a", keys_per_participant=2)
-    large = plasmid.Host("b")
-    for key in range(3):
-        large[key] = "v"
-    exchange(small, large)
-    assert small.skipped == 1
-    assert small.max_version("b") == 2
-
-
 def test_an_empty_message_does_nothing() -> None:
     a, b = plasmid.Host("a"), plasmid.Host("b")
     a["k"] = "v"
     b.receive(a.receive(b.receive(a.initiate())))
     assert a.receive(b"") == b""
     assert b.get("k", participant="a") == "v"
-
-
-def test_messages_can_arrive_late_twice_and_in_any_order() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    messages = []
-    for value in range(5):
-        a["k"] = value
-        messages.append(a.receive(b.initiate()))
-    for message in [*reversed(messages), *messages, *messages]:
-        b.receive(message, 0)
-    assert state(b) == state(a)
-    assert b.conflicts == a.conflicts == 0
 
 
 def test_repr_contains_the_id_and_the_version() -> None:
@@ -327,24 +208,3 @@ def test_again_is_true_while_the_peer_has_more_updates() -> None:
     assert 4 < rounds < 10
     assert b.get("large", participant="a") == "\0" * 5000
     assert not b.receive(b"").again
-
-
-def test_only_one_host_starts_another_round() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a["large"], b["large"] = bytes(20_000), bytes(20_000)
-    initiator, peer, message = a, b, a.initiate(1200)
-    rounds = 0
-    while message:
-        rounds += 1
-        answers = [peer.receive(message, 1200)]
-        answers.append(initiator.receive(answers[0], 1200))
-        answers.append(peer.receive(answers[1], 1200))
-        wanting = [
-            host for host, one in zip((peer, initiator, peer), answers, strict=True) if one.again
-        ]
-        assert len(wanting) <= 1
-        message = b""
-        for host in wanting:
-            initiator, peer, message = host, a if host is b else b, host.initiate(1200)
-    assert 15 < rounds < 30
-    assert a.get("large", participant="b") == b.get("large", participant="a") == "\0" * 20_000

@@ -23,34 +23,6 @@ def pair() -> tuple[plasmid.Host, plasmid.Host]:
     return hosts
 
 
-def test_the_newest_write_wins_at_every_host() -> None:
-    a, b = pair()
-    a.shared["flag"] = "old"
-    b.tick(NOW + 1)
-    b.shared["flag"] = "new"
-    exchange(a, b)
-    assert a.shared["flag"] == b.shared["flag"] == "new"
-    # A write wins over the writes that its host has seen, even if its clock is behind.
-    a.shared["flag"] = "newer"
-    exchange(a, b)
-    assert a.shared["flag"] == b.shared["flag"] == "newer"
-    del b.shared["flag"]
-    exchange(a, b)
-    assert "flag" not in a.shared
-    assert a.items() == b.items() == []
-
-
-def test_a_value_outlives_its_writer() -> None:
-    a, b = pair()
-    a["own"] = a.shared["flag"] = "on"
-    exchange(a, b)
-    a.leave()
-    exchange(a, b)
-    assert b.status("a") == "left"
-    assert b.items("a") == []
-    assert b.shared["flag"] == "on"
-
-
 def test_the_shared_map_is_a_mutable_mapping() -> None:
     shared = plasmid.Host("a").shared
     assert isinstance(shared, MutableMapping)
@@ -119,16 +91,6 @@ def test_several_keys_can_be_read_and_written_at_once() -> None:
     assert shared["c"] == "4"
 
 
-def test_every_write_has_a_greater_version() -> None:
-    host = plasmid.Host("a")
-    versions = [host.shared.set("k", "v") for _ in range(3)]
-    deleted = host.shared.delete("k")
-    assert deleted is not None
-    versions.append(deleted)
-    assert versions == sorted({*versions})
-    assert host.max_version() == 0
-
-
 @pytest.mark.parametrize(
     ("given", "expected"), [("ü", "ü"), (b"\xff\0", "\udcff\0"), (bytearray(b"k"), "k"), (-7, "-7")]
 )
@@ -176,19 +138,6 @@ def test_other_types_are_refused(wrong: Any) -> None:
     assert shared == {}
 
 
-def test_a_value_expires_on_every_host() -> None:
-    a, b = pair()
-    a.shared.set("lease", "a", ttl_ms=1000)
-    exchange(a, b)
-    for host in (a, b):
-        host.tick(NOW + 999)
-        assert host.shared["lease"] == "a"
-        _, cursor = host.changes()
-        host.tick(NOW + 1000)
-        assert host.shared == {}
-        assert [change.kind for change in host.changes(cursor)[0]] == ["delete"]
-
-
 def test_limits_refuse_a_write() -> None:
     host = plasmid.Host("a", shared_keys=2, value_bytes=3)
     host.shared.update(a=1, b=2)
@@ -202,12 +151,6 @@ def test_limits_refuse_a_write() -> None:
             host.shared[key] = value
         assert caught.value.limit == limit
     assert host.shared == {"a": "1", "b": "2"}
-    # `shared_keys` restricts neither overwriting a key nor adding a key with a TTL.
-    host.shared["a"] = 3
-    host.shared.set("c", "", ttl_ms=1000)
-    del host.shared["a"]
-    host.shared["d"] = 4
-    assert host.shared == {"b": "2", "c": "", "d": "4"}
 
 
 def test_changes_contain_the_writer() -> None:

@@ -3,7 +3,7 @@
 from typing import Any
 
 import pytest
-from common import exchange, fuzz, observable_state, state, with_valid_checksum
+from common import exchange, fuzz, observable_state, with_valid_checksum
 from hypothesis import strategies as st
 
 import plasmid
@@ -32,38 +32,10 @@ def full() -> plasmid.Host:
 SNAPSHOT = full().snapshot()
 
 
-def test_a_snapshot_contains_everything() -> None:
-    host = full()
-    restored = plasmid.Host.restore(host.snapshot())
-    assert state(restored) == state(host)
-    assert restored.id == "a"
-    assert restored.participants(None) == host.participants(None)
-    assert [restored.status(name) for name in "abcd"] == ["present", "present", "left", "evicted"]
-    assert restored.gc_version() == host.gc_version() == 2
-    assert restored.max_version() == host.max_version()
-    assert host.set("more", "v") == restored.set("more", "v")
-    for one in (host, restored):
-        one.tick(1_900_000_000_000)
-        assert "short" in one
-        one.tick(1_900_000_000_005)
-        assert "short" not in one
-
-
 def test_a_restored_host_has_a_greater_generation() -> None:
     assert plasmid.Host.restore(SNAPSHOT).generation >> 16 > 1_577_836_800_000
     assert plasmid.Host.restore(SNAPSHOT, generation=1).generation > 5
     assert plasmid.Host.restore(SNAPSHOT, generation=70).generation >= 70
-    host = full()
-    reader = plasmid.Host("r")
-    exchange(host, reader)
-    host["lost"] = "v"
-    exchange(host, reader)
-    restored = plasmid.Host.restore(SNAPSHOT, generation=1)
-    restored["found"] = "v"
-    exchange(restored, reader)
-    exchange(restored, reader)
-    assert reader.items("a") == restored.items()
-    assert ("found" in restored, "lost" in restored) == (True, False)
 
 
 def test_restore_takes_the_options_of_a_host() -> None:
@@ -84,60 +56,6 @@ def test_restore_takes_the_options_of_a_host() -> None:
         restore(SNAPSHOT, "b")
     with pytest.raises(TypeError):
         restore()
-
-
-def test_limits_apply_to_changes_after_the_snapshot() -> None:
-    host = full()
-    host["k"], host["k"], host["l"] = "1", "2", "12345"
-    data = host.snapshot()
-    assert len(plasmid.Host.restore(data).history("k")) > 1
-    restored = plasmid.Host.restore(data, state=plasmid.LocalState(history=False))
-    assert [value for _, value in restored.history("k")] == ["2"]
-    assert restored.history("k", participant="b") == [(3, "2")]
-    assert restored.items() == host.items()
-    # Restoring succeeds even if the snapshot exceeds the new limits.
-    limits = {"value_bytes": 4, "keys_per_participant": 1, "state_bytes": 1, "participants": 1}
-    small = plasmid.Host.restore(data, **limits)  # type: ignore[call-overload]
-    assert state(small) == state(host)
-    with pytest.raises(plasmid.LimitError) as caught:
-        small["m"] = "v"
-    assert caught.value.limit == "keys_per_participant"
-
-
-def test_a_host_that_left_is_present_after_restore() -> None:
-    host = full()
-    host.leave()
-    restored = plasmid.Host.restore(host.snapshot())
-    assert (host.status("a"), restored.status("a"), restored.items()) == ("left", "present", [])
-    restored["k"] = "v"
-    exchange(restored, host)
-    assert restored.items("b") == host.items("b") != []
-
-
-def test_an_empty_host_can_be_restored() -> None:
-    host = plasmid.Host.restore(plasmid.Host("a", cluster="red").snapshot(), cluster="red")
-    assert (host.id, host.max_version(), host.participants()) == ("a", 0, ["a"])
-    host["k"] = "v"
-
-
-def test_a_snapshot_of_another_cluster_is_refused() -> None:
-    with pytest.raises(plasmid.ForeignError):
-        plasmid.Host.restore(SNAPSHOT, cluster="other")
-
-
-def test_damaged_snapshots_are_refused() -> None:
-    for length in range(len(SNAPSHOT)):
-        with pytest.raises(plasmid.DecodeError):
-            plasmid.Host.restore(SNAPSHOT[:length])
-    for bit in range(len(SNAPSHOT) * 8):
-        changed = bytearray(SNAPSHOT)
-        changed[bit // 8] ^= 1 << bit % 8
-        with pytest.raises(plasmid.Error) as caught:
-            plasmid.Host.restore(changed)
-        assert isinstance(caught.value, plasmid.DecodeError | plasmid.ForeignError)
-    for other in (b"", b"x", full().initiate(), SNAPSHOT + b"\0", SNAPSHOT * 2):
-        with pytest.raises(plasmid.DecodeError):
-            plasmid.Host.restore(other)
 
 
 def check_usable(host: plasmid.Host) -> None:

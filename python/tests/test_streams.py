@@ -14,28 +14,6 @@ def pair() -> tuple[plasmid.Host, plasmid.Host]:
     return a, b
 
 
-def test_in_pull_mode_only_the_initiator_receives_updates() -> None:
-    a, b = pair()
-    stream, responder = a.create_stream(), b.exchange()
-    assert not stream.finished
-    assert not responder.finished
-    pump(stream, responder)
-    assert stream.finished
-    assert responder.finished
-    assert stream.rounds == responder.rounds == 1
-    assert a.get("l", participant="b") == "2"
-    assert b.participants() == ["b"]
-    stream.gossip()
-    assert stream.transmit() == b""
-
-
-@pytest.mark.parametrize("chunk", [1, 2, 7, None])
-def test_in_push_pull_mode_both_ends_receive_updates(chunk: int | None) -> None:
-    a, b = pair()
-    pump(a.create_stream(mode="push-pull"), b.exchange(), chunk)
-    assert state(a) == state(b) == {"a": [(1, "k", "1")], "b": [(1, "l", "2")]}
-
-
 def test_a_connection_can_carry_many_rounds() -> None:
     a, b = pair()
     stream, responder = (
@@ -52,30 +30,6 @@ def test_a_connection_can_carry_many_rounds() -> None:
     assert stream.rounds == responder.rounds == 5
     assert not stream.finished
     assert not responder.finished
-
-
-def test_the_next_round_starts_after_the_last_message() -> None:
-    a, b = pair()
-    stream, responder = (
-        a.create_stream(one_round=False, mode="push-pull"),
-        b.exchange(one_round=False),
-    )
-    stream.gossip()
-    responder.receive(stream.transmit())
-    stream.receive(responder.transmit())
-    stream.gossip()
-    # These are the Ack of the first round and the Syn of the second one.
-    ack, syn = stream.transmit(), stream.transmit()
-    assert ack
-    assert syn
-    assert stream.transmit() == b""
-    assert responder.rounds == 0
-    responder.receive(ack + syn)
-    assert b.get("k", participant="a") == "1"
-    stream.receive(responder.transmit())
-    assert stream.rounds == 2
-    pump(stream, responder)
-    assert stream.rounds == responder.rounds == 2
 
 
 def test_repr_contains_the_number_of_rounds() -> None:

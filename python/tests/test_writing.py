@@ -32,14 +32,6 @@ def test_a_deletion_stays_in_the_history() -> None:
     assert b.get("k", participant="a") == "2"
 
 
-def test_deleting_a_missing_key_changes_nothing() -> None:
-    host = plasmid.Host("a")
-    assert host.delete("absent") == 0
-    host["k"] = "v"
-    assert host.delete("absent") == host.delete("absent") == 1
-    assert host.max_version() == 1
-
-
 def test_del_raises_a_key_error_for_a_missing_key() -> None:
     host = plasmid.Host("a")
     host["k"] = "v"
@@ -51,61 +43,12 @@ def test_del_raises_a_key_error_for_a_missing_key() -> None:
     assert host.max_version() == 2
 
 
-def test_a_host_deletes_its_expired_keys() -> None:
-    a, b = plasmid.Host("a"), plasmid.Host("b")
-    a.tick(NOW)
-    assert a.set("k", "v", ttl_ms=1000) == 1
-    a.set("stays", "v")
-    exchange(a, b)
-    a.tick(NOW + 999)
-    assert a["k"] == "v"
-    # The clocks of other hosts do not matter.
-    b.tick(NOW * 2)
-    assert b.get("k", participant="a") == "v"
-    a.tick(NOW + 1000)
-    assert a.keys() == ["stays"]
-    exchange(a, b)
-    assert b.keys("a") == ["stays"]
-    assert a.max_version() == 3
-
-
 def test_a_ttl_starts_at_the_first_tick() -> None:
     host = plasmid.Host("a")
     host.set("k", "v", 1000)
     host.tick(NOW)
     assert "k" in host
     host.tick(NOW + 1000)
-    assert "k" not in host
-
-
-@pytest.mark.parametrize("again", ["set", "delete", "batch"])
-def test_a_later_change_of_the_key_cancels_its_ttl(again: str) -> None:
-    host = plasmid.Host("a")
-    host.tick(NOW)
-    host.set("k", "v", 1000)
-    if again == "batch":
-        with host.batch() as batch:
-            batch.set("k", "w")
-    elif again == "delete":
-        host.delete("k")
-        host.set("k", "w")
-    else:
-        host.set("k", "w")
-    version = host.max_version()
-    host.tick(NOW * 2)
-    assert (host["k"], host.max_version()) == ("w", version)
-
-
-def test_a_clock_that_is_set_back_does_not_stop_the_host() -> None:
-    host = plasmid.Host("a")
-    host.tick(NOW)
-    host.set("k", "v", 1000)
-    # After the time jumps back, the host's clock continues from where it was.
-    host.tick(5_000)
-    assert "k" in host
-    host.tick(5_999)
-    assert "k" in host
-    host.tick(6_000)
     assert "k" not in host
 
 
@@ -133,59 +76,6 @@ def test_compaction_removes_replaced_values_at_all_hosts() -> None:
     assert (caught.value.limit, caught.value.value) == ("version", 100)
 
 
-def test_compaction_never_splits_a_batch() -> None:
-    def partly_deleted() -> plasmid.Host:
-        host = plasmid.Host("a", auto_compact=False)
-        host["k"] = "old"
-        with host.batch() as batch:
-            batch.set("k", "v")
-            batch.set("l", "v")
-        del host["k"]
-        return host
-
-    # The batch stays because "l" still has its value. So the later deletion of "k" stays too.
-    host = partly_deleted()
-    assert host.compact(3) == host.gc_version() == 2
-    assert host.history("k") == [(3, None), (2, "v")]
-    assert host.compact(3) == 2
-    # Without `up_to`, the host sets "l" again, and then removes the batch.
-    host = partly_deleted()
-    assert host.compact() >= 3
-    assert host.history("k") == []
-    assert host.updates() == [(4, "l", "v")]
-    assert host.keys() == ["l"]
-    other = plasmid.Host("b")
-    exchange(host, other)
-    assert other.updates("a") == host.updates()
-    version = host.max_version()
-    assert (host.compact(), host.max_version()) == (host.gc_version(), version)
-
-
-def test_compaction_is_automatic_unless_disabled() -> None:
-    def count_updates(host: plasmid.Host) -> int:
-        for value in range(5000):
-            host["k"] = value
-        assert host["k"] == "4999"
-        return len(host.updates())
-
-    assert count_updates(plasmid.Host("a")) < 2500
-    assert count_updates(plasmid.Host("a", auto_compact=True)) < 2500
-    assert count_updates(plasmid.Host("a", auto_compact=False)) == 5000
-
-
-def test_old_tombstones_are_removed() -> None:
-    host = plasmid.Host("a", tombstone_age_ms=1000)
-    host["large"] = "x" * 1000
-    host["k"] = "v"
-    host.tick(NOW)
-    del host["k"]
-    host.tick(NOW + 999)
-    assert host.history("k")
-    host.tick(NOW + 2000)
-    assert host.history("k") == []
-    assert host.gc_version() >= 3
-
-
 def test_a_batch_has_one_version() -> None:
     a, b = plasmid.Host("a", auto_compact=False), plasmid.Host("b")
     a["old"] = "v"
@@ -203,16 +93,6 @@ def test_a_batch_has_one_version() -> None:
     assert a.updates() == b.updates("a")
     assert a.updates()[1:] == [(2, "k", "2"), (2, "l", "3"), (2, "old", None)]
     assert repr(batch) == "plasmid.Batch(keys=3, version=2)"
-
-
-def test_an_empty_batch_changes_nothing() -> None:
-    host = plasmid.Host("a")
-    host["k"] = "v"
-    with host.batch() as empty:
-        pass
-    with host.batch() as absent:
-        absent.delete("absent")
-    assert empty.version == absent.version == host.max_version() == 1
 
 
 def test_a_failed_block_writes_nothing() -> None:
@@ -267,83 +147,6 @@ def test_a_host_can_have_several_open_batches() -> None:
     assert host.history("k") == [(3, "outer"), (2, "inner"), (1, "direct")]
 
 
-def test_a_host_that_left_does_not_write_until_renew() -> None:
-    a, b = plasmid.Host("a", generation=1), plasmid.Host("b")
-    a["k"] = b["k"] = "v"
-    exchange(a, b)
-    version = a.leave()
-    assert version > 1
-    assert a.leave() == version
-    assert (a.status("a"), a.items(), len(a)) == ("left", [], 0)
-    writes: list[Callable[[], object]] = [
-        lambda: a.set("k", "w"),
-        lambda: a.set("k", "w", 1),
-        lambda: a.delete("k"),
-        a.compact,
-        lambda: a.evict("b"),
-    ]
-    for write in writes:
-        with pytest.raises(plasmid.LeftError):
-            write()
-    with pytest.raises(plasmid.LeftError), a.batch() as batch:
-        batch.set("k", "w")
-    assert a.max_version() == version
-    exchange(a, b)
-    assert b.status("a") == "left"
-    assert b.participants() == ["b"]
-    assert b.participants("left") == ["a"]
-    assert b.items("a") == []
-    assert a.renew() == a.generation > 1
-    assert a.set("k", "back") == version + 1
-    exchange(a, b)
-    assert (b.status("a"), b.get("k", participant="a")) == ("present", "back")
-
-
-def test_an_evicted_host_that_still_runs_rejoins() -> None:
-    a, b, c = (plasmid.Host(name, generation=1) for name in "abc")
-    for host in (a, b, c):
-        host["k"] = "v"
-    exchange(a, b)
-    exchange(b, c)
-    exchange(b, c)
-    version = b.evict("a")
-    assert version == b.max_version() == 2
-    assert b.evict("a") == 2
-    assert b.status("a") == "evicted"
-    assert b.get("k", participant="a") is None
-    exchange(b, c)
-    assert c.participants("evicted") == ["a"]
-    assert c.participants() == ["b", "c"]
-    exchange(a, c)
-    exchange(a, c)
-    assert a.generation > 1
-    assert a.items() == [("k", "v")]
-    assert (c.status("a"), c.get("k", participant="a")) == ("present", "v")
-    assert c.generation_of("a") == a.generation == a.generation_of("a")
-    assert c.generation_of("nobody") is None
-
-
-def test_a_host_that_left_and_was_evicted_stays_gone() -> None:
-    a, b = plasmid.Host("a", generation=1), plasmid.Host("b")
-    a["k"] = b["k"] = "v"
-    exchange(a, b)
-    a.leave()
-    exchange(a, b)
-    b.evict("a")
-    exchange(a, b)
-    exchange(a, b)
-    assert a.status("a") == b.status("a") == "evicted"
-    assert a.participants("evicted") == ["a"]
-    with pytest.raises(plasmid.LeftError):
-        a["k"] = "w"
-    assert a.renew() > 1
-    a["k"] = "back"
-    exchange(a, b)
-    exchange(a, b)
-    assert a.status("a") == b.status("a") == "present"
-    assert b.get("k", participant="a") == "back"
-
-
 def test_evict_refuses_unknown_participants_and_the_host_itself() -> None:
     host = plasmid.Host("a")
     with pytest.raises(plasmid.UnknownParticipantError) as unknown:
@@ -389,21 +192,6 @@ def is_refused(host: plasmid.Host) -> bool:
         assert "another process runs under this host's id" in str(error)
         return True
     return False
-
-
-def test_generations_far_ahead_of_the_clock_are_refused() -> None:
-    def status_after_gossip(host: plasmid.Host) -> str | None:
-        absurd = plasmid.Host("b", generation=2**62)
-        absurd["k"] = "v"
-        exchange(host, absurd)
-        return host.status("b")
-
-    assert status_after_gossip(plasmid.Host("a")) == "present"
-    wary, trusting = plasmid.Host("a"), plasmid.Host("a", generation_ahead_ms=0)
-    for host in (wary, trusting):
-        host.tick(1_700_000_000_000)
-    assert status_after_gossip(wary) is None
-    assert status_after_gossip(trusting) == "present"
 
 
 def test_tick_refuses_seconds() -> None:

@@ -1,5 +1,4 @@
-// Budgets: the capacity of the output buffer limits the size of a message, and larger updates are
-// sent in fragments.
+// Budgets: the capacity of the output buffer limits the size of a message.
 
 #include "hosts.h"
 
@@ -85,98 +84,9 @@ static void the_message_limit_bounds_every_budget(void) {
   plasmid_host_free(b);
 }
 
-static void updates_that_do_not_fit_are_reported(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *c = host_of("c", NULL);
-  static char value[3000];
-  OK(plasmid_host_set(a, BYTES("k"), value, sizeof value, NULL));
-  OK(plasmid_host_set(a, BYTES("small"), BYTES("v"), NULL));
-  OK(plasmid_host_set(c, BYTES("small"), BYTES("v"), NULL));
-  exchange(a, c);
-  char message[512];
-  size_t needed = 1;
-  OK(plasmid_host_room_needed(a, &needed));
-  CHECK(needed == 0);
-  OK(plasmid_host_initiate(b, message, sizeof message, &len));
-  OK(plasmid_host_receive(a, message, len, message, sizeof message, &len, NULL));
-  OK(plasmid_host_room_needed(a, &needed));
-  CHECK(needed > sizeof value && needed < sizeof out);
-  OK(plasmid_host_receive(b, message, len, NULL, 0, &len, NULL));
-  // The large update delays later updates of its own participant, but not those of other
-  // participants.
-  CHECK(version_of(b, "a") == 0 && version_of(b, "c") == 1);
-  OK(plasmid_host_initiate(b, out, sizeof out, &len));
-  OK(plasmid_host_receive(a, out, len, out, needed, &len, NULL));
-  OK(plasmid_host_receive(b, out, len, NULL, 0, &len, NULL));
-  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
-  CHECK(len == sizeof value);
-  exchange(b, a);
-  CHECK(version_of(b, "a") == 2);
-  OK(plasmid_host_room_needed(a, &needed));
-  CHECK(needed == 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-  plasmid_host_free(c);
-}
-
-// An update that exceeds the budget still arrives, without delaying other participants' updates.
-static void large_updates_arrive_in_fragments(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *c = host_of("c", NULL);
-  static char value[20000];
-  for (size_t at = 0; at < sizeof value; at++) value[at] = (char)(at * 7 % 251);
-  OK(plasmid_host_set(a, BYTES("k"), value, sizeof value, NULL));
-  OK(plasmid_host_set(c, BYTES("small"), BYTES("v"), NULL));
-  exchange(a, c);
-  char message[512];
-  int exchanges = 0;
-  while (version_of(b, "a") == 0) {
-    CHECK(exchanges < 200);
-    OK(plasmid_host_initiate(b, message, sizeof message, &len));
-    OK(plasmid_host_receive(a, message, len, message, sizeof message, &len, NULL));
-    CHECK(len > 0 && len <= sizeof message);
-    OK(plasmid_host_receive(b, message, len, NULL, 0, &len, NULL));
-    exchanges++;
-    CHECK(exchanges < 3 || version_of(b, "c") == 1);
-  }
-  static char arrived[sizeof value + 1];
-  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), arrived, sizeof arrived, &len));
-  CHECK(len == sizeof value && memcmp(arrived, value, len) == 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-  plasmid_host_free(c);
-}
-
-// An update at the message limit leaves no space for the message header, so it is sent in
-// fragments.
-static void an_update_can_be_as_large_as_a_message(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_message_bytes(config, 1000));
-  plasmid_host *a = host_of("a", config), *b = host_of("b", config);
-  plasmid_config_free(config);
-  static char value[1000];
-  size_t value_len = sizeof value;
-  CHECK_STATUS(PLASMID_LIMIT, plasmid_host_set(a, BYTES("k"), value, value_len, NULL));
-  OK(plasmid_host_error(a, PLASMID_LIMIT, out, sizeof out - 1, &len));
-  out[len] = 0;
-  CHECK(strstr(out, "message_bytes") != NULL);
-  while (plasmid_host_set(a, BYTES("k"), value, value_len, NULL) != PLASMID_OK) value_len--;
-  CHECK(value_len > 980);
-  for (int exchanges = 0; version_of(b, "a") == 0; exchanges++) {
-    CHECK(exchanges < 10);
-    exchange(b, a);
-  }
-  OK(plasmid_host_get_from(b, BYTES("a"), BYTES("k"), out, sizeof out, &len));
-  CHECK(len == value_len);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 int main(void) {
   the_capacity_is_the_budget();
   out_may_overlap_data();
   the_message_limit_bounds_every_budget();
-  updates_that_do_not_fit_are_reported();
-  large_updates_arrive_in_fragments();
-  an_update_can_be_as_large_as_a_message();
   return 0;
 }

@@ -1,4 +1,4 @@
-// Following the changes of a host: the kinds of changes, readers, cursors, and filters.
+// Following the changes of a host: readers and cursors.
 
 #include "hosts.h"
 
@@ -98,62 +98,6 @@ static void check_refused_cursor(plasmid_host *host, const cursor *at) {
   changes = reader_at(host, &START, 0, "", "");
   CHECK(after_reset > 0 && after_reset == count(changes));
   plasmid_changes_free(changes);
-}
-
-static void a_reader_gets_everything_and_then_the_changes(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("1"), NULL));
-  OK(plasmid_host_set(a, BYTES("empty"), NULL, 0, NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("2"), NULL));
-  exchange(a, b);
-  OK(plasmid_host_set(b, BYTES("own"), BYTES("v"), NULL));
-
-  cursor at = START;
-  const char *all = page_text(reader_at(b, &START, 1024, "", ""), &at);
-  CHECK(strstr(all, "join a 3\n") && strstr(all, "set a 2 empty \n"));
-  CHECK(strstr(all, "set a 3 k 2\n") && !strstr(all, "k 1"));
-  CHECK(strstr(all, "join b 1\nset b 1 own v\n"));
-  CHECK(at.len > 0);
-  PAGE_IS("", reader_at(b, &at, 1024, "", ""), &at);
-
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("3"), NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("4"), NULL));
-  OK(plasmid_host_delete(a, BYTES("empty"), NULL));
-  exchange(a, b);
-  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", reader_at(b, &at, 1024, "", ""), NULL);
-  // A cursor can be used again, and returns the same changes.
-  PAGE_IS("set a 5 k 4\ndelete a 6 empty\n", reader_at(b, &at, 1024, "", ""), &at);
-  OK(plasmid_host_leave(a, NULL));
-  exchange(a, b);
-  CHECK(version_of(b, "a") == 7);
-  PAGE_IS("leave a 7\n", reader_at(b, &at, 1024, "", ""), &at);
-
-  // An invalid cursor and a truncated cursor both cause a reset.
-  const cursor wrong = {"x", 1};
-  check_refused_cursor(b, &wrong);
-  at.len--;
-  check_refused_cursor(b, &at);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-static void filters_select_changes(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  OK(plasmid_host_set(a, BYTES("load/1"), BYTES("5"), NULL));
-  OK(plasmid_host_set(a, BYTES("role"), BYTES("x"), NULL));
-  OK(plasmid_host_set(b, BYTES("load/1"), BYTES("7"), NULL));
-  exchange(a, b);
-  cursor at = START;
-  const char *of_load = page_text(reader_at(b, &START, 1024, "load/", ""), &at);
-  CHECK(strstr(of_load, "set a 1 load/1 5\n") && strstr(of_load, "set b 1 load/1 7\n"));
-  CHECK(!strstr(of_load, "role"));
-  PAGE_IS("join b 1\nset b 1 load/1 7\n", reader_at(b, &START, 1024, "", "b"), NULL);
-  OK(plasmid_host_set(b, BYTES("role"), BYTES("y"), NULL));
-  PAGE_IS("", reader_at(b, &at, 1024, "load/", ""), NULL);
-  PAGE_IS("set b 2 role y\n", reader_at(b, &at, 1024, "", "b"), NULL);
-  PAGE_IS("", reader_at(b, &at, 1024, "", "a"), NULL);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // A reader tracks its own position, so the program needs no cursor.
@@ -295,8 +239,6 @@ static void forgotten_participants_are_reported_as_gone(void) {
 }
 
 int main(void) {
-  a_reader_gets_everything_and_then_the_changes();
-  filters_select_changes();
   a_reader_remembers_what_it_has_returned();
   pages_do_not_interrupt_a_reader();
   a_reader_can_outlive_its_host();

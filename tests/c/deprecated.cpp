@@ -1,4 +1,4 @@
-// The deprecated names of plasmid.hpp, used as programs of release a18b765 use them.
+// The deprecated names of plasmid.hpp, used as programs of the first release use them.
 
 #include <type_traits>
 

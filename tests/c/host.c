@@ -238,41 +238,6 @@ static void every_host_gets_a_new_nonce(void) {
   plasmid_host_free(b);
 }
 
-// The host with the lower generation detects the conflict, from a message of the other host. Either
-// host can have the lower one, so run a round in each direction.
-static void two_processes_with_one_id_are_noticed(void) {
-  plasmid_host *a = host_of("twin", NULL), *b = host_of("twin", NULL);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("a"), NULL));
-  OK(plasmid_host_set(b, BYTES("k"), BYTES("b"), NULL));
-  exchange(a, b);
-  exchange(b, a);
-  CHECK(conflicts(a) + conflicts(b) > 0);
-  OK(plasmid_host_get(a, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("a", out, len));
-  OK(plasmid_host_get(b, BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("b", out, len));
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-static void updates_over_a_limit_are_skipped_and_counted(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_value_bytes(config, 3));
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", config);
-  plasmid_config_free(config);
-  OK(plasmid_host_set(a, BYTES("short"), BYTES("v"), NULL));
-  OK(plasmid_host_set(a, BYTES("long"), BYTES("value"), NULL));
-  exchange(a, b);
-  uint64_t count = 0, version = 0;
-  OK(plasmid_host_skipped(b, &count));
-  CHECK(count == 1);
-  OK(plasmid_host_max_version(b, BYTES("a"), &version));
-  CHECK(version == 1);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 // Every value of `state_bytes` is valid. With 0, the host stores no copies of other maps.
 static void the_state_can_have_any_limit(void) {
   const uint64_t limits[] = {0, 1, UINT64_MAX};
@@ -290,20 +255,6 @@ static void the_state_can_have_any_limit(void) {
     plasmid_host_free(a);
     plasmid_host_free(b);
   }
-}
-
-// Other hosts do not know a participant that has never set a key.
-static void one_key_makes_a_participant_known(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  uint64_t version = 77;
-  exchange(a, b);
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_max_version(b, BYTES("a"), &version));
-  OK(plasmid_host_set(a, BYTES("k"), NULL, 0, NULL));
-  exchange(a, b);
-  OK(plasmid_host_max_version(b, BYTES("a"), &version));
-  CHECK(version == 1);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // Iterators are unaffected by later changes to the host, and by freeing the host.
@@ -394,10 +345,7 @@ int main(void) {
   the_same_seed_gives_the_same_bytes();
   every_host_gets_a_new_seed();
   every_host_gets_a_new_nonce();
-  two_processes_with_one_id_are_noticed();
-  updates_over_a_limit_are_skipped_and_counted();
   the_state_can_have_any_limit();
-  one_key_makes_a_participant_known();
   iteration();
   without_history();
   return 0;

@@ -15,7 +15,7 @@ static plasmid_host *host_of(const char *id, const plasmid_config *config) {
 }
 
 // Run one round, initiated by `a`. All its messages pass through the buffer `out`.
-static void exchange(plasmid_host *a, plasmid_host *b) {
+static inline void exchange(plasmid_host *a, plasmid_host *b) {
   OK(plasmid_host_initiate(a, out, sizeof out, &len));
   plasmid_host *to = b;
   for (int sent = 0; len > 0; sent++) {
@@ -26,7 +26,7 @@ static void exchange(plasmid_host *a, plasmid_host *b) {
 }
 
 // The version of `host`'s copy of a participant, or 0 if the participant is unknown.
-static uint64_t version_of(const plasmid_host *host, const char *participant) {
+static inline uint64_t version_of(const plasmid_host *host, const char *participant) {
   uint64_t version = 0;
   const plasmid_status status =
       plasmid_host_max_version(host, participant, strlen(participant), &version);

@@ -1,4 +1,4 @@
-// The presence of participants: leaving, eviction, rejoining, id conflicts and liveness.
+// The presence of participants: leaving, eviction, rejoining and liveness.
 
 #include "hosts.h"
 
@@ -109,7 +109,6 @@ static void evicting(void) {
   OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
   exchange(a, b);
   exchange(b, c);
-  const uint64_t before = generation(a);
   uint64_t version = 77;
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_evict(b, BYTES("nobody"), &version));
   CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_evict(b, BYTES("b"), &version));
@@ -121,40 +120,9 @@ static void evicting(void) {
   exchange(b, c);
   CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_EVICTED);
   CHECK(participants_are(c, "b c ", "", "a ", "a b c ") && keys_of(c, "a") == 0);
-
-  // The evicted participant is still running, so it rejoins automatically.
-  for (int i = 0; i < 3; i++) {
-    exchange(a, c);
-    exchange(b, c);
-  }
-  CHECK(generation(a) > before && presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
-  CHECK(keys_of(b, "a") == 1 && generation_of(b, "a") == generation(a));
   plasmid_host_free(a);
   plasmid_host_free(b);
   plasmid_host_free(c);
-}
-
-// A participant that is evicted after leaving does not rejoin automatically. Even its own host
-// shows it as evicted, until plasmid_host_renew.
-static void evicted_after_leaving(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
-  exchange(a, b);
-  OK(plasmid_host_leave(a, NULL));
-  exchange(a, b);
-  OK(plasmid_host_evict(b, BYTES("a"), NULL));
-  exchange(a, b);
-  exchange(a, b);
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_EVICTED);
-  CHECK(presence_of(a, "a") == PLASMID_PARTICIPANT_EVICTED);
-  check_writes_return(PLASMID_LEFT, a);
-  OK(plasmid_host_renew(a, NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("w"), NULL));
-  exchange(a, b);
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT && keys_of(b, "a") == 1);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // Beyond `max_departed`, the host keeps only the departed participants with the highest
@@ -180,37 +148,6 @@ static void forgetting(void) {
   plasmid_host_free(keeper);
 }
 
-// Both hosts detect that they share an id, and the one with the lower generation refuses writes.
-static void two_processes_with_one_id(void) {
-  plasmid_host *a = host_of("twin", NULL), *b = host_of("twin", NULL), *c = host_of("c", NULL);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("a"), NULL));
-  OK(plasmid_host_set(b, BYTES("k"), BYTES("b"), NULL));
-  OK(plasmid_host_set(c, BYTES("k"), BYTES("c"), NULL));
-  for (int i = 0; i < 24; i++) {
-    exchange(a, c);
-    exchange(b, c);
-  }
-  uint64_t of_a = 0, of_b = 0, version = 0;
-  OK(plasmid_host_conflicts(a, &of_a));
-  OK(plasmid_host_conflicts(b, &of_b));
-  CHECK(of_a > 0 && of_b > 0);
-  plasmid_host *stopped = generation(a) < generation(b) ? a : b, *other = stopped == a ? b : a;
-  check_writes_return(PLASMID_CONFLICT, stopped);
-  CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_compact(stopped, PLASMID_ALL, NULL));
-  CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_leave(stopped, NULL));
-  CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_evict(stopped, BYTES("c"), NULL));
-
-  // Once the other host is gone, plasmid_host_renew clears the conflict.
-  plasmid_host_free(other);
-  OK(plasmid_host_renew(stopped, NULL));
-  OK(plasmid_host_set(stopped, BYTES("k"), BYTES("w"), &version));
-  exchange(stopped, c);
-  OK(plasmid_host_get_from(c, BYTES("twin"), BYTES("k"), out, sizeof out, &len));
-  CHECK(IS("w", out, len) && version_of(c, "twin") == version);
-  plasmid_host_free(stopped);
-  plasmid_host_free(c);
-}
-
 static void evidence_of_life(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
@@ -226,6 +163,7 @@ static void evidence_of_life(void) {
   uint64_t ms = 77;
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_last_heard(b, BYTES("a"), &ms));
   CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_staleness(b, BYTES("a"), &ms));
+  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_acked_version(b, BYTES("nobody"), &ms));
   CHECK(ms == 77);
 
   const uint64_t start = UINT64_C(1700000000000);
@@ -258,40 +196,6 @@ static void evidence_of_life(void) {
   plasmid_host_free(b);
 }
 
-// `a` learns which version of its map `b` has, regardless of which host initiates the rounds.
-static void acknowledgements(int a_starts) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL);
-  plasmid_host *const first = a_starts ? a : b, *const second = a_starts ? b : a;
-  uint64_t version = 77;
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_set(b, BYTES("k"), BYTES("v"), NULL));
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_acked_version(a, BYTES("b"), &version));
-  CHECK(version == 77);
-  exchange(first, second);
-  exchange(first, second);
-  OK(plasmid_host_acked_version(a, BYTES("b"), &version));
-  CHECK(version == 1);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("w"), NULL));
-  OK(plasmid_host_acked_version(a, BYTES("b"), &version));
-  CHECK(version == 1);
-  exchange(first, second);
-  exchange(first, second);
-  OK(plasmid_host_acked_version(a, BYTES("b"), &version));
-  CHECK(version == 2);
-  OK(plasmid_host_leave(a, NULL));
-  exchange(first, second);
-  exchange(first, second);
-  OK(plasmid_host_acked_version(a, BYTES("b"), &version));
-  CHECK(version == 3);
-  uint64_t count = 77;
-  OK(plasmid_host_acked_by(a, 3, &count));
-  CHECK(count == 1);
-  OK(plasmid_host_acked_by(a, 4, &count));
-  CHECK(count == 0);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 // A host with a clock refuses a generation that is far ahead of its clock.
 static void generations_from_the_future(void) {
   plasmid_config *config = NULL;
@@ -316,12 +220,8 @@ static void generations_from_the_future(void) {
 int main(void) {
   leaving();
   evicting();
-  evicted_after_leaving();
   forgetting();
-  two_processes_with_one_id();
   evidence_of_life();
-  acknowledgements(0);
-  acknowledgements(1);
   generations_from_the_future();
   return 0;
 }

@@ -27,42 +27,6 @@ static plasmid_host *host_at(const char *id, uint64_t now_ms, const plasmid_conf
   return host;
 }
 
-static void the_newest_write_wins_at_every_host(void) {
-  plasmid_host *a = host_at("a", NOW, NULL), *b = host_at("b", NOW, NULL);
-  uint64_t first = 0, second = 0;
-  OK(plasmid_shared_set(a, BYTES("flag"), BYTES("on"), &first));
-  CHECK(first > 0 && shows(a, "flag", "on") && shows(b, "flag", NULL));
-  CHECK(version_of(a, "a") == 0);  // The map of the host itself has not changed.
-  exchange(a, b);
-  CHECK(shows(b, "flag", "on"));
-
-  // b has seen a's write, so b's write wins even though its system clock was set back an hour.
-  OK(plasmid_host_tick(b, NOW - 3600000));
-  OK(plasmid_shared_set(b, BYTES("flag"), BYTES("off"), &second));
-  CHECK(second > first);
-  exchange(a, b);
-  CHECK(shows(a, "flag", "off") && shows(b, "flag", "off"));
-
-  // The value stays when its writer leaves. A host that has left can still write shared keys.
-  OK(plasmid_host_leave(b, NULL));
-  exchange(a, b);
-  CHECK(shows(a, "flag", "off"));
-  OK(plasmid_shared_set(b, BYTES("flag"), BYTES("late"), NULL));
-  exchange(a, b);
-  CHECK(shows(a, "flag", "late"));
-
-  OK(plasmid_shared_delete(a, BYTES("flag"), &first));
-  CHECK(first > second);
-  exchange(a, b);
-  CHECK(shows(b, "flag", NULL) && key_count(b) == 0);
-  // The key has no value any more, so nothing changes.
-  OK(plasmid_shared_delete(b, BYTES("flag"), &first));
-  CHECK(first == 0);
-  OK(plasmid_shared_delete(b, BYTES("flag"), NULL));
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 static void values_expire(void) {
   plasmid_host *a = host_at("a", NOW, NULL), *b = host_at("b", NOW, NULL);
   uint64_t version = 0;
@@ -93,6 +57,10 @@ static void entries_are_sorted_by_key(void) {
   OK(plasmid_shared_set(host, BYTES("b"), NULL, 0, &versions[1]));
   OK(plasmid_shared_set(host, BYTES("gone"), BYTES("4"), NULL));
   OK(plasmid_shared_delete(host, BYTES("gone"), NULL));
+  // Deleting a key without a value gives the version 0.
+  uint64_t none = 77;
+  OK(plasmid_shared_delete(host, BYTES("gone"), &none));
+  CHECK(none == 0);
   OK(plasmid_host_set(host, BYTES("a"), BYTES("own"), NULL));
   plasmid_entries *entries = NULL;
   OK(plasmid_shared_entries(host, &entries));
@@ -243,7 +211,6 @@ static void writes_are_durable(const char *dir) {
 }
 
 int main(int argc, char **argv) {
-  the_newest_write_wins_at_every_host();
   values_expire();
   entries_are_sorted_by_key();
   a_short_buffer_gets_the_needed_length();

@@ -91,54 +91,8 @@ static void options_come_from_the_config(void) {
   plasmid_config_free(config);
 }
 
-// Restoring the snapshot of a host that has left makes it rejoin, with an empty map.
-static void a_host_that_has_left_comes_back(void) {
-  plasmid_host *a = host_of("a", NULL), *b = host_of("b", NULL), *restored = NULL;
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_leave(a, NULL));
-  exchange(a, b);
-  plasmid_slice all;
-  plasmid_bytes *bytes = snapshot_of(a, &all);
-  plasmid_host_free(a);
-  OK(plasmid_host_restore(all.data, all.len, NULL, &restored));
-  plasmid_bytes_free(bytes);
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_get(restored, BYTES("k"), out, sizeof out, &len));
-  uint64_t version = 0;
-  OK(plasmid_host_set(restored, BYTES("k"), BYTES("w"), &version));
-  CHECK(version == 3);
-  exchange(restored, b);
-  uint32_t status = 0;
-  OK(plasmid_host_presence(b, BYTES("a"), &status));
-  CHECK(status == PLASMID_PARTICIPANT_PRESENT);
-  plasmid_host_free(restored);
-  plasmid_host_free(b);
-}
-
-// Truncated and changed bytes are refused.
-static void damaged_bytes_are_refused(void) {
-  plasmid_host *host = host_of("a", NULL), *restored = NULL;
-  OK(plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL));
-  plasmid_slice all;
-  plasmid_bytes *bytes = snapshot_of(host, &all);
-  plasmid_host_free(host);
-  CHECK(all.len < sizeof out);
-  for (size_t cut = 0; cut < all.len; cut++)
-    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(all.data, cut, NULL, &created));
-  memcpy(out, all.data, all.len);
-  for (size_t at = 0; at < all.len; at++) {
-    out[at] = (char)(out[at] ^ 0x10);
-    FAILS_WITH(PLASMID_MALFORMED, host, plasmid_host_restore(out, all.len, NULL, &created));
-    out[at] = (char)(out[at] ^ 0x10);
-  }
-  OK(plasmid_host_restore(out, all.len, NULL, &restored));
-  plasmid_host_free(restored);
-  plasmid_bytes_free(bytes);
-}
-
 int main(void) {
   a_restored_host_continues();
   options_come_from_the_config();
-  a_host_that_has_left_comes_back();
-  damaged_bytes_are_refused();
   return 0;
 }

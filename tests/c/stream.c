@@ -1,4 +1,4 @@
-// Streams and exchanges: arbitrary chunk sizes, rounds, modes and errors.
+// Streams and exchanges: ownership, modes and errors.
 
 #include "check.h"
 
@@ -62,98 +62,6 @@ static uint64_t rounds(const plasmid_stream *stream, const plasmid_exchange *exc
 static int knows(const plasmid_host *host, const char *participant) {
   uint64_t version = 0;
   return plasmid_host_max_version(host, participant, strlen(participant), &version) == PLASMID_OK;
-}
-
-static void one_round(uint32_t mode, size_t step) {
-  plasmid_host *a = host_of("a"), *b = host_of("b");
-  OK(plasmid_host_set(a, BYTES("color"), BYTES("red"), NULL));
-  OK(plasmid_host_set(b, BYTES("shape"), BYTES("round"), NULL));
-  plasmid_stream *stream = stream_of(a, 1, mode);
-  plasmid_exchange *exchange = exchange_of(b, 1);
-  CHECK(!is_finished(stream) && !exchange_is_finished(exchange));
-  transfer(stream, exchange, step);
-  CHECK(is_finished(stream) && exchange_is_finished(exchange));
-  CHECK(rounds(stream, exchange) == 1);
-  CHECK(knows(a, "b"));
-  CHECK(knows(b, "a") == (mode == PLASMID_PUSH_PULL));
-
-  // The only round is complete, so asking for another one has no effect.
-  OK(plasmid_stream_gossip(stream));
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  CHECK(len == 0);
-  plasmid_stream_free(stream);
-  plasmid_exchange_free(exchange);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-static void many_rounds(void) {
-  plasmid_host *a = host_of("a"), *b = host_of("b");
-  plasmid_stream *stream = stream_of(a, 0, PLASMID_PULL);
-  plasmid_exchange *exchange = exchange_of(b, 0);
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  CHECK(len == 0);
-  for (uint64_t round = 1; round <= 5; round++) {
-    OK(plasmid_host_set(b, BYTES("round"), &round, sizeof round, NULL));
-    OK(plasmid_stream_gossip(stream));
-    transfer(stream, exchange, 100);
-    uint64_t known = 0;
-    OK(plasmid_host_get_from(a, BYTES("b"), BYTES("round"), &known, sizeof known, &len));
-    CHECK(len == sizeof known && known == round);
-    CHECK(rounds(stream, exchange) == round);
-    CHECK(!is_finished(stream) && !exchange_is_finished(exchange));
-  }
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-  plasmid_exchange_free(exchange);
-  plasmid_stream_free(stream);
-}
-
-// A round that is requested while the previous round's Ack is still pending starts only after that
-// Ack has been transmitted.
-static void a_round_waits_for_the_one_before(void) {
-  plasmid_host *a = host_of("a"), *b = host_of("b");
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  plasmid_stream *stream = stream_of(a, 0, PLASMID_PUSH_PULL);
-  plasmid_exchange *exchange = exchange_of(b, 0);
-  uint64_t count = 77;
-  OK(plasmid_stream_gossip(stream));
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  OK(plasmid_exchange_receive(exchange, out, len));
-  OK(plasmid_exchange_transmit(exchange, out, sizeof out, &len));
-  OK(plasmid_stream_receive(stream, out, len));
-  OK(plasmid_stream_rounds(stream, &count));
-  CHECK(count == 1);
-  OK(plasmid_exchange_rounds(exchange, &count));
-  CHECK(count == 0);
-
-  OK(plasmid_stream_gossip(stream));
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  OK(plasmid_exchange_receive(exchange, out, len));
-  CHECK(knows(b, "a") && rounds(stream, exchange) == 1);
-  OK(plasmid_exchange_transmit(exchange, out, sizeof out, &len));
-  CHECK(len == 0);
-  transfer(stream, exchange, sizeof out);
-  CHECK(rounds(stream, exchange) == 2);
-  plasmid_stream_free(stream);
-  plasmid_exchange_free(exchange);
-
-  // A pull round has no Ack, so the responder counts it as complete once it has built its answer.
-  stream = stream_of(a, 0, PLASMID_PULL);
-  exchange = exchange_of(b, 0);
-  OK(plasmid_stream_gossip(stream));
-  OK(plasmid_stream_transmit(stream, out, sizeof out, &len));
-  OK(plasmid_exchange_receive(exchange, out, len));
-  OK(plasmid_exchange_rounds(exchange, &count));
-  CHECK(count == 1);
-  OK(plasmid_exchange_transmit(exchange, out, sizeof out, &len));
-  CHECK(len > 0);
-  OK(plasmid_stream_receive(stream, out, len));
-  CHECK(rounds(stream, exchange) == 1);
-  plasmid_stream_free(stream);
-  plasmid_exchange_free(exchange);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
 }
 
 // Both ends of a stream still work after both hosts were freed.
@@ -227,13 +135,6 @@ static void an_error_is_final(void) {
 }
 
 int main(void) {
-  const size_t steps[] = {1, 2, 3, 7, 64, sizeof out};
-  for (size_t i = 0; i < sizeof steps / sizeof *steps; i++) {
-    one_round(PLASMID_PULL, steps[i]);
-    one_round(PLASMID_PUSH_PULL, steps[i]);
-  }
-  many_rounds();
-  a_round_waits_for_the_one_before();
   streams_can_outlive_their_hosts();
   the_mode_is_set_first();
   an_error_is_final();

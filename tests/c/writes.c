@@ -133,51 +133,6 @@ static void compaction(void) {
   plasmid_host_free(b);
 }
 
-// Compaction keeps a batch whole while any of its values is current. PLASMID_ALL rewrites those
-// values first, so that the batch can be removed.
-static void compaction_of_batches(void) {
-  plasmid_host *a = manual("a"), *b = manual("b");
-  plasmid_batch *batch = NULL;
-  OK(plasmid_batch_new(a, &batch));
-  OK(plasmid_batch_set(batch, BYTES("stays"), BYTES("1")));
-  OK(plasmid_batch_set(batch, BYTES("goes"), BYTES("1")));
-  OK(plasmid_batch_commit(batch, NULL));
-  plasmid_batch_free(batch);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("2"), NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("3"), NULL));
-  OK(plasmid_host_delete(a, BYTES("goes"), NULL));
-  exchange(a, b);
-
-  uint64_t version = 77;
-  OK(plasmid_host_compact(a, 4, &version));
-  CHECK(version == 3 && compacted_version(a, "a") == 3);
-  exchange(a, b);
-  plasmid_host *const both[] = {a, b};
-  for (int i = 0; i < 2; i++) {
-    plasmid_entries *entries = NULL;
-    OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
-    next_is(entries, "goes", "1", 1);
-    next_is(entries, "stays", "1", 1);
-    next_is(entries, "k", "3", 3);
-    next_is(entries, "goes", NULL, 4);
-    check_end_and_free(entries);
-  }
-
-  const uint64_t before = version_of(a, "a");
-  OK(plasmid_host_compact(a, PLASMID_ALL, &version));
-  CHECK(version > before && version_of(a, "a") > version);
-  exchange(a, b);
-  for (int i = 0; i < 2; i++) {
-    plasmid_entries *entries = NULL;
-    OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
-    next_is(entries, "k", "3", 3);
-    next_is(entries, "stays", "1", version);
-    check_end_and_free(entries);
-  }
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
 // By default, a host keeps its own map small, however much it writes.
 static void a_host_compacts_automatically(void) {
   plasmid_host *automatic = host_of("a", NULL), *by_hand = manual("b");
@@ -210,7 +165,6 @@ int main(void) {
   deletions();
   keys_expire();
   compaction();
-  compaction_of_batches();
   a_host_compacts_automatically();
   return 0;
 }
