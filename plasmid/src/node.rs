@@ -35,7 +35,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
 use crate::node::control::Control;
-use crate::node::hand_over::HandOver;
+use crate::node::hand_over::{Closing, HandOver};
 use crate::node::network::parse_seeds;
 use crate::sys::wall_clock;
 use crate::wait::news::News;
@@ -228,7 +228,7 @@ impl Node {
         self.control.announce_close(&self.host, self.has_file);
         // A visitor has no departure to announce, and waits for its writes by itself.
         let is_member = !self.control.own_card.is_visitor;
-        self.stop(is_member.then(|| self.hand_over_for_close()).flatten())
+        self.stop(is_member.then(|| self.closing().hand_over_for_close()).flatten())
     }
 
     /// Leaves the cluster, and closes the node. Waits until three other hosts have learned of the
@@ -242,8 +242,12 @@ impl Node {
     /// Otherwise the same as [`Host::leave`].
     pub fn leave(&self, timeout: Duration) -> Result<(), Error> {
         self.host.leave()?;
-        let HandOver { result, lacking } = self.hand_over(timeout);
+        let HandOver { result, lacking } = self.closing().hand_over(timeout);
         self.stop(lacking).and(result)
+    }
+
+    fn closing(&self) -> Closing<'_> {
+        Closing { host: &self.host, control: &self.control, has_file: self.has_file }
     }
 
     /// Whether the node was inherited through a fork. If so, its threads do not exist in this
@@ -255,7 +259,7 @@ impl Node {
     /// Stops the background threads, and closes the host. `lacking` is from the [`HandOver`].
     fn stop(&self, lacking: Option<String>) -> Result<(), Error> {
         if !self.control.is_closing() {
-            self.warn_of_losses(lacking);
+            self.closing().warn_of_losses(lacking);
         }
         self.control.close();
         self.host.lock().wake();

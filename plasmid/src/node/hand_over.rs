@@ -6,7 +6,8 @@ use log::Level;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
-use crate::node::Node;
+use crate::host::Host;
+use crate::node::control::Control;
 use crate::node::deliveries::SharedCounts;
 use crate::sys::{show_warning, wall_clock};
 
@@ -29,7 +30,14 @@ pub(super) struct HandOver {
     pub(super) lacking: Option<String>,
 }
 
-impl Node {
+/// The parts of a node that closing needs.
+pub(super) struct Closing<'a> {
+    pub(super) host: &'a Host,
+    pub(super) control: &'a Control,
+    pub(super) has_file: bool,
+}
+
+impl Closing<'_> {
     /// Hands over in the time that `close` has. Returns the [lacking](HandOver::lacking) member.
     pub(super) fn hand_over_for_close(&self) -> Option<String> {
         let moved = || self.control.stats().bytes_in + self.control.stats().bytes_out;
@@ -51,7 +59,7 @@ impl Node {
     pub(super) fn hand_over(&self, timeout: Duration) -> HandOver {
         // The wait covers only the state at its start, so a later write could be lost.
         self.host.refuse_writes();
-        let counts = SharedCounts::of(&self.host);
+        let counts = SharedCounts::of(self.host);
         let confirmed = self.wait_for_peers(counts.writes, timeout);
         let lacking = match confirmed {
             Ok(true) => None,
