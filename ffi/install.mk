@@ -155,7 +155,7 @@ plasmid_install_shared = install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(lib)
 endif
 
 install: lib = $(DESTDIR)$(LIBDIR)
-install:
+install: ## Installs the C library and the command below PREFIX
 	@test -e $(PLASMID_BUILD)/libplasmid.a || \
 		{ echo "There is no $(PLASMID_BUILD)/libplasmid.a: run make first" >&2; exit 1; }
 	install -d $(lib)/pkgconfig $(lib)/cmake/plasmid $(DESTDIR)$(INCLUDEDIR)
@@ -176,7 +176,7 @@ install:
 	@# systems that have no such cache.
 	@test -n "$(DESTDIR)" || ldconfig 2>/dev/null || true
 
-deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command)
+deb: library $(if $(filter file,$(origin PLASMID_COMMAND)),command) ## Builds Debian packages
 	$(plasmid_make) packages
 
 packages: PLASMID_DEB ?= $(or $(CARGO_TARGET_DIR),target)/deb

@@ -2762,13 +2762,13 @@ plasmid_status plasmid_node_metrics_bytes(const plasmid_node *node,
 #define PLASMID_VERSION_MINOR 1
 
 /** The patch version of this header. */
-#define PLASMID_VERSION_PATCH 0
+#define PLASMID_VERSION_PATCH 1
 
 /** The version of this header as one number, for comparisons: 0x010203 is 1.2.3. */
-#define PLASMID_VERSION_NUMBER 256
+#define PLASMID_VERSION_NUMBER 257
 
 /**
- * Return the version of the linked library, such as `"0.1.0"`. The string is static and
+ * Return the version of the linked library, such as `"0.1.1"`. The string is static and
  * NUL-terminated.
  */
 PLASMID_API const char *plasmid_version(void);
@@ -2788,7 +2788,7 @@ PLASMID_API uint32_t plasmid_abi_version(void);
 /*
  * ---- Deprecated names ---------------------------------------------------------------------------
  *
- * These names of release a18b765 keep working. New programs do not need them.
+ * These names of the first release keep working. New programs do not need them.
  *
  * They cause no warnings by default, so that builds with -Werror keep working too. To get a warning
  * that names the replacement for each use, compile with -DPLASMID_WARN_DEPRECATED.
@@ -2807,7 +2807,7 @@ PLASMID_API uint32_t plasmid_abi_version(void);
 
 /**
  * Deprecated: no function of this header returns this status. A reader with an unusable cursor
- * returns `PLASMID_CHANGE_RESET` instead. In release a18b765 the number was 12, which is now
+ * returns `PLASMID_CHANGE_RESET` instead. In the first release the number was 12, which is now
  * `PLASMID_CLOSED`.
  */
 #define PLASMID_CURSOR 1012

@@ -61,7 +61,7 @@
 
 #include "plasmid.h"
 
-// Programs of release a18b765 may ignore the result of Host::receive. That is deprecated.
+// Programs of the first release may ignore the result of Host::receive. That is deprecated.
 #ifdef PLASMID_WARN_DEPRECATED
 #define PLASMID_NODISCARD_ANSWER [[nodiscard]]
 #else
@@ -1879,7 +1879,7 @@ class Node {
 
 // ---- Deprecated names ---------------------------------------------------------------------------
 //
-// These names of release a18b765 keep working. New programs do not need them. C++ requires that
+// These names of the first release keep working. New programs do not need them. C++ requires that
 // members are declared in their classes, but all definitions are here.
 //
 // They cause no warnings by default, so that builds with -Werror keep working too. To get a warning
@@ -1908,16 +1908,16 @@ struct ChangesPage {
   std::vector<Change>::const_iterator end() const noexcept { return list.end(); }
 };
 
-/// Release a18b765 takes messages and snapshots as View.
+/// The first release takes messages and snapshots as View.
 template <typename V, std::enable_if_t<std::is_same_v<V, View>, int>>
 Data::Data(const V& view) noexcept : Data(view.data(), view.size()) {}
 
-/// In release a18b765, Host::participants returns ids, so a Participant converts to its id.
+/// In the first release, Host::participants returns ids, so a Participant converts to its id.
 inline Participant::operator const std::string&() const noexcept { return id; }
 /// The id, as an argument.
 inline Participant::operator View() const noexcept { return id; }
 
-/// In release a18b765, Host::receive returns Bytes, so an Answer can be read like its message.
+/// In the first release, Host::receive returns Bytes, so an Answer can be read like its message.
 inline Answer::operator Bytes() const { return message; }
 /// The bytes of the message.
 inline const std::uint8_t* Answer::data() const noexcept { return message.data(); }

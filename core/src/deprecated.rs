@@ -1,4 +1,4 @@
-//! The names of release a18b765, as aliases and thin wrappers over the current interface.
+//! The names of the first release, as aliases and thin wrappers over the current interface.
 //!
 //! `docs/upgrading.md` lists them, and the changes that no alias can save a program.
 

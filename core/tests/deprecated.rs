@@ -1,4 +1,4 @@
-//! Calls every name of release a18b765 that the core keeps as an alias.
+//! Calls every name of the first release that the core keeps as an alias.
 
 #![allow(deprecated)]
 

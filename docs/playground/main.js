@@ -3,7 +3,7 @@
 import { element } from './dom.js'
 import { Playground } from './playground.js'
 
-/** docs/site/build.py copies this file from js/dist. */
+/** tools/site/build.py copies this file from js/dist. */
 const LIBRARY = './plasmid.js'
 
 // On the docs site, the page is in a frame, which must be as tall as the page.

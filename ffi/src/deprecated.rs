@@ -1,5 +1,5 @@
-//! The names of release a18b765 that have been replaced. They stay exported, so that programs keep
-//! working. New programs do not need them.
+//! The names of the first release that have been replaced. They stay exported, so that programs
+//! keep working. New programs do not need them.
 
 use std::ffi::c_void;
 

@@ -85,7 +85,7 @@ pub const PLASMID_TIMED_OUT: plasmid_status = 16;
 pub const PLASMID_ADDRESS: plasmid_status = 17;
 
 /// Deprecated: no function of this header returns this status. A reader with an unusable cursor
-/// returns `PLASMID_CHANGE_RESET` instead. In release a18b765 the number was 12, which is now
+/// returns `PLASMID_CHANGE_RESET` instead. In the first release the number was 12, which is now
 /// `PLASMID_CLOSED`.
 pub const PLASMID_CURSOR: plasmid_status = 1012;
 

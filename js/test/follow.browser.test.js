@@ -12,7 +12,7 @@ const { ROOT, installExamples } = require('./follow-example.js')
 const python = join(resolve(ROOT, process.env.VENV ?? '.venv'), 'bin/python')
 const hasPackage = spawnSync(python, ['-c', 'from plasmid import Node']).status === 0
 const options = needs('chromium')
-options.skip ||= !hasPackage && 'SKIPPED: run "make python" to build the Python package'
+options.skip ||= !hasPackage && 'SKIPPED: run "make extension" to build the Python package'
 
 test('a flag from Python appears in a tab, also after the server restarts', options, async (t) => {
   const { start, startServer } = installExamples(t)

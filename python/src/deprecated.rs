@@ -1,4 +1,4 @@
-//! The deprecated arguments of release a18b765. The deprecated classes are defined in Python
+//! The deprecated arguments of the first release. The deprecated classes are defined in Python
 //! (`plasmid/_deprecated.py` and `plasmid/aio/_deprecated.py`).
 
 use std::ffi::CString;

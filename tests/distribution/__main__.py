@@ -5,8 +5,8 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from dist.project import OUTPUT
-from dist.targets import NATIVE, Target, select
+from tools.release.project import OUTPUT
+from tools.release.targets import NATIVE, Target, select
 
 from . import cluster, contents, install, runtimes, sources
 from .cluster import Program, Programs

@@ -20,7 +20,7 @@ import time
 from contextlib import ExitStack, chdir
 from dataclasses import asdict, dataclass, field
 
-from dist.project import ROOT
+from tools.release.project import ROOT
 
 # Seconds. Only a program that hangs reaches this limit.
 PATIENCE = 180

@@ -10,8 +10,8 @@ from typing import Literal
 
 import lief
 
-from dist.project import OUTPUT, VERSION
-from dist.targets import OLDEST_GLIBC, OLDEST_MACOS, Target
+from tools.release.project import OUTPUT, VERSION
+from tools.release.targets import OLDEST_GLIBC, OLDEST_MACOS, Target
 
 Kind = Literal["command", "library", "extension", "addon"]
 

@@ -5,8 +5,8 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from dist.project import WORK, empty_directory
-from dist.targets import OLDEST_GLIBC
+from tools.release.project import WORK, empty_directory
+from tools.release.targets import OLDEST_GLIBC
 
 CACHE = WORK / "runtimes"
 DEBIAN_ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}

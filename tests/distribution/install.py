@@ -6,8 +6,8 @@ import sys
 import time
 from pathlib import Path
 
-from dist.project import OUTPUT, VERSION, ZIG, empty_directory, run
-from dist.targets import OLDEST_GLIBC, OLDEST_MACOS, Target
+from tools.release.project import OUTPUT, VERSION, ZIG, empty_directory, run
+from tools.release.targets import OLDEST_GLIBC, OLDEST_MACOS, Target
 
 from .cluster import Program, without_rust
 

@@ -7,8 +7,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from dist.project import ZIG, empty_directory, run
-from dist.targets import NATIVE, OLDEST_GLIBC, Target
+from tools.release.project import ZIG, empty_directory, run
+from tools.release.targets import NATIVE, OLDEST_GLIBC, Target
 
 from .downloads import CACHE, Missing, attempt, conda, debian, debian_source, need
 

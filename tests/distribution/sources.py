@@ -4,7 +4,7 @@ import shutil
 import time
 from pathlib import Path
 
-from dist.project import OUTPUT, ROOT, VERSION, empty_directory, quick_build, run
+from tools.release.project import OUTPUT, ROOT, VERSION, empty_directory, quick_build, run
 
 from .cluster import Program, Programs
 from .install import HERE, new_venv, programs_of_venv

@@ -1,4 +1,4 @@
-//! The stream of changes, in the shape that the page of release 737c5e8 had.
+//! The stream of changes, in the shape that the page of the second release had.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Lines};

@@ -1,6 +1,7 @@
 //! The output into pipes and files.
 
 use std::fs::File;
+use std::io::{Write as _, stderr};
 
 use crate::cluster::{Cluster, finish, plasmid};
 
@@ -15,7 +16,8 @@ fn a_closed_pipe_ends_a_command_quietly() {
         assert_eq!((ran.code, &*ran.error), (Some(0), ""), "{line}");
     }
     if !cfg!(target_os = "linux") {
-        return eprintln!("SKIPPED: a full disk, because only Linux has /dev/full");
+        let _ = writeln!(stderr(), "SKIPPED: a full disk, because only Linux has /dev/full");
+        return;
     }
     let full = File::create("/dev/full").expect("a device");
     finish(cluster.command(&["export"]).stdout(full), b"").fails(2, "cannot write the output");

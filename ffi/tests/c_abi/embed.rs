@@ -1,7 +1,7 @@
 //! Runs the programs in examples/embed, which load the library into Java, Ruby and LuaJIT.
 
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use plasmid::{Node, Status};
 
@@ -96,7 +96,9 @@ fn java_ruby_and_lua_form_one_cluster() {
     // A second process of each example is stopped with Ctrl-C.
     for (language, words) in &examples {
         let id = format!("{language}-2");
-        let mut member = Member::start(command(words, &cluster).env("PLASMID_ID", &id));
+        // Ruby and Lua print a backtrace.
+        let mut command = command(words, &cluster);
+        let mut member = Member::start(command.env("PLASMID_ID", &id).stderr(Stdio::null()));
         member.lines(1);
         wait_until(&node, &id, Status::Present);
         member.interrupt();

@@ -79,13 +79,15 @@ const settings = ({ secrets, ...options }) => ({
 /** The recorded calls that create hosts. Their state files go in `directory`. */
 const library = (directory) => ({
   host(id, options) {
-    const { path, content, ...rest } = options
+    const { path, content, history, relaxed, ...rest } = options
     if (content) writeFileSync(join(directory, path), content)
-    const state = path ? new DurableState(join(directory, path), options) : new LocalState(options)
+    const state = path
+      ? new DurableState(join(directory, path), { history, relaxed })
+      : new LocalState({ history })
     return new Host(id, { ...settings(rest), state })
   },
-  restore: (snapshot, options) =>
-    Host.restore(snapshot, { ...settings(options), state: new LocalState(options) }),
+  restore: (snapshot, { history, ...rest } = {}) =>
+    Host.restore(snapshot, { ...settings(rest), state: new LocalState({ history }) }),
 })
 
 module.exports = { calls, library }

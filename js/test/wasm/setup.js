@@ -4,11 +4,10 @@
 // module, with its own streams and buffers.
 
 const nodeTest = require('node:test')
-const { SKIPPED } = require('./skipped.js')
+const { NATIVE_ONLY } = require('./native-only.js')
 
 const { test } = nodeTest
-nodeTest.test = (name, ...rest) =>
-  SKIPPED.has(name) ? test(name, { skip: `SKIPPED: ${SKIPPED.get(name)}` }) : test(name, ...rest)
+nodeTest.test = (name, ...rest) => (NATIVE_ONLY.has(name) ? undefined : test(name, ...rest))
 
 if (process.env.BUNDLE) {
   const plasmid = require('../../dist/plasmid.js').default

@@ -5,8 +5,8 @@ use plasmid_core::Status;
 use crate::error::Error;
 use crate::host::Host;
 
-/// These methods have the signatures of release a18b765. Those that return no `Result` panic where
-/// [`read`](Host::read) fails: after an earlier panic, or after a fork during a write.
+/// These methods have the signatures of the first release. Those that return no `Result` panic
+/// where [`read`](Host::read) fails: after an earlier panic, or after a fork during a write.
 impl Host {
     /// Returns the status of a participant, or `None` if it is unknown.
     #[deprecated(note = "use `view` and `Participant::status`")]

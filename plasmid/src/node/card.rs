@@ -32,7 +32,7 @@ pub(crate) enum Phase {
     Searched,
     /// The node has the state of its machine, but has no seeds that could lead to more.
     Unseeded,
-    /// The node has the cluster's state. Nodes of release 737c5e8 count as ready.
+    /// The node has the cluster's state. Nodes of the second release count as ready.
     #[default]
     Ready,
 }
@@ -58,7 +58,7 @@ impl Phase {
 pub(crate) struct Card {
     /// The addresses at which the node accepts connections, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
-    /// Whether the node accepts pushes. Those of release 737c5e8 do not.
+    /// Whether the node accepts pushes. Those of the second release do not.
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,

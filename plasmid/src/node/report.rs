@@ -35,7 +35,7 @@ impl Node {
                 one.status() == Status::Present && one.member_state() == MemberState::Alive
             });
             let cards = alive.filter_map(|one| Some((one.id().to_vec(), Card::parse(one.card()?))));
-            // The nodes of release 737c5e8 have no pushes, and do not publish their limits.
+            // The nodes of the second release have no pushes, and do not publish their limits.
             let known = cards.filter(|(_, card)| card.accepts_pushes);
             known.map(|(id, card)| (id, card.limits)).collect()
         })

@@ -45,7 +45,7 @@ impl Node {
     }
 
     /// Returns the limits that a member publishes. `None` if it publishes none, like the nodes of
-    /// release 737c5e8.
+    /// the second release.
     ///
     /// # Errors
     ///

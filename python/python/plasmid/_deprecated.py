@@ -1,4 +1,4 @@
-"""The deprecated names of release a18b765.
+"""The deprecated names of the first release.
 
 The deprecated drivers are in `aio/_deprecated.py`, and the deprecated arguments of `Host` are in
 `deprecated.rs` of the extension module.

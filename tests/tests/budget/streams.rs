@@ -241,7 +241,7 @@ fn a_round_is_complete_if_both_the_digest_and_the_delta_are_truncated() {
     let syn = stream.transmit(&mut initiator, usize::MAX);
     exchange.receive(&mut responder, &syn).expect("a valid message");
     let bytes = exchange.transmit(usize::MAX);
-    // Release 737c5e8 looks only at the digest of this message.
+    // The second release looks only at the digest of this message.
     let syn_ack = Message::decode(frames(&bytes)[1]).expect("a valid message");
     let first = syn_ack.digest.and_then(|digest| digest.range()).expect("a partial digest").0;
     assert!(Some(first) <= syn_ack.more.and_then(|more| more.from));

@@ -9,7 +9,7 @@ use plasmid_tests::disk::{Faults, SimDisk};
 
 use crate::common::{entries, kill, open, process, reached, status};
 
-/// Release a18b765 wrote this file in two processes. The second one was killed in the middle of
+/// The first release wrote this file in two processes. The second one was killed in the middle of
 /// writing the key `torn`. [`check_whole`] describes the contents.
 const KILLED: &[u8] = include_bytes!("../../vectors/states/format_1_killed");
 

@@ -1,6 +1,7 @@
 //! A cluster of node processes, with assertions about its state.
 
 use std::collections::BTreeMap;
+use std::io::Write as _;
 use std::process::{self, Command};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,7 +22,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 
 /// The duration of each fault, from the environment variable `FAULT`. `None` skips the long tests.
 pub(crate) fn fault_duration() -> Option<Duration> {
-    Some(Duration::from_secs(number("FAULT", 0))).filter(|time| !time.is_zero())
+    let duration = Some(Duration::from_secs(number("FAULT", 0))).filter(|time| !time.is_zero());
+    if duration.is_none() {
+        let _ = writeln!(std::io::stderr(), "SKIPPED: a long test of real nodes needs FAULT=10");
+    }
+    duration
 }
 
 /// The processes of one cluster.

@@ -16,7 +16,7 @@ const SUFFIX: &str = ".peers";
 /// Returns the absolute path of the address file for the state file `host`.
 pub(crate) fn path_beside(host: &Path) -> PathBuf {
     let beside_link = with_suffix(host, SUFFIX);
-    // If `host` is a link, release 737c5e8 wrote the address file beside that link.
+    // If `host` is a link, the second release wrote the address file beside that link.
     let path = if beside_link.exists() {
         resolve(&beside_link)
     } else {

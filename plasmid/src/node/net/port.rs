@@ -43,6 +43,7 @@ pub(super) fn is_closed(address: SocketAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::skip::skip;
 
     #[test]
     fn a_listener_on_any_overlapping_address_is_found() {
@@ -53,7 +54,7 @@ mod tests {
         ];
         for ip in all {
             let Ok(listener) = bind((ip, 0).into()) else {
-                return eprintln!("SKIPPED: this machine does not have the address {ip}");
+                return skip(&format!("this machine does not have the address {ip}"));
             };
             listener.listen(1).expect("a listener");
             let listener = std::net::TcpListener::from(listener);

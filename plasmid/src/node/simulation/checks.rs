@@ -1,6 +1,5 @@
 //! The calls with which tests set up a cluster, write to it, and look at it.
 
-use std::io::Write as _;
 use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
@@ -8,6 +7,7 @@ use plasmid_core::{MemberState, Status, View};
 use crate::node::control::Progress;
 use crate::node::simulation::cluster::{Record, Task};
 use crate::node::simulation::tcp::Cluster;
+use crate::skip::skip;
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
 
@@ -22,8 +22,7 @@ pub(super) fn is_deep(level: u32) -> bool {
     let is_deep =
         std::env::var("DEEP").is_ok_and(|text| text.parse().is_ok_and(|n: u32| n >= level));
     if !is_deep {
-        // `eprintln` would be hidden for a test that passes.
-        let _ = writeln!(std::io::stderr(), "SKIPPED: a large simulation needs DEEP={level}");
+        skip(&format!("a large simulation needs DEEP={level}"));
     }
     is_deep
 }

@@ -10,6 +10,7 @@ use plasmid_core::{Config, Process};
 
 use super::DataDir;
 use crate::lock::Lock;
+use crate::skip::skip;
 
 /// A directory that is deleted at the end of the test.
 struct Temporary(PathBuf);
@@ -133,7 +134,7 @@ fn a_file_does_not_grow_with_the_writes_and_returns_if_it_is_deleted() {
         assert!(fs::metadata(&dir.files()[0]).expect("a file").len() < 100_000);
     }
     if fs::remove_dir_all(&dir.0).is_err() {
-        return eprintln!("SKIPPED: this file system cannot delete a directory with an open file");
+        return skip("this file system cannot delete a directory with an open file");
     }
     worker.dir.sync(&worker.host).expect("a working disk");
     assert_eq!(Worker::start(&dir.0, "shop").keys(), worker.keys());

@@ -2,8 +2,8 @@
 //!
 //! | Format | Release | Records |
 //! |---|---|---|
-//! | 1 | a18b765 | Own keys, deadlines, the clock, and copies of other participants |
-//! | 2 | 737c5e8 | Also shared keys, cards, and changes of the host's id |
+//! | 1 | The first | Own keys, deadlines, the clock, and copies of other participants |
+//! | 2 | The second | Also shared keys, cards, and changes of the host's id |
 //!
 //! Both formats have the same header and frames, and every record of format 1 means the same in
 //! format 2. So one reader serves both.

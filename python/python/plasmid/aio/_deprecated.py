@@ -1,4 +1,4 @@
-"""The deprecated drivers of release a18b765. A `plasmid.Node` replaces them."""
+"""The deprecated drivers of the first release. A `plasmid.Node` replaces them."""
 
 import asyncio
 import random

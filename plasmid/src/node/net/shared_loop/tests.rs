@@ -17,6 +17,7 @@ use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::{Engine, Setup};
 use crate::node::net::Driver;
+use crate::skip::skip;
 use crate::sys::poll::{Background, CAN_LEND};
 use crate::sys::wall_clock;
 use crate::wait::news::News;
@@ -35,7 +36,7 @@ struct Bed {
 impl Bed {
     fn new() -> Option<Self> {
         if !CAN_LEND {
-            eprintln!("SKIPPED: on this platform, readers do not run the loop");
+            skip("on this platform, readers do not run the loop");
             return None;
         }
         let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::{MAX_BYTES, MAX_NAMES, MAX_PROBLEMS, decode, look_up, parse, read};
+use crate::skip::skip;
 use crate::sys::files::create_pipe;
 
 /// Returns the seeds and the problems of a file with these contents.
@@ -76,7 +77,7 @@ fn a_file_that_cannot_be_used_gets_its_cause() {
     let problem = |path: &Path| look_up(path, true).problems.concat();
     match Path::new("/dev/zero") {
         zero if zero.exists() => assert!(problem(zero).ends_with("it is a device or a socket")),
-        _ => eprintln!("SKIPPED: this platform has no /dev/zero"),
+        _ => skip("this platform has no /dev/zero"),
     }
     assert!(problem(Path::new("/")).ends_with("it is a directory"));
     let path = temporary("large");
@@ -97,7 +98,7 @@ fn a_file_that_cannot_be_used_gets_its_cause() {
 fn a_pipe_never_blocks() {
     let path = temporary("pipe");
     let Some(created) = create_pipe(&path) else {
-        return eprintln!("SKIPPED: this platform has no named pipes among its files");
+        return skip("this platform has no named pipes among its files");
     };
     created.expect("a pipe");
     assert_eq!(read(&path, Duration::ZERO).expect("no writer"), b"");

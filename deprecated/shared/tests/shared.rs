@@ -1,4 +1,4 @@
-//! Uses the crate as a program of release a18b765 does.
+//! Uses the crate as a program of the first release does.
 
 #![allow(deprecated)]
 

@@ -1,4 +1,4 @@
-//! Deprecated: use `plasmid::Host`. This crate keeps the programs of release a18b765 working.
+//! Deprecated: use `plasmid::Host`. This crate keeps the programs of the first release working.
 
 #![forbid(unsafe_code)]
 #![allow(deprecated)]

@@ -47,7 +47,7 @@ def checksums() -> None:
 
 def main() -> None:
     """Compile, and then pack."""
-    parser = argparse.ArgumentParser(prog="python -m dist", description=__doc__)
+    parser = argparse.ArgumentParser(prog="python -m tools.release", description=__doc__)
     parser.add_argument("targets", nargs="*", help="Rust's names of the targets (default: all)")
     parser.add_argument("--profile", default="release", help="the profile of Cargo")
     parser.add_argument("--no-verify", action="store_true", help="do not compile the crates")

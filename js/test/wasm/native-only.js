@@ -1,6 +1,6 @@
 'use strict'
-// The tests that cannot run on WebAssembly. ../../build.mk leaves out the files in which every test
-// needs a node.
+// The tests of features that the WebAssembly module does not have. They run with the addon.
+// tools/make/tests.mk leaves out the files in which every test needs a node.
 
 const NEEDS = {
   'it needs a file': [
@@ -40,6 +40,4 @@ const NEEDS = {
   ],
 }
 
-exports.SKIPPED = new Map(
-  Object.entries(NEEDS).flatMap(([reason, names]) => names.map((name) => [name, reason])),
-)
+exports.NATIVE_ONLY = new Set(Object.values(NEEDS).flat())

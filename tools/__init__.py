@@ -1,0 +1,1 @@
+"""The programs that build the packages of a release, and the website."""
