@@ -7,6 +7,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 CACHE = ROOT / "target" / "compat"
+TODAYS_COMMAND = ROOT / "target/debug/plasmid"
 
 
 class CommandError(Exception):

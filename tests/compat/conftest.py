@@ -1,11 +1,25 @@
 """Fixtures that several parts use."""
 
+import os
+import signal
 import uuid
+from pathlib import Path
+from tempfile import TemporaryDirectory
 
 import pytest
+
+# A shell makes its background jobs ignore SIGINT. The programs of the releases need that signal.
+signal.signal(signal.SIGINT, signal.default_int_handler)
 
 
 @pytest.fixture
 def cluster():
     """Return a cluster name that no other node has."""
     return f"compat-{uuid.uuid4()}"
+
+
+@pytest.fixture
+def scratch():
+    """Return an empty directory, in /dev/shm if it exists, because fsync is slow on a disk."""
+    with TemporaryDirectory(dir="/dev/shm" if os.path.isdir("/dev/shm") else None) as directory:
+        yield Path(directory)

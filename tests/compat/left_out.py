@@ -26,6 +26,9 @@ PYTHON = {
     "test_node_processes.py::test_control_c_interrupts_leave": (
         RACE + "SIGSTOP stops all threads at once"
     ),
+    "test_deprecated_aio.py::test_bad_peers_are_counted_and_gossip_continues": (
+        RACE + "no round is under way when the two drivers close"
+    ),
     "test_transcripts.py::test_transcript": BYTES + " (test_python.py runs them without the sizes)",
     "test_vectors.py::test_hosts_produce_these_messages": BYTES,
     "test_vectors.py::test_streams_transmit_these_bytes": BYTES,
@@ -38,12 +41,19 @@ PYTHON = {
 JAVASCRIPT = {
     "recordings.test.js": BYTES,
     "exit.test.js": RACE + "two new nodes meet an older one before they meet each other",
+    "package.test.js::the manifest for git URLs agrees with that of the package": REPOSITORY,
     "package.test.js::publint and attw find nothing": REPOSITORY,
     "host.test.js::the addon never gets memory that another thread can change": PRIVATE,
     "process.test.js::errors are converted in a separate VM context, as under Jest": PRIVATE,
     "process.test.js::with permissions, the package needs --allow-addons, and the error says so": (
         "expects the import to fail. It now works with WebAssembly, and `new Node` gives that error"
     ),
+}
+
+# In go/.
+GO = {
+    "TestRecordings": BYTES,
+    "TestAReplayFailsAtEveryChangedLine": "checks the replay of the tests, not the interface",
 }
 
 # The classes whose constructors only the npm package itself calls. Their arguments are private.
@@ -54,6 +64,11 @@ C = {
     "replay.c": BYTES,
     "panic.c": "needs a build of the library that only tests use",
     "neighbours.c": "checks how the static library is packaged",
+}
+
+# The programs in tests/c that run only after they are compiled again.
+C_ONLY_COMPILED_AGAIN = {
+    "tests/c/arguments.c": "expects the library to have exactly the version of the header",
 }
 
 # The checks in tests/c that fail by chance. A program that fails at one of them runs once more.

@@ -5,11 +5,12 @@ setup, because `.venv` contains today's package.
 """
 
 import json
+import re
 import shutil
 import tomllib
 from pathlib import Path
 
-from commands import ROOT
+from commands import ROOT, TODAYS_COMMAND
 from releases import Release
 
 FROM_THE_RELEASE = [
@@ -28,7 +29,7 @@ NPM_PACKAGE = ["js/LICENSE", "js/lib", "js/package.json", "js/prebuilt", "js/typ
 WORKSPACE = """
 [workspace]
 resolver = "3"
-members = ["examples"]
+members = {members}
 
 [workspace.package]
 {package}
@@ -40,12 +41,28 @@ plasmid-core = {{ path = "{root}/core" }}
 [workspace.lints]
 """
 
+GO_MODULE = """
+module user
+
+go 1.24
+
+require plasmid v0.0.0
+
+replace plasmid => "{root}/go"
+"""
+
 
 def create(release: Release) -> None:
     shutil.rmtree(release.mixed, ignore_errors=True)
     for name in FROM_THE_RELEASE:
         copy(release.source / name, release.mixed / name)
     add_rust_workspace(release)
+    if release.has_command:
+        add_go_module(release)
+        copy(release.source / "docs/playground", release.mixed / "docs/playground")
+        # The tests of the agent's page look for the command here.
+        (release.mixed / "target/debug").mkdir(parents=True)
+        (release.mixed / "target/debug/plasmid").symlink_to(TODAYS_COMMAND)
     if shutil.which("node"):
         add_npm_package(release)
 
@@ -58,10 +75,34 @@ def add_rust_workspace(release: Release) -> None:
     with (workspace / "examples/Cargo.toml").open("a") as examples:
         # Some of the tests exist only if their own package has this feature.
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')
+        for crate in ["fastrand", "log", "serde_json"]:
+            examples.write(f'[dev-dependencies.{crate}]\nversion = "*"\n')
     copy(ROOT / "Cargo.lock", workspace / "Cargo.lock")
     manifest = tomllib.loads((release.source / "Cargo.toml").read_text())
     package = [f'{name} = "{value}"' for name, value in manifest["workspace"]["package"].items()]
-    (workspace / "Cargo.toml").write_text(WORKSPACE.format(package="\n".join(package), root=ROOT))
+    members = ["examples"]
+    if release.has_command:
+        members.append("cli")
+        add_tests_of_the_command(release, workspace)
+    text = WORKSPACE.format(members=json.dumps(members), package="\n".join(package), root=ROOT)
+    (workspace / "Cargo.toml").write_text(text)
+
+
+def add_tests_of_the_command(release: Release, workspace: Path) -> None:
+    """Add the package of the command with only its tests. test_rust.py names their program."""
+    copy(release.source / "cli/tests", workspace / "cli/tests")
+    copy(release.source / "tests/vectors/states", workspace / "tests/vectors/states")
+    manifest = (release.source / "cli/Cargo.toml").read_text()
+    # The tests need none of the program's own parts.
+    unused = r"(?ms)^\[\[bin\]\].*?\n\n|^(clap|hyper|http-body)[^\n]*\n"
+    (workspace / "cli/Cargo.toml").write_text(re.sub(unused, "", manifest))
+
+
+def add_go_module(release: Release) -> None:
+    """Put the tests of the Go package into a module that depends on today's, as a user's does."""
+    for test in release.source.glob("go/*_test.go"):
+        copy(test, release.mixed / "go" / test.name)
+    (release.mixed / "go/go.mod").write_text(GO_MODULE.format(root=ROOT))
 
 
 def add_npm_package(release: Release) -> None:

@@ -61,8 +61,13 @@ def signatures(thing: object) -> list[Signature]:
         parameters = inspect.signature(thing).parameters.values()
     except (TypeError, ValueError):
         return []
+
+    def text(default: object) -> str:
+        # The text of a function would have its address.
+        return default.__name__ if inspect.isfunction(default) else repr(default)
+
     return [
-        [(p.name, p.kind, None if p.default is p.empty else repr(p.default)) for p in parameters]
+        [(p.name, p.kind, None if p.default is p.empty else text(p.default)) for p in parameters]
     ]
 
 

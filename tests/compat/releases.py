@@ -5,7 +5,7 @@ import shutil
 from dataclasses import dataclass
 from pathlib import Path
 
-from commands import CACHE, HERE, ROOT, CommandError, run
+from commands import CACHE, HERE, ROOT, run
 
 
 @dataclass(frozen=True)
@@ -13,6 +13,8 @@ class Release:
     commit: str
     # If true, only the files and snapshots of the release are checked.
     stored_data_only: bool = False
+    # If true, the release also has the command, data directories, Go and the browser module.
+    has_command: bool = False
 
     def __str__(self) -> str:
         return self.commit
@@ -38,6 +40,11 @@ class Release:
         return self.home / "lib"
 
     @property
+    def command(self) -> Path:
+        """The release's program `plasmid`."""
+        return self.home / "plasmid"
+
+    @property
     def mixed(self) -> Path:
         """The release's tests and examples, set up to use today's packages (see mixed.py)."""
         return self.home / "mixed"
@@ -46,11 +53,14 @@ class Release:
 RELEASES = [
     Release("a18b765", stored_data_only=True),
     Release("737c5e8"),
+    Release("b7c1191", has_command=True),
 ]
 
 # The releases whose interfaces and messages are checked too.
 FULL_RELEASES = [release for release in RELEASES if not release.stored_data_only]
+COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
 CRATES = ["plasmid-core", "plasmid"]
+WASM_TARGET = "wasm32-unknown-unknown"
 
 # These builds are unoptimised, because they run for a shorter time than they compile. They share
 # their dependencies with each other. They cannot use `target/` itself: Cargo would overwrite
@@ -74,9 +84,11 @@ def build(release: Release) -> None:
         return
     shutil.rmtree(release.home, ignore_errors=True)
     unpack(release)
-    packages = ["-p", "plasmid-python"] + (
-        [] if release.stored_data_only else ["-p", "plasmid-ffi"]
-    )
+    packages = ["-p", "plasmid-python"]
+    packages += [] if release.stored_data_only else ["-p", "plasmid-ffi"]
+    packages += ["-p", "plasmid-cli"] if release.has_command else []
+    # The checks have no network, so this also fetches the crates that they will need.
+    run("cargo", "fetch", cwd=release.source)
     run("cargo", "build", *packages, cwd=release.source, env=CARGO_SETTINGS)
     shutil.copytree(release.source / "python/python", release.site)
     shutil.copy(BUILT / "lib_native.so", release.site / "plasmid/_native.abi3.so")
@@ -84,7 +96,24 @@ def build(release: Release) -> None:
         install_library(BUILT / "libplasmid_ffi.so", release.lib)
         for crate in CRATES:
             shutil.copy(describe_crate(crate, release.source, CARGO_SETTINGS), release.home)
+    if release.has_command:
+        shutil.copy(BUILT / "plasmid", release.command)
     stamp.write_text(recipe)
+
+
+def build_browser_module(release: Release) -> Path:
+    """Build the browser module with the release's own script, unless the cache has it."""
+    package = release.source / "js"
+    if not (package / "dist/plasmid.js").exists():
+        unoptimised = {"OPT_LEVEL": "0", "LTO": "off", "CODEGEN_UNITS": "16"}
+        settings = {f"CARGO_PROFILE_WASM_{name}": value for name, value in unoptimised.items()}
+        flags = ["-p", "plasmid-js", "--target", WASM_TARGET, "--profile", "wasm"]
+        run("cargo", "build", *flags, cwd=release.source, env=CARGO_SETTINGS | settings)
+        code = BUILT.parent / WASM_TARGET / "wasm/plasmid_js.wasm"
+        (package / "node_modules").unlink(missing_ok=True)
+        (package / "node_modules").symlink_to(ROOT / "js/node_modules")
+        run("node", "browser/build.js", code, cwd=package)
+    return package / "dist"
 
 
 def unpack(release: Release) -> None:
@@ -116,19 +145,3 @@ def describe_crate(crate: str, workspace: Path, settings: dict[str, str]) -> Pat
     output.unlink(missing_ok=True)
     run("cargo", "rustdoc", "--lib", "--all-features", "-p", crate, cwd=workspace, env=settings)
     return output
-
-
-def has_history() -> bool:
-    """Return false in a tarball, and in a shallow clone that lacks a release.
-
-    In a whole clone, an unknown commit is a mistake in `RELEASES`, which `build` reports.
-    """
-    if not shutil.which("git") or not (ROOT / ".git").exists():
-        return False
-    if run("git", "rev-parse", "--is-shallow-repository").strip() == "false":
-        return True
-    try:
-        run("git", "rev-parse", *(f"{release}^{{commit}}" for release in RELEASES))
-    except CommandError:
-        return False
-    return True

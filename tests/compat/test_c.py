@@ -35,7 +35,7 @@ def build(request, release, tmp_path_factory):
 
     def build(name):
         source = release.source / name
-        if request.param == "compiled again":
+        if request.param == "compiled again" or name in left_out.C_ONLY_COMPILED_AGAIN:
             program = tmp_path_factory.mktemp("build") / "program"
             return compile_program(source, ROOT / "include", todays_lib("c"), program)
         program = release.home / "programs" / re.sub(r"\W", "_", name)

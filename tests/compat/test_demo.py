@@ -1,4 +1,4 @@
-"""The demo of each release, with processes in all five languages, runs on today's packages."""
+"""The demo of each release, with processes in all its languages, runs on today's packages."""
 
 import shutil
 import sys
@@ -6,6 +6,7 @@ import sys
 import pytest
 from c_programs import compile_program, todays_lib
 from commands import ROOT, run
+from go_programs import go
 from releases import BUILT, CARGO_SETTINGS, FULL_RELEASES
 
 
@@ -18,5 +19,10 @@ def test_the_demo_runs(release):
     compile_program(demo / "process.cpp", ROOT / "include", lib, programs / "process_cpp")
     run("cargo", "build", "--bin", "demo_process", cwd=release.mixed / "rust", env=CARGO_SETTINGS)
     shutil.copy(BUILT / "demo_process", programs / "process_rs")
+    if release.has_command and shutil.which("go"):
+        go(release, "build", "-o", programs / "process_go", demo / "process.go")
     arguments = [demo / "run.py", "--plain", "--pause", "0"]
-    assert "All are in sync" in run(sys.executable, *arguments, env={"LD_LIBRARY_PATH": str(lib)})
+    printed = run(sys.executable, *arguments, env={"LD_LIBRARY_PATH": str(lib)})
+    assert "All are in sync" in printed
+    if "SKIPPED" in printed:
+        pytest.skip(printed.splitlines()[0])

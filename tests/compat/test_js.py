@@ -30,7 +30,8 @@ def test_file(release, name):
     # A test also runs if the pattern matches one of its ancestors, the first of which is `<root>`.
     others = f"--test-name-pattern=^(?!(?:<root>|{'|'.join(map(re.escape, titles))})$)"
     flags = ["--test", "--test-reporter=tap", *([others] if titles else [])]
-    printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js")
+    python = {"VENV": str(ROOT / ".venv")}
+    printed = run("node", *flags, f"test/{name}", cwd=release.mixed / "js", env=python)
     skipped = re.findall(r"^ *ok \d+ - (.*) # SKIP ?(.*)", printed, re.MULTILINE)
     if reasons := {reason for title, reason in skipped if title not in titles}:
         pytest.skip("; ".join(reasons))

@@ -5,7 +5,7 @@ import shutil
 
 import pytest
 import rust_api
-from commands import ROOT, run
+from commands import ROOT, TODAYS_COMMAND, run
 from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, describe_crate
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -19,17 +19,20 @@ def description(request):
 
 @each_release
 def test_examples_and_tests_pass(release):
+    """This includes the tests of the command and of the agent, if the release has them."""
     workspace = release.mixed / "rust"
-    printed = run("cargo", "test", "--no-fail-fast", cwd=workspace, env=CARGO_SETTINGS)
-    sources = [workspace / "examples/tests.rs", *workspace.glob("examples/tests/*.rs")]
-    expected = sum(source.read_text().count("#[test]") for source in sources)
+    # Cargo would set this variable only if the package of the command still had its own program.
+    settings = CARGO_SETTINGS | {"CARGO_BIN_EXE_plasmid": str(TODAYS_COMMAND)}
+    printed = run("cargo", "test", "--no-fail-fast", cwd=workspace, env=settings)
+    sources = "".join(source.read_text() for source in workspace.glob("**/*.rs"))
+    expected = sources.count("#[test]") - sources.count("#[cfg(windows)]\n#[test]")
     assert sum(map(int, re.findall(r"(\d+) passed", printed))) == expected > 0
 
 
 @each_release
 def test_semver_checks_find_no_break(release, description):
     if not shutil.which("cargo-semver-checks"):
-        pytest.skip("cargo-semver-checks is not installed: .ci/run shows how to install it")
+        pytest.skip("cargo-semver-checks is not installed: .ci/install shows how to install it")
     # The versions do not matter: a minor release may add and deprecate, but not break.
     baseline = release.home / description.name
     files = ["--baseline-rustdoc", baseline, "--current-rustdoc", description]

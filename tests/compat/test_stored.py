@@ -4,8 +4,6 @@ import os
 import reprlib
 import shutil
 from collections import Counter
-from pathlib import Path
-from tempfile import TemporaryDirectory
 
 import pytest
 from commands import CACHE
@@ -15,13 +13,6 @@ from remote import TODAY, Remote
 
 FIRST_SEED = int(os.environ.get("SEED", "0"))
 RUNS = int(os.environ.get("RUNS", "200"))
-
-
-@pytest.fixture
-def scratch():
-    """Return an empty directory, in /dev/shm if it exists, because fsync is slow on a disk."""
-    with TemporaryDirectory(dir="/dev/shm" if os.path.isdir("/dev/shm") else None) as directory:
-        yield Path(directory)
 
 
 def features(reading):

@@ -5,7 +5,7 @@ import type { EventEmitter } from 'node:events'
 import type { Transform } from 'node:stream'
 
 type Plain = string | number | bigint | boolean | symbol | undefined | null | void
-type Builtin = Uint8Array | AbortSignal | Map<unknown, unknown>
+type Builtin = Uint8Array | AbortSignal | URL | Map<unknown, unknown>
 type Call = (...parameters: any) => unknown
 
 /** Classes refer to each other, so the comparison must end at some depth. */
@@ -61,7 +61,9 @@ export type Lost<Old, New, Path extends string, Depth extends 0[] = []> = [New] 
       : Old extends unknown[]
         ? Lost<Old[number], Extract<New, unknown[]>[number], `${Path}[]`, [...Depth, 0]>
         : Old extends Call
-          ? LostCall<Old, NonNullable<New>, Path, Depth>
+          ? [Extract<New, Call>] extends [never]
+            ? Path
+            : LostCall<Old, Extract<New, Call>, Path, Depth>
           : LostMembers<Old, New, Path, Depth>
 
 /** Fails to compile unless `T` is empty. The error lists the paths. */

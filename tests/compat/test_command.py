@@ -1,0 +1,191 @@
+"""Scripts that use the command of a release work with today's: flags, exit codes and outputs."""
+
+import json
+import random
+import re
+import sys
+
+import pytest
+from command_line import CommandLine
+from nodes import Cluster
+from outputs import breaks
+from releases import COMMAND_RELEASES
+from remote import TODAY
+
+pytestmark = pytest.mark.parametrize("release", COMMAND_RELEASES, ids=str)
+
+# A valid value for each placeholder of the help.
+SAMPLES = {"ADDRESS": "127.0.0.1:0", "ORIGIN": "http://a.test", "STATE": "alive", "TIME": "1s"}
+FLAG = re.compile(r"^ +(?:(-\w), )?(--[\w-]+)(?:(\[?=| )<([^>]+)>)?(.*\n(?: {10}.*\n|\n)*)", re.M)
+
+
+def spellings(help):
+    """Return every way in which a help page lets a user write a flag."""
+    found = []
+    for short, long, separator, placeholder, details in FLAG.findall(help):
+        aliases = re.findall(r"--[\w-]+", "".join(re.findall(r"\[alias(?:es)?: .*?\]", details)))
+        choices = re.findall(r"\[possible values: (.*?)\]", details)
+        values = re.split(r", |\|", choices[0] if choices else SAMPLES.get(placeholder, "1"))
+        values = placeholder.split("|") if "|" in placeholder else values
+        for name in filter(None, [short, long, *aliases]):
+            found += [name] if separator in ("", "[=") else []
+            found += [f"{name}={value}" for value in values] if separator else []
+    return found
+
+
+def test_every_subcommand_flag_and_variable_remains(release):
+    old, new = (CommandLine(build, "unused") for build in (release, TODAY))
+    overview = old.output("--help").decode()
+    subcommands = re.findall(r"^  ([a-z]+)  ", overview.split("Options:")[0], re.M)
+    seen, gone = set(), []
+    for words in [[], *([name] for name in subcommands if name != "help")]:
+        help = old.output(*words, "--help").decode()
+        variables = [set(re.findall(r"PLASMID_\w+", help))]
+        variables.append(set(re.findall(r"PLASMID_\w+", new.run(*words, "--help").stdout.decode())))
+        gone += [f"{words}: {name}" for name in variables[0] - variables[1]]
+        # The parser reads a flag before it prints the help. So a hidden alias counts too.
+        for flag in spellings(help):
+            seen.add(flag)
+            if new.run(*words, flag, "--help").returncode != 0:
+                old.output(*words, flag, "--help")
+                gone.append(" ".join(["plasmid", *words, flag]))
+    expected = {"-V", "--all", "--seed=1", "--state=stopped", "--relaxed", "--relaxed=off"}
+    assert expected <= seen, "the help was not understood"
+    assert not gone, "these no longer work:\n" + "\n".join(gone)
+
+
+class Script:
+    """Runs commands, and keeps what a script would read of them."""
+
+    def __init__(self, command):
+        self.command = command
+        self.results = {}
+
+    def call(self, *words, input=b"", name=None):
+        done = self.command.run(*words, input=input)
+        is_json = done.stdout and {"--json", "export"} & set(words)
+        output = json.loads(done.stdout) if is_json else done.stdout
+        if words[0] == "doctor":
+            # The doctor may learn more checks.
+            output = {f"{finding['check']} {finding['state']}": finding for finding in output}
+        name = name or " ".join(map(str, words))[:50]
+        assert name not in self.results
+        self.results[name] = {"exit code": done.returncode, "output": output}
+
+    def call_in_both_formats(self, *words):
+        self.call(*words)
+        self.call(*words, "--json")
+
+    def watch(self, name, *words, lines, parse=bytes):
+        with self.command.start("watch", *words) as watching:
+            printed = [parse(watching.stdout.readline()) for _ in range(lines)]
+        self.results[name] = sorted(printed, key=str)
+
+
+def write_and_read(script):
+    script.call_in_both_formats("set", "sale", "on\tand\\on\n", "--all")
+    script.call("set", "banner", "soon", "--ttl", "1h", "--all")
+    script.call("set", b"\xff", "-", "--all", input=b"\x00\xfe")
+    script.call("set", "large", "x" * 1001)
+    script.call("import", "-", "--all", "--json", input=b'{"limit": 100, "gone": "1"}')
+    script.call("import", "-", input=b"{")
+    script.call("delete", "gone", "--all", "--json")
+    script.call("delete", "gone", "--all")
+    for words in [["sale"], ["banner"], [b"\xff"], ["gone"], ["load", "--member", "a"]]:
+        script.call_in_both_formats("get", *words)
+    for words in [[], ["s"], ["--member", "a"], ["--member", "nobody"]]:
+        script.call_in_both_formats("list", *words)
+        script.call("export", *words)
+
+
+def without_writer(line):
+    """The writer of a shared key is a command, whose id is random."""
+    change = json.loads(line)
+    return change | {"member": type(change.get("member"))}
+
+
+def watch(script):
+    script.watch("watch", "--shared", lines=4)
+    script.watch("watch --shared --json", "--shared", "--json", lines=4, parse=without_writer)
+    script.watch("watch --member --json", "--member", "a", "--json", lines=2, parse=json.loads)
+    names = "CHANGE", "KEY", "VALUE", "MEMBER", "SHARED"
+    handler = f"import os; print([os.environ.get('PLASMID_' + name) for name in {names}], input())"
+    script.watch("watch with a command", "load", "--", sys.executable, "-c", handler, lines=1)
+
+
+def manage_members(script, nodes):
+    script.call("members", "--json")
+    script.call("doctor", "sale", "--json")
+    script.call("evict", "b", name="evict a live member")
+    nodes.running.pop("b").kill()
+    nodes.wait_for_states(b="failed")
+    script.call("members", "--state", "failed", "--json")
+    script.call("doctor", "--json")
+    script.call("evict", "b", "--json")
+    script.call("evict", "nobody")
+
+
+def use_every_subcommand(build, release, cluster, directory):
+    """Use the command of `build` beside nodes of `release`. Return what it has printed."""
+    script, state = Script(CommandLine(build, cluster)), directory / "state"
+    script.call("secret", "--json", name="secret")
+    script.results["secret"]["output"] = len(script.results["secret"]["output"])
+    script.call("get", "--unheard-of")
+    script.call("get", "sale", name="get without a cluster")
+    script.call("doctor", "--json", name="doctor without a cluster")
+    with Cluster(cluster, []) as nodes:
+        nodes.start("a", release, seeds=[], path=str(state), value_bytes=1000)
+        nodes.start("b", release, seeds=["a"], value_bytes=1000)
+        nodes.write("a", "load", "17")
+        nodes.wait_for_keys()
+        nodes.wait_for_states()
+        script.command.seeds = [nodes.addresses["a"]]
+        write_and_read(script)
+        watch(script)
+        manage_members(script, nodes)
+        nodes.stop("a")
+    for words in [[], ["--member", "a"], ["--export"]]:
+        script.call("inspect", state, "--json", *words, name=f"inspect {words}")
+    return script.results
+
+
+def test_exit_codes_and_outputs_are_the_same(release, cluster, tmp_path_factory):
+    """The release's own tests, in test_rust.py, provoke the exit code 4."""
+    old, new = (
+        use_every_subcommand(build, release, f"{cluster}-{build}", tmp_path_factory.mktemp("run"))
+        for build in (release, TODAY)
+    )
+    assert {one["exit code"] for one in old.values() if "exit code" in one} == {0, 1, 2, 3}
+    assert old["get banner --json"]["output"]["ttl_ms"] > 0
+    found = breaks(old, new, varying={"ttl_ms", "addresses", "text"})
+    assert not found, "\n".join(found)
+
+
+def random_keys():
+    """Return keys and values that need every form of an export file, with a TTL or None."""
+    rng = random.Random(0)
+    texts = ["", "on", "100", "true", "null", '"quoted"', '{"value": 1}', "a\r\nb\0", "é\U0001f600"]
+    values = [text.encode() for text in texts] + [b"\xff", rng.randbytes(100_000)]
+    starts = [b"flags/", b"base64:", b"\xfe", b'"\\\n', "ü".encode()]
+    return {
+        rng.choice(starts) + b"%d" % number: (rng.choice(values), rng.choice([None, 3_600_000]))
+        for number in range(100)
+    }
+
+
+def test_an_export_file_is_imported_whole(release, cluster):
+    keys = random_keys()
+    with Cluster(cluster, []) as nodes:
+        node = nodes.start("old", release, seeds=[], text=False)
+        node.run("for key, write in keys.items(): node.shared.set(key, *write)", keys=keys)
+        file = CommandLine(release, cluster, seeds=[nodes.addresses["old"]]).output("export")
+    with Cluster(f"{cluster}-new", []) as nodes:
+        node = nodes.start("new", TODAY, seeds=[], text=False)
+        command = CommandLine(TODAY, nodes.name, seeds=[nodes.addresses["new"]])
+        command.output("import", "-", input=file)
+        assert node.run("dict(node.shared.items())") == {key: keys[key][0] for key in keys}
+        before, after = json.loads(file), command.json("export")
+    assert not breaks(before, after, varying={"ttl_ms"})
+    ttls = [one["ttl_ms"] for one in after.values() if isinstance(one, dict) and "ttl_ms" in one]
+    assert len(ttls) == sum(ttl is not None for _, ttl in keys.values())
+    assert all(3_000_000 < ttl <= 3_600_000 for ttl in ttls)
