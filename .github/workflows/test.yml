@@ -1,3 +1,4 @@
+# Runs .ci/run, which is the definition of CI.
 name: test
 
 on:
@@ -13,58 +14,20 @@ defaults:
     shell: bash
 
 jobs:
-  linux:
+  ci:
     runs-on: ubuntu-24.04
+    timeout-minutes: 70
+    # The script installs Debian's packages, and the tests create namespaces and mount file systems.
+    container:
+      image: rust:1-bookworm
+      options: --privileged --init
     steps:
       # `make test-compat` builds earlier releases from the history.
       - uses: actions/checkout@v4
         with: { fetch-depth: 0, persist-credentials: false }
-      - uses: actions/setup-python@v5
-        with: { python-version: "3.11" }
       - uses: actions/setup-node@v4
         with: { node-version: 20 }
-      - run: sudo apt-get update && sudo apt-get install -y musl-tools nats-server valgrind
-      - run: rustup target add wasm32-unknown-unknown
-      - run: make test
-      - run: make test-compat
-      - run: make test-deep
-
-  macos:
-    runs-on: macos-15
-    steps:
-      - uses: actions/checkout@v4
-        with: { persist-credentials: false }
-      - uses: actions/setup-python@v5
-        with: { python-version: "3.11" }
-      - uses: actions/setup-node@v4
-        with: { node-version: 20 }
-      - run: make && make install PREFIX="$RUNNER_TEMP/prefix"
-      - run: cargo test -p plasmid-core -p plasmid -p plasmid-cli
-      - run: make test-demo test-python test-js
-
-  windows:
-    runs-on: windows-2025
-    steps:
-      - run: git config --global core.autocrlf false
-      - uses: actions/checkout@v4
-        with: { persist-credentials: false }
-      - run: cargo build -p plasmid-cli -p plasmid-ffi -p plasmid-js -p plasmid-python
-      - run: cargo test -p plasmid-core -p plasmid --features plasmid/node
-
-  minimum-rust:
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/checkout@v4
-        with: { persist-credentials: false }
-      - run: |
-          version=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' Cargo.toml)
-          rustup toolchain install "$version" --profile minimal
-          cargo "+$version" check --locked -p plasmid-cli -p plasmid-ffi -p plasmid-js -p plasmid-python
-
-  deny:
-    runs-on: ubuntu-24.04
-    steps:
-      - uses: actions/checkout@v4
-        with: { persist-credentials: false }
-      - run: cargo install --locked cargo-deny
-      - run: cargo deny check
+      - uses: mamba-org/setup-micromamba@v2
+      - run: apt-get update && apt-get install -y python3-dev python3-venv
+      - run: git config --global --add safe.directory "$PWD"
+      - run: .ci/run

@@ -114,6 +114,8 @@ class Demo:
         self.node.shared["stop"] = "now"
         await self.until("left", lambda p: p.state == "left" and p.running.poll() == 0)
         self.console.print(f"All have left: {self.ms()} ms")
+        # Otherwise this node would warn at its end that the killed process lacks the last writes.
+        self.node.host.evict(victim.id)
 
     async def checksums(self, attempt: int) -> set[str]:
         """Ask each process for a checksum of its state, and return the distinct answers."""

@@ -1,6 +1,5 @@
 //! Checks the rules for source files: banned constructs, lengths and imports.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::process::Command;
 use std::{env, fs};
@@ -82,66 +81,6 @@ fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
     });
 }
 
-/// A module can import the modules below it. If two modules need each other, they are one idea, or
-/// one of them is in the wrong place.
-#[test]
-fn imports_form_no_cycles() {
-    for root in ["core/src/", "plasmid/src/", "ffi/src/", "python/src/", "js/src/", "cli/src/"] {
-        let files = sources().into_iter().filter(|file| file.name.starts_with(root));
-        let imports: BTreeMap<String, Vec<String>> = files
-            .filter_map(|file| {
-                let name = file.name.strip_prefix(root)?.strip_suffix(".rs")?.replace('/', "::");
-                Some((name, crate_paths(&file.text)))
-            })
-            .collect();
-        // The module that defines a path: the longest part of the path that is a module.
-        let module = |path: &str| {
-            let mut path = path;
-            while !imports.contains_key(path) {
-                path = path.rsplit_once("::")?.0;
-            }
-            Some(path.to_owned())
-        };
-        for start in imports.keys() {
-            let (mut seen, mut next) = (BTreeSet::new(), vec![start.clone()]);
-            while let Some(name) = next.pop() {
-                for used in imports[&name].iter().filter_map(|path| module(path)) {
-                    assert!(
-                        used != *start || name == *start,
-                        "{root}{start} imports itself by {name}"
-                    );
-                    if seen.insert(used.clone()) {
-                        next.push(used);
-                    }
-                }
-            }
-        }
-    }
-}
-
-/// The paths below `crate` that the code of a file names, without its unit tests.
-fn crate_paths(text: &str) -> Vec<String> {
-    let code = text.split("\n#[cfg(test)]").next().unwrap_or_default();
-    let code: String = code
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("//"))
-        .flat_map(|line| [line.trim(), " "])
-        .collect();
-    let parts = code.split("crate::").skip(1);
-    let is_name = |c: char| c.is_alphanumeric() || c == '_' || c == ':';
-    parts
-        .flat_map(|part| {
-            let end = part.find(|c| !is_name(c)).unwrap_or(part.len());
-            let path = part[..end].trim_end_matches(':').to_owned();
-            // `crate::a::{b, c}` names a::b and a::c.
-            let group = part[end..].strip_prefix('{').and_then(|rest| rest.split('}').next());
-            let names = group.into_iter().flat_map(|group| group.split(','));
-            let inner = names.map(|name| format!("{path}::{}", name.trim())).collect::<Vec<_>>();
-            if inner.is_empty() { vec![path] } else { inner }
-        })
-        .collect()
-}
-
 #[test]
 fn lines_have_at_most_a_hundred_columns() {
     // A transcript contains the texts of errors, which can be longer.
@@ -188,11 +127,21 @@ fn no_file_marks_unfinished_work() {
     });
 }
 
+/// `make test` finds skipped checks in the output, and the test runner hides these macros' text.
+#[test]
+fn a_skipped_test_says_so_where_it_is_seen() {
+    check(&sources(), "write this with `writeln!(stderr(), ...)`", |file, line| {
+        let is_test = file.name.ends_with(".rs") && !file.name.starts_with("benches/");
+        is_test && line.contains(concat!("println!(\"SKIP", "PED"))
+    });
+}
+
 #[test]
 fn every_crate_contains_the_licence() {
     let licence = fs::read(root().join("LICENSE")).expect("the licence");
-    let directories =
-        fs::read_dir(root()).expect("a directory").map(|entry| entry.expect("a file").path());
+    let parents = [root(), root().join("deprecated")];
+    let entries = parents.iter().flat_map(|parent| fs::read_dir(parent).expect("a directory"));
+    let directories = entries.map(|entry| entry.expect("a file").path());
     let crates: Vec<_> =
         directories.filter(|directory| directory.join("Cargo.toml").exists()).collect();
     assert!(crates.len() >= 7, "only {} crates were found", crates.len());

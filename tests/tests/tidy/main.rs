@@ -3,5 +3,8 @@
 mod code;
 mod docs;
 mod files;
+mod imports;
 mod platforms;
+mod reports;
 mod tables;
+mod versions;

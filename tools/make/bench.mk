@@ -1,22 +1,24 @@
-# Builds and runs the benchmarks. Included by the Makefile of the repository.
+# Builds and runs the benchmarks.
 #
 # They compare plasmid with libraries in Rust, with npm's plasmid and with pycrdt. They also measure
 # the C library and the Python package. Without node, the rows of npm's plasmid say `skipped`.
 
 .PHONY: bench bench-check bench-command bench-peers bench-ours bench-packages bench-clients
+
+##@ Benchmarks
+
 # ONLY="w1 w8" runs only these workloads. ONLY=costs compares single operations with memcpy.
 # ONLY=delivery needs neither the C library nor the other libraries in Rust.
-bench: bench-packages bench-clients \
-		$(if $(filter-out delivery,$(or $(ONLY),all)),bench-ours bench-peers)
+bench_programs = $(if $(filter-out delivery,$(or $(ONLY),all)),bench-ours bench-peers)
+bench: bench-packages bench-clients $(bench_programs) ## Compares plasmid with Redis and libraries
 	$(CARGO) run -q --release -p plasmid-benches -- $(ONLY)
 
 # Fails if a workload takes over 5 % more instructions than in benches/instructions.json.
 # UPDATE=1 saves the current counts as the baseline.
-bench-check:
+bench-check: ## Counts instructions, and compares them with the baseline
 	$(CARGO) run -q --release -p plasmid-benches -- check $(if $(UPDATE),update)
 
-# The time of the command `plasmid`, beside that of `serf members`.
-bench-command: command
+bench-command: command ## Times the command, beside `serf members`
 	unshare --map-root-user --net sh -c \
 		'ip link set lo up && $(PYTHON) benches/command.py $(PLASMID_BUILD)/plasmid'
 
@@ -58,17 +60,16 @@ target/bench/node/installed: benches/peers/node/package.json
 		|| echo "SKIPPED: the npm packages plasmid and redis cannot be installed"
 
 $(VENV)/benched: benches/peers/python/requirements.txt $(VENV)/installed
-	$(BIN)/python -m pip install -q --disable-pip-version-check -r $<
+	$(BIN)/python $(PIP) -r $<
 	touch $@
 
 # The browser module in Chromium: its calls beside the native addon, and a cold sync beside yjs.
 # ONLY="size calls sync" selects parts.
 .PHONY: bench-wasm
+bench-wasm: $(if $(WASM),js wasm target/bench/browser/installed) ## Times the browser module
 ifneq ($(WASM),)
-bench-wasm: js wasm target/bench/browser/installed
 	node benches/peers/browser/run.mjs $(ONLY)
 else
-bench-wasm:
 	@echo 'SKIPPED: the benchmark of the browser module. To run it, $(wasm-fix)'
 endif
 
@@ -77,3 +78,21 @@ target/bench/browser/installed: benches/peers/browser/package.json
 	cp $< $(@D)
 	cd $(@D) && npm install --silent --no-audit --no-fund --no-package-lock
 	touch $@
+
+# CASES="1000,20,10" runs only these cases. Each has followers, writes a second, and keys.
+.PHONY: bench-follow
+bench-follow: js ## Times followers, beside a broadcast with the npm package ws
+	ulimit -n $$(ulimit -Hn); unshare --map-root-user --net sh -c \
+		'ip link set lo up && node benches/peers/node/follow.js $(CASES)'
+
+# The benchmark finds the installed release library through pkg-config, as other programs do.
+.PHONY: bench-go
+bench-go: $(if $(go-version),bench-library) ## Times the Go package, beside C
+ifneq ($(go-version),)
+	rm -f target/bench/ours_go
+	cd benches/peers/go && $(go-env) PKG_CONFIG_PATH=$(bench_prefix)/lib/pkgconfig \
+		$(GO) build -buildvcs=false -o ../../../target/bench/ours_go .
+	LD_LIBRARY_PATH=$(bench_prefix)/lib target/bench/ours_go
+else
+	@echo "SKIPPED: $@, because Go 1.24 or later is not installed"
+endif

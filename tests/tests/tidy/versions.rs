@@ -1,0 +1,36 @@
+//! Checks that a user can tell the versions apart.
+
+use std::fs;
+
+use crate::files::{documents, root, sources};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+
+fn read(name: &str) -> String {
+    fs::read_to_string(root().join(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// The crates of the workspace, the Python package and the C library take Cargo's version.
+#[test]
+fn the_other_packages_have_the_version_of_the_crates() {
+    for name in ["package.json", "js/package.json", "js/package-lock.json"] {
+        let manifest: serde_json::Value = serde_json::from_str(&read(name)).expect("JSON");
+        assert_eq!(manifest["version"], VERSION, "{name}");
+    }
+    assert!(read("CHANGELOG.md").contains(&format!("\n## {VERSION}\n")), "CHANGELOG.md");
+    assert!(read("docs/install.md").contains(&format!("plasmid-{VERSION}.tgz")), "docs/install.md");
+}
+
+#[test]
+fn only_the_upgrade_page_and_the_compatibility_tests_name_commits() {
+    let releases = read("tests/compat/releases.py");
+    let commits: Vec<_> = releases.split("Release(\"").skip(1).map(|rest| &rest[..7]).collect();
+    assert!(commits.len() >= 3, "{commits:?}");
+    for file in sources().into_iter().chain(documents()) {
+        if file.name != "docs/upgrading.md" && !file.name.starts_with("tests/compat/") {
+            // The name of a golden file never changes, so it can end in a commit.
+            let mut words = file.text.split(|c: char| !c.is_alphanumeric() && c != '_');
+            assert_eq!(words.find(|word| commits.contains(word)), None, "{}", file.name);
+        }
+    }
+}
