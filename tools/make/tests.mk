@@ -34,11 +34,12 @@ test: ## Runs the tests for all languages
 test-compat: ## Checks that the programs, nodes and files of earlier releases still work
 	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
 
+# The long tests of the bindings are worth an optimised build.
 test-long: ## Runs the slow tests that fit into CI
-	@+$(call run-suites,$(long-suites) SEARCH=25)
+	@+$(call run-suites,$(long-suites) SEARCH=25 unoptimised=)
 
 test-deep: ## Runs all slow tests
-	@+$(call run-suites,$(deep-suites))
+	@+$(call run-suites,$(deep-suites) unoptimised=)
 
 ##@ Single suites
 
