@@ -7,10 +7,13 @@
 //! | clocks, entropy, environment, checksum, compression | `native` | `native` | `wasm` |
 //! | `Flag`, which wakes a thread | `unix` | `windows` | `wasm` |
 //! | `files` and `fork` | `unix` | `portable` | `portable` |
-//! | `net`, `poll` and `spawn`, for nodes | `unix` | `windows` | none |
+//! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
+//! | `poll`, for nodes | Linux: `unix::epoll`. Others: `poll_alone` | `poll_alone` | none |
 //!
 //! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
 //! callers, and the linker drops the code that one of them cannot reach.
+//!
+//! An optimisation applies only to Linux, because the tests do not run on the other systems.
 //!
 //! This module imports nothing from the rest of the crate.
 
@@ -19,6 +22,10 @@ compile_error!("the feature `node` needs the sockets and threads of Unix or Wind
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 mod native;
+// Linux only tests this module.
+#[cfg(all(feature = "node", any(test, not(target_os = "linux"))))]
+#[cfg_attr(target_os = "linux", expect(dead_code, reason = "the tests use a part"))]
+pub(crate) mod poll_alone;
 #[cfg(not(unix))]
 mod portable;
 #[cfg(unix)]
@@ -32,8 +39,12 @@ mod windows;
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 pub(crate) use self::native::*;
+#[cfg(all(feature = "node", not(target_os = "linux")))]
+pub(crate) use self::poll_alone as poll;
 #[cfg(not(unix))]
 pub(crate) use self::portable::*;
+#[cfg(all(feature = "node", target_os = "linux"))]
+pub(crate) use self::unix::epoll as poll;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
 #[cfg(feature = "node")]

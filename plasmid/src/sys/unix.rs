@@ -1,12 +1,12 @@
 //! Linux, macOS and the other Unix systems.
 
+#[cfg(all(feature = "node", target_os = "linux"))]
+pub(crate) mod epoll;
 pub(crate) mod files;
 mod flag;
 pub(crate) mod fork;
 #[cfg(feature = "node")]
 pub(crate) mod net;
-#[cfg(feature = "node")]
-pub(crate) mod poll;
 #[cfg(feature = "node")]
 mod spawn;
 

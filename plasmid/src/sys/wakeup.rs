@@ -11,7 +11,10 @@ pub(crate) struct Causes {
 
 /// The reason why a reader that has borrowed a node's sockets has woken up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[cfg_attr(windows, expect(dead_code, reason = "no reader can borrow the sockets"))]
+#[cfg_attr(
+    not(target_os = "linux"),
+    expect(dead_code, reason = "no reader can borrow the sockets")
+)]
 pub(crate) enum Sleep {
     /// The reader's flag is set, or the time has passed.
     Over,

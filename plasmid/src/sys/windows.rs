@@ -4,8 +4,6 @@ mod flag;
 #[cfg(feature = "node")]
 pub(crate) mod net;
 #[cfg(feature = "node")]
-pub(crate) mod poll;
-#[cfg(feature = "node")]
 mod spawn;
 
 pub(crate) use self::flag::Flag;

@@ -28,6 +28,13 @@ impl Flag {
         let _ = (&self.writer).write(&[1]);
     }
 
+    /// Makes the poll of `registry` report `token` whenever the flag is woken.
+    #[cfg(feature = "node")]
+    pub(crate) fn register(&self, registry: &mio::Registry, token: mio::Token) -> io::Result<()> {
+        let descriptor = std::os::fd::AsRawFd::as_raw_fd(&self.reader);
+        registry.register(&mut mio::unix::SourceFd(&descriptor), token, mio::Interest::READABLE)
+    }
+
     pub(crate) fn take(&self) -> bool {
         let (mut is_woken, mut bytes) = (false, [0; 64]);
         while let Ok(len @ 1..) = (&self.reader).read(&mut bytes) {

@@ -10,7 +10,7 @@ pub(crate) struct Flag {
     changed: Condvar,
     /// Ends the poll in which a node's background thread waits for this flag.
     #[cfg(feature = "node")]
-    pub(super) poll: std::sync::OnceLock<mio::Waker>,
+    poll: std::sync::OnceLock<mio::Waker>,
 }
 
 impl Flag {
@@ -26,6 +26,14 @@ impl Flag {
             // If the system has no memory for this, the thread wakes up at its next deadline.
             let _ = poll.wake();
         }
+    }
+
+    /// Makes the poll of `registry` report `token` whenever the flag is woken.
+    #[cfg(feature = "node")]
+    pub(crate) fn register(&self, registry: &mio::Registry, token: mio::Token) -> io::Result<()> {
+        let waker = mio::Waker::new(registry, token)?;
+        let waker = self.poll.get_or_init(|| waker);
+        if self.is_set() { waker.wake() } else { Ok(()) }
     }
 
     pub(crate) fn take(&self) -> bool {

@@ -1,7 +1,8 @@
-//! Waits for the sockets of a node.
+//! Waits for the sockets of a node, on Linux.
 //!
 //! The set of all sockets is itself a descriptor, which is readable if any of them is ready. So any
-//! thread can wait for it, without taking the events.
+//! thread can wait for it, without taking the events. Other systems differ: macOS refuses to watch
+//! such a set for writing, and then no longer watches it at all.
 
 use std::io;
 use std::os::fd::{AsFd as _, AsRawFd as _};
@@ -53,9 +54,8 @@ impl Background {
     pub(crate) fn new(sockets: &Sockets, flag: &Flag) -> io::Result<(Self, Lender)> {
         let (poll, sockets) = (Poll::new()?, sockets.registry().try_clone()?);
         let background = poll.registry().try_clone()?;
-        let flag = flag.descriptor().as_raw_fd();
         background.register(&mut SourceFd(&sockets.as_raw_fd()), SOCKETS, Interest::READABLE)?;
-        background.register(&mut SourceFd(&flag), FLAG, Interest::READABLE)?;
+        flag.register(&background, FLAG)?;
         Ok((Background { poll, events: Events::with_capacity(2) }, Lender { sockets, background }))
     }
 
@@ -78,7 +78,9 @@ impl Lender {
     /// Keeps the sockets from waking the background thread, until the result is dropped.
     pub(crate) fn lend(&self) -> Option<Loan<'_>> {
         // A set of sockets is never writable. Changing the interest is cheaper than removing it.
-        self.set_interest(Interest::WRITABLE).ok().map(|()| Loan(self))
+        // A failed change may have had an effect too, which dropping the loan undoes.
+        let loan = Loan(self);
+        self.set_interest(Interest::WRITABLE).ok().map(|()| loan)
     }
 
     fn set_interest(&self, interest: Interest) -> io::Result<()> {
