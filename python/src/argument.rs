@@ -200,6 +200,7 @@ pub(crate) fn items<'py>(
     object: &Bound<'py, PyAny>,
     expected: &str,
 ) -> PyResult<Bound<'py, PyIterator>> {
+    crate::sys::guard_this_thread();
     let is_one = object.is_instance_of::<PyString>() || object.is_instance_of::<PyBytes>();
     let items = object.try_iter().ok().filter(|_| !is_one);
     items.ok_or_else(|| type_error(object, expected))
@@ -235,6 +236,7 @@ impl FromPyObject<'_, '_> for FilePath {
     type Error = PyErr;
 
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
+        crate::sys::guard_this_thread();
         let path = object.py().import("os")?.call_method1("fspath", (object,))?;
         if !path.is_instance_of::<PyString>() {
             let hint = ": convert it with os.fsdecode()";

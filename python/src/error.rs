@@ -1,6 +1,8 @@
 //! Conversion of errors to Python exceptions. The classes are defined in Python
 //! (`plasmid/errors.py`), because some have a second base class such as `ValueError`.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
 use plasmid::{Error, ErrorKind, InvalidOption, core};
 use pyo3::exceptions::{PyOSError, PyValueError};
 use pyo3::import_exception;
@@ -86,4 +88,12 @@ impl From<CallError> for PyErr {
             _ => InternalError::new_err(text),
         }
     }
+}
+
+/// Converts a panic to an error. Otherwise PyO3 would raise a `PanicException`, which
+/// `except Exception` does not catch.
+pub(crate) fn catch_panic<R>(work: impl FnOnce() -> Result<R, CallError>) -> Result<R, CallError> {
+    // Every call into the library passes here, before its result or error runs Python code.
+    crate::sys::guard_this_thread();
+    catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(CallError::Host(Error::Panicked)))
 }

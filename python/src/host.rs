@@ -7,10 +7,10 @@ use pyo3::prelude::*;
 use pyo3::types::PyDict;
 
 use crate::argument::{Bytes, Key, with_note};
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::options::Options;
 use crate::state::State;
-use crate::threads::{HostHandle, catch_panic};
+use crate::threads::HostHandle;
 
 /// One participant's map, and copies of the maps of all other participants.
 ///

@@ -1,8 +1,4 @@
 //! JSON in the form of JavaScript's `JSON.stringify`: UTF-8, without spaces.
-//!
-//! For valid values, this calls only the C parts of Python's module `json`. At exit, Python kills
-//! daemon threads in the middle of their Python code. If Rust had called that code, as it would
-//! with `json.dumps`, the process would abort.
 
 use pyo3::exceptions::{PyRecursionError, PyStopIteration, PyValueError};
 use pyo3::prelude::*;
@@ -16,6 +12,7 @@ const MAX_DEPTH: usize = 128;
 
 /// Encodes a value. Unlike `json.dumps`, this refuses a `dict` whose keys would change their type.
 pub(crate) fn encode(value: &Bound<'_, PyAny>) -> PyResult<Vec<u8>> {
+    crate::sys::guard_this_thread();
     let mut json = Vec::new();
     write(value, 0, &mut json)?;
     Ok(json)

@@ -12,7 +12,9 @@ mod change;
 mod config;
 mod deprecated;
 mod error;
+mod exit;
 mod gossip;
+mod green;
 mod host;
 mod json;
 mod news;
@@ -29,6 +31,7 @@ mod sys;
 mod text;
 mod threads;
 mod value;
+mod wait;
 mod watch;
 mod write;
 
@@ -36,7 +39,6 @@ mod write;
 #[pyo3::pymodule]
 mod _native {
     use pyo3::prelude::*;
-    use pyo3::types::IntoPyDict;
 
     #[pymodule_export]
     use crate::batch::Batch;
@@ -71,17 +73,7 @@ mod _native {
         // Make `isinstance(host.shared, MutableMapping)` true.
         let mapping = py.import("collections.abc")?.getattr("MutableMapping")?;
         mapping.call_method1("register", (py.get_type::<SharedMap>(),))?;
-        // A forked child must not write to the hosts that it inherits. `os.register_at_fork` is
-        // missing on platforms without `fork`.
-        if let Some(register) = py.import("os")?.getattr_opt("register_at_fork")? {
-            let was_forked = pyo3::wrap_pyfunction!(crate::was_forked, py)?;
-            register.call((), Some(&[("after_in_child", was_forked)].into_py_dict(py)?))?;
-        }
-        Ok(())
+        // A forked child must not write to the hosts that it inherits.
+        Ok(crate::sys::detect_forks()?)
     }
-}
-
-#[pyo3::pyfunction]
-fn was_forked() {
-    plasmid::was_forked();
 }

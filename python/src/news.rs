@@ -1,17 +1,12 @@
 //! Blocking waits: for a host to change, and for peers to receive its updates.
 
-use std::time::{Duration, Instant};
-
 use pyo3::prelude::*;
 
 use crate::argument::{Seconds, Unsigned};
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::host::Host;
-use crate::threads::{HostHandle, catch_panic};
-
-/// The maximum time between two checks for signals such as Ctrl-C. It is only a fallback: on Linux,
-/// a signal wakes the main thread immediately.
-const FALLBACK_SIGNAL_INTERVAL: Duration = Duration::from_millis(500);
+use crate::threads::HostHandle;
+use crate::wait::{Cause, wait};
 
 /// Wakes a `plasmid.Changes` when its host has new changes.
 #[pyclass(frozen, name = "_News", module = "plasmid._native")]
@@ -33,7 +28,7 @@ impl News {
     /// Wait until the host has new changes. Returns False if the timeout expires first.
     #[pyo3(signature = (timeout=None))]
     fn wait(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
-        wait(py, timeout, |timeout| self.news.wait_or_signal(Some(timeout)))
+        wait(py, Cause::Own(&self.news), timeout, |timeout| self.news.wait_or_signal(Some(timeout)))
     }
 }
 
@@ -65,30 +60,11 @@ impl Host {
     ) -> PyResult<()> {
         let (version, peers) = (version.map(|version| version.0), peers.map(|peers| peers.0));
         let waiting = self.host.detached(py, |host| Ok(host.begin_wait_seen(version, peers)?))?;
-        if wait(py, timeout, |timeout| waiting.wait_or_signal(Some(timeout)))? {
+        if wait(py, Cause::Of(self.host.inner()), timeout, |timeout| {
+            waiting.wait_or_signal(Some(timeout))
+        })? {
             return Ok(());
         }
         Err(CallError::from(waiting.timed_out().unwrap_or_else(|error| error)).into())
-    }
-}
-
-/// Calls `wait` without the GIL until it returns `true` or the timeout expires. Python's signal
-/// handlers run between the calls. Returns `false` on timeout.
-pub(crate) fn wait(
-    py: Python<'_>,
-    timeout: Option<Seconds>,
-    wait: impl Fn(Duration) -> Result<bool, plasmid::Error> + Sync,
-) -> PyResult<bool> {
-    let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout.0));
-    loop {
-        let left =
-            deadline.map_or(Duration::MAX, |end| end.saturating_duration_since(Instant::now()));
-        if py.detach(|| catch_panic(|| Ok(wait(left.min(FALLBACK_SIGNAL_INTERVAL))?)))? {
-            return Ok(true);
-        }
-        py.check_signals()?;
-        if left.is_zero() {
-            return Ok(false);
-        }
     }
 }

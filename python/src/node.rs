@@ -9,13 +9,14 @@ use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 
 use crate::argument::{Key, Seconds, StringList, Unsigned};
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::host::Host;
-use crate::news::wait;
 use crate::node_log::NodeLog;
 use crate::options::Options;
 use crate::shared_map::SharedMap;
-use crate::threads::{HostHandle, SIGNAL_INTERVAL, catch_panic, interruptible};
+use crate::threads::HostHandle;
+use crate::wait::{Cause, SIGNAL_INTERVAL, interruptible, wait};
+use crate::{exit, sys};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
 ///
@@ -35,8 +36,8 @@ use crate::threads::{HostHandle, SIGNAL_INTERVAL, catch_panic, interruptible};
 /// Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 ///
 /// The node gossips in its own thread, which does not need the GIL. Problems go to the logger
-/// `plasmid`. In a forked child, the node is read-only, and its statistics are zero. Start a new
-/// node there.
+/// `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
+/// node is read-only, and its statistics are zero. Start a new node there.
 ///
 /// An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
 /// connections. Only `from_env` reads environment variables.
@@ -144,6 +145,7 @@ impl Node {
         participant: Option<Bound<'py, PyAny>>,
     ) -> PyResult<Bound<'py, PyAny>> {
         static CHANGES: PyOnceLock<Py<PyType>> = PyOnceLock::new();
+        sys::guard_this_thread();
         let class = CHANGES.import(py, "plasmid._changes", "Changes")?;
         class.call1((&self.host, cursor, prefix, participant))
     }
@@ -153,9 +155,9 @@ impl Node {
     /// `"stopped"`.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
+        let host = &self.host.get().host;
+        let (members, output) = (host.detached(py, |_| Ok(self.node.members()?))?, host.output);
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
-        let output = self.host.get().host.output;
-        let members = py.detach(|| catch_panic(|| Ok(self.node.members()?)))?;
         let member = |member: plasmid::Member| {
             let address = member.addresses.first().map(ToString::to_string);
             class.call1((output.copy(&member.id), member.state.name(), address))
@@ -179,7 +181,7 @@ impl Node {
     /// Raises `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
     #[pyo3(signature = (timeout=None))]
     fn wait_ready(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
-        wait_for(py, timeout, |timeout| self.node.wait_ready(timeout))
+        wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_ready(timeout))
     }
 
     /// Wait until this node has received the full state of one other node. `timeout` is in seconds,
@@ -188,7 +190,7 @@ impl Node {
     /// Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
     #[pyo3(signature = (timeout=None))]
     fn wait_joined(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<()> {
-        wait_for(py, timeout, |timeout| self.node.wait_joined(timeout))
+        wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_joined(timeout))
     }
 
     /// Wait until other nodes have received this node's state, so that it survives this process.
@@ -292,6 +294,7 @@ impl Node {
         let start = || Ok(NodeBuilder::from(settings.clone()).start()?);
         let node = Arc::new(py.detach(|| catch_panic(start))?);
         let log = NodeLog::start(py, node.clone())?;
+        exit::register(py, &log)?;
         let host = HostHandle::new(node.host().clone(), Some(log), *output);
         Ok(Node { node, host: Py::new(py, Host::wrap(py, host, settings)?)? })
     }
@@ -300,10 +303,11 @@ impl Node {
 /// Calls `wait_up_to` without the GIL until it has a result, `timeout` expires, or Ctrl-C comes.
 fn wait_for<R: Send>(
     py: Python<'_>,
+    host: &plasmid::Host,
     timeout: Option<Seconds>,
     wait_up_to: impl Fn(Duration) -> Result<R, Error> + Sync,
 ) -> PyResult<R> {
-    wait(py, timeout, |timeout| match wait_up_to(timeout.min(SIGNAL_INTERVAL)) {
+    wait(py, Cause::Of(host), timeout, |timeout| match wait_up_to(timeout.min(SIGNAL_INTERVAL)) {
         Err(Error::TimedOut(_)) => Ok(false),
         result => result.map(|_| true),
     })?;

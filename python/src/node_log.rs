@@ -1,8 +1,8 @@
-//! Brings the events of each node to the logger `plasmid`, and closes open nodes at exit.
+//! Brings the events of each node to the logger `plasmid`.
 
 use std::io::Write as _;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, Once, PoisonError, Weak};
 use std::time::Duration;
 
 use plasmid::Event;
@@ -10,10 +10,9 @@ use pyo3::call::PyCallArgs;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 
+use crate::green::Hub;
 use crate::text::{OutputType, Text};
-
-/// The logs of all nodes. A node's logging thread keeps its log until it has written every event.
-static LOGS: Mutex<Vec<Weak<NodeLog>>> = Mutex::new(Vec::new());
+use crate::wait::{Cause, wait};
 
 /// A node, and how many of its events are logged.
 pub(crate) struct NodeLog {
@@ -25,13 +24,8 @@ pub(crate) struct NodeLog {
 impl NodeLog {
     /// Starts a Python thread that logs the node's events until the node is closed. The node's own
     /// thread never runs Python code, so it never waits for the GIL.
-    ///
-    /// The thread's loop is written in Python (`plasmid/_log.py`). At exit, Python kills daemon
-    /// threads in the middle of their Python code. If Rust had called that code, the process would
-    /// abort.
     pub(crate) fn start(py: Python<'_>, node: Arc<plasmid::Node>) -> PyResult<Arc<NodeLog>> {
         let log = Arc::new(NodeLog { node, logged: AtomicU64::new(0) });
-        register(&log);
         let reader = Bound::new(py, Reader(log.clone()))?;
         let (wait, take) = (reader.getattr("wait")?, reader.getattr("take")?);
         // The warnings about the options are logged before the constructor returns.
@@ -44,6 +38,20 @@ impl NodeLog {
     pub(crate) fn flush(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
         call(py, "flush", (Bound::new(py, Reader(self))?.getattr("take")?,));
         Ok(())
+    }
+
+    /// Closes the node when Python's logger may be gone. The last warnings go to stderr.
+    pub(crate) fn close_without_python(&self) {
+        let error = self.node.close().err().map(|error| error.to_string());
+        for text in std::iter::from_fn(|| self.take()).chain(error) {
+            let _ = writeln!(std::io::stderr(), "host '{}': {text}", self.id().escape_ascii());
+        }
+    }
+
+    /// Returns the oldest event that no thread has taken yet.
+    fn take(&self) -> Option<String> {
+        let claim = |one: &Event| self.logged.fetch_max(one.number, Ordering::Relaxed) < one.number;
+        self.unlogged(Duration::ZERO).into_iter().find(claim).map(|event| event.text)
     }
 
     fn unlogged(&self, timeout: Duration) -> Vec<Event> {
@@ -62,16 +70,25 @@ struct Reader(Arc<NodeLog>);
 #[pymethods]
 impl Reader {
     /// Wait for an event. Returns False once the node is closed and all events are taken.
-    fn wait(&self, py: Python<'_>) -> bool {
-        py.detach(|| !self.0.unlogged(Duration::MAX).is_empty())
+    fn wait(&self, py: Python<'_>) -> PyResult<bool> {
+        let (log, host) = (&self.0, self.0.node.host());
+        let has_events = |timeout| !log.unlogged(timeout).is_empty();
+        // With gevent or eventlet, the logging thread is a greenlet.
+        if Hub::current(py)?.is_none() {
+            return Ok(py.detach(|| has_events(Duration::MAX)));
+        }
+        // A forked child inherits the greenlets, but not the node.
+        let is_over = || host.check_open().is_err();
+        if !is_over() {
+            wait(py, Cause::Of(host), None, |time| Ok(has_events(time) || is_over()))?;
+        }
+        Ok(has_events(Duration::ZERO))
     }
 
     /// Return the node's id and the oldest event that no thread has taken yet.
     fn take(&self) -> Option<(Text, String)> {
-        let log = &self.0;
-        let claim = |one: &Event| log.logged.fetch_max(one.number, Ordering::Relaxed) < one.number;
-        let event = log.unlogged(Duration::ZERO).into_iter().find(claim)?;
-        Some((OutputType::Text.copy(&log.id()), event.text))
+        let text = self.0.take()?;
+        Some((OutputType::Text.copy(&self.0.id()), text))
     }
 }
 
@@ -84,34 +101,5 @@ fn log_module(py: Python<'_>) -> PyResult<&Bound<'_, PyModule>> {
 pub(crate) fn call<'py>(py: Python<'py>, name: &str, arguments: impl PyCallArgs<'py>) {
     if let Err(error) = log_module(py).and_then(|module| module.call_method1(name, arguments)) {
         error.write_unraisable(py, None);
-    }
-}
-
-/// Makes the process close this node at exit.
-#[expect(unsafe_code, reason = "the module `atexit` would close nodes that other handlers need")]
-fn register(log: &Arc<NodeLog>) {
-    static HOOK: Once = Once::new();
-    HOOK.call_once(|| {
-        // SAFETY: the caller is attached to the interpreter, and `close_all` calls no Python API.
-        // If Python has no room for the hook, only the nodes that it drops are closed.
-        unsafe { pyo3::ffi::Py_AtExit(Some(close_all)) };
-    });
-    let mut logs = LOGS.lock().unwrap_or_else(PoisonError::into_inner);
-    logs.retain(|log| log.strong_count() > 0);
-    logs.push(Arc::downgrade(log));
-}
-
-/// Closes all nodes after Python has shut down. Its logger is gone, so warnings go to stderr.
-extern "C" fn close_all() {
-    let Ok(logs) = LOGS.try_lock() else { return };
-    for log in logs.iter().filter_map(Weak::upgrade) {
-        // A panic must not abort the exit.
-        let _ = std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| {
-            let error = log.node.close().err().map(|error| error.to_string());
-            let events = log.unlogged(Duration::ZERO).into_iter().map(|event| event.text);
-            for text in events.chain(error) {
-                let _ = writeln!(std::io::stderr(), "host '{}': {text}", log.id().escape_ascii());
-            }
-        }));
     }
 }

@@ -34,6 +34,7 @@ pub(crate) fn takes(call: &str, option: &OptionInfo) -> bool {
 impl Options {
     /// Parses the keyword arguments of the Python function named `call`.
     pub(crate) fn new(call: &str, arguments: Option<&Bound<'_, PyDict>>) -> PyResult<Self> {
+        crate::sys::guard_this_thread();
         let mut options = Options { settings: Settings::new(), output: OutputType::Text };
         let Some(arguments) = arguments else { return Ok(options) };
         if arguments.contains("encoding")? && arguments.contains("text")? {

@@ -190,6 +190,7 @@ impl SharedMap {
         more: Option<&Bound<'_, PyDict>>,
     ) -> PyResult<()> {
         let all = PyDict::new(py);
+        crate::sys::guard_this_thread();
         all.call_method("update", other, more)?;
         let pairs =
             all.iter().map(|(key, value)| Ok((key.extract()?, self.host.encode("other", &value)?)));

@@ -8,22 +8,21 @@
 //! the token `Python<'_>`, which every use of a Python object needs. Do not call `Python::attach`
 //! in them.
 
-use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, LockResult, Mutex, MutexGuard, PoisonError, TryLockError};
-use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use plasmid::{Throttle, core};
 use pyo3::prelude::*;
 use pyo3::sync::MutexExt;
 
-use crate::error::CallError;
+use crate::error::{CallError, catch_panic};
 use crate::node_log::{self, NodeLog};
 use crate::text::OutputType;
+use crate::wait::interruptible;
 
-/// The interval at which a waiting thread lets Python handle signals such as Ctrl-C.
-pub(crate) const SIGNAL_INTERVAL: Duration = Duration::from_millis(100);
+const INHERITED: &str = "this process has inherited the node through a fork, so it reads values \
+                         that never change: start a new node after the fork";
 
 /// A reference-counted host. Dropping the last handle closes the host.
 #[derive(Clone)]
@@ -38,6 +37,8 @@ struct HostOwner {
     node: Option<Arc<NodeLog>>,
     warned: Mutex<Warned>,
     created: Instant,
+    /// The last forked process that was warned of reading the node.
+    warned_child: AtomicU32,
 }
 
 /// The problems that have already been logged, so that none is logged twice.
@@ -134,8 +135,15 @@ impl HostOwner {
         let is_allowed = warned.throttle.allows(subject, self.created.elapsed());
         // A log handler can call the host, so no lock may be held.
         drop(warned);
+        if is_allowed {
+            self.log(py, text);
+        }
+    }
+
+    #[cold]
+    fn log(&self, py: Python<'_>, text: &str) {
         // The id cannot be read if a panic has poisoned the host.
-        if is_allowed && let Ok(id) = self.host.read(|host| host.id().to_vec()) {
+        if let Ok(id) = self.host.read(|host| host.id().to_vec()) {
             node_log::call(py, "warn", (OutputType::Text.copy(&id), text));
         }
     }
@@ -144,7 +152,8 @@ impl HostOwner {
 impl HostHandle {
     pub(crate) fn new(host: plasmid::Host, node: Option<Arc<NodeLog>>, output: OutputType) -> Self {
         host.keep_warnings();
-        let owner = HostOwner { host, node, warned: Mutex::default(), created: Instant::now() };
+        let (warned, warned_child) = Default::default();
+        let owner = HostOwner { host, node, warned, created: Instant::now(), warned_child };
         HostHandle { owner: Arc::new(owner), output }
     }
 
@@ -160,6 +169,7 @@ impl HostHandle {
         py: Python<'_>,
         work: impl FnOnce(&core::Host) -> R + Send,
     ) -> Result<R, CallError> {
+        self.warn_if_inherited(py);
         match catch_panic(|| Ok(self.inner().try_read(work)?))? {
             Ok(result) => Ok(result),
             Err(work) => self.detached(py, |host| Ok(host.read(work)?)),
@@ -194,7 +204,19 @@ impl HostHandle {
         py: Python<'_>,
         work: impl FnOnce(&plasmid::Host) -> Result<R, CallError> + Send,
     ) -> Result<R, CallError> {
-        self.log_if_error(py, py.detach(|| catch_panic(|| work(self.inner()))))
+        let result = self.log_if_error(py, py.detach(|| catch_panic(|| work(self.inner()))));
+        result.inspect(|_| self.warn_if_inherited(py))
+    }
+
+    /// Logs one warning in each process that reads a node of its parent.
+    #[inline]
+    pub(crate) fn warn_if_inherited(&self, py: Python<'_>) {
+        if self.is_forked() && self.owner.node.is_some() {
+            let process = std::process::id();
+            if self.owner.warned_child.swap(process, Ordering::Relaxed) != process {
+                self.owner.log(py, INHERITED);
+            }
+        }
     }
 
     /// Returns `result` unchanged, after passing its error to [`HostOwner::log_error`].
@@ -305,30 +327,4 @@ fn locked<T, R>(
     let mut guard = lock.map_err(|_| plasmid::Error::Panicked)?;
     // The closure owns the guard, so that a panic drops the guard and poisons the mutex.
     catch_panic(move || work(&mut guard))
-}
-
-/// Runs `work` in a new thread, and waits for its result. Ctrl-C interrupts the wait, but not the
-/// work.
-pub(crate) fn interruptible<R: Send + 'static>(
-    py: Python<'_>,
-    work: impl FnOnce() -> Result<R, CallError> + Send + 'static,
-) -> PyResult<Result<R, CallError>> {
-    let (sender, mut receiver) = mpsc::channel();
-    // Sending fails after Ctrl-C, because the receiver is gone.
-    let run = move || drop(sender.send(catch_panic(work)));
-    thread::Builder::new().spawn(run).map_err(|_| CallError::Host(plasmid::Error::Threads))?;
-    loop {
-        let receiver = &mut receiver;
-        match py.detach(move || receiver.recv_timeout(SIGNAL_INTERVAL)) {
-            Ok(result) => return Ok(result),
-            Err(RecvTimeoutError::Timeout) => py.check_signals()?,
-            Err(RecvTimeoutError::Disconnected) => return Ok(Err(plasmid::Error::Panicked.into())),
-        }
-    }
-}
-
-/// Converts a panic to an error. Otherwise PyO3 would raise a `PanicException`, which
-/// `except Exception` does not catch.
-pub(crate) fn catch_panic<R>(work: impl FnOnce() -> Result<R, CallError>) -> Result<R, CallError> {
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(CallError::Host(plasmid::Error::Panicked)))
 }

@@ -12,15 +12,18 @@ _NEED_LINUX = {
 _NEED_UNIX = {
     "test_aio.py::test_failed_connections": "a server that survives a reset before its accept",
     "test_durable_files.py": "resource limits, fork and symbolic links",
+    "test_greenlets.py": "signals, gevent and eventlet",
     "test_hand_over.py": "signals",
     "test_log.py::test_a_file_that_cannot_be_closed": "resource limits",
     "test_log.py::test_a_file_that_fails": "to delete a directory with an open file",
     "test_nats.py": "signals",
     "test_recipes.py": "signals",
     "test_reloads.py": "servers that fork",
+    "test_runtimes.py": "servers that fork",
     "test_servers.py": "servers that fork",
     "test_start_and_exit.py::test_a_node_starts_with_its_saved_keys": "resource limits",
     "test_waiting.py::test_control_c": "signals",
+    "test_workers.py": "fork",
 }
 
 # These files cannot even be imported without `fork`.

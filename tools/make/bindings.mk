@@ -17,6 +17,10 @@ $(VENV)/checked: python/requirements-dev.txt $(VENV)/installed | extension
 	$(BIN)/python $(PIP) -r $<
 	touch $@
 
+$(VENV)/served: python/requirements-deep.txt $(VENV)/checked
+	$(BIN)/python $(PIP) -r $<
+	touch $@
+
 # Without Node.js, `make test` and `make demo` skip the npm package.
 NODE := $(shell command -v node)
 
@@ -99,7 +103,7 @@ target/examples/process_cpp: examples/demo/process.cpp include/plasmid.h include
 	$(CXX) -std=c++17 $(examples_flags) $(CXXFLAGS) -o $@ $< $(LDFLAGS) $(examples_libs)
 
 # Go does not notice a new library, so these rules remove the old program first.
-target/examples/process_go: examples/demo/process.go $(wildcard go/*.go) \
+target/examples/process_go: examples/demo/process.go $(wildcard go/*.go go/*.h) \
 		target/debug/libplasmid_ffi.a
 	rm -f $@
 	$(go-static) $(GO) build $(go-flags) -o ../$@ ../$<

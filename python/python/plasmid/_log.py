@@ -8,11 +8,16 @@ from collections.abc import Callable
 
 _logger = logging.getLogger("plasmid")
 
-# A thread holds this lock from taking an event of a node until it has logged the event.
-_writing = threading.RLock()
+# The lock of each process, by its id. A forked child lacks the thread that may hold its parent's.
+_locks: dict[int, "threading.RLock"] = {}
 
-# The seconds to wait for that lock. Its holder can be waiting for a handler that the caller holds.
+# The seconds to wait for the lock. Its holder can be waiting for a handler that the caller holds.
 _PATIENCE = 5
+
+
+def _writing() -> "threading.RLock":
+    """Return the lock that a thread holds from taking an event until it has logged the event."""
+    return _locks.setdefault(os.getpid(), threading.RLock())
 
 
 def warn(host: str, text: str) -> None:
@@ -22,7 +27,7 @@ def warn(host: str, text: str) -> None:
 
 def flush(take: Callable[[], tuple[str, str] | None]) -> None:
     """Log a node's remaining events. `take` returns each one once, as `(node id, text)`."""
-    lock = _writing
+    lock = _writing()
     is_locked = lock.acquire(timeout=_PATIENCE)
     try:
         while event := take():
@@ -37,14 +42,11 @@ def follow(wait: Callable[[], bool], take: Callable[[], tuple[str, str] | None])
 
     def write() -> None:
         while wait():
-            with _writing:
+            with _writing():
                 flush(take)
 
     threading.Thread(target=write, name="plasmid-log", daemon=True).start()
 
 
 # Python is about to kill the daemon threads, so they must not take another event.
-atexit.register(lambda: _writing.acquire(timeout=_PATIENCE))
-# A forked child lacks the thread that may hold the lock.
-if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=lambda: globals().update(_writing=threading.RLock()))
+atexit.register(lambda: _writing().acquire(timeout=_PATIENCE))

@@ -139,8 +139,8 @@ class Node(Generic[T]):
     Values are strings: `17` is read as `"17"`. With `encoding="json"`, they keep their types.
 
     The node gossips in its own thread, which does not need the GIL. Problems go to the logger
-    `plasmid`. In a forked child, the node is read-only, and its statistics are zero. Start a new
-    node there.
+    `plasmid`. With gevent or eventlet, other greenlets run during each wait. In a forked child, the
+    node is read-only, and its statistics are zero. Start a new node there.
 
     An address looks like `"10.0.0.7:7527"`. With `listen=""`, the node only opens outbound
     connections. Only `from_env` reads environment variables.

@@ -59,7 +59,8 @@ fn only_the_listed_files_contain_unsafe_code() {
         // These files cross a foreign function interface, or implement an allocator.
         let allowed = [
             "ffi/",
-            "python/src/node_log.rs",
+            "python/src/exit.rs",
+            "python/src/sys/",
             "tests/tests/fuzz/",
             "tests/src/memory.rs",
             "js/src/handle.rs",
@@ -98,7 +99,8 @@ fn no_file_is_too_long() {
         let is_test = name.starts_with("tests/") || name.contains("/tests/");
         // These files contain every function of the C layer and of the Python package, with its
         // documentation.
-        let is_header = name.starts_with("include/") || name.ends_with(".pyi");
+        let is_header =
+            name.starts_with("include/") || name == "go/declarations.h" || name.ends_with(".pyi");
         let lines = text.lines().count();
         assert!(is_test || is_header || lines <= MAX_LINES, "{name} has {lines} lines");
     }

@@ -1,0 +1,67 @@
+//! Closes the open nodes when the process ends, so that they hand over their writes and leave.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
+
+use pyo3::prelude::*;
+
+use crate::node_log::NodeLog;
+use crate::sys;
+
+/// The logs of all nodes. A node's logging thread keeps its log until it has written every event.
+static LOGS: Mutex<Vec<Weak<NodeLog>>> = Mutex::new(Vec::new());
+
+fn logs() -> MutexGuard<'static, Vec<Weak<NodeLog>>> {
+    LOGS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Makes the process close this node at its end.
+pub(crate) fn register(py: Python<'_>, log: &Arc<NodeLog>) -> PyResult<()> {
+    hook_into_exit();
+    logs().retain(|log| log.strong_count() > 0);
+    logs().push(Arc::downgrade(log));
+    hook_into_worker(py)
+}
+
+#[expect(unsafe_code, reason = "the module `atexit` would close nodes that other handlers need")]
+fn hook_into_exit() {
+    static HOOK: Once = Once::new();
+    HOOK.call_once(|| {
+        // SAFETY: the caller is attached to the interpreter, and `close_all` calls no Python API.
+        // If Python has no room for the hook, only the nodes that it drops are closed.
+        unsafe { pyo3::ffi::Py_AtExit(Some(close_all)) };
+        // A program that embeds Python, such as uWSGI, can exit without shutting it down.
+        sys::run_at_exit(close_all);
+    });
+}
+
+/// Covers the two ways in which pools end their workers. `plasmid/_worker.py` describes them.
+fn hook_into_worker(py: Python<'_>) -> PyResult<()> {
+    static HOOKED_PROCESS: AtomicU32 = AtomicU32::new(0);
+    let process = std::process::id();
+    if HOOKED_PROCESS.swap(process, Ordering::Relaxed) == process {
+        return Ok(());
+    }
+    let worker = py.import("plasmid._worker")?;
+    if worker.call_method0("is_worker")?.is_truthy()? {
+        worker.call_method1("run_before_exit", (wrap_pyfunction!(close_nodes, py)?,))?;
+        sys::run_before_sigterm(close_all)?;
+    }
+    Ok(())
+}
+
+#[pyfunction]
+fn close_nodes(py: Python<'_>) {
+    // A pool sends SIGTERM to a worker that is ending anyway.
+    py.detach(|| sys::ignoring_sigterm(close_all));
+}
+
+/// Closes all nodes without Python, which may have shut down.
+extern "C" fn close_all() {
+    let open: Vec<_> = logs().iter().filter_map(Weak::upgrade).collect();
+    for log in open {
+        // A panic must not abort the exit.
+        let _ = catch_unwind(AssertUnwindSafe(|| log.close_without_python()));
+    }
+}

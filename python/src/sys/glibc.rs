@@ -1,0 +1,59 @@
+//! Keeps a daemon thread from aborting the process when Python ends.
+//!
+//! At exit, Python 3.11 and 3.12 end each daemon thread with `pthread_exit`, in the middle of its
+//! Python code. glibc then unwinds the thread's stack, which aborts the process if it has a frame
+//! of Rust. Almost any call into Python can run Python code: a logger, an import, an iterator or a
+//! finaliser. So a thread that has called this module sleeps for good instead, as in later Pythons.
+
+#![expect(unsafe_code, reason = "only glibc can run a function before it unwinds a thread")]
+
+use std::ffi::{c_int, c_void};
+use std::ptr;
+
+/// Room for a `struct _pthread_cleanup_buffer`, which has four fields of at most a word.
+type Buffer = [usize; 4];
+
+unsafe extern "C" {
+    fn _pthread_cleanup_push(at: *mut Buffer, run: extern "C" fn(*mut c_void), with: *mut c_void);
+    fn _pthread_cleanup_pop(at: *mut Buffer, must_run: c_int);
+}
+
+/// A cleanup handler of this thread. glibc runs a handler when it unwinds past the address of its
+/// buffer. This buffer is not on the stack, so its handler runs before any frame is unwound.
+struct Guard(*mut Buffer);
+
+impl Guard {
+    fn new() -> Self {
+        let buffer = Box::into_raw(Box::default());
+        // SAFETY: the buffer is large enough, and stays valid until `drop` has removed it.
+        unsafe { _pthread_cleanup_push(buffer, sleep_if_python_ends, ptr::null_mut()) };
+        Guard(buffer)
+    }
+}
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        // SAFETY: the thread is ending, so it has no later handler. The buffer came from a `Box`.
+        unsafe {
+            _pthread_cleanup_pop(self.0, 0);
+            drop(Box::from_raw(self.0));
+        }
+    }
+}
+
+extern "C" fn sleep_if_python_ends(_: *mut c_void) {
+    // SAFETY: this function needs no interpreter. The thread holds no lock of Python here.
+    if unsafe { pyo3::ffi::Py_IsInitialized() } == 0 {
+        loop {
+            std::thread::park();
+        }
+    }
+}
+
+/// Protects this thread for the rest of its life. Call this before any Python code can run.
+#[inline]
+pub(crate) fn guard_this_thread() {
+    thread_local!(static GUARD: Guard = Guard::new());
+    // This fails only in a thread that is ending already.
+    let _ = GUARD.try_with(|_| ());
+}

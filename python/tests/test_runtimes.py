@@ -1,0 +1,135 @@
+"""Real Gunicorn, uWSGI and Celery: workers share a flag, and leave when they end."""
+
+import socket
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from subprocess import STDOUT, Popen, check_call
+from urllib.request import urlopen
+
+import pytest
+from common import TIMEOUT, wait_until
+
+import plasmid
+
+pytestmark = pytest.mark.deep
+
+BIN = Path(sys.executable).parent
+
+APPLICATION = """
+import os, plasmid
+
+node = plasmid.Node(CLUSTER)
+
+def application(request, start):
+    key = request["PATH_INFO"].strip("/")
+    try:
+        node.shared[key] = "asked"
+        for change in node.changes(prefix=key):
+            if change.value == "answered":
+                break
+        answer = b"answered"
+    except plasmid.ConflictError:
+        answer = b"refused"
+    start("200 OK", [])
+    return [answer]
+"""
+
+TASKS = """
+import functools, celery, plasmid
+
+app = celery.Celery(broker="filesystem://")
+app.conf.broker_transport_options = {
+    "data_folder_in": ".", "data_folder_out": ".", "polling_interval": 0.05,
+}
+node = functools.cache(lambda: plasmid.Node(CLUSTER))
+
+@app.task
+def work(number):
+    node().shared[f"task/{number}"] = "done"
+"""
+
+
+@pytest.fixture
+def node(cluster: str, tmp_path: Path) -> Iterator[plasmid.Node]:
+    for name, code in {"app.py": APPLICATION, "tasks.py": TASKS}.items():
+        (tmp_path / name).write_text(f"CLUSTER = {cluster!r}\n{code}")
+    with plasmid.Node(cluster, "test") as node:
+        yield node
+
+
+@contextmanager
+def server(command: str, directory: Path) -> Iterator[int]:
+    """Run a server until the block ends. `FD` in the command is a socket. Yields its port."""
+    with socket.create_server(("127.0.0.1", 0)) as listener, (directory / "log").open("wb") as log:
+        program, *words = command.replace("FD", str(listener.fileno())).split()
+        descriptors = [listener.fileno()]
+        process = Popen(
+            [BIN / program, *words], cwd=directory, stdout=log, stderr=STDOUT, pass_fds=descriptors
+        )
+        try:
+            yield listener.getsockname()[1]
+        finally:
+            process.terminate()
+            process.wait(TIMEOUT)
+            print((directory / "log").read_text())
+
+
+@contextmanager
+def request(port: int, path: str) -> Iterator[socket.socket]:
+    with socket.create_connection(("127.0.0.1", port), TIMEOUT) as connection:
+        connection.sendall(f"GET /{path} HTTP/1.0\r\n\r\n".encode())
+        yield connection
+
+
+def all_have_left(node: plasmid.Node) -> bool:
+    return [member.id for member in node.members()] == ["test"]
+
+
+GUNICORN = "gunicorn --bind fd://FD --no-control-socket --timeout 300 app:application"
+UWSGI = f"uwsgi --master --die-on-term --http-socket fd://FD --wsgi-file app.py -H {sys.prefix}"
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        f"{GUNICORN} --worker-class sync --workers 2",
+        f"{GUNICORN} --worker-class gthread --threads 2",
+        f"{GUNICORN} --worker-class gevent",
+        f"{UWSGI} --processes 2 --lazy-apps",
+        f"{UWSGI} --threads 2 --lazy-apps",
+    ],
+    ids=["sync", "gthread", "gevent", "uwsgi", "uwsgi with threads"],
+)
+def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: Path) -> None:
+    with server(command, tmp_path) as port, request(port, "a") as first:
+        wait_until(lambda: "a" in node.shared)
+        with request(port, "b") as second:
+            wait_until(lambda: "b" in node.shared)
+            node.shared.update(a="answered", b="answered")
+            for connection in (first, second):
+                with connection.makefile("rb") as answer:
+                    assert answer.read().endswith(b"answered")
+    wait_until(lambda: all_have_left(node))
+
+
+@pytest.mark.usefixtures("node")
+@pytest.mark.parametrize(
+    "command", [f"{GUNICORN} --preload", f"{UWSGI} --processes 2"], ids=["gunicorn", "uwsgi"]
+)
+def test_an_inherited_node_refuses_writes(command: str, tmp_path: Path) -> None:
+    with (
+        server(command, tmp_path) as port,
+        urlopen(f"http://127.0.0.1:{port}/a", timeout=TIMEOUT) as answer,
+    ):
+        assert answer.read() == b"refused"
+
+
+def test_the_recycled_workers_of_celery_leave(node: plasmid.Node, tmp_path: Path) -> None:
+    send = "import tasks; [tasks.work.delay(number) for number in range(5)]"
+    check_call([sys.executable, "-c", send], cwd=tmp_path)
+    quiet = "--without-gossip --without-mingle --without-heartbeat"
+    with server(f"celery -A tasks worker -c 2 --max-tasks-per-child 2 {quiet}", tmp_path):
+        wait_until(lambda: len(node.shared) == 5)
+    wait_until(lambda: all_have_left(node))

@@ -1,0 +1,170 @@
+"""Forks that Python does not see, the ends of workers, and daemon threads at exit."""
+
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from common import TIMEOUT, wait_until
+
+import plasmid
+
+
+def run(code: str, cluster: str, directory: Path) -> "subprocess.CompletedProcess[str]":
+    """Run `code` from a file, as `multiprocessing` needs it."""
+    (directory / "main.py").write_text(f"CLUSTER = {cluster!r}\n{code}")
+    command = [sys.executable, "main.py"]
+    return subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT)
+
+
+def test_a_fork_by_native_code_is_noticed(cluster: str, tmp_path: Path) -> None:
+    code = """
+import ctypes, os, plasmid
+node = plasmid.Node(CLUSTER, "parent")
+node["key"] = "value"
+assert node.shared.get("sale") is None
+if ctypes.PyDLL(None).fork() == 0:
+    try:
+        node.shared["sale"] = "on"
+    except plasmid.ConflictError:
+        print("refused", node["key"], node.shared.get("sale"), len(node.members()), flush=True)
+    os._exit(0)
+os.wait()
+"""
+    result = run(code, cluster, tmp_path)
+    assert result.stdout == "refused value None 1\n"
+    [warning] = result.stderr.splitlines()
+    assert warning.startswith("host 'parent': this process has inherited the node through a fork")
+
+
+WORKER = """
+import concurrent.futures, functools, multiprocessing, os, signal, sys
+
+@functools.cache
+def node():
+    import plasmid
+    return plasmid.Node(CLUSTER)
+
+def work(number):
+    node().shared[f"task/{number}"] = os.getpid()
+
+def executor(method):
+    context = multiprocessing.get_context(method)
+    with concurrent.futures.ProcessPoolExecutor(2, context) as pool:
+        list(pool.map(work, range(6)))
+
+def pool(method, tasks=None):
+    with multiprocessing.get_context(method).Pool(2, maxtasksperchild=tasks) as pool:
+        pool.map(work, range(6), 1)
+
+def plain_fork():
+    for number in range(6):
+        if os.fork() == 0:
+            work(number)
+            os._exit(155)
+        assert os.waitstatus_to_exitcode(os.wait()[1]) == 155
+
+if __name__ == "__main__":
+    """
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "executor('fork')",
+        "executor('forkserver')",
+        "pool('fork')",
+        "pool('fork', tasks=2)",
+        "pool('spawn')",
+        "plain_fork()",
+        "import plasmid; plain_fork()",
+    ],
+)
+def test_workers_deliver_their_writes_and_leave(call: str, cluster: str, tmp_path: Path) -> None:
+    with plasmid.Node(cluster, "test") as node:
+        result = run(WORKER + call, cluster, tmp_path)
+        assert result.returncode == 0, result.stderr
+        assert sorted(node.shared) == [f"task/{number}" for number in range(6)]
+        wait_until(lambda: [member.id for member in node.members()] == ["test"])
+
+
+def test_sigterm_still_ends_a_worker_that_is_in_native_code(cluster: str, tmp_path: Path) -> None:
+    code = """
+import ctypes, multiprocessing, plasmid
+def work(pipe):
+    node = plasmid.Node(CLUSTER, "worker")
+    node.shared["sale"] = "on"
+    pipe.send("started")
+    while True:
+        ctypes.PyDLL(None).system(b"exec sleep 0.1")
+ours, theirs = multiprocessing.Pipe()
+process = multiprocessing.get_context("fork").Process(target=work, args=(theirs,))
+process.start()
+ours.recv()
+process.terminate()
+process.join()
+print(process.exitcode)
+"""
+    with plasmid.Node(cluster) as node:
+        assert run(code, cluster, tmp_path).stdout == f"{-signal.SIGTERM}\n"
+        assert (node.shared["sale"], node.host.status("worker")) == ("on", "left")
+
+
+def test_the_program_keeps_its_own_ways_to_end(cluster: str, tmp_path: Path) -> None:
+    code = """
+import os, signal, plasmid
+end = os._exit
+with plasmid.Node(CLUSTER):
+    assert os._exit is end
+if os.fork() == 0:
+    signal.signal(signal.SIGTERM, lambda *_: print("handled", flush=True))
+    node = plasmid.Node(CLUSTER)
+    signal.raise_signal(signal.SIGTERM)
+    node["key"] = "still open"
+    os._exit(3)
+print(os.waitstatus_to_exitcode(os.wait()[1]))
+"""
+    assert run(code, cluster, tmp_path).stdout == "handled\n3\n"
+
+
+@pytest.mark.parametrize(
+    "call",
+    [
+        "plasmid.Node(CLUSTER, seeds=forever())",
+        "host.shared.update(forever())",
+        "plasmid.DurableState(Slow())",
+        "logging.getLogger('plasmid').addFilter(Slow.__fspath__); host.receive(foreign)",
+    ],
+)
+def test_a_daemon_thread_can_be_in_a_call_at_exit(call: str, cluster: str, tmp_path: Path) -> None:
+    code = f"""
+import logging, threading, time, plasmid
+
+host, foreign = plasmid.Host("a"), plasmid.Host("b", cluster="other").initiate()
+is_inside = threading.Event()
+
+def forever():
+    is_inside.set()
+    while True:
+        time.sleep(0.001)
+    yield
+
+class Slow:
+    def __fspath__(self):
+        next(forever())
+
+class Last:
+    def __del__(self, sleep=time.sleep):
+        sleep(0.05)
+
+def work():
+    {call}
+
+threading.Thread(target=work, daemon=True).start()
+is_inside.wait()
+# This keeps the interpreter shutting down until the thread has woken up.
+logging.last = Last()
+"""
+    result = run(code, cluster, tmp_path)
+    assert (result.returncode, result.stderr) == (0, "")
