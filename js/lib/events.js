@@ -2,6 +2,7 @@
 
 const { Changes } = require('./changes.js')
 const { native, toBuffer } = require('./native.js')
+const { warnOfUnknownEvent } = require('./unknown.js')
 
 /**
  * Make `host` emit a `change` event for each change, as long as the event has listeners.
@@ -51,6 +52,7 @@ function emitChanges(host, handle) {
 
   /** @param {string | symbol} event */
   function startIfNeeded(event) {
+    warnOfUnknownEvent(event, ['change'])
     if (event === 'change' && !running) start()
   }
 

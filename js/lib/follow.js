@@ -8,6 +8,7 @@ const { FollowerChanges } = require('./follow-changes.js')
 const { Link } = require('./follow-link.js')
 const { native, toBuffer } = require('./native.js')
 const { News } = require('./news.js')
+const { warnOfUnknownEvent } = require('./unknown.js')
 const { waitUntil } = require('./wait.js')
 
 const OPTIONS = ['encoding', 'signal', 'WebSocket', 'protocols']
@@ -39,7 +40,10 @@ const OPTIONS = ['encoding', 'signal', 'WebSocket', 'protocols']
  *   of one message change before the first event.
  * @property {[]} connect The map equals that of the server, and changes arrive at once.
  * @property {[PlasmidError]} disconnect The connection is lost, or an attempt has failed.
+ * @property {[string | symbol]} newListener
  */
+
+const EVENTS = ['change', 'connect', 'disconnect']
 
 /**
  * A read-only map of the keys that a server publishes, returned by `follow`. Reads use the local
@@ -80,6 +84,7 @@ class Follower extends EventEmitter {
       onFailure: (error) => this.#fail(error),
     })
     signal?.addEventListener('abort', this.#onAbort)
+    this.on('newListener', (event) => warnOfUnknownEvent(event, EVENTS))
   }
 
   /** Whether the server's state has arrived on a connection that is still alive. */

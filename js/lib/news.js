@@ -29,7 +29,7 @@ function openCallback(host, onSignal) {
     destroy() {
       isOpen = false
       clearInterval(timer)
-      native.freeNews(news)
+      native.freeCallback(news)
     },
   }
 }
@@ -39,7 +39,7 @@ function openCallback(host, onSignal) {
  *
  * A plain host changes only during calls from JavaScript, so those calls wake the readers directly.
  * A node's host also changes in the node's thread, which signals the change through a pipe.
- * On Windows, a callback takes the place of the pipe.
+ * A callback takes the place of the pipe on Windows, and in Bun, whose sockets never read one.
  */
 class News {
   /** @type {Set<(value?: unknown) => void>} */
@@ -61,7 +61,8 @@ class News {
    * @param {unknown} host
    */
   openPipe(host) {
-    this.#pipe = (native.newsCallback ? openCallback : openSocket)(host, () => {
+    const hasPipe = native.news && !process.versions.bun
+    this.#pipe = (hasPipe ? openSocket : openCallback)(host, () => {
       this.wake()
       this.onSignal()
     })

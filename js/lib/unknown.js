@@ -1,5 +1,5 @@
 'use strict'
-// Warnings about unknown options. They are no errors, because earlier releases accept them.
+// Warnings about unknown options and events. They are no errors, because releases accept them.
 
 /** The maximum number of warnings in a process. A program may pass data as options by mistake. */
 const MAX_WARNINGS = 100
@@ -40,4 +40,21 @@ function advice(name, known) {
   return meant === undefined ? '' : `: did you mean ${meant}?`
 }
 
+/** The events of every emitter. `events.once` and `events.on` also listen for `error`. */
+const COMMON_EVENTS = ['error', 'newListener', 'removeListener']
+
+/**
+ * Warn, once for each name, if a program listens for an event that is not in `known`.
+ * @param {unknown} event
+ * @param {string[]} known
+ */
+function warnOfUnknownEvent(event, known) {
+  if (typeof event !== 'string' || known.includes(event) || COMMON_EVENTS.includes(event)) return
+  const text = `the event ${JSON.stringify(event)} never comes: listen for ${known.join(', ')}`
+  if (warned.has(text) || warned.size >= MAX_WARNINGS) return
+  warned.add(text)
+  process.emitWarning(text, 'PlasmidWarning')
+}
+
 exports.warnOfUnknown = warnOfUnknown
+exports.warnOfUnknownEvent = warnOfUnknownEvent

@@ -1,6 +1,6 @@
 //! Everything that differs between platforms, except that WebAssembly has no module `node`.
 
-#[cfg(windows)]
+#[cfg(not(target_family = "wasm"))]
 mod news_callback;
 #[cfg(unix)]
 mod news_pipe;

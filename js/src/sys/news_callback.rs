@@ -1,4 +1,4 @@
-//! The callback through which a node's thread signals new changes. Windows has no pipe for that.
+//! The callback through which a node's thread signals new changes, where no pipe does that.
 
 use std::sync::Arc;
 use std::task::{Wake, Waker};
@@ -55,6 +55,6 @@ pub fn rearm_news(signal: Handle<Slot<Signal>>) -> Result<()> {
 }
 
 #[napi(catch_unwind)]
-pub fn free_news(signal: Handle<Slot<Signal>>) {
+pub fn free_callback(signal: Handle<Slot<Signal>>) {
     signal.free();
 }

@@ -159,6 +159,23 @@ test('the browser module of the tarball', { timeout: 600_000 }, async (t) => {
     }
   })
 
+  await t.test('bundlers find it under any conditions, and tools find the manifest', () => {
+    const sources = [
+      "import { Host } from 'plasmid'; new Host()",
+      "new (require('plasmid').Host)()",
+    ]
+    for (const conditions of [undefined, ['production'], ['worker', 'workerd']]) {
+      for (const contents of sources) {
+        const stdin = { contents, resolveDir: folder }
+        const options = { stdin, conditions, bundle: true, write: false, metafile: true }
+        const inputs = Object.keys(require('esbuild').buildSync(options).metafile.inputs)
+        assert.match(inputs.join(), /^[^,]*dist\/plasmid\.js,<stdin>$/, `${conditions} ${contents}`)
+      }
+    }
+    const manifest = require.resolve('plasmid/package.json', { paths: [folder] })
+    assert.equal(require(manifest).name, 'plasmid')
+  })
+
   await t.test('in Chromium', { ...needs('chromium'), timeout: 400_000 }, async (t) => {
     const browser = await launchChromium(t, ['--host-resolver-rules=MAP insecure.test 127.0.0.1'])
     const open = async (t, url) => {
