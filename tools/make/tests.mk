@@ -48,7 +48,8 @@ test-deep: ## Runs all slow tests
 # All suites select the same packages. A single one would have other features, and so would compile
 # again. The crates of Python and JavaScript have no tests in Rust.
 rust-packages := --workspace --exclude plasmid-python --exclude plasmid-js
-cargo-test := $(CARGO) test -q $(rust-packages)
+cargo-test := env RUSTC_WRAPPER=$(or $(RUSTC_WRAPPER),$(CURDIR)/tools/make/rustc) \
+	$(CARGO) test -q $(rust-packages)
 tests = $(isolated) $(cargo-test)
 
 # The long suites run the tests with these names.
@@ -120,7 +121,7 @@ endif
 
 # On WebAssembly, all files of tests run except these. All their tests need a node, or they run
 # elsewhere. js/test/wasm/native-only.js lists the single tests that do not apply.
-not-on-wasm := environment exit generated node package page start %.browser
+not-on-wasm := environment exit generated node package page runtimes start %.browser
 all-on-wasm := $(filter-out $(not-on-wasm),$(basename $(basename $(notdir \
 	$(wildcard js/test/*.test.js)))))
 
@@ -223,7 +224,7 @@ test-c-deep: test-programs
 	$(tests) --features plasmid-ffi/deep-tests --test c_abi -- --test-threads=1 \
 		valgrind a_panic_becomes in_c_with_files musl every_way
 
-test-python-deep: extension $(VENV)/checked
+test-python-deep: extension $(VENV)/served
 	$(isolated) $(BIN)/python -m pytest -q -m deep
 
 # The tests of JavaScript with the release build that users get, and a longer memory test.
