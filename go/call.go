@@ -2,7 +2,7 @@ package plasmid
 
 // Calls the C library, and converts its bytes, times and errors.
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (
@@ -10,6 +10,7 @@ import (
 	"errors"
 	"math"
 	"strings"
+	"sync"
 	"time"
 	"unsafe"
 )
@@ -27,7 +28,7 @@ func check[Handle any](handle *Handle, result status) error {
 	failure := &Error{Code: Code(result)}
 	var text *C.plasmid_bytes
 	var slice C.plasmid_slice
-	C.plasmid_error_text(*(*unsafe.Pointer)(unsafe.Pointer(handle)), result, &text)
+	C.plasmid_error_text(*(**C.char)(unsafe.Pointer(handle)), result, &text)
 	defer C.plasmid_bytes_free(text)
 	C.plasmid_bytes_data(text, &slice)
 	failure.Text = cmp.Or(textOf(slice), failure.Code.name())
@@ -81,19 +82,23 @@ func collectAll[Item, T any](next func(*Item) status, convert func(*Item) T) []T
 }
 
 // chars points to the bytes of text. The library neither changes nor keeps them.
-func chars(text string) unsafe.Pointer {
-	if text == "" {
-		// The pointer of an empty string can be in any object, which cgo might refuse.
-		return nil
-	}
-	return unsafe.Pointer(unsafe.StringData(text))
-}
+//
+// Bytes are passed as *C.char. For an unsafe.Pointer, cgo would check the whole object around them,
+// and panic if that has a pointer of its own.
+func chars(text string) *C.char { return data(unsafe.Slice(unsafe.StringData(text), len(text))) }
 
-func data(bytes []byte) unsafe.Pointer {
+func data(bytes []byte) *C.char {
 	if len(bytes) == 0 {
 		return nil
 	}
-	return unsafe.Pointer(&bytes[0])
+	return (*C.char)(unsafe.Pointer(&bytes[0]))
+}
+
+// holding runs work under a lock. Unlike a plain Unlock, this also unlocks after a panic.
+func holding[T any](lock sync.Locker, work func() T) T {
+	lock.Lock()
+	defer lock.Unlock()
+	return work()
 }
 
 func size[T string | []byte](bytes T) C.size_t { return C.size_t(len(bytes)) }

@@ -1,6 +1,6 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (
@@ -167,9 +167,9 @@ func (h *Host) openFeed(filter Filter, cursor Cursor, pageSize int) (*feed, erro
 // next returns the next change, or false if the feed has caught up.
 func (f *feed) next() (Change, bool, error) {
 	collect()
-	f.host.watcher.woken.Lock()
-	result := C.plasmid_changes_next(f.handle, f.change)
-	f.host.watcher.woken.Unlock()
+	result := holding(&f.host.watcher.woken, func() status {
+		return C.plasmid_changes_next(f.handle, f.change)
+	})
 	if result == C.PLASMID_NOT_FOUND {
 		return Change{}, false, nil
 	} else if result != C.PLASMID_OK {

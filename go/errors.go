@@ -1,6 +1,6 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (

@@ -1,6 +1,6 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (
@@ -166,9 +166,7 @@ func (h *Host) number(function func(*C.plasmid_host, *C.uint64_t) status) (uint6
 func (h *Host) write(function func(*C.plasmid_host, *C.uint64_t) status) (uint64, error) {
 	var number C.uint64_t
 	attempt := func(host *C.plasmid_host) status { return function(host, &number) }
-	h.gate.RLock()
-	err := h.call(attempt)
-	h.gate.RUnlock()
+	err := holding(h.gate.RLocker(), func() error { return h.call(attempt) })
 	if errors.Is(err, ErrLimit) || errors.Is(err, ErrInvalid) {
 		err = h.callAlone(attempt)
 	}
@@ -219,7 +217,7 @@ func (h *Host) SetSecrets(secrets ...string) error {
 	for at, secret := range secrets {
 		// C may see a pointer to Go's memory inside a struct only while it is pinned.
 		pinner.Pin(chars(secret))
-		slices[at] = C.plasmid_slice{data: (*C.char)(chars(secret)), len: size(secret)}
+		slices[at] = C.plasmid_slice{data: chars(secret), len: size(secret)}
 	}
 	return h.callAlone(func(host *C.plasmid_host) status {
 		return C.plasmid_host_set_secrets(host, &slices[0], C.size_t(len(secrets)))

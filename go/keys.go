@@ -4,7 +4,7 @@ package plasmid
 // and no argument moves to the heap.
 
 /*
-#include <plasmid.h>
+#include "declarations.h"
 
 #cgo noescape go_set
 #cgo nocallback go_set
@@ -79,17 +79,22 @@ func (h *Host) AppendGetFrom(buffer []byte, participant, key string) ([]byte, bo
 func (h *Host) set(in C.int, key string, value []byte) (uint64, error) {
 	handle := C.uintptr_t(uintptr(unsafe.Pointer(h.handle)))
 	collect()
-	h.gate.RLock() // see write
-	result := C.go_set(handle, in, key, (*C.char)(data(value)), size(value))
-	h.gate.RUnlock()
+	result := h.setBesideOthers(handle, in, key, value)
 	if result.status == C.PLASMID_LIMIT || result.status == C.PLASMID_INVALID_ARGUMENT {
 		h.gate.Lock()
 		defer h.gate.Unlock()
-		result = C.go_set(handle, in, key, (*C.char)(data(value)), size(value))
+		result = C.go_set(handle, in, key, data(value), size(value))
 	}
 	err := check(&h.handle, result.status)
 	runtime.KeepAlive(h)
 	return uint64(result.number), err
+}
+
+// setBesideOthers is the first attempt of a write. See write.
+func (h *Host) setBesideOthers(handle C.uintptr_t, in C.int, key string, value []byte) C.go_result {
+	h.gate.RLock()
+	defer h.gate.RUnlock()
+	return C.go_set(handle, in, key, data(value), size(value))
 }
 
 func (h *Host) appendGet(buffer []byte, in C.int, id, key string) ([]byte, bool) {
@@ -97,7 +102,7 @@ func (h *Host) appendGet(buffer []byte, in C.int, id, key string) ([]byte, bool)
 	for {
 		collect()
 		room := buffer[len(buffer):cap(buffer)]
-		result := C.go_get(handle, in, id, key, (*C.char)(data(room)), size(room))
+		result := C.go_get(handle, in, id, key, data(room), size(room))
 		runtime.KeepAlive(h)
 		switch result.status {
 		case C.PLASMID_OK:

@@ -1,11 +1,10 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (
 	"time"
-	"unsafe"
 )
 
 // Presence says whether a participant is still part of the cluster.
@@ -46,7 +45,7 @@ type Participant struct {
 func (h *Host) Participant(id string) Participant { return Participant{h, id} }
 
 // A getter reads one number of a participant.
-type getter func(host *C.plasmid_host, id unsafe.Pointer, len C.size_t, out *C.uint64_t) status
+type getter func(host *C.plasmid_host, id *C.char, len C.size_t, out *C.uint64_t) status
 
 func (p Participant) period(read getter) (time.Duration, bool) {
 	ms, ok := p.number(read)
@@ -80,42 +79,42 @@ func (p Participant) Len() (int, bool) {
 
 // Generation returns the number that increases when the participant starts over.
 func (p Participant) Generation() (uint64, bool) {
-	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.number(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_generation_of(h, id, n, out)
 	})
 }
 
 // MaxVersion returns the latest version in the host's copy of the map.
 func (p Participant) MaxVersion() (uint64, bool) {
-	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.number(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_max_version(h, id, n, out)
 	})
 }
 
 // CompactedVersion returns the version up to which the host's copy of the map is compacted.
 func (p Participant) CompactedVersion() (uint64, bool) {
-	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.number(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_compacted_version(h, id, n, out)
 	})
 }
 
 // AckedVersion returns the version of the host's own map that the participant has acknowledged.
 func (p Participant) AckedVersion() (uint64, bool) {
-	return p.number(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.number(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_acked_version(h, id, n, out)
 	})
 }
 
 // LastHeard returns the time since the participant was last known to be alive.
 func (p Participant) LastHeard() (time.Duration, bool) {
-	return p.period(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.period(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_last_heard(h, id, n, out)
 	})
 }
 
 // Staleness returns the time since the host's copy of the map was last known to be complete.
 func (p Participant) Staleness() (time.Duration, bool) {
-	return p.period(func(h *C.plasmid_host, id unsafe.Pointer, n C.size_t, out *C.uint64_t) status {
+	return p.period(func(h *C.plasmid_host, id *C.char, n C.size_t, out *C.uint64_t) status {
 		return C.plasmid_host_staleness(h, id, n, out)
 	})
 }

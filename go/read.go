@@ -1,6 +1,6 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 // An Entry is one value or deletion of a key.

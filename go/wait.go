@@ -1,6 +1,6 @@
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 import (
@@ -17,9 +17,7 @@ func (h *Host) waitFor(ctx context.Context, poll func() error) error {
 		if err != nil {
 			return err
 		}
-		h.watcher.woken.Lock()
-		err = poll()
-		h.watcher.woken.Unlock()
+		err = holding(&h.watcher.woken, poll)
 		if !errors.Is(err, ErrTimedOut) {
 			return err
 		}
@@ -46,11 +44,11 @@ func (h *Host) WaitSeen(ctx context.Context, version uint64, peers int) error {
 		return invalid("the number of peers is negative: %d", peers)
 	}
 	var receipt *C.plasmid_receipt
-	h.watcher.woken.Lock()
-	err := h.call(func(host *C.plasmid_host) status {
-		return C.plasmid_receipt_new(host, C.uint64_t(version), C.uint64_t(peers), &receipt)
+	err := holding(&h.watcher.woken, func() error {
+		return h.call(func(host *C.plasmid_host) status {
+			return C.plasmid_receipt_new(host, C.uint64_t(version), C.uint64_t(peers), &receipt)
+		})
 	})
-	h.watcher.woken.Unlock()
 	defer func() {
 		h.watcher.woken.Lock()
 		defer h.watcher.woken.Unlock()

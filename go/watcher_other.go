@@ -2,7 +2,7 @@
 
 package plasmid
 
-// #include <plasmid.h>
+// #include "declarations.h"
 import "C"
 
 // follow calls wake at each news. Windows has no descriptor for news, so this holds one thread for

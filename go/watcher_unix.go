@@ -4,7 +4,7 @@ package plasmid
 
 /*
 #include <fcntl.h>
-#include <plasmid.h>
+#include "declarations.h"
 
 static int go_duplicate(int fd) { return fcntl(fd, F_DUPFD_CLOEXEC, 0); }
 */
