@@ -42,7 +42,8 @@ else()
   set(original "${built}/libplasmid_ffi.so")
   set(name libplasmid.so.0.1)
   set(soname "${name}")
-  set(needs pthread dl)
+  # A thread of the library can outlive its node, so a plugin that contains the code stays loaded.
+  set(needs pthread dl -Wl,-z,nodelete)
 endif()
 set(shared "${CMAKE_CURRENT_BINARY_DIR}/${name}")
 

@@ -21,6 +21,7 @@ PREFIX ?= /usr/local
 BINDIR ?= $(PREFIX)/bin
 LIBDIR ?= $(PREFIX)/lib
 INCLUDEDIR ?= $(PREFIX)/include
+DATADIR ?= $(PREFIX)/share
 # The directory into which cargo builds the library.
 PLASMID_BUILD ?= $(or $(CARGO_TARGET_DIR),target)/$(addsuffix /,$(TARGET))release
 # The program that is installed as the command. `make deb` builds it, unless another one is given.
@@ -56,6 +57,8 @@ plasmid_file := libplasmid.so.$(plasmid_version)
 plasmid_soname := libplasmid.so.$(plasmid_abi)
 plasmid_link := libplasmid.so
 plasmid_needs := pthread dl
+# A thread of the library can outlive its node, so a plugin that contains the code must stay loaded.
+plasmid_stay := -Wl,-z,nodelete
 endif
 
 .PHONY: library command archive install deb packages
@@ -141,8 +144,8 @@ plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmi
 	-e 's|@LIBDIR@|$(LIBDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@INCLUDEDIR@|$(INCLUDEDIR:$(PREFIX)/%=$${prefix}/%)|g' \
 	-e 's|@RPATH@|$(plasmid_rpath_$(plasmid_format))|g' \
-	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs))|g' \
-	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs))|g' -e 's| *$$||'
+	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs) $(plasmid_stay))|g' \
+	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs)) $(plasmid_stay)|g' -e 's| *$$||'
 
 # Windows looks for a DLL where it looks for programs.
 ifeq ($(plasmid_format),pe)
@@ -158,8 +161,10 @@ install: lib = $(DESTDIR)$(LIBDIR)
 install: ## Installs the C library and the command below PREFIX
 	@test -e $(PLASMID_BUILD)/libplasmid.a || \
 		{ echo "There is no $(PLASMID_BUILD)/libplasmid.a: run make first" >&2; exit 1; }
-	install -d $(lib)/pkgconfig $(lib)/cmake/plasmid $(DESTDIR)$(INCLUDEDIR)
+	install -d $(lib)/pkgconfig $(lib)/cmake/plasmid $(DESTDIR)$(INCLUDEDIR) \
+		$(DESTDIR)$(DATADIR)/plasmid
 	install -m 644 $(PLASMID_BUILD)/libplasmid.a $(lib)
+	install -m 644 ffi/tsan.supp $(DESTDIR)$(DATADIR)/plasmid
 	@if [ -e $(PLASMID_BUILD)/$(plasmid_built) ]; then $(plasmid_install_shared); fi
 	install -m 644 $(wildcard include/*.h include/*.hpp) $(DESTDIR)$(INCLUDEDIR)
 	@$(plasmid_fill) ffi/plasmid.pc.in > $(lib)/pkgconfig/plasmid.pc

@@ -3,17 +3,25 @@
  * header is for C99 and later, and for C++. `plasmid.hpp` is a wrapper for C++17. This is a
  * complete program:
  *
- *   // Publishes its load, and prints everything that the members of its cluster write.
+ *   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
  *   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
  *
  *   #include <plasmid.h>
+ *   #include <signal.h>
  *   #include <stdio.h>
+ *
+ *   static plasmid_news *news;
+ *   static volatile sig_atomic_t must_stop;
+ *
+ *   static void stop(int number) {
+ *     must_stop = number;
+ *     plasmid_news_wake(news);
+ *   }
  *
  *   int main(int argc, char **argv) {
  *     plasmid_config *config;
  *     plasmid_node *node;
  *     plasmid_host *host;
- *     plasmid_news *news;
  *     plasmid_changes *changes;
  *     plasmid_change change;
  *     setvbuf(stdout, NULL, _IONBF, 0);
@@ -21,21 +29,35 @@
  *     plasmid_config_set_cluster(config, PLASMID_TEXT(argc > 1 ? argv[1] : "shop"));
  *     plasmid_node_new(NULL, 0, config, &node);
  *     plasmid_node_host(node, &host);
- *     plasmid_news_new(host, &news);
  *     plasmid_host_changes(host, NULL, &changes);
+ *     // If the node has not started, this call returns the same error.
+ *     plasmid_status status = plasmid_news_new(host, &news);
+ *     signal(SIGINT, stop);
+ *     signal(SIGTERM, stop);
  *
- *     // If one of the calls above has failed, this call returns the same error.
- *     plasmid_status status =
- *         plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
+ *     if (!status) status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
  *     if (!status && argc > 2)
  *       status = plasmid_shared_set(host, PLASMID_TEXT("sale"), PLASMID_TEXT(argv[2]), NULL);
- *     for (; !status; status = plasmid_news_wait_uninterrupted(news, UINT64_MAX))
- *       while (plasmid_changes_next(changes, &change) == PLASMID_OK)
+ *     while (!status && !must_stop && !plasmid_news_wait_uninterrupted(news, UINT64_MAX))
+ *       while (!must_stop && plasmid_changes_next(changes, &change) == PLASMID_OK)
  *         if (change.kind == PLASMID_CHANGE_SET)
  *           printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,
  *                  (int)change.key.len, change.key.data, (int)change.value.len, change.value.data);
- *     fprintf(stderr, "%s\n", plasmid_status_name(status));
- *     return 1;
+ *     plasmid_perror("member", host, status);
+ *
+ *     signal(SIGINT, SIG_DFL);
+ *     signal(SIGTERM, SIG_DFL);
+ *     // Closing hands the last writes to other nodes, and leaves the cluster.
+ *     if (!status) {
+ *       status = plasmid_node_close(node);
+ *       plasmid_perror("closing", node, status);
+ *     }
+ *     plasmid_news_free(news);
+ *     plasmid_changes_free(changes);
+ *     plasmid_host_free(host);
+ *     plasmid_node_free(node);
+ *     plasmid_config_free(config);
+ *     return status != PLASMID_OK;
  *   }
  *
  * Each process runs a node, and owns a key-value map that only it can write. Nodes discover each
@@ -52,9 +74,9 @@
  * - generation: a number that increases when a participant starts over, for example after losing
  *   its state. A map with a newer generation replaces all older copies.
  *
- * Most programs need only the section "Start here". It is followed by "Status codes", "Rules for
- * all functions", and the remaining functions by subject. To use hosts without nodes and deliver
- * their messages yourself, see "Your own transport".
+ * docs/c.md is the manual. In this header, most programs need only the section "Start here". It is
+ * followed by "Status codes", "Rules for all functions", and the remaining functions by subject. To
+ * use hosts without nodes and deliver their messages yourself, see "Your own transport".
  */
 
 #ifndef PLASMID_H
@@ -104,6 +126,14 @@ typedef int32_t plasmid_status;
  * static and NUL-terminated.
  */
 PLASMID_API const char *plasmid_status_name(plasmid_status status);
+
+/**
+ * Print the error of a failed call to standard error, as one line: `PREFIX: TEXT (STATUS)`. Pass
+ * the handle of any type, and the status that the call has returned. `PLASMID_OK` prints nothing.
+ *
+ * `prefix` is a NUL-terminated string. Both `prefix` and `handle` may be NULL.
+ */
+PLASMID_API void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
 
 /**
  * A borrowed byte string. It is not NUL-terminated, so print it with
@@ -785,6 +815,14 @@ plasmid_status plasmid_news_wait_uninterrupted(const plasmid_news *news,
 PLASMID_API plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
 
 /**
+ * Signal the notifier, as a change would. The current or next wait then returns `PLASMID_OK`. Use
+ * this to stop a waiting thread: first set a flag that the thread checks after each wait.
+ *
+ * Any thread can call this during a wait. A signal handler can too, if it restores `errno`.
+ */
+PLASMID_API plasmid_status plasmid_news_wake(const plasmid_news *news);
+
+/**
  * Get a file descriptor for `poll` and event loops that becomes readable when the host may have
  * changed. The notifier owns the descriptor, so do not close it.
  *
@@ -992,7 +1030,7 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   new handles and `*out_len` as described above.
  * - The `_error` functions return the latest error text for a status. `plasmid_error_text` does so
  *   for a handle of any type. If creating a handle fails, both the new handle and the one from
- *   which it was created have the text.
+ *   which it was created have the text. `plasmid_perror` prints it.
  *
  * Threads and signals
  * - Any thread can call any function. Nodes, hosts and configs can be used concurrently. Readers
@@ -1000,8 +1038,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
  *   call returns `PLASMID_BUSY`.
  * - Do not free a handle while another thread is using it.
- * - Only `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name` are async-signal-safe.
- *   The threads of a node never run the program's signal handlers.
+ * - Only `plasmid_news_wake`, `plasmid_version`, `plasmid_abi_version` and `plasmid_status_name`
+ *   are async-signal-safe. The threads of a node never run the program's signal handlers.
  * - A signal ends only `plasmid_news_wait` and `plasmid_host_wait_seen` early. It neither shortens
  *   nor extends any other wait.
  *
@@ -1019,6 +1057,10 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   does not keep their files locked.
  * - If another thread was using a handle during the fork, the child must neither use nor free it.
  * - The library detects only fork(), not vfork(), _Fork() or clone().
+ *
+ * Plugins
+ * - Once a node has started, the shared object that contains this library stays loaded. A plugin
+ *   that must be unloaded or reloaded links the shared library, and not the static one.
  *
  * Windows
  * - Paths and option texts are UTF-8. There are no forks, and `plasmid_news_fd` has no descriptor.

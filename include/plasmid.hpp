@@ -1,23 +1,24 @@
 // plasmid for C++17: header-only RAII wrappers around plasmid.h. This is a complete program:
 //
-//   // Publishes its load, and prints everything that the members of its cluster write.
+//   // Publishes its load, and prints all writes in its cluster until SIGINT or SIGTERM.
 //   // Usage: member [CLUSTER [VALUE]]. With a value, it also sets the shared flag "sale".
 //
+//   #include <csignal>
 //   #include <iostream>
 //   #include <plasmid.hpp>
 //
 //   int main(int argc, char** argv) {
-//     plasmid::Node node(argc > 1 ? argv[1] : "shop");
+//     plasmid::Node node(argc > 1 ? argv[1] : "shop");  // its destructor leaves the cluster
+//     static auto changes = node.host().watch();
+//     for (int number : {SIGINT, SIGTERM}) std::signal(number, [](int) { changes.stop(); });
+//
 //     node.host().set("load", "17");                            // only this node writes this key
 //     if (argc > 2) node.host().shared().set("sale", argv[2]);  // every node may write this key
 //
-//     auto news = node.host().news();
-//     auto changes = node.host().changes();
-//     while (news.wait_uninterrupted())
-//       for (const auto& change : changes)
-//         if (change.kind == plasmid::ChangeKind::set)
-//           std::cout << change.participant << ": " << change.key << " is " << change.value
-//                     << std::endl;
+//     for (const auto& change : changes)
+//       if (change.kind == plasmid::ChangeKind::set)
+//         std::cout << change.participant << ": " << change.key << " is " << change.value
+//                   << std::endl;
 //   }
 //
 // Types
@@ -36,13 +37,14 @@
 //   program, use Host::try_receive, or call the C function with handle(). For example, if a host's
 //   file may be in use, create the host with plasmid_host_new and pass it to Host::adopt.
 //
-// plasmid.h defines the terms, documents each function in full, and has the rules for threads and
-// forks. Its `_delete` functions are named delete_key here, because `delete` is a keyword.
+// docs/c.md is the manual. plasmid.h defines the terms, and documents each function in full. Its
+// `_delete` functions are named delete_key here, because `delete` is a keyword.
 
 #ifndef PLASMID_HPP
 #define PLASMID_HPP
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -58,6 +60,13 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
+
+#if __has_include(<version>)
+#include <version>
+#endif
+#ifdef __cpp_lib_jthread
+#include <stop_token>
+#endif
 
 #include "plasmid.h"
 
@@ -380,16 +389,19 @@ struct Deleter {
 template <typename Handle, void (*release)(Handle*)>
 using Owned = std::unique_ptr<Handle, Deleter<Handle, release>>;
 
-/// Call `fill(out, capacity, &length)` on `bytes`, growing the buffer until the output fits.
+/// Set `bytes` to the output of `fill(out, capacity, &length)`, without allocating more than that.
 template <typename Buffer, typename Fill>
 plasmid_status read(Buffer& bytes, Fill fill) {
-  bytes.resize(256);
+  typename Buffer::value_type start[256];
   std::size_t length = 0;
-  plasmid_status status = PLASMID_OK;
-  while ((status = fill(bytes.data(), bytes.size(), &length)) == PLASMID_BUFFER_TOO_SHORT) {
-    bytes.resize(length);
+  plasmid_status status = fill(start, sizeof start, &length);
+  if (status == PLASMID_OK) bytes = Buffer(start, start + length);
+  // Another thread can change the length between two calls.
+  while (status == PLASMID_BUFFER_TOO_SHORT) {
+    bytes = Buffer(length, 0);
+    status = fill(bytes.data(), bytes.size(), &length);
+    if (status == PLASMID_OK) bytes.resize(length);
   }
-  bytes.resize(status == PLASMID_OK ? length : 0);
   return status;
 }
 
@@ -403,46 +415,59 @@ plasmid_status read(Buffer& bytes, Fill fill) {
 #endif
 }
 
-/// Throw an Error unless `status` is PLASMID_OK. For handles without an `_error` function.
-inline void check(plasmid_status status, const void* handle) {
-  if (status == PLASMID_OK) return;
-  // A failed allocation also leaves the handle null, but its status is PLASMID_INTERNAL.
-  const bool was_moved = handle == nullptr && status == PLASMID_INVALID_ARGUMENT;
-  fail(Error(status, was_moved ? "this object was moved from" : plasmid_status_name(status)));
-}
-
-/// Throw an Error unless `status` is PLASMID_OK. The text comes from calling `error` on `handle`.
-template <typename Handle>
-void check(plasmid_status status, const Handle* handle,
-           plasmid_status (*error)(const Handle*, plasmid_status, void*, std::size_t,
-                                   std::size_t*)) {
-  if (status == PLASMID_OK) return;
-  std::string text;
-  std::size_t length = 0;
-  // A text that fills the buffer may be truncated, so retry with a larger buffer.
-  while (length == text.size()) {
-    text.resize(2 * length + 512);
-    if (error(handle, status, &text[0], text.size(), &length) != PLASMID_OK) length = 0;
-  }
-  if (length == 0) check(status, handle);
-  text.resize(length);
-  fail(Error(status, text));
-}
-
 /// Copy a slice into a string.
 inline std::string string(const plasmid_slice& slice) {
   return slice.len == 0 ? std::string() : std::string(slice.data, slice.len);
 }
 
-/// Throw an Error unless `status` is PLASMID_OK. The text comes from plasmid_error_text.
-inline void check_with_text(plasmid_status status, const void* handle) {
-  if (status == PLASMID_OK) return;
+/// The text of an error that a call on `handle` has returned.
+inline std::string error_text(plasmid_status status, const void* handle) {
+  // A failed allocation also leaves the handle null, but its status is PLASMID_INTERNAL.
+  if (handle == nullptr && status == PLASMID_INVALID_ARGUMENT) return "this object was moved from";
   plasmid_bytes* bytes = nullptr;
   plasmid_error_text(handle, status, &bytes);
   const Owned<plasmid_bytes, plasmid_bytes_free> owned(bytes);
   plasmid_slice text{};
-  if (plasmid_bytes_data(bytes, &text) != PLASMID_OK) check(status, handle);
-  fail(Error(status, string(text)));
+  plasmid_bytes_data(bytes, &text);
+  return text.len > 0 ? string(text) : plasmid_status_name(status);
+}
+
+/// Throw an Error unless `status`, the result of a call on `handle`, is PLASMID_OK.
+inline void check(plasmid_status status, const void* handle) {
+  if (status != PLASMID_OK) fail(Error(status, error_text(status, handle)));
+}
+
+/// The text that `fill` writes to a buffer, or std::nullopt if it returns PLASMID_NOT_FOUND.
+template <typename Fill>
+std::optional<std::string> text(const void* handle, Fill fill) {
+  std::string found;
+  const auto status = read(found, fill);
+  if (status == PLASMID_NOT_FOUND) return std::nullopt;
+  check(status, handle);
+  return found;
+}
+
+/// The number that `get` returns for `host`.
+inline std::uint64_t number(const plasmid_host* host,
+                            plasmid_status (*get)(const plasmid_host*, std::uint64_t*)) {
+  std::uint64_t found = 0;
+  check(get(host, &found), host);
+  return found;
+}
+
+/// Drain and free a new iterator of `host`, whose creation returned `status`. PLASMID_NOT_FOUND,
+/// for an unknown participant, gives an empty result.
+inline std::vector<Entry> collect(const plasmid_host* host, plasmid_entries* made,
+                                  plasmid_status status) {
+  const Owned<plasmid_entries, plasmid_entries_free> iterator(made);
+  if (status != PLASMID_NOT_FOUND) check(status, host);
+  std::vector<Entry> entries;
+  plasmid_entry next;
+  while (plasmid_entries_next(made, &next) == PLASMID_OK) {
+    entries.push_back({string(next.key), std::nullopt, next.version});
+    if (next.value.data != nullptr) entries.back().value = string(next.value);
+  }
+  return entries;
 }
 
 /// Convert a duration to milliseconds for plasmid.h. Negative durations become 0.
@@ -460,8 +485,7 @@ template <typename Handle, void (*release)(Handle*),
           plasmid_status (*receive_)(Handle*, const void*, std::size_t),
           plasmid_status (*transmit_)(Handle*, void*, std::size_t, std::size_t*),
           plasmid_status (*is_finished_)(const Handle*, std::uint32_t*),
-          plasmid_status (*rounds_)(const Handle*, std::uint64_t*),
-          plasmid_status (*error_)(const Handle*, plasmid_status, void*, std::size_t, std::size_t*)>
+          plasmid_status (*rounds_)(const Handle*, std::uint64_t*)>
 class End {
  public:
   /// Process bytes that were read from the connection. They can arrive in chunks of any size.
@@ -506,7 +530,7 @@ class End {
  protected:
   explicit End(Handle* handle) noexcept : handle_(handle) {}
 
-  void check(plasmid_status status) const { detail::check(status, handle(), error_); }
+  void check(plasmid_status status) const { detail::check(status, handle()); }
 
  private:
   Owned<Handle, release> handle_;
@@ -515,11 +539,55 @@ class End {
 /// The base of Stream.
 using StreamEnd =
     End<plasmid_stream, plasmid_stream_free, plasmid_stream_receive, plasmid_stream_transmit,
-        plasmid_stream_is_finished, plasmid_stream_rounds, plasmid_stream_error>;
+        plasmid_stream_is_finished, plasmid_stream_rounds>;
 /// The base of Exchange.
 using ExchangeEnd = End<plasmid_exchange, plasmid_exchange_free, plasmid_exchange_receive,
                         plasmid_exchange_transmit, plasmid_exchange_is_finished,
-                        plasmid_exchange_rounds, plasmid_exchange_error>;
+                        plasmid_exchange_rounds>;
+
+/// An input iterator that consumes the changes of a Changes or a Watch.
+template <typename Source>
+class ChangeIterator {
+ public:
+  /// The iterator makes a single pass.
+  using iterator_category = std::input_iterator_tag;
+  /// The type of its items.
+  using value_type = Change;
+  /// The type of a number of items.
+  using difference_type = std::ptrdiff_t;
+  /// The result of `->`.
+  using pointer = const Change*;
+  /// The result of `*`.
+  using reference = const Change&;
+
+  /// Refer to the current change of `source`.
+  explicit ChangeIterator(Source* source) noexcept : source_(source) {}
+  /// The end.
+  ChangeIterator() noexcept = default;
+
+  /// The current change. It stays valid until the next increment.
+  const Change& operator*() const { return *source_->current(); }
+  /// The current change.
+  const Change* operator->() const { return source_->current(); }
+  /// Consume the current change.
+  ChangeIterator& operator++() {
+    source_->advance();
+    return *this;
+  }
+  /// Consume the current change.
+  void operator++(int) { source_->advance(); }
+  /// Two iterators are equal if both are at the end, or neither is.
+  friend bool operator==(const ChangeIterator& a, const ChangeIterator& b) {
+    return a.has_more() == b.has_more();
+  }
+  /// The opposite of `==`.
+  friend bool operator!=(const ChangeIterator& a, const ChangeIterator& b) { return !(a == b); }
+
+ private:
+  bool has_more() const { return source_ != nullptr && source_->current() != nullptr; }
+
+  Source* source_ = nullptr;
+};
 
 }  // namespace detail
 
@@ -556,58 +624,35 @@ class Exchange : public detail::ExchangeEnd {
 /// A reader of a host's change feed, created by Host::changes. Iterate over it with
 /// `for (const auto& change : changes)`. The first loop yields the host's entire state, and each
 /// later loop resumes where the previous one stopped. So keep the reader, and loop again whenever
-/// the host may have changed.
+/// the host may have changed. To wait for changes, use a Watch instead.
 ///
 /// Only one thread at a time can use a reader. It can outlive its host.
 class Changes {
  public:
   /// An input iterator that consumes changes from the reader.
-  class Iterator {
-   public:
-    using iterator_category = std::input_iterator_tag;
-    using value_type = Change;
-    using difference_type = std::ptrdiff_t;
-    using pointer = const Change*;
-    using reference = const Change&;
-
-    const Change& operator*() const noexcept { return *changes_->change_; }
-    const Change* operator->() const noexcept { return &*changes_->change_; }
-    Iterator& operator++() {
-      changes_->read();
-      return *this;
-    }
-    void operator++(int) { changes_->read(); }
-    /// Two iterators are equal if both are at the end, or neither is.
-    friend bool operator==(const Iterator& a, const Iterator& b) noexcept {
-      return a.has_more() == b.has_more();
-    }
-    friend bool operator!=(const Iterator& a, const Iterator& b) noexcept { return !(a == b); }
-
-   private:
-    friend class Changes;
-    explicit Iterator(Changes* changes) noexcept : changes_(changes) {}
-    bool has_more() const noexcept { return changes_ != nullptr && changes_->change_; }
-
-    Changes* changes_;
-  };
+  using Iterator = detail::ChangeIterator<Changes>;
 
   /// Consume the next unread change, and return an iterator to it.
   [[nodiscard]] Iterator begin() {
-    read();
+    advance();
     return Iterator(this);
   }
 
   /// The end iterator, which is reached when the reader has caught up.
-  [[nodiscard]] Iterator end() noexcept { return Iterator(nullptr); }
+  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
 
   /// The underlying C handle. This object keeps ownership.
   [[nodiscard]] plasmid_changes* handle() const noexcept { return handle_.get(); }
 
  private:
   friend class Host;
+  friend class Watch;
+  friend Iterator;
   explicit Changes(plasmid_changes* handle) noexcept : handle_(handle) {}
 
-  void read() {
+  const Change* current() const noexcept { return change_ ? &*change_ : nullptr; }
+
+  void advance() {
     plasmid_change next;
     const auto status = plasmid_changes_next(handle(), &next);
     change_.reset();
@@ -638,16 +683,24 @@ class News {
   /// Block until the host may have changed, and return true. Returns false if `timeout` expires.
   /// Signals neither shorten nor extend the wait.
   ///
-  /// After the host is closed, this returns true once more, and then throws PLASMID_CLOSED.
+  /// After the host is closed, this returns true once more. Without a timeout, it then returns
+  /// false, which ends the loop above. Any other wait throws PLASMID_CLOSED.
   [[nodiscard]] bool wait_uninterrupted(
       std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
-    return is_news(plasmid_news_wait_uninterrupted(handle(), detail::ms(timeout)));
+    const auto status = plasmid_news_wait_uninterrupted(handle(), detail::ms(timeout));
+    // Only once, so that a loop which ignores the result still ends.
+    if (status == PLASMID_CLOSED && !timeout && !std::exchange(has_ended_, true)) return false;
+    return is_news(status);
   }
 
   /// Like wait_uninterrupted, but also return false when a signal handler has run in this thread.
   [[nodiscard]] bool wait(std::optional<std::chrono::milliseconds> timeout = std::nullopt) const {
     return is_news(plasmid_news_wait(handle(), detail::ms(timeout)));
   }
+
+  /// Make the current or next wait return true. Any thread can call this, and so can a signal
+  /// handler. See plasmid_news_wake.
+  void wake() const noexcept { plasmid_news_wake(handle()); }
 
   /// A file descriptor for event loops. When it becomes readable, call `wait(0ms)` and then read
   /// the changes. Do not close it. Throws PLASMID_NOT_FOUND on Windows, which has none.
@@ -671,6 +724,79 @@ class News {
   }
 
   detail::Owned<plasmid_news, plasmid_news_free> handle_;
+  mutable bool has_ended_ = false;
+};
+
+/// A range of changes that waits for each one, created by Host::watch:
+///
+/// `for (const auto& change : node.host().watch()) ...`
+///
+/// It starts with the host's entire state. It ends after the last change of a closed host, or when
+/// it is stopped. It works with std::views. Only one thread at a time can iterate over it, and it
+/// can outlive its host.
+class Watch {
+ public:
+  /// An input iterator. It waits for a change when it is compared or dereferenced.
+  using Iterator = detail::ChangeIterator<Watch>;
+
+  /// Return an iterator to the next unread change.
+  [[nodiscard]] Iterator begin() {
+    advance();
+    return Iterator(this);
+  }
+
+  /// The end iterator.
+  [[nodiscard]] Iterator end() noexcept { return Iterator(); }
+
+  /// End the range for good. Any thread can call this, and so can a signal handler.
+  void stop() noexcept {
+    if (state_) state_->stop();
+  }
+
+ private:
+  friend class Host;
+  friend Iterator;
+
+  // The state does not move, because a stop callback points to it.
+  struct State {
+    void stop() noexcept {
+      is_stopped = true;
+      news.wake();
+    }
+
+    Changes changes;
+    News news;
+    std::atomic<bool> is_stopped{false};
+    bool is_read = false;
+    // The last member, so that no callback runs while the others are destroyed.
+    std::shared_ptr<void> stop_callback{};
+  };
+
+  Watch(Changes changes, News news) : state_(new State{std::move(changes), std::move(news)}) {}
+
+  void advance() {
+    if (!state_) detail::check(PLASMID_INVALID_ARGUMENT, nullptr);
+    state_->is_read = false;
+  }
+
+  const Change* current() {
+    if (!state_->is_read) read(state_->changes, state_->news.handle());
+    state_->is_read = true;
+    return state_->changes.current();
+  }
+
+  void read(Changes& changes, const plasmid_news* news) const {
+    changes.change_.reset();
+    while (!state_->is_stopped) {
+      changes.advance();
+      if (changes.current() != nullptr) return;
+      const auto status = plasmid_news_wait_uninterrupted(news, UINT64_MAX);
+      if (status == PLASMID_CLOSED) return;
+      detail::check(status, news);
+    }
+  }
+
+  std::unique_ptr<State> state_;
 };
 
 /// A set of changes that are committed atomically, so readers see either all of them or none:
@@ -710,9 +836,7 @@ class Batch {
   friend class Host;
   explicit Batch(plasmid_batch* handle) noexcept : handle_(handle) {}
 
-  void check(plasmid_status status) const {
-    detail::check<plasmid_batch>(status, handle(), plasmid_batch_error);
-  }
+  void check(plasmid_status status) const { detail::check(status, handle()); }
 
   detail::Owned<plasmid_batch, plasmid_batch_free> handle_;
 };
@@ -997,7 +1121,7 @@ class Config {
 
  private:
   Config& check(plasmid_status status) {
-    detail::check<plasmid_config>(status, handle(), plasmid_config_error);
+    detail::check(status, handle());
     return *this;
   }
 
@@ -1166,14 +1290,14 @@ class Host {
 
   /// The value of a key in the host's own map.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return text([&](void* out, std::size_t capacity, std::size_t* length) {
+    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
       return plasmid_host_get(handle(), key.data(), key.size(), out, capacity, length);
     });
   }
 
   /// The value of a participant's key in the host's local copy, which can lag behind the owner.
   [[nodiscard]] std::optional<std::string> get_from(View participant, View key) const {
-    return text([&](void* out, std::size_t capacity, std::size_t* length) {
+    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
       return plasmid_host_get_from(handle(), participant.data(), participant.size(), key.data(),
                                    key.size(), out, capacity, length);
     });
@@ -1285,7 +1409,7 @@ class Host {
     plasmid_entries* made = nullptr;
     const auto status = plasmid_host_entries(handle(), participant.data(), participant.size(),
                                              static_cast<std::uint32_t>(order), &made);
-    return collect(made, status);
+    return detail::collect(handle(), made, status);
   }
 
   /// All stored values and deletions of a participant's key, newest first.
@@ -1293,7 +1417,7 @@ class Host {
     plasmid_entries* made = nullptr;
     const auto status = plasmid_host_history(handle(), participant.data(), participant.size(),
                                              key.data(), key.size(), &made);
-    return collect(made, status);
+    return detail::collect(handle(), made, status);
   }
 
   /// Create a reader of this host's change feed, restricted to keys that start with `prefix` and to
@@ -1308,6 +1432,22 @@ class Host {
     check(status);
     return changes;
   }
+
+  /// Create a range that waits for the changes of this host. The arguments are those of changes().
+  [[nodiscard]] Watch watch(View prefix = View("", 0), View participant = View("", 0)) const {
+    return Watch(changes(prefix, participant), news());
+  }
+
+#ifdef __cpp_lib_jthread
+  /// Like watch(), but the range also ends when a stop is requested, as by a std::jthread.
+  [[nodiscard]] Watch watch(const std::stop_token& token, View prefix = View("", 0),
+                            View participant = View("", 0)) const {
+    Watch made = watch(prefix, participant);
+    auto stop = [state = made.state_.get()] { state->stop(); };
+    made.state_->stop_callback = std::make_shared<std::stop_callback<decltype(stop)>>(token, stop);
+    return made;
+  }
+#endif
 
   /// Create a notifier, to wait for changes to this host without polling.
   [[nodiscard]] News news() const {
@@ -1380,7 +1520,7 @@ class Host {
     const auto status = plasmid_receipt_new(handle(), version, peers, &receipt);
     const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
     check(status);
-    detail::check_with_text(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
   }
 
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
@@ -1466,8 +1606,6 @@ class Host {
                       View participant = View("", 0)) const;
 
  private:
-  friend class Shared;
-
   /// Collect the values of the iterator that `create` makes for `key`.
   template <typename Create>
   std::map<std::string, std::string> values_of(Create create, View key) const {
@@ -1498,14 +1636,10 @@ class Host {
     check(status);
   }
 
-  void check(plasmid_status status) const {
-    detail::check<plasmid_host>(status, handle(), plasmid_host_error);
-  }
+  void check(plasmid_status status) const { detail::check(status, handle()); }
 
   std::uint64_t number(plasmid_status (*read)(const plasmid_host*, std::uint64_t*)) const {
-    std::uint64_t number = 0;
-    check(read(handle(), &number));
-    return number;
+    return detail::number(handle(), read);
   }
 
   template <typename Number = std::uint64_t>
@@ -1525,15 +1659,6 @@ class Host {
                                                 View participant) const {
     const auto ms = number(read, participant);
     return ms ? std::optional(std::chrono::milliseconds(*ms)) : std::nullopt;
-  }
-
-  template <typename Fill>
-  std::optional<std::string> text(Fill fill) const {
-    std::string text;
-    const auto status = detail::read(text, fill);
-    if (status == PLASMID_NOT_FOUND) return std::nullopt;
-    check(status);
-    return text;
   }
 
   /// Call `write(out, capacity, &length)` with a buffer for a message of at most `budget` bytes.
@@ -1556,20 +1681,6 @@ class Host {
     return status;
   }
 
-  /// Drain and free a new iterator, whose creation returned `status`. PLASMID_NOT_FOUND, for an
-  /// unknown participant, gives an empty result.
-  std::vector<Entry> collect(plasmid_entries* made, plasmid_status status) const {
-    const detail::Owned<plasmid_entries, plasmid_entries_free> iterator(made);
-    if (status != PLASMID_NOT_FOUND) check(status);
-    std::vector<Entry> entries;
-    plasmid_entry next;
-    while (plasmid_entries_next(made, &next) == PLASMID_OK) {
-      entries.push_back({detail::string(next.key), std::nullopt, next.version});
-      if (next.value.data != nullptr) entries.back().value = detail::string(next.value);
-    }
-    return entries;
-  }
-
   detail::Owned<plasmid_host, plasmid_host_free> handle_;
 };
 
@@ -1581,7 +1692,7 @@ class Host {
 /// A host without a file starts with an empty shared map, until it has synced with a peer. So do
 /// not write default values at startup: they would overwrite the cluster's current values.
 ///
-/// This object points to its Host. Do not use it after that Host has been moved or destroyed.
+/// This object is a view. It stays valid when its Host or Node moves, until that is destroyed.
 class Shared {
  public:
   /// Set a key, which must be 1 to 128 bytes long. Returns the version of this write.
@@ -1591,8 +1702,7 @@ class Shared {
   /// - PLASMID_CLOSED, PLASMID_STORE: the host is closed, or its file cannot be written.
   std::uint64_t set(View key, View value) {
     std::uint64_t version = 0;
-    host_->check(plasmid_shared_set(host_->handle(), key.data(), key.size(), value.data(),
-                                    value.size(), &version));
+    check(plasmid_shared_set(host_, key.data(), key.size(), value.data(), value.size(), &version));
     return version;
   }
 
@@ -1603,8 +1713,8 @@ class Shared {
   /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
-    host_->check(plasmid_shared_set_expiring(host_->handle(), key.data(), key.size(), value.data(),
-                                             value.size(), detail::ms(ttl), &version));
+    check(plasmid_shared_set_expiring(host_, key.data(), key.size(), value.data(), value.size(),
+                                      detail::ms(ttl), &version));
     return version;
   }
 
@@ -1612,23 +1722,23 @@ class Shared {
   /// no value here. A node writes the deletion in either case: the value may not have arrived yet.
   std::optional<std::uint64_t> delete_key(View key) {
     std::uint64_t version = 0;
-    host_->check(plasmid_shared_delete(host_->handle(), key.data(), key.size(), &version));
+    check(plasmid_shared_delete(host_, key.data(), key.size(), &version));
     return version > 0 ? std::optional(version) : std::nullopt;
   }
 
   /// The value of a key.
   [[nodiscard]] std::optional<std::string> get(View key) const {
-    return host_->text([&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_get(host_->handle(), key.data(), key.size(), out, capacity, length);
+    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
+      return plasmid_shared_get(host_, key.data(), key.size(), out, capacity, length);
     });
   }
 
   /// A copy of all keys and values.
   [[nodiscard]] std::map<std::string, std::string> entries() const {
     plasmid_entries* made = nullptr;
-    const auto status = plasmid_shared_entries(host_->handle(), &made);
+    const auto status = plasmid_shared_entries(host_, &made);
     std::map<std::string, std::string> entries;
-    for (auto& entry : host_->collect(made, status)) {
+    for (auto& entry : detail::collect(host_, made, status)) {
       entries.emplace_hint(entries.end(), std::move(entry.key), std::move(*entry.value));
     }
     return entries;
@@ -1637,37 +1747,43 @@ class Shared {
   /// The number of keys, not counting deleted or expired keys.
   [[nodiscard]] std::size_t key_count() const {
     std::size_t count = 0;
-    host_->check(plasmid_shared_key_count(host_->handle(), &count));
+    check(plasmid_shared_key_count(host_, &count));
     return count;
   }
 
   /// The number of keys that this host has dropped from its gossip before they expired, because
   /// 65,536 keys with a TTL were written after them.
-  [[nodiscard]] std::uint64_t dropped() const { return host_->number(plasmid_shared_dropped); }
+  [[nodiscard]] std::uint64_t dropped() const {
+    return detail::number(host_, plasmid_shared_dropped);
+  }
 
   /// The number of times that a write was refused because the writer's clock was too far ahead.
   /// This counts both writes that this host refused and writes of this host that a peer refused.
-  [[nodiscard]] std::uint64_t refusals() const { return host_->number(plasmid_shared_refusals); }
+  [[nodiscard]] std::uint64_t refusals() const {
+    return detail::number(host_, plasmid_shared_refusals);
+  }
 
   /// A description of the latest refused write, or std::nullopt if there is none. It names the
   /// writer whose clock is wrong, and explains how to fix the problem.
   [[nodiscard]] std::optional<std::string> last_refusal() const {
-    return host_->text([&](void* out, std::size_t capacity, std::size_t* length) {
-      return plasmid_shared_last_refusal(host_->handle(), out, capacity, length);
+    return detail::text(host_, [&](void* out, std::size_t capacity, std::size_t* length) {
+      return plasmid_shared_last_refusal(host_, out, capacity, length);
     });
   }
 
  private:
   friend class Host;
-  explicit Shared(const Host* host) noexcept : host_(host) {}
+  explicit Shared(plasmid_host* host) noexcept : host_(host) {}
 
-  const Host* host_;
+  void check(plasmid_status status) const { detail::check(status, host_); }
+
+  plasmid_host* host_;
 };
 
 /// Defined here because Shared must be a complete type.
-inline Shared Host::shared() noexcept { return Shared(this); }
+inline Shared Host::shared() noexcept { return Shared(handle()); }
 /// The const overload of Host::shared.
-inline const Shared Host::shared() const noexcept { return Shared(this); }
+inline const Shared Host::shared() const noexcept { return Shared(handle()); }
 
 /// A running member of a cluster. Its background thread discovers the other members and stays in
 /// sync with them. A node is thread-safe.
@@ -1745,14 +1861,9 @@ class Node {
   /// The address at which this node accepts connections, such as "10.0.0.7:7527". Returns
   /// std::nullopt if the node does not listen, or has yet to learn its address from a connection.
   [[nodiscard]] std::optional<std::string> address() const {
-    std::string address;
-    const auto status =
-        detail::read(address, [&](void* out, std::size_t capacity, std::size_t* length) {
-          return plasmid_node_address(handle(), out, capacity, length);
-        });
-    if (status == PLASMID_NOT_FOUND) return std::nullopt;
-    check(status);
-    return address;
+    return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {
+      return plasmid_node_address(handle(), out, capacity, length);
+    });
   }
 
   /// All members that have not left or been evicted, including this node.
@@ -1841,7 +1952,7 @@ class Node {
 
   static Handle own(plasmid_status status, plasmid_node* made) {
     Handle node(made);
-    detail::check<plasmid_node>(status, made, plasmid_node_error);
+    detail::check(status, made);
     return node;
   }
 
@@ -1865,13 +1976,11 @@ class Node {
     plasmid_host* made = nullptr;
     const auto status = plasmid_node_host(node, &made);
     Host host = Host::adopt(made);
-    detail::check<plasmid_node>(status, node, plasmid_node_error);
+    detail::check(status, node);
     return host;
   }
 
-  void check(plasmid_status status) const {
-    detail::check<plasmid_node>(status, handle(), plasmid_node_error);
-  }
+  void check(plasmid_status status) const { detail::check(status, handle()); }
 
   Handle node_;
   Host host_;
@@ -1889,6 +1998,16 @@ class Node {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
 #endif
+
+namespace detail {
+
+/// Earlier releases also took the `_error` function of the handle.
+template <typename Handle, typename ErrorFunction>
+void check(plasmid_status status, const Handle* handle, ErrorFunction) {
+  check(status, handle);
+}
+
+}  // namespace detail
 
 /// Deprecated: use Presence.
 PLASMID_DEPRECATED("use Presence") typedef Presence Status;

@@ -9,6 +9,7 @@
 
 typedef int32_t plasmid_status;
 const char *plasmid_status_name(plasmid_status status);
+void plasmid_perror(const char *prefix, const void *handle, plasmid_status status);
 typedef struct {
   const char *data;
   size_t len;
@@ -164,6 +165,7 @@ plasmid_status plasmid_news_new(const plasmid_host *host, plasmid_news **news);
 plasmid_status plasmid_news_wait_uninterrupted(const plasmid_news *news,
                                                uint64_t timeout_ms);
 plasmid_status plasmid_news_wait(const plasmid_news *news, uint64_t timeout_ms);
+plasmid_status plasmid_news_wake(const plasmid_news *news);
 plasmid_status plasmid_news_fd(const plasmid_news *news, int32_t *fd);
 void plasmid_news_free(plasmid_news *news);
 typedef struct plasmid_members plasmid_members;

@@ -27,13 +27,10 @@ int main(int argc, char** argv) {
   host.set("language", "C++");
   host.set("pid", std::to_string(getpid()));
 
-  auto news = host.news();
-  auto changes = host.changes();
-  while (news.wait_uninterrupted())
-    for (const auto& change : changes) {
-      if (!change.is_shared || change.kind != plasmid::ChangeKind::set) continue;
-      if (change.key == "flag") host.set("flag", change.value);
-      if (change.key == "check") host.set("checksum", change.value + " " + checksum(host));
-      if (change.key == "stop") return 0;
-    }
+  for (const auto& change : host.watch()) {
+    if (!change.is_shared || change.kind != plasmid::ChangeKind::set) continue;
+    if (change.key == "flag") host.set("flag", change.value);
+    if (change.key == "check") host.set("checksum", change.value + " " + checksum(host));
+    if (change.key == "stop") return 0;
+  }
 }

@@ -135,6 +135,12 @@ impl<'a, H: Handle> Ref<'a, H> {
         self.0.is_none()
     }
 
+    /// Returns the handle's object, or the status of a failed handle. This takes no lock.
+    pub(crate) fn peek(self) -> Result<&'a H::Object, plasmid_status> {
+        let handle = self.0.ok_or(PLASMID_INVALID_ARGUMENT)?;
+        handle.inner().object.as_ref().map_err(|failure| failure.status)
+    }
+
     /// Runs `work` on the handle's object. Catches panics, and records any error text in the
     /// handle.
     pub(crate) fn try_call<T>(

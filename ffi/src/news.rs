@@ -7,7 +7,7 @@ use plasmid::News;
 use crate::boundary::Out;
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
-use crate::status::{Failure, Outcome, PLASMID_TIMED_OUT, plasmid_status};
+use crate::status::{Failure, Outcome, PLASMID_OK, PLASMID_TIMED_OUT, plasmid_status};
 use crate::sys;
 
 /// A notifier that signals "news" when a host has changed, so that the program need not poll. Use
@@ -78,6 +78,18 @@ pub unsafe extern "C" fn plasmid_news_wait(
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
     news.call(|news| or_timed_out(news.wait_or_signal(timeout(timeout_ms))?))
+}
+
+/// Signal the notifier, as a change would. The current or next wait then returns `PLASMID_OK`. Use
+/// this to stop a waiting thread: first set a flag that the thread checks after each wait.
+///
+/// Any thread can call this during a wait. A signal handler can too, if it restores `errno`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_news_wake(news: *const plasmid_news) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let news = unsafe { Ref::new(news) };
+    // Recording an error would take a lock, which a signal handler must not do.
+    news.peek().map(News::wake).err().unwrap_or(PLASMID_OK)
 }
 
 fn or_timed_out(is_news: bool) -> Outcome {

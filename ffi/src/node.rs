@@ -28,6 +28,8 @@ impl Object for Arc<Node> {
 }
 
 fn start(settings: Settings) -> Outcome<Arc<Node>> {
+    // A lookup of a name cannot be stopped, so its thread can outlive the node and all handles.
+    crate::sys::stay_loaded();
     // The crate would report `PLASMID_ADDRESS`, and name no C function.
     if settings.config().cluster.is_empty() {
         return Err(Failure::invalid(

@@ -98,7 +98,7 @@ pub extern "C" fn plasmid_status_name(status: plasmid_status) -> *const c_char {
     name(status).as_ptr()
 }
 
-const fn name(status: plasmid_status) -> &'static CStr {
+pub(crate) const fn name(status: plasmid_status) -> &'static CStr {
     match status {
         PLASMID_OK => c"PLASMID_OK",
         PLASMID_NOT_FOUND => c"PLASMID_NOT_FOUND",

@@ -39,6 +39,24 @@ mod unix {
             unsafe { libc::pthread_atfork(None, None, Some(forked)) };
         });
     }
+
+    /// Keeps the shared object that contains this code in memory, whatever the program unloads.
+    pub(crate) fn stay_loaded() {
+        static ONCE: Once = Once::new();
+        // SAFETY: `dladdr` fills `info` with a name that lives as long as this code. With
+        // `RTLD_NOLOAD`, `dlopen` runs no constructor. Both fail if the code is in the program
+        // itself, which nobody can unload.
+        ONCE.call_once(|| unsafe {
+            let mut info: libc::Dl_info = std::mem::zeroed();
+            let flags = libc::RTLD_LAZY | libc::RTLD_NOLOAD | libc::RTLD_NODELETE;
+            if libc::dladdr((&raw const ONCE).cast(), &raw mut info) != 0
+                && libc::dlopen(info.dli_fname, flags).is_null()
+            {
+                // The program must not find this error later.
+                libc::dlerror();
+            }
+        });
+    }
 }
 
 #[cfg(not(unix))]
@@ -59,4 +77,17 @@ mod without_unix {
 
     /// There are no forks.
     pub(crate) const fn detect_forks() {}
+
+    /// Keeps the DLL that contains this code in memory, whatever the program unloads.
+    pub(crate) fn stay_loaded() {
+        const PIN_BY_ADDRESS: u32 = 0x1 | 0x4;
+        static HERE: u16 = 0;
+        #[link(name = "kernel32")]
+        unsafe extern "system" {
+            fn GetModuleHandleExW(flags: u32, address: *const u16, module: *mut usize) -> i32;
+        }
+        let mut module = 0;
+        // SAFETY: with these flags, the call only compares the address, and writes one handle.
+        unsafe { GetModuleHandleExW(PIN_BY_ADDRESS, &raw const HERE, &raw mut module) };
+    }
 }

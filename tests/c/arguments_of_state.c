@@ -159,6 +159,8 @@ static void check_news(void) {
   INVALID(plasmid_news_fd(NULL, &fd));
   INVALID(plasmid_news_fd(news, NULL));
   INVALID(plasmid_news_wait(NULL, 0));
+  INVALID(plasmid_news_wake(NULL));
+  plasmid_perror(NULL, NULL, PLASMID_OK);
   CHECK(fd == 77);
   plasmid_news_free(news);
   plasmid_news_free(NULL);

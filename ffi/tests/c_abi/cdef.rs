@@ -1,4 +1,4 @@
-//! Generates include/plasmid_cdef.h from plasmid.h, and checks that the two agree.
+//! Generates include/plasmid_cdef.h and go/declarations.h from plasmid.h, and checks them.
 
 use std::fs;
 use std::process::Command;
@@ -18,13 +18,28 @@ const INTRODUCTION: &str = "\
 
 ";
 
+const FOR_GO: &str = "\
+/*
+ * The declarations of plasmid.h for cgo. They are in this directory, because `go mod vendor` copies
+ * no other. Bytes have the type `char`, because cgo refuses some `void` pointers to Go's memory.
+ *
+ * Generated from plasmid.h. To update it: `UPDATE=1 cargo test -p plasmid-ffi`
+ */
+
+#pragma once
+
+#include <stddef.h>
+#include <stdint.h>
+
+";
+
 /// Removes the comments and macros of `header`, and turns its constants into enumerators.
 fn without_preprocessor(header: &str) -> String {
     let start = header.find("/*\n * ---- Start here").expect("the first section");
     let end = header.find("/*\n * ---- Deprecated names").expect("the last section");
     let parts = header[start..end].split("*/");
     let code: String = parts.filter_map(|part| part.split("/*").next()).collect();
-    let mut plain = INTRODUCTION.to_owned();
+    let mut plain = String::new();
     for line in code.lines() {
         let macros = ["PLASMID_API", "PLASMID_NODISCARD"];
         let line = macros.iter().fold(line, |line, name| match line.strip_prefix(name) {
@@ -53,7 +68,7 @@ fn statements(header: &str) -> Vec<String> {
 #[test]
 fn the_plain_header_is_generated_and_agrees_with_plasmid_h() {
     let path = repository().join("include/plasmid_cdef.h");
-    let generated = without_preprocessor(&generate::header());
+    let generated = INTRODUCTION.to_owned() + &without_preprocessor(&generate::header());
     if std::env::var_os("UPDATE").is_some() {
         fs::write(&path, &generated).expect("write the header");
         // Another test may be rewriting plasmid.h.
@@ -78,4 +93,18 @@ fn the_plain_header_is_generated_and_agrees_with_plasmid_h() {
             .args([repository().join("tests/c/cdef.lua"), repository().join("include")])
             .env("LD_LIBRARY_PATH", prefix().join("lib")));
     }
+}
+
+#[test]
+fn the_declarations_for_go_are_generated() {
+    let path = repository().join("go/declarations.h");
+    let declarations = without_preprocessor(&generate::header()).replace("void *", "char *");
+    let generated = FOR_GO.to_owned() + &declarations;
+    if std::env::var_os("UPDATE").is_some() {
+        fs::write(&path, &generated).expect("write the header");
+    }
+    assert!(
+        fs::read_to_string(path).is_ok_and(|text| text == generated),
+        "go/declarations.h is out of date: UPDATE=1 cargo test -p plasmid-ffi"
+    );
 }

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use plasmid::{Node, Status};
 
-use crate::running::{Member, TIMEOUT};
+use crate::running::{Member, wait_until};
 use crate::toolchain::{is_installed, prefix, repository, run, scratch, skip};
 
 /// Where Debian's package libjna-java puts JNA.
@@ -110,19 +110,5 @@ fn java_ruby_and_lua_form_one_cluster() {
     for (mut member, (language, _)) in members.into_iter().zip(&examples) {
         assert!(member.wait().success(), "{language}");
         wait_until(&node, language, Status::Left);
-    }
-}
-
-/// A member that only exits stays present, so `Left` shows that it has closed its node.
-fn wait_until(node: &Node, id: &str, wanted: Status) {
-    let (host, news) = (node.host(), node.host().news().expect("a notifier"));
-    loop {
-        // Reading all changes rearms the notifier.
-        host.changes(None, usize::MAX, plasmid::Filter::default()).expect("the changes");
-        let status = host.read(|host| host.participant(id.as_bytes()).map(|one| one.status()));
-        if status.expect("a host") == Some(wanted) {
-            return;
-        }
-        assert!(news.wait(Some(TIMEOUT)).expect("a host"), "{id} is not {wanted:?}");
     }
 }

@@ -8,7 +8,7 @@ use crate::generate;
 use crate::toolchain::{Language, compile, is_installed, repository, run};
 
 /// The functions under "Start here", sorted by name.
-const START_HERE: [&str; 42] = [
+const START_HERE: [&str; 44] = [
     "plasmid_changes_free",
     "plasmid_changes_next",
     "plasmid_config_add_secret",
@@ -35,6 +35,7 @@ const START_HERE: [&str; 42] = [
     "plasmid_news_new",
     "plasmid_news_wait",
     "plasmid_news_wait_uninterrupted",
+    "plasmid_news_wake",
     "plasmid_node_close",
     "plasmid_node_error",
     "plasmid_node_free",
@@ -44,6 +45,7 @@ const START_HERE: [&str; 42] = [
     "plasmid_node_new",
     "plasmid_node_wait_joined",
     "plasmid_node_wait_ready",
+    "plasmid_perror",
     "plasmid_shared_delete",
     "plasmid_shared_get",
     "plasmid_shared_set",

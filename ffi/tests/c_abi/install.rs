@@ -7,7 +7,7 @@ use std::process::Command;
 use crate::toolchain::{Language, compiler, is_installed, make, prefix, repository, run, scratch};
 
 /// Runs pkg-config for the library in the test prefix.
-fn pkg_config(arguments: &[&str]) -> Vec<String> {
+pub(crate) fn pkg_config(arguments: &[&str]) -> Vec<String> {
     pkg_config_in(&prefix().join("lib"), arguments)
 }
 

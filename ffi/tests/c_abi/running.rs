@@ -2,10 +2,12 @@
 
 use std::io::{BufRead, BufReader};
 use std::os::unix::process::CommandExt as _;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Child, ChildStdin, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
+
+use plasmid::{Node, Status};
 
 /// A generous timeout, reached only if a test hangs.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
@@ -47,11 +49,25 @@ impl Member {
         lines
     }
 
+    /// Waits until the process prints `wanted`.
+    pub(crate) fn expect(&self, wanted: &str) {
+        while self.lines.recv_timeout(TIMEOUT).expect(wanted) != wanted {}
+    }
+
+    /// Takes the input of a process that was started with a pipe. Dropping it ends the input.
+    pub(crate) fn input(&mut self) -> ChildStdin {
+        self.process.stdin.take().expect("a pipe")
+    }
+
     /// Sends the signal of Ctrl-C.
     pub(crate) fn interrupt(&self) {
+        self.signal(libc::SIGINT);
+    }
+
+    pub(crate) fn signal(&self, number: i32) {
         let id = self.process.id().try_into().expect("a process id");
         // SAFETY: the call takes no pointers. The child is not reaped, so the id is its own.
-        assert_eq!(unsafe { libc::kill(id, libc::SIGINT) }, 0);
+        assert_eq!(unsafe { libc::kill(id, number) }, 0);
     }
 
     /// Waits until the process has ended.
@@ -72,5 +88,19 @@ impl Drop for Member {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
+    }
+}
+
+/// A member that only exits stays present, so `Left` shows that it has closed its node.
+pub(crate) fn wait_until(node: &Node, id: &str, wanted: Status) {
+    let (host, news) = (node.host(), node.host().news().expect("a notifier"));
+    loop {
+        // Reading all changes rearms the notifier.
+        host.changes(None, usize::MAX, plasmid::Filter::default()).expect("the changes");
+        let status = host.read(|host| host.participant(id.as_bytes()).map(|one| one.status()));
+        if status.expect("a host") == Some(wanted) {
+            return;
+        }
+        assert!(news.wait(Some(TIMEOUT)).expect("a host"), "{id} is not {wanted:?}");
     }
 }

@@ -180,10 +180,12 @@ impl News {
         &self.waker.flag
     }
 
-    /// Wakes the thread that waits for this `News`.
-    #[cfg(feature = "node")]
-    pub(crate) fn wake(&self) {
-        self.waker.wake();
+    /// Signals this handle, as a change would. So another thread can end a wait, for example to
+    /// stop the waiting thread. This does nothing in a forked child.
+    pub fn wake(&self) {
+        if self.host.check_process().is_ok() {
+            self.waker.wake();
+        }
     }
 }
 

@@ -1,0 +1,76 @@
+// Keeps a routing table of the live members that publish the key "address", until SIGTERM.
+// Usage: PLASMID_CLUSTER=shop ./libuv
+
+#define _GNU_SOURCE
+
+#include <plasmid.h>
+#include <stdio.h>
+#include <uv.h>
+
+static plasmid_node *node;
+static plasmid_host *host;
+static plasmid_news *news;
+static plasmid_changes *changes;
+static plasmid_status status;
+static uv_poll_t watcher;
+
+static void on_news(uv_poll_t *handle, int error, int events) {
+  (void)handle, (void)error, (void)events;
+  plasmid_news_wait(news, 0);  // drains the descriptor
+  plasmid_change change;
+  int has_changed = 0;
+  while (plasmid_changes_next(changes, &change) == PLASMID_OK) has_changed = 1;
+  if (!has_changed) return;
+
+  // Every kind of change can alter the table, so read it again. Its slices are only borrowed.
+  plasmid_values *routes;
+  plasmid_value route;
+  plasmid_host_get_from_alive(host, PLASMID_TEXT("address"), &routes);
+  printf("routes:");
+  while (plasmid_values_next(routes, &route) == PLASMID_OK)
+    printf(" %.*s", (int)route.value.len, route.value.data);
+  printf("\n");
+  fflush(stdout);
+  plasmid_values_free(routes);
+}
+
+// Closing waits for other nodes, so it runs in libuv's pool of threads.
+static void close_node(uv_work_t *work) {
+  (void)work;
+  status = plasmid_node_close(node);
+  plasmid_perror("closing", node, status);
+}
+
+static void on_sigterm(uv_signal_t *handle, int number) {
+  static uv_work_t work;
+  (void)number;
+  uv_queue_work(handle->loop, &work, close_node, NULL);
+  uv_close((uv_handle_t *)&watcher, NULL);
+  uv_close((uv_handle_t *)handle, NULL);
+}
+
+int main(void) {
+  int32_t fd = -1;
+  plasmid_node_from_env(NULL, &node);
+  plasmid_node_host(node, &host);
+  plasmid_host_changes_with(host, PLASMID_TEXT("address"), NULL, 0, NULL, 0, 0, &changes);
+  plasmid_news_new(host, &news);
+  status = plasmid_news_fd(news, &fd);
+  plasmid_perror("starting", news, status);
+
+  if (!status) {
+    uv_loop_t *loop = uv_default_loop();
+    uv_signal_t sigterm;
+    uv_poll_init(loop, &watcher, fd);
+    uv_poll_start(&watcher, UV_READABLE, on_news);
+    uv_signal_init(loop, &sigterm);
+    uv_signal_start(&sigterm, on_sigterm, SIGTERM);
+    uv_run(loop, UV_RUN_DEFAULT);
+    uv_loop_close(loop);
+  }
+  plasmid_news_free(news);  // only after the loop has stopped polling its descriptor
+  plasmid_changes_free(changes);
+  plasmid_host_free(host);
+  plasmid_node_free(node);
+  return status != PLASMID_OK;
+}

@@ -1,0 +1,136 @@
+//! Runs the examples of docs/c.md. AddressSanitizer checks that those in C free everything.
+
+use std::io::Write as _;
+use std::net::UdpSocket;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use plasmid::{Node, Status};
+
+use crate::running::{Member, TIMEOUT, wait_until};
+use crate::toolchain::{
+    Language, Linking, compiler, is_installed, prefix, repository, run, scratch, skip,
+};
+
+fn build(source: &str, libraries: &[&str]) -> PathBuf {
+    let program = scratch("example").join("program");
+    run(compiler(Language::C("c99"))
+        .args(cfg!(target_os = "linux").then_some("-fsanitize=address,undefined"))
+        .arg(format!("-I{}", prefix().join("include").display()))
+        .arg(repository().join("examples").join(source))
+        .args(Linking::Shared.flags(prefix()))
+        .args(libraries)
+        .arg("-o")
+        .arg(&program));
+    program
+}
+
+/// Returns a node, and a command that runs `program` as the member `example` of its cluster.
+fn beside_a_node(program: &Path, name: &str) -> (Node, Command) {
+    let cluster = format!("manual-{name}-{}", std::process::id());
+    let mut command = Command::new(program);
+    command.env("PLASMID_CLUSTER", &cluster).env("PLASMID_ID", "example").stdin(Stdio::piped());
+    (Node::builder(cluster).start().expect("a node"), command)
+}
+
+#[test]
+fn the_shortest_program_delivers_its_write_or_names_the_error() {
+    let (node, mut command) = beside_a_node(&build("shortest.c", &[]), "shortest");
+    run(&mut command);
+    assert_eq!(node.host().shared().get("sale"), Ok(Some(b"off".into())));
+
+    let output = command.env("PLASMID_LISTEN", "a\nb\x1b").output().expect("the program runs");
+    let error = String::from_utf8_lossy(&output.stderr);
+    let line = error.strip_suffix(" (PLASMID_ADDRESS)\n").expect(&error);
+    assert!(line.starts_with("shortest: ") && !line.contains(char::is_control), "{error}");
+    assert_eq!(output.status.code(), Some(1));
+}
+
+#[test]
+fn the_members_leave_at_sigterm() {
+    let cpp = crate::toolchain::build(
+        "examples/member.cpp",
+        Language::Cpp("c++17"),
+        Linking::Shared,
+        prefix(),
+    );
+    let cluster = format!("manual-sigterm-{}", std::process::id());
+    let node = Node::builder(&*cluster).start().expect("a node");
+    for (number, program) in [build("member.c", &[]), cpp].into_iter().enumerate() {
+        let mut member = Member::start(Command::new(program).args([&cluster, &number.to_string()]));
+        let own = member.lines(1).remove(0);
+        member.signal(libc::SIGTERM);
+        assert!(member.wait().success());
+        assert_eq!(node.host().shared().get("sale"), Ok(Some(number.to_string().into())), "{own}");
+        assert_eq!(node.members().expect("a node").len(), 1, "the member has left");
+    }
+}
+
+#[test]
+fn the_loop_with_poll_reads_and_writes() {
+    let (node, mut command) = beside_a_node(&build("c/poll.c", &[]), "poll");
+    let mut member = Member::start(&mut command);
+    let mut input = member.input();
+    node.host().shared().set("note", "theirs\n").expect("a write");
+    member.expect("theirs");
+    input.write_all(b"own\n").expect("a pipe");
+    drop(input);
+    assert!(member.wait().success());
+    assert_eq!(node.host().shared().get("note"), Ok(Some(b"own\n".into())));
+    wait_until(&node, "example", Status::Left);
+}
+
+#[test]
+fn the_loop_of_libuv_keeps_a_routing_table() {
+    if !Path::new("/usr/include/uv.h").exists() {
+        return skip("libuv1-dev");
+    }
+    let (node, mut command) = beside_a_node(&build("c/libuv.c", &["-luv"]), "libuv");
+    let mut member = Member::start(&mut command);
+    node.host().set("address", "10.0.0.7:80").expect("a write");
+    member.expect("routes: 10.0.0.7:80");
+    node.host().delete("address").expect("a write");
+    member.expect("routes:");
+    node.host().wait_seen(None, None, TIMEOUT).expect("a peer");
+    member.signal(libc::SIGTERM);
+    assert!(member.wait().success());
+    wait_until(&node, "example", Status::Left);
+}
+
+#[test]
+fn two_hosts_gossip_over_udp() {
+    let program = build("c/udp.c", &[]);
+    let sockets = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
+    let [a, b] = sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string());
+    let mut hosts =
+        [[&a, &b], [&b, &a]].map(|ports| Member::start(Command::new(&program).args(ports)));
+    hosts[0].expect(&format!("{b}: load is 17"));
+    hosts[1].expect(&format!("{a}: load is 17"));
+    for host in &mut hosts {
+        host.signal(libc::SIGTERM);
+        assert!(host.wait().success());
+    }
+}
+
+#[test]
+fn the_project_for_cmake_follows_flags_in_a_thread() {
+    if !is_installed("cmake") {
+        return;
+    }
+    // The package is found through a link, as /lib leads to /usr/lib.
+    let directory = scratch("project");
+    std::os::unix::fs::symlink(prefix().join("lib"), directory.join("lib")).expect("a link");
+    let build = directory.join("build");
+    run(Command::new("cmake")
+        .args([Path::new("-S"), &repository().join("examples/cpp"), Path::new("-B"), &build])
+        .arg(format!("-DCMAKE_PREFIX_PATH={}", directory.display())));
+    run(Command::new("cmake").arg("--build").arg(&build));
+
+    let (node, mut command) = beside_a_node(&build.join("flags"), "cmake");
+    let mut member = Member::start(&mut command);
+    node.host().shared().set("flags/sale", "on").expect("a write");
+    member.expect("flags/sale is on");
+    drop(member.input());
+    assert!(member.wait().success());
+    wait_until(&node, "example", Status::Left);
+}

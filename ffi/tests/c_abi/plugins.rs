@@ -1,0 +1,72 @@
+//! Unloads plugins that have run a node, and runs a node under ThreadSanitizer.
+
+#![cfg(target_os = "linux")]
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::install::pkg_config;
+use crate::toolchain::{
+    Language, Linking, compiler, is_installed, prefix, repository, run, scratch,
+};
+
+fn compile(source: &str, flags: &[String], output: PathBuf) -> PathBuf {
+    run(compiler(Language::C("c11"))
+        .arg(format!("-I{}", prefix().join("include").display()))
+        .arg(repository().join("tests/c").join(source))
+        .args(flags)
+        .arg("-o")
+        .arg(&output));
+    output
+}
+
+/// Loads, runs and unloads the plugin. Returns what became of it and of the library's code.
+fn after_unloading(linking: Linking) -> String {
+    let directory = scratch("plugin");
+    let flags = [vec!["-shared".into(), "-fPIC".into()], linking.flags(prefix())].concat();
+    let plugin = compile("plugin.c", &flags, directory.join("plugin.so"));
+    let loader =
+        compile("plugin_loader.c", &["-pthread".into(), "-ldl".into()], directory.join("a"));
+    String::from_utf8(run(Command::new(loader).arg(plugin)).stdout).expect("text")
+}
+
+#[test]
+fn a_plugin_with_the_static_library_stays_loaded_without_any_flag() {
+    assert_eq!(after_unloading(Linking::Static), "plugin: loaded, library: loaded\n");
+}
+
+#[test]
+fn a_plugin_with_the_shared_library_is_unloaded_without_the_library() {
+    assert_eq!(after_unloading(Linking::Shared), "plugin: gone, library: loaded\n");
+}
+
+#[test]
+fn the_installed_files_keep_a_static_plugin_loaded() {
+    let cmake = Path::new("lib/cmake/plasmid/plasmidConfig.cmake");
+    let cmake = fs::read_to_string(prefix().join(cmake)).expect("an installed file");
+    assert!(cmake.contains(r#"INTERFACE_LINK_LIBRARIES "pthread;dl;-Wl,-z,nodelete""#), "{cmake}");
+    if is_installed("pkg-config") {
+        assert!(pkg_config(&["--static", "--libs"]).contains(&"-Wl,-z,nodelete".to_owned()));
+    }
+}
+
+#[test]
+fn the_suppressions_hide_the_library_but_not_a_race_of_the_program() {
+    let flags = [vec!["-fsanitize=thread".into()], Linking::Shared.flags(prefix())].concat();
+    let program = compile("sanitized.c", &flags, scratch("sanitized").join("program"));
+    let file = prefix().join("share/plasmid/tsan.supp");
+    let reports = |arguments: &[&str]| {
+        // Older versions of ThreadSanitizer fail with some random layouts of memory.
+        let mut command = Command::new("setarch");
+        command.args([std::env::consts::ARCH, "-R"]).arg(&program).args(arguments);
+        let output =
+            command.env("TSAN_OPTIONS", format!("suppressions={}", file.display())).output();
+        let output = output.expect("the program runs");
+        (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
+    };
+    let (is_clean, text) = reports(&[]);
+    assert!(is_clean && !text.contains("ThreadSanitizer"), "{text}");
+    let (is_clean, text) = reports(&["race"]);
+    assert!(!is_clean && text.contains("data race") && text.contains("'counter'"), "{text}");
+}
