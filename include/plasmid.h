@@ -2700,7 +2700,7 @@ PLASMID_API plasmid_status plasmid_host_room_needed(const plasmid_host *host, si
  *
  * These functions suit runtimes with a garbage collector. They need no pointers inside structs, and
  * no loop that enlarges a buffer. Access a `plasmid_bytes` with `plasmid_bytes_data`, and free it
- * with `plasmid_bytes_free`, even on failure. docs/embedding.md explains how to write a binding.
+ * with `plasmid_bytes_free`, even on failure. docs/c.md explains how to write a binding.
  */
 
 /**

@@ -5,7 +5,7 @@ of README.md and every file that links lead to from there. This script adapts th
 
 * A linked source file becomes a page.
 * Adjacent examples become tabs, one for each language.
-* The page of the playground gets a frame with the files of docs/playground.
+* The page about browsers gets a frame with the files of docs/playground.
 """
 
 import re
@@ -81,11 +81,11 @@ def add(file: Path) -> None:
 
 def add_playground() -> None:
     """Add the playground to its page, with the browser module if that is built."""
-    add(ROOT / "docs" / "playground.md")
-    page = OUT / "pages" / "docs" / "playground.md"
+    add(ROOT / "docs" / "browsers.md")
+    page = OUT / "pages" / "docs" / "browsers.md"
     text = PLAYGROUND_MARK.sub(PLAYGROUND_FRAME, page.read_text())
     page.write_text(f"---\nhide: [toc]\n---\n{text}")
-    folder, ignore = page.with_suffix(""), shutil.ignore_patterns("tsconfig.json")
+    folder, ignore = page.with_name("playground"), shutil.ignore_patterns("tsconfig.json")
     shutil.copytree(ROOT / "docs" / "playground", folder, ignore=ignore, dirs_exist_ok=True)
     module = ROOT / "js" / "dist" / "plasmid.js"
     if module.exists():

@@ -22,52 +22,40 @@ markdown_extensions:
 nav:
   - Overview: README.md
   - Start:
-      - docs/README.md
-      - docs/playground.md
       - docs/install.md
-      - docs/one-machine.md
-      - docs/across-machines.md
-      - docs/kubernetes.md
-      - docs/prefork-servers.md
-  - Use:
+      - docs/cluster.md
+      - docs/lifecycle.md
       - docs/keys.md
-      - docs/changes.md
-      - docs/durable-hosts.md
-      - docs/secrets.md
-      - docs/tabs.md
-      - docs/browser.md
-      - docs/recipes.md
-      - docs/testing.md
-      - docs/options.md
-      - docs/limits.md
-      - docs/own-transport.md
-      - docs/embedding.md
-  - Run:
-      - docs/command.md
-      - docs/agent.md
-      - docs/monitoring.md
-      - docs/operating.md
-      - docs/platforms.md
-      - docs/performance.md
-      - docs/upgrading.md
-  - Coming from:
-      - memberlist or Serf: docs/from-memberlist.md
-      - Redis: docs/from-redis.md
-      - The npm package: docs/from-npm.md
-  - Reference:
+  - Languages:
+      - docs/c.md
       - Python: python/README.md
       - JavaScript: js/README.md
       - Go: go/README.md
-      - C: include/plasmid.h.md
-      - C++: include/plasmid.hpp.md
-      - docs/glossary.md
-      - Protocol: core/PROTOCOL.md
+  - Use:
+      - docs/storage.md
+      - docs/own-transport.md
+      - docs/browsers.md
+      - docs/recipes.md
+  - Run:
+      - docs/deploy.md
+      - docs/operating.md
+      - docs/command.md
+      - docs/agent.md
+      - docs/upgrading.md
       - Security: SECURITY.md
+  - Reference:
+      - docs/options.md
+      - docs/performance.md
+      - plasmid.h: include/plasmid.h.md
+      - plasmid.hpp: include/plasmid.hpp.md
+      - Protocol: core/PROTOCOL.md
   - The project:
       - Architecture: ARCHITECTURE.md
-      - docs/decisions.md
       - Contributing: CONTRIBUTING.md
       - Tests: tests/README.md
       - Compatibility tests: tests/compat/README.md
-      - Benchmarks: benches/README.md
       - Changelog: CHANGELOG.md
+  - Appendices:
+      - docs/first-release.md
+      - docs/decisions.md
+      - Benchmarks: benches/README.md

@@ -60,7 +60,7 @@ fn the_guide_lists_every_limit_with_its_default() {
     let row = |limit: &OptionInfo| {
         format!("| `{}` | {} | {} |", limit.name(), default_of(limit), limit.description())
     };
-    check_table("docs/limits.md", "| Limit | Default | What it bounds |", limits.map(row));
+    check_table("docs/options.md", "| Limit | Default | What it bounds |", limits.map(row));
 }
 
 #[test]
@@ -77,5 +77,5 @@ fn the_guide_lists_every_metric() {
         format!("| `{name}{}` | `{}` | {help} |", label.unwrap_or_default(), names.join("`, `"))
     };
     let head = "| Metric | Names in `stats()` | Meaning |";
-    check_table("docs/monitoring.md", head, metrics.split("# HELP ").skip(1).map(row));
+    check_table("docs/operating.md", head, metrics.split("# HELP ").skip(1).map(row));
 }
