@@ -718,9 +718,10 @@ class News {
   explicit News(plasmid_news* handle) noexcept : handle_(handle) {}
 
   bool is_news(plasmid_status status) const {
-    if (status == PLASMID_TIMED_OUT) return false;
-    detail::check(status, handle());
-    return true;
+    if (status == PLASMID_OK || status == PLASMID_TIMED_OUT) return status == PLASMID_OK;
+    // Programs of earlier releases look for the name of the status in the text.
+    const std::string text = detail::error_text(status, handle());
+    detail::fail(Error(status, text + " (" + plasmid_status_name(status) + ")"));
   }
 
   detail::Owned<plasmid_news, plasmid_news_free> handle_;

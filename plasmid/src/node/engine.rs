@@ -1,6 +1,6 @@
-//! The engine of a node, which makes every decision, and owns every deadline and counter.
+//! The engine of a node, which decides what to connect and send, and owns the deadlines for that.
 //!
-//! The engine does no I/O, and reads no clock. Its driver passes it each [`Event`], and then
+//! The engine touches no socket, and reads no clock. Its driver passes it each [`Event`], and then
 //! performs each [`Action`] that it returns. The driver is either the [real network](super::net) or
 //! a simulation.
 //!
