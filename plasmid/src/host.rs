@@ -278,7 +278,7 @@ impl Host {
             return self.with_store(|_, _| Ok(()));
         }
         self.report_lost_writes();
-        let saved = self.node_parts().data_dir().map_or(Ok(()), |mut dir| dir.close(self.lock()));
+        let saved = self.node_parts().data_dir().map_or(Ok(()), |dir| dir.close(self.lock()));
         let result = self.with_store(Store::close).and(saved);
         self.lock().wake();
         self.waiters().wake();

@@ -1,7 +1,7 @@
 //! The parts of a node that the calls of its host need.
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 
 use crate::error::Error;
 use crate::store::data_dir::DataDir;
@@ -14,7 +14,7 @@ pub(crate) struct NodeParts {
     /// The loop that the threads run which wait for changes.
     pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
     /// The directory that stores each shared write.
-    pub(crate) data_dir: OnceLock<Mutex<DataDir>>,
+    pub(crate) data_dir: OnceLock<DataDir>,
     /// The number of failed attempts to write to the state file or the data directory.
     storage_errors: AtomicU64,
 }
@@ -40,10 +40,7 @@ impl NodeParts {
         sys::HAS_FILES && self.data_dir.get().is_some()
     }
 
-    /// Locks the data directory, if the node has one.
-    pub(crate) fn data_dir(&self) -> Option<MutexGuard<'_, DataDir>> {
-        let dir = self.data_dir.get().filter(|_| sys::HAS_FILES)?;
-        // After a panic, the directory's file counts as outdated, and is replaced.
-        Some(dir.lock().unwrap_or_else(PoisonError::into_inner))
+    pub(crate) fn data_dir(&self) -> Option<&DataDir> {
+        self.data_dir.get().filter(|_| sys::HAS_FILES)
     }
 }

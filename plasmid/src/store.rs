@@ -7,6 +7,7 @@ pub(crate) mod data_dir;
 pub(crate) mod disk;
 pub(crate) mod durable_state;
 mod file;
+mod held_file;
 pub(crate) mod inspect;
 mod keys_file;
 mod lock_file;

@@ -4,6 +4,7 @@ import sys
 
 # A key is the start of `FILE::TEST`.
 _NEED_LINUX = {
+    "test_data_directory.py": "LD_PRELOAD and access lists",
     "test_disks.py": "LD_PRELOAD",
     "test_input.py::test_nodes_of_one_machine": "network namespaces",
     "test_node.py::test_closed_nodes_leave_no_thread": "/proc",

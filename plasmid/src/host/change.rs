@@ -40,7 +40,7 @@ impl Host {
             let before = host.shared_write_count();
             (work(host), host.shared_write_count() != before)
         })?;
-        if let Some(mut dir) = is_shared.then(|| self.node_parts().data_dir()).flatten() {
+        if let Some(dir) = self.node_parts().data_dir().filter(|_| is_shared) {
             dir.save(self.lock()).inspect_err(|error| self.node_parts().count_error(error))?;
         }
         Ok(result)

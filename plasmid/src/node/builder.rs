@@ -15,7 +15,7 @@ use crate::node::engine::{Engine, Setup};
 use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::{Driver, address_file, data_thread, disk_thread};
 use crate::node::network::Network;
-use crate::node::options::NodeOptions;
+use crate::node::options::{NodeOptions, make_eviction_work};
 use crate::node::{Node, default_id};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
@@ -187,13 +187,16 @@ impl NodeBuilder {
     pub fn start(self) -> Result<Node, Error> {
         let mut control = Control::default();
         control.own_card.is_visitor = self.is_visitor;
-        let (NodeOptions { id, seeds, listen, advertise, state, config }, data_dir) =
+        let (NodeOptions { id, seeds, listen, advertise, state, mut config }, data_dir) =
             self.resolve()?;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
             let text = "a node needs the name of its cluster: pass one, or set PLASMID_CLUSTER for \
                         a node that reads the environment";
             return Err(Error::Address(text.into()));
+        }
+        if let Some(warning) = make_eviction_work(&mut config) {
+            control.add_event(warning, wall_clock());
         }
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
@@ -214,8 +217,9 @@ impl NodeBuilder {
         };
         host.follow_clock(Arc::new(wall_clock))?;
         if let Some(path) = &data_dir {
-            let dir = DataDir::open(path, host.lock())?;
-            host.node_parts().data_dir.get_or_init(|| Mutex::new(dir));
+            let (dir, findings) = DataDir::open(path, host.lock())?;
+            host.node_parts().data_dir.get_or_init(|| dir);
+            data_thread::report(&control, findings);
         }
         let setup = Setup {
             own_addresses,

@@ -77,8 +77,8 @@ struct ControlState {
     new_seeds: Vec<Seed>,
     /// The current error message for each failing seed.
     problems: BTreeMap<String, String>,
-    /// The current error of the data directory.
-    data_problem: Option<String>,
+    /// The current problems of the data directory.
+    data_problems: Vec<String>,
     /// For each subject, the uptime and the message of the last refused connection or update.
     incidents: BTreeMap<String, (Duration, String)>,
     /// The message about the local nodes that have refused this node, while it is alone.
@@ -99,7 +99,7 @@ impl ControlState {
 
     fn all_problems(&self) -> Vec<String> {
         let incidents = self.incidents.values().map(|(_, text)| text);
-        self.problems.values().chain(incidents).chain(&self.data_problem).cloned().collect()
+        self.problems.values().chain(incidents).chain(&self.data_problems).cloned().collect()
     }
 
     /// Says why the node has not found its cluster.
@@ -314,10 +314,13 @@ impl Control {
         self.add_event(text, at);
     }
 
-    /// Sets and logs the error of the data directory, or clears it.
-    pub(crate) fn set_data_problem(&self, text: Option<String>, at: Duration) {
-        self.state().data_problem.clone_from(&text);
-        self.add_event(text.unwrap_or_else(|| "the data directory works again".to_owned()), at);
+    /// Replaces the problems of the data directory, and logs them or their end.
+    pub(crate) fn set_data_problems(&self, problems: Vec<String>, at: Duration) {
+        let before = std::mem::replace(&mut self.state().data_problems, problems.clone());
+        if problems.is_empty() && !before.is_empty() {
+            self.add_event("the data directory works again".to_owned(), at);
+        }
+        problems.into_iter().for_each(|text| self.add_event(text, at));
     }
 
     pub(crate) fn clear_problem(&self, seed: &str) {

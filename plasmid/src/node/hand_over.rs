@@ -138,7 +138,7 @@ impl Closing<'_> {
         };
         let is_saved = || {
             let data_dir = self.host.node_parts().data_dir();
-            data_dir.is_some_and(|mut dir| dir.save(self.host.lock()).is_ok())
+            data_dir.is_some_and(|dir| dir.save(self.host.lock()).is_ok())
         };
         let is_visitor = self.control.own_card.is_visitor;
         warnings.extend(loss.filter(|_| !self.has_file && !is_visitor && !is_saved()));

@@ -54,3 +54,14 @@ impl Default for NodeOptions {
         }
     }
 }
+
+/// A host evicts only with four ticks in each period, and a node ticks once a second.
+const MIN_EVICT_AFTER: Duration = Duration::from_secs(5);
+
+/// Raises a time of eviction that would turn eviction off. Returns a warning if it has.
+pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
+    let given = config.evict_after.filter(|time| !time.is_zero() && *time < MIN_EVICT_AFTER)?;
+    config.evict_after = Some(MIN_EVICT_AFTER);
+    let (given, least) = (given.as_millis(), MIN_EVICT_AFTER.as_millis());
+    Some(format!("evict_after_ms is {given}, but a node needs at least {least}, and uses that"))
+}

@@ -124,7 +124,8 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         scope: Both,
         defaults: ("0", "1h"),
         setter: Number(|v, ms| v.host.config.evict_after = period(ms)),
-        text: "Evict members that have been silent for this long. 0 means never.",
+        text: "Evict members that have been silent for this long, on a node at least 5s. \
+               0 means never.",
     },
     OptionInfo {
         name: "auto_compact",

@@ -6,7 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use crate::error::{Error, FileError, InvalidOption};
-use crate::store::lock_file::LockFile;
+use crate::store::held_file::HeldFile;
+use crate::store::lock_file;
 use crate::store::paths::{create_like, resolve, with_suffix};
 use crate::sys::files;
 
@@ -88,7 +89,7 @@ pub struct FileDisk {
     current: Option<File>,
     /// The file from `create`, until it replaces the current one or is discarded.
     new: Option<File>,
-    _lock: LockFile,
+    _lock: HeldFile,
 }
 
 impl FileDisk {
@@ -118,7 +119,7 @@ impl FileDisk {
         }
         let state = fs::metadata(&path).ok();
         check_is_file(given, state.as_ref())?;
-        let lock = LockFile::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
+        let lock = lock_file::lock(&with_suffix(&path, LOCK_SUFFIX), state.as_ref());
         let lock = lock.map_err(|error| explain_missing_directory(error, given, &path))?;
         Ok(FileDisk { path, current: None, new: None, _lock: lock })
     }

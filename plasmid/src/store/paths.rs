@@ -5,7 +5,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::sys::files::{copy_owner, make_private};
+use crate::sys::files::{copy_access, make_private};
 
 /// The number of symbolic links that Linux follows in one path.
 const MAX_LINKS: usize = 40;
@@ -30,10 +30,10 @@ pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {
     name.into()
 }
 
-/// Creates an empty file at `path`, with the owner and the permissions of the file `model` if that
-/// exists. The contents may be confidential, and the model's owner must still be able to read them.
-pub(crate) fn create_like(path: &Path, model: &Path) -> io::Result<File> {
-    let model = match fs::metadata(model) {
+/// Creates an empty file at `path`, with the owner and the permissions of the file at `model_path`,
+/// if that exists. The contents may be confidential, and its owner must still be able to read them.
+pub(crate) fn create_like(path: &Path, model_path: &Path) -> io::Result<File> {
+    let model = match fs::metadata(model_path) {
         Ok(model) => Some(model),
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
         Err(error) => return Err(error),
@@ -49,10 +49,7 @@ pub(crate) fn create_like(path: &Path, model: &Path) -> io::Result<File> {
     }
     let file = options.write(true).create_new(true).open(path)?;
     if let Some(model) = model {
-        // Set the permissions first: a process may be able to give a file away, but not to change
-        // another user's file.
-        file.set_permissions(model.permissions())?;
-        copy_owner(&model, &file)?;
+        copy_access(model_path, &model, &file)?;
     }
     Ok(file)
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{Config, Process};
 
-use super::DataDir;
+use super::{DataDir, Findings};
 use crate::lock::Lock;
 use crate::skip::skip;
 
@@ -37,6 +37,7 @@ impl Drop for Temporary {
 struct Worker {
     host: Lock,
     dir: DataDir,
+    findings: Findings,
 }
 
 impl Worker {
@@ -44,8 +45,12 @@ impl Worker {
         let config = Config { cluster: cluster.into(), ..Config::default() };
         let process = Process { generation: 1, nonce: 1, seed: 1 };
         let host = Lock::new(plasmid_core::Host::new(b"worker", process, config).expect("an id"));
-        let dir = DataDir::open(path, &host).expect("a usable directory");
-        Worker { host, dir }
+        let (dir, findings) = DataDir::open(path, &host).expect("a usable directory");
+        Worker { host, dir, findings }
+    }
+
+    fn maintain(&self) -> Findings {
+        self.dir.maintain(&self.host).expect("a working disk")
     }
 
     /// Sets a key at the time `second`, or with `None` deletes it.
@@ -86,13 +91,10 @@ fn a_new_process_has_every_write_whatever_the_others_have_done() {
             }
             0..=2 => drop(workers.swap_remove(at)),
             3 => {
-                let Worker { host, mut dir } = workers.swap_remove(at);
+                let Worker { host, dir, .. } = workers.swap_remove(at);
                 dir.close(&host).expect("a working disk");
             }
-            4 => {
-                let Worker { host, dir } = &mut workers[at];
-                dir.adopt_orphans(host).expect("a working disk");
-            }
+            4 => drop(workers[at].maintain()),
             kind => {
                 let (key, value) = ([rng.u8(..20)], u64::to_le_bytes(second));
                 workers[at].write(second, &key, (kind < 9).then_some(&value));
@@ -131,21 +133,24 @@ fn a_file_does_not_grow_with_the_writes_and_returns_if_it_is_deleted() {
     let mut worker = Worker::start(&dir.0, "shop");
     for second in 0..300 {
         worker.write(second, b"key", Some(&[second as u8; 10_000]));
+        if worker.dir.is_oversized() {
+            worker.maintain();
+        }
         assert!(fs::metadata(&dir.files()[0]).expect("a file").len() < 100_000);
     }
     if fs::remove_dir_all(&dir.0).is_err() {
         return skip("this file system cannot delete a directory with an open file");
     }
-    worker.dir.sync(&worker.host).expect("a working disk");
+    worker.maintain();
     assert_eq!(Worker::start(&dir.0, "shop").keys(), worker.keys());
 }
 
 #[test]
 fn a_running_process_takes_over_the_last_write_of_a_killed_one() {
     let dir = Temporary::new("take-over");
-    let mut survivor = Worker::start(&dir.0, "shop");
+    let survivor = Worker::start(&dir.0, "shop");
     Worker::start(&dir.0, "shop").write(0, b"sale", Some(b"on"));
-    survivor.dir.adopt_orphans(&survivor.host).expect("a working disk");
+    survivor.maintain();
     assert_eq!((survivor.keys().len(), dir.files().len()), (1, 1));
 }
 
@@ -172,6 +177,64 @@ fn a_damaged_file_is_read_as_far_as_possible_and_kept() {
     let worker = Worker::start(&dir.0, "shop");
     assert_eq!(Vec::from_iter(worker.keys().into_keys()), [b"one", b"six"]);
     let kept = format!("{}.damaged", path.display());
-    assert!(matches!(&worker.dir.warnings[..], [text] if text.contains(&kept)));
+    assert!(matches!(&worker.findings.warnings[..], [text] if text.contains(&kept)));
     assert_eq!(fs::read(kept).expect("the damaged file"), bytes);
+}
+
+#[test]
+fn a_write_does_not_wait_for_a_thread_that_waits_for_the_disk() {
+    let dir = Temporary::new("slow-disk");
+    let worker = Worker::start(&dir.0, "shop");
+    let _turn = worker.dir.turn().expect("an open directory");
+    // The second batch has more changes than the host remembers.
+    for (count, value) in [(1, b"old"), (70_000_u32, b"new")] {
+        let write = |host: &mut plasmid_core::Host| {
+            host.tick(Duration::from_secs(1_800_000_000));
+            (0..count).try_for_each(|at| host.set_shared(&[at as u8], value, None).map(drop))
+        };
+        worker.host.write(write).expect("no panic").expect("valid writes");
+        worker.dir.save(&worker.host).expect("a working disk");
+        assert_eq!(Worker::start(&dir.0, "shop").keys(), worker.keys());
+    }
+}
+
+#[test]
+fn no_write_is_lost_while_the_file_is_replaced() {
+    let dir = Temporary::new("replacing");
+    let worker = Worker::start(&dir.0, "shop");
+    std::thread::scope(|scope| {
+        let writer = scope.spawn(|| {
+            for key in 0..=255 {
+                let set = |host: &mut plasmid_core::Host| host.set_shared(&[key], b"on", None);
+                worker.host.write(set).expect("no panic").expect("a valid write");
+                worker.dir.save(&worker.host).expect("a working disk");
+                assert_eq!(Worker::start(&dir.0, "shop").keys().len(), usize::from(key) + 1);
+            }
+        });
+        while !writer.is_finished() {
+            let turn = worker.dir.turn().expect("an open directory");
+            worker.dir.replace(&turn, &worker.host).expect("a working disk");
+        }
+    });
+}
+
+#[test]
+fn a_file_that_cannot_be_used_is_a_problem_and_stays() {
+    let dir = Temporary::new("unusable");
+    Worker::start(&dir.0, "shop").write(0, b"sale", Some(b"on"));
+    let [folder, newer] = ["folder.keys", "newer.keys"].map(|name| {
+        PathBuf::from(format!("{}{name}", dir.files()[0].to_string_lossy().replace(".keys", "")))
+    });
+    fs::create_dir(&folder).expect("a directory");
+    fs::write(&newer, b"plasmid shared keys\n\x02\0\0\0").expect("a file");
+
+    let mut worker = Worker::start(&dir.0, "shop");
+    worker.write(1, b"more", Some(b"on"));
+    assert_eq!(worker.keys().len(), 2);
+    for problems in [&worker.findings.problems, &worker.maintain().problems] {
+        let names = |path: &Path| problems.iter().any(|one| one.contains(&*path.to_string_lossy()));
+        assert!(problems.len() == 2 && names(&folder) && names(&newer), "{problems:?}");
+    }
+    fs::remove_dir(folder).and_then(|()| fs::remove_file(newer)).expect("both have stayed");
+    assert_eq!(worker.maintain().problems, [""; 0]);
 }

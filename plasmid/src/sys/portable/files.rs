@@ -103,12 +103,23 @@ pub(crate) const fn copy_owner(_: &Metadata, _: &File) -> io::Result<()> {
     Ok(())
 }
 
+pub(crate) fn copy_access(_: &Path, model: &Metadata, file: &File) -> io::Result<()> {
+    file.set_permissions(model.permissions())
+}
+
+pub(crate) const fn owner_can_read(_: &Metadata, _: &Metadata) -> bool {
+    true
+}
+
 /// Having the file open for writing is the claim. On Windows, a lock would keep readers out.
 pub(crate) const fn claim(_: &File) -> io::Result<()> {
     Ok(())
 }
 
-pub(crate) fn open_and_test_claim(path: &Path) -> io::Result<(File, bool)> {
+pub(crate) fn open_and_test_claim<F>(
+    path: &Path,
+    hold: impl Fn(File) -> F,
+) -> io::Result<(F, io::Result<bool>)> {
     let mut without_writers = File::options();
     #[cfg(windows)]
     {
@@ -117,8 +128,8 @@ pub(crate) fn open_and_test_claim(path: &Path) -> io::Result<(File, bool)> {
         without_writers.share_mode(FILE_SHARE_READ | FILE_SHARE_DELETE);
     }
     match without_writers.read(true).open(path) {
-        Ok(file) => Ok((file, true)),
-        Err(_) => Ok((patiently(|| File::open(path))?, false)),
+        Ok(file) => Ok((hold(file), Ok(true))),
+        Err(_) => Ok((hold(patiently(|| File::open(path))?), Ok(false))),
     }
 }
 

@@ -1,8 +1,11 @@
 //! The operations on files that the standard library has only for Unix.
 
-use std::fs::{self, File, Metadata, OpenOptions};
+use std::fs::{self, File, Metadata, OpenOptions, Permissions, TryLockError};
 use std::io;
-use std::os::unix::fs::{FileExt as _, MetadataExt as _, OpenOptionsExt as _, fchown};
+use std::ops::Deref;
+use std::os::unix::fs::{
+    FileExt as _, MetadataExt as _, OpenOptionsExt as _, PermissionsExt as _, fchown,
+};
 use std::path::Path;
 
 use nix::errno::Errno;
@@ -35,23 +38,28 @@ pub(crate) fn sync(file: &File) -> io::Result<()> {
     file.sync_data().or_else(|error| sync_plainly(file, error))
 }
 
-/// Makes the name durable that `_file` has just got in `directory`.
+/// Makes the name durable that `_file` has just got in `directory`. Some file systems, such as
+/// shared folders, cannot sync a directory. Nothing more can be done there.
 pub(crate) fn sync_name(_file: Option<&File>, directory: &Path) -> io::Result<()> {
     let directory = File::open(directory)?;
-    directory.sync_all().or_else(|error| sync_plainly(&directory, error))
+    let synced = directory.sync_all().or_else(|error| sync_plainly(&directory, error));
+    synced.or_else(|error| if is_refusal(&error) { Ok(()) } else { Err(error) })
 }
 
 /// On macOS, the standard library syncs with `F_FULLFSYNC`. Network file systems refuse that call,
 /// and get `fsync`. Any other `error` stands, because a second sync could hide lost data.
 fn sync_plainly(file: &File, error: io::Error) -> io::Result<()> {
-    let refusals = [Errno::ENOTSUP, Errno::EOPNOTSUPP, Errno::ENOTTY, Errno::EINVAL];
-    let is_refused =
-        error.raw_os_error().is_some_and(|code| refusals.contains(&Errno::from_raw(code)));
-    if cfg!(target_vendor = "apple") && is_refused {
+    if cfg!(target_vendor = "apple") && is_refusal(&error) {
         Ok(nix::unistd::fsync(file)?)
     } else {
         Err(error)
     }
+}
+
+/// Whether the file system does not have the operation that has failed.
+fn is_refusal(error: &io::Error) -> bool {
+    let refusals = [Errno::ENOTSUP, Errno::EOPNOTSUPP, Errno::ENOTTY, Errno::EINVAL];
+    error.raw_os_error().is_some_and(|code| refusals.contains(&Errno::from_raw(code)))
 }
 
 /// Renames a file, and replaces any file at `to`. `_open` is this process's handle of that file,
@@ -67,19 +75,68 @@ pub(crate) fn make_private(options: &mut OpenOptions) {
 
 /// Gives `file` the group and the user of `model`, as far as this process may do so.
 pub(crate) fn copy_owner(model: &Metadata, file: &File) -> io::Result<()> {
+    // Only root may change the user, but every member of a group may choose that group.
+    try_chown(file, None, Some(model.gid()))?;
+    try_chown(file, Some(model.uid()), None)
+}
+
+/// Gives the private `file` the owner and the permissions of `model`, which is at `path`. If the
+/// group or the access list cannot be copied, the group loses its own access.
+pub(crate) fn copy_access(path: &Path, model: &Metadata, file: &File) -> io::Result<()> {
+    try_chown(file, None, Some(model.gid()))?;
+    let is_alike = file.metadata()?.gid() == model.gid() && copy_access_list(path, file).is_ok();
+    let mode = if is_alike { model.mode() } else { without_group(model.mode()) };
+    file.set_permissions(Permissions::from_mode(mode))?;
+    // This comes last: a process may be able to give a file away, but not to change it afterwards.
+    try_chown(file, Some(model.uid()), None)
+}
+
+/// Anybody can now be in the group or outside it, so both classes get only what both had.
+const fn without_group(mode: u32) -> u32 {
+    let common = mode & (mode >> 3) & 0o7;
+    mode & !0o77 | common << 3 | common
+}
+
+fn try_chown(file: &File, user: Option<u32>, group: Option<u32>) -> io::Result<()> {
     use std::io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
     let own = file.metadata()?;
-    if (own.uid(), own.gid()) == (model.uid(), model.gid()) {
+    if user.is_none_or(|user| user == own.uid()) && group.is_none_or(|group| group == own.gid()) {
         return Ok(());
     }
-    // Only root may change the user, but every member of a group may choose that group.
-    for (user, group) in [(None, Some(model.gid())), (Some(model.uid()), None)] {
-        fchown(file, user, group).or_else(|error| match error.kind() {
-            PermissionDenied | InvalidInput | Unsupported => Ok(()),
-            _ => Err(error),
-        })?;
+    fchown(file, user, group).or_else(|error| match error.kind() {
+        PermissionDenied | InvalidInput | Unsupported => Ok(()),
+        _ => Err(error),
+    })
+}
+
+/// With an access list, the group's bits of the mode are only a mask for its entries. A new file can
+/// also have inherited a list from its directory.
+#[cfg(target_os = "linux")]
+fn copy_access_list(model: &Path, file: &File) -> io::Result<()> {
+    use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
+    use rustix::io::Errno;
+    const NAME: &str = "system.posix_acl_access";
+    let mut list = vec![0; 64 << 10];
+    let copied = match getxattr(model, NAME, &mut list[..]) {
+        Ok(len) => return Ok(fsetxattr(file, NAME, &list[..len], XattrFlags::empty())?),
+        Err(Errno::NODATA) => fremovexattr(file, NAME),
+        Err(error) => Err(error),
+    };
+    match copied {
+        Ok(()) | Err(Errno::NODATA | Errno::OPNOTSUPP) => Ok(()),
+        Err(error) => Err(error.into()),
     }
+}
+
+/// The access lists of other systems do not change the meaning of the mode.
+#[cfg(not(target_os = "linux"))]
+const fn copy_access_list(_: &Path, _: &File) -> io::Result<()> {
     Ok(())
+}
+
+/// Whether the owner of the file `theirs` can read the private file `ours`.
+pub(crate) fn owner_can_read(theirs: &Metadata, ours: &Metadata) -> bool {
+    theirs.uid() == 0 || theirs.uid() == ours.uid()
 }
 
 /// Marks a file that this process writes, until it is closed. Other processes can still read it.
@@ -87,12 +144,27 @@ pub(crate) fn claim(file: &File) -> io::Result<()> {
     Ok(file.try_lock()?)
 }
 
-/// Opens a file for reading. Also returns whether no process has a [`claim`] on it. If so, none can
-/// get one while the file is open.
-pub(crate) fn open_and_test_claim(path: &Path) -> io::Result<(File, bool)> {
-    let file = File::open(path)?;
-    let is_unclaimed = file.try_lock().is_ok();
-    Ok((file, is_unclaimed))
+/// Opens a file for reading, and passes it to `hold`. Also returns whether no process has a
+/// [`claim`] on it. If so, none can get one while the file is open.
+pub(crate) fn open_and_test_claim<F: Deref<Target = File>>(
+    path: &Path,
+    hold: impl Fn(File) -> F,
+) -> io::Result<(F, io::Result<bool>)> {
+    let is_unclaimed = |file: &File| match file.try_lock() {
+        Ok(()) => Ok(true),
+        Err(TryLockError::WouldBlock) => Ok(false),
+        Err(TryLockError::Error(error)) => Err(error),
+    };
+    let file = hold(File::open(path)?);
+    let answer = is_unclaimed(&file);
+    // NFS locks only a file that is open for writing.
+    if answer.is_err()
+        && let Ok(file) = File::options().read(true).write(true).open(path).map(hold)
+    {
+        let answer = is_unclaimed(&file);
+        return Ok((file, answer));
+    }
+    Ok((file, answer))
 }
 
 /// Whether a file is a named pipe.

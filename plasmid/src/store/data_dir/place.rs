@@ -1,0 +1,63 @@
+//! The path of a data directory, and the names of one cluster's files in it.
+
+use std::fs;
+use std::io::{self, ErrorKind};
+use std::path::{Path, PathBuf};
+
+use crate::error::{Error, FileError};
+use crate::process::random;
+use crate::store::paths::resolve;
+
+/// The suffix of a complete file, of one that is being created, and of one with damage.
+pub(super) const KEYS: &str = ".keys";
+pub(super) const NEW: &str = ".new";
+pub(super) const DAMAGED: &str = ".damaged";
+
+#[derive(Debug)]
+pub(super) struct Place {
+    pub(super) path: PathBuf,
+    /// The start of the names of this cluster's files. Clusters can share a directory.
+    prefix: String,
+}
+
+impl Place {
+    /// Creates the directory if necessary.
+    pub(super) fn create(path: &Path, cluster_hash: u64) -> Result<Place, Error> {
+        let failed = |error: io::Error| match error.kind() {
+            ErrorKind::AlreadyExists => io_error(path, "open", &ErrorKind::NotADirectory.into()),
+            _ => io_error(path, "create", &error),
+        };
+        if path.as_os_str().is_empty() {
+            return Err(failed(io::Error::new(ErrorKind::InvalidFilename, "the path is empty")));
+        }
+        let path = resolve(path).and_then(|path| fs::create_dir_all(&path).map(|()| path));
+        Ok(Place { path: path.map_err(failed)?, prefix: format!("{cluster_hash:016x}-") })
+    }
+
+    /// Returns the path of a new file, without its suffix.
+    pub(super) fn new_name(&self) -> Result<PathBuf, Error> {
+        Ok(self.path.join(format!("{}{:016x}", self.prefix, random()?)))
+    }
+
+    /// The complete and the unfinished files of this cluster.
+    pub(super) fn list(&self) -> Result<Vec<PathBuf>, Error> {
+        let failed = |error| self.error("read", &error);
+        let mut paths = Vec::new();
+        for entry in fs::read_dir(&self.path).map_err(failed)? {
+            let name = entry.map_err(failed)?.file_name();
+            let is_ours = |name: &str| {
+                name.starts_with(&self.prefix) && (name.ends_with(KEYS) || name.ends_with(NEW))
+            };
+            paths.extend(name.to_str().is_some_and(is_ours).then(|| self.path.join(&name)));
+        }
+        Ok(paths)
+    }
+
+    pub(super) fn error(&self, doing: &'static str, error: &io::Error) -> Error {
+        io_error(&self.path, doing, error)
+    }
+}
+
+pub(super) fn io_error(path: &Path, doing: &'static str, error: &io::Error) -> Error {
+    Error::file(Some(path), FileError::io(doing, error))
+}
