@@ -39,7 +39,8 @@ int main(void) {
   int32_t fd = -1;
   plasmid_node_from_env(NULL, &node);
   plasmid_node_host(node, &host);
-  plasmid_host_changes_with(host, PLASMID_TEXT("note"), NULL, 0, NULL, 0, 0, &changes);
+  plasmid_changes_options options = {.prefix = {PLASMID_TEXT("note")}};
+  plasmid_host_changes(host, &options, &changes);
   plasmid_status status = plasmid_news_new(host, &news);
   if (!status) status = plasmid_news_fd(news, &fd);
 

@@ -36,7 +36,8 @@ function load() {
       error.code === 'ERR_DLOPEN_DISABLED'
         ? 'Start Node.js without --no-addons, and with --allow-addons if it checks permissions.'
         : 'Build the package on this platform: run "make js" in the repository of plasmid, ' +
-          'and install the file that "npm pack" creates in js/.'
+          'and install the file that "npm pack" creates in js/. If the program is a bundle, ' +
+          'mark plasmid as external instead.'
     const reason = error.message.split('\n')[0]
     return loadWasm(`plasmid cannot load its addon on ${platform} (${reason}). ${fix}`)
   }

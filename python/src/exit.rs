@@ -3,9 +3,12 @@
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError, Weak};
+use std::time::{Duration, Instant};
 
+use plasmid::{NodeBuilder, Settings};
 use pyo3::prelude::*;
 
+use crate::error::catch_panic;
 use crate::node_log::NodeLog;
 use crate::sys;
 
@@ -16,12 +19,28 @@ fn logs() -> MutexGuard<'static, Vec<Weak<NodeLog>>> {
     LOGS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Makes the process close this node at its end.
-pub(crate) fn register(py: Python<'_>, log: &Arc<NodeLog>) -> PyResult<()> {
+/// The number of nodes that may have joined their cluster, but are not in [`LOGS`] yet.
+static STARTING: AtomicU32 = AtomicU32::new(0);
+
+/// The longest wait for such nodes. After a fork, the thread that starts one may not exist.
+const START_PATIENCE: Duration = Duration::from_secs(2);
+
+/// Starts a node without the GIL, and makes the process close it at its end, even if that is now.
+pub(crate) fn start_node(py: Python<'_>, settings: &Settings) -> PyResult<Arc<NodeLog>> {
     hook_into_exit();
-    logs().retain(|log| log.strong_count() > 0);
-    logs().push(Arc::downgrade(log));
-    hook_into_worker(py)
+    hook_into_worker(py)?;
+    let start = || {
+        let log = NodeLog::new(NodeBuilder::from(settings.clone()).start()?);
+        logs().retain(|log| log.strong_count() > 0);
+        logs().push(Arc::downgrade(&log));
+        Ok(log)
+    };
+    Ok(py.detach(|| {
+        STARTING.fetch_add(1, Ordering::SeqCst);
+        let log = catch_panic(start);
+        STARTING.fetch_sub(1, Ordering::SeqCst);
+        log
+    })?)
 }
 
 #[expect(unsafe_code, reason = "the module `atexit` would close nodes that other handlers need")]
@@ -59,6 +78,10 @@ fn close_nodes(py: Python<'_>) {
 
 /// Closes all nodes without Python, which may have shut down.
 extern "C" fn close_all() {
+    let began = Instant::now();
+    while STARTING.load(Ordering::SeqCst) > 0 && began.elapsed() < START_PATIENCE {
+        std::thread::sleep(Duration::from_millis(1));
+    }
     let open: Vec<_> = logs().iter().filter_map(Weak::upgrade).collect();
     for log in open {
         // A panic must not abort the exit.

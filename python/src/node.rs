@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid::{Error, NodeBuilder};
+use plasmid::Error;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
@@ -11,7 +11,6 @@ use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 use crate::argument::{Key, Seconds, StringList, Unsigned};
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
-use crate::node_log::NodeLog;
 use crate::options::Options;
 use crate::shared_map::SharedMap;
 use crate::threads::HostHandle;
@@ -291,10 +290,9 @@ impl Node {
 
 impl Node {
     fn start(py: Python<'_>, Options { settings, output }: &Options) -> PyResult<Self> {
-        let start = || Ok(NodeBuilder::from(settings.clone()).start()?);
-        let node = Arc::new(py.detach(|| catch_panic(start))?);
-        let log = NodeLog::start(py, node.clone())?;
-        exit::register(py, &log)?;
+        let log = exit::start_node(py, settings)?;
+        log.clone().follow(py)?;
+        let node = log.node.clone();
         let host = HostHandle::new(node.host().clone(), Some(log), *output);
         Ok(Node { node, host: Py::new(py, Host::wrap(py, host, settings)?)? })
     }

@@ -22,16 +22,19 @@ pub(crate) struct NodeLog {
 }
 
 impl NodeLog {
+    pub(crate) fn new(node: plasmid::Node) -> Arc<NodeLog> {
+        Arc::new(NodeLog { node: Arc::new(node), logged: AtomicU64::new(0) })
+    }
+
     /// Starts a Python thread that logs the node's events until the node is closed. The node's own
     /// thread never runs Python code, so it never waits for the GIL.
-    pub(crate) fn start(py: Python<'_>, node: Arc<plasmid::Node>) -> PyResult<Arc<NodeLog>> {
-        let log = Arc::new(NodeLog { node, logged: AtomicU64::new(0) });
-        let reader = Bound::new(py, Reader(log.clone()))?;
+    pub(crate) fn follow(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
+        let reader = Bound::new(py, Reader(self))?;
         let (wait, take) = (reader.getattr("wait")?, reader.getattr("take")?);
         // The warnings about the options are logged before the constructor returns.
         call(py, "flush", (&take,));
         log_module(py)?.call_method1("follow", (wait, take))?;
-        Ok(log)
+        Ok(())
     }
 
     /// Logs the remaining events in this thread, after the one that the logging thread has taken.

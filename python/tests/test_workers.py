@@ -111,6 +111,23 @@ print(process.exitcode)
         assert (node.shared["sale"], node.host.status("worker")) == ("on", "left")
 
 
+def test_a_worker_leaves_if_sigterm_comes_during_its_start(cluster: str, tmp_path: Path) -> None:
+    # The warning about the option is logged before the constructor returns.
+    code = """
+import logging, os, signal, threading, plasmid
+def terminate(record):
+    signal.raise_signal(signal.SIGTERM)
+    threading.Event().wait()
+logging.getLogger("plasmid").addFilter(terminate)
+if os.fork() == 0:
+    plasmid.Node(CLUSTER, "worker", evict_after_ms=1)
+print(os.waitstatus_to_exitcode(os.wait()[1]))
+"""
+    with plasmid.Node(cluster) as node:
+        assert run(code, cluster, tmp_path).stdout == f"{-signal.SIGTERM}\n"
+        assert node.host.status("worker") == "left"
+
+
 def test_the_program_keeps_its_own_ways_to_end(cluster: str, tmp_path: Path) -> None:
     code = """
 import os, signal, plasmid

@@ -22,9 +22,11 @@ fn compile(source: &str, flags: &[String], output: PathBuf) -> PathBuf {
 }
 
 /// Loads, runs and unloads the plugin. Returns what became of it and of the library's code.
-fn after_unloading(linking: Linking) -> String {
+fn after_unloading(linking: Linking, define: &str) -> String {
     let directory = scratch("plugin");
-    let flags = [vec!["-shared".into(), "-fPIC".into()], linking.flags(prefix())].concat();
+    let flags =
+        [vec!["-shared".into(), "-fPIC".into(), format!("-D{define}")], linking.flags(prefix())]
+            .concat();
     let plugin = compile("plugin.c", &flags, directory.join("plugin.so"));
     let loader =
         compile("plugin_loader.c", &["-pthread".into(), "-ldl".into()], directory.join("a"));
@@ -33,12 +35,17 @@ fn after_unloading(linking: Linking) -> String {
 
 #[test]
 fn a_plugin_with_the_static_library_stays_loaded_without_any_flag() {
-    assert_eq!(after_unloading(Linking::Static), "plugin: loaded, library: loaded\n");
+    assert_eq!(
+        after_unloading(Linking::Static, "PLASMID_STATIC"),
+        "plugin: loaded, library: loaded\n"
+    );
 }
 
 #[test]
 fn a_plugin_with_the_shared_library_is_unloaded_without_the_library() {
-    assert_eq!(after_unloading(Linking::Shared), "plugin: gone, library: loaded\n");
+    // This plugin also waits for nodes in its constructor and its destructor.
+    let states = after_unloading(Linking::Shared, "UNDER_THE_LOADER");
+    assert_eq!(states, "plugin: gone, library: loaded\n");
 }
 
 #[test]

@@ -169,7 +169,11 @@ test('the browser module of the tarball', { timeout: 600_000 }, async (t) => {
         const stdin = { contents, resolveDir: folder }
         const options = { stdin, conditions, bundle: true, write: false, metafile: true }
         const inputs = Object.keys(require('esbuild').buildSync(options).metafile.inputs)
-        assert.match(inputs.join(), /^[^,]*dist\/plasmid\.js,([^,]*elsewhere\.js,)?<stdin>$/, `${conditions} ${contents}`)
+        assert.match(
+          inputs.join(),
+          /^[^,]*dist\/plasmid\.js,([^,]*elsewhere\.js,)?<stdin>$/,
+          `${conditions} ${contents}`,
+        )
       }
     }
     const manifest = require.resolve('plasmid/package.json', { paths: [folder] })
