@@ -109,8 +109,8 @@ fn try_chown(file: &File, user: Option<u32>, group: Option<u32>) -> io::Result<(
     })
 }
 
-/// With an access list, the group's bits of the mode are only a mask for its entries. A new file can
-/// also have inherited a list from its directory.
+/// With an access list, the group's bits of the mode are only a mask for its entries. A new file
+/// can also have inherited a list from its directory.
 #[cfg(target_os = "linux")]
 fn copy_access_list(model: &Path, file: &File) -> io::Result<()> {
     use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
