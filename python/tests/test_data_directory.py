@@ -51,7 +51,7 @@ def public() -> Iterator[Path]:
 
 def run(cluster: str, directory: Path, code: str, user: int | None = None, **env: str) -> str:
     """Run `code` with a `node` that keeps its keys in `directory`. Return what it prints."""
-    start = "import os, json, plasmid, plasmid._green, plasmid._worker, plasmid._log\n"
+    start = "import os, json, plasmid, plasmid._log\n"
     if user is not None:
         start += f"os.setgid({user}); os.setuid({user})\n"
     start += f"node = plasmid.Node({cluster!r}, data_dir={str(directory)!r})\n"

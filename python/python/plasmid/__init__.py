@@ -40,7 +40,8 @@ Warnings go to the logger `plasmid` of the module `logging`.
 # There is no `__all__`, so that help() shows only `Node` in full.
 import typing as _typing
 
-from . import _deprecated
+# The extension needs two of these later, when the process may have lost the right to read them.
+from . import _deprecated, _green, _worker  # noqa: F401
 from ._answer import Answer as Answer
 from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange

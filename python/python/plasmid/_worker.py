@@ -9,7 +9,6 @@ import functools
 import os
 import sys
 from collections.abc import Callable
-from pathlib import Path
 from typing import NoReturn
 
 _IMPORTED_IN = os.getpid()
@@ -24,8 +23,11 @@ def is_worker() -> bool:
     if os.getpid() != _IMPORTED_IN or (processes and processes.parent_process()):
         return True
     # The fork may have come before the import.
-    with contextlib.suppress(OSError, ValueError, IndexError):
-        fields = Path("/proc/self/stat").read_bytes().rpartition(b")")[2].split()
+    with (
+        contextlib.suppress(OSError, ValueError, IndexError),
+        open("/proc/self/stat", "rb") as file,
+    ):
+        fields = file.read().rpartition(b")")[2].split()
         return bool(int(fields[6]) & _PF_FORKNOEXEC)
     return False
 
