@@ -26,7 +26,6 @@ type Host struct {
 // resources are what Close releases. They do not refer to their Host, so the collector can find a
 // Host that the program has dropped.
 type resources struct {
-	id        string
 	host      *C.plasmid_host
 	node      *nodeHandle // nil for a host without a node
 	watcher   *watcher
@@ -71,11 +70,7 @@ func createHost(
 
 // adopt returns a Host that owns the handles.
 func adopt(handle *C.plasmid_host, node *nodeHandle, logger *slog.Logger) *Host {
-	id := make([]byte, MaxIDBytes)
-	var length C.size_t
-	must(check(&handle, C.plasmid_host_id(handle, data(id), size(id), &length)))
 	h := &Host{handle: handle, resources: &resources{
-		id:      string(id[:length]),
 		host:    handle,
 		node:    node,
 		watcher: newWatcher(handle),
@@ -131,7 +126,15 @@ func (r *resources) warn(text string) {
 	if logger == nil {
 		logger = slog.Default()
 	}
-	logger.Warn("plasmid: "+text, "id", r.id)
+	logger.Warn("plasmid: "+text, "id", r.id())
+}
+
+// id is empty if a failed call has broken the host.
+func (r *resources) id() string {
+	id := make([]byte, MaxIDBytes)
+	var length C.size_t
+	C.plasmid_host_id(r.host, data(id), size(id), &length)
+	return string(id[:length])
 }
 
 // call runs a function of the library on the host.
@@ -173,8 +176,12 @@ func (h *Host) write(function func(*C.plasmid_host, *C.uint64_t) status) (uint64
 	return uint64(number), err
 }
 
-// ID returns the id of the host's own participant.
-func (h *Host) ID() string { return h.id }
+// ID returns the id of the host's own participant. A node's default id can gain a suffix until
+// [Node.WaitReady] returns. Later, it changes only if a running member turns out to have the same.
+func (h *Host) ID() string {
+	defer runtime.KeepAlive(h)
+	return h.id()
+}
 
 // Tick sets the clock of a host without a node. It also deletes expired keys, evicts silent
 // participants, and saves a relaxed host. Call it with [time.Now] about once a second, and before

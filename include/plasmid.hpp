@@ -1537,7 +1537,8 @@ class Host {
     return number<std::size_t>(plasmid_host_key_count, participant).value_or(0);
   }
 
-  /// The id of the host's own participant.
+  /// The id of the host's own participant. A node's default id can gain a suffix until
+  /// Node::wait_ready returns. See plasmid_host_id.
   [[nodiscard]] std::string id() const {
     std::string id;
     check(detail::read(id, [&](void* out, std::size_t capacity, std::size_t* length) {

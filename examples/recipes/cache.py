@@ -1,5 +1,6 @@
 """A cache in each worker. An invalidation in one worker drops the entry in all of them."""
 
+import contextlib
 import hashlib
 import threading
 import uuid
@@ -21,7 +22,8 @@ class Cache:
         self.entries: dict[str, list[Any]] = {}
         self.ttl_ms = ttl_ms
         self.node = plasmid.Node.from_env("shop")
-        self.node.wait_ready(timeout=20)
+        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+            self.node.wait_ready(timeout=20)
         self.changes = self.node.changes(prefix="stale/")
         next(self.changes)  # start to follow before any entry exists, even if the thread is late
         threading.Thread(target=self.follow, daemon=True).start()

@@ -1,5 +1,7 @@
 """Backends publish their URL and their load. Clients choose the least loaded one that is alive."""
 
+import contextlib
+
 import plasmid
 
 
@@ -8,7 +10,8 @@ class Services:
 
     def __init__(self) -> None:
         self.node = plasmid.Node.from_env("shop", encoding="json")
-        self.node.wait_ready(timeout=20)
+        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+            self.node.wait_ready(timeout=20)
 
     def offer(self, service: str, url: str, load: float) -> None:
         self.node[f"services/{service}"] = {"url": url, "load": load}

@@ -1,5 +1,6 @@
 """Feature flags that all workers share, and that survive the end of all workers."""
 
+import contextlib
 import logging
 from typing import Any
 
@@ -11,7 +12,8 @@ class Flags:
 
     def __init__(self) -> None:
         self.node = plasmid.Node.from_env("shop", data_dir="shop-data", encoding="json")
-        self.node.wait_ready(timeout=20)
+        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+            self.node.wait_ready(timeout=20)
 
     def get(self, name: str, default: Any) -> Any:
         try:

@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from typing import Any
 
 from fastapi import FastAPI
@@ -14,7 +14,8 @@ import plasmid.aio
 async def run_node(app: FastAPI) -> AsyncIterator[None]:
     """Run the node of this worker as long as the worker itself."""
     with plasmid.Node.from_env("shop", data_dir="shop-data") as node:
-        await plasmid.aio.wait_ready(node, timeout=20)
+        with suppress(TimeoutError):  # the node logs why, and keeps trying
+            await plasmid.aio.wait_ready(node, timeout=20)
         node["pid"] = os.getpid()
         app.state.node = node
         yield

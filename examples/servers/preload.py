@@ -3,6 +3,7 @@
 `python -m gunicorn --preload --config python:preload preload:app`
 """
 
+import contextlib
 import json
 import os
 from collections.abc import Callable
@@ -18,7 +19,8 @@ def post_fork(_server: object, _worker: object) -> None:
     """Start the node of this worker. Gunicorn calls this after the fork."""
     global node
     node = plasmid.Node.from_env("shop", data_dir="shop-data")
-    node.wait_ready(timeout=20)
+    with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+        node.wait_ready(timeout=20)
     node["pid"] = os.getpid()
 
 

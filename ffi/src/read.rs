@@ -95,6 +95,9 @@ pub unsafe extern "C" fn plasmid_host_get_bytes_from(
 }
 
 /// Copy the id of the host's own participant to `out`.
+///
+/// A node's default id can gain a suffix until `plasmid_node_wait_ready` returns. Later, it changes
+/// only if a running member turns out to have the same one.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_id(
     host: *const plasmid_host,

@@ -53,7 +53,11 @@ class Maps extends EventEmitter {
     return `${this.constructor.name} ${inspect(this.id)}`
   }
 
-  /** The id of the host's own participant. @returns {Name<E>} */
+  /**
+   * The id of the host's own participant. A node's default id can gain a suffix until `waitReady`
+   * resolves. Later, it changes only if a running member turns out to have the same one.
+   * @returns {Name<E>}
+   */
   get id() {
     return native.id(this.#handle.host)
   }

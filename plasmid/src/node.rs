@@ -166,15 +166,18 @@ impl Node {
     /// [`Error::Closed`] and [`Error::Forked`].
     pub fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         self.host.check_open()?;
-        self.control.wait_progress(timeout, |progress| progress.is_joined).map(drop)
+        self.control.wait_joined(timeout)
     }
 
     /// Waits until this node has the state of its cluster, and returns `true`. Returns `false` as
     /// soon as it is clear that nobody has any: every seed and every local port has either refused
     /// the connection, or has led to a node that found no state either.
     ///
-    /// A seed that stays silent may hide the cluster, so the wait continues. After 30 seconds, a
-    /// node that holds any shared keys stops waiting for such a seed.
+    /// A seed that stays silent may hide the cluster, so the wait continues. Within ten seconds,
+    /// a node stops waiting for it if it holds shared keys, or if another seed has answered.
+    ///
+    /// A node that was ready stays ready, and a default id does not change afterwards, unless a
+    /// running member turns out to have the same one.
     ///
     /// An event loop can call this with a timeout of zero whenever the host's [`News`] is
     /// signalled.
@@ -184,10 +187,9 @@ impl Node {
     /// Same as [`wait_joined`](Node::wait_joined).
     pub fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
         self.host.check_open()?;
-        let progress = self.control.wait_progress(timeout, |progress| progress.is_settled)?;
-        // Shared keys can also come from the node's file, or from the file of a starting peer.
-        let own = self.host.shared_write_count();
-        Ok(progress.has_synced || self.host.shared().len()? as u64 > own)
+        // Shared keys can also come from the file of a starting peer, or from a later member.
+        let keys = || self.host.shared().len().unwrap_or(0) as u64;
+        self.control.wait_ready(timeout, || keys() > self.host.shared_write_count())
     }
 
     /// Returns the recent events with a [`number`](Event::number) greater than `after`. If there

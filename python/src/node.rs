@@ -95,7 +95,8 @@ impl Node {
         self.host.clone_ref(py)
     }
 
-    /// The id of this node.
+    /// The id of this node. A default id can gain a suffix while the node starts, so read it after
+    /// `wait_ready`. Later, it changes only if a running member turns out to have the same one.
     #[getter]
     fn id<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
         self.host.get().id(py)

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::deliveries::Deliveries;
-use crate::node::engine::io::Now;
+use crate::node::engine::io::{Join, Now};
 use crate::node::events::{Event, Events};
 use crate::node::own_card::OwnCard;
 use crate::node::seeds::Seed;
@@ -40,8 +40,10 @@ pub(crate) struct Progress {
     pub(crate) is_joined: bool,
     /// Whether the node has ended its search.
     pub(crate) is_settled: bool,
-    /// Whether the node has received the whole state of a settled node.
-    pub(crate) has_synced: bool,
+    /// Whether the node has started with shared keys, or has received the state of a settled node.
+    pub(crate) has_state: bool,
+    /// The number of calls of `join` that this result takes into account.
+    pub(crate) joins: u64,
     /// What the search is waiting for.
     pub(crate) waits_for: String,
 }
@@ -66,6 +68,10 @@ struct ControlState {
     /// Whether the node has tried all its initial addresses.
     is_discovery_done: bool,
     progress: Progress,
+    /// The number of calls of `join`.
+    joins: u64,
+    /// The last answer of `wait_ready`.
+    told_ready: Option<bool>,
     /// The number of this node's shared writes that some settled peer has received.
     received_writes: u64,
     deliveries: Deliveries,
@@ -94,7 +100,12 @@ struct ControlState {
 impl ControlState {
     /// Whether the node has found its cluster, or has tried all its initial addresses.
     const fn has_searched(&self) -> bool {
-        self.is_discovery_done || self.progress.is_settled
+        self.is_discovery_done || self.is_settled()
+    }
+
+    /// Whether the engine has ended its search, with all seeds of the program.
+    const fn is_settled(&self) -> bool {
+        self.progress.is_settled && self.progress.joins == self.joins
     }
 
     fn all_problems(&self) -> Vec<String> {
@@ -204,14 +215,17 @@ impl Control {
     /// Passes new seeds to the event loop.
     pub(crate) fn add_seeds(&self, seeds: Vec<Seed>) {
         let mut state = self.state();
-        state.progress.is_settled &= state.progress.has_synced || seeds.is_empty();
+        state.joins += u64::from(!seeds.is_empty());
         state.is_discovery_done &= seeds.is_empty();
         state.new_seeds.extend(seeds);
     }
 
     /// Takes the seeds that were added since the last call.
-    pub(crate) fn take_new_seeds(&self) -> Vec<Seed> {
-        std::mem::take(&mut self.state().new_seeds)
+    pub(crate) fn take_join(&self) -> Option<Join> {
+        let mut state = self.state();
+        let (seeds, has_told_ready) =
+            (std::mem::take(&mut state.new_seeds), state.told_ready.is_some());
+        (!seeds.is_empty()).then_some(Join { seeds, number: state.joins, has_told_ready })
     }
 
     pub(crate) fn set_stats(&self, stats: Stats) {
@@ -221,10 +235,7 @@ impl Control {
     /// Publishes the progress of the search, with the statistics that led to it.
     pub(crate) fn set_progress(&self, progress: Progress, stats: Stats) {
         let mut state = self.state();
-        // The program may have added seeds that the engine has not seen yet.
-        let is_outdated = !state.new_seeds.is_empty() && !progress.has_synced;
-        let is_settled = progress.is_settled && !is_outdated;
-        (state.progress, state.stats) = (Progress { is_settled, ..progress }, stats);
+        (state.progress, state.stats) = (progress, stats);
         drop(state);
         self.notify();
     }
@@ -281,12 +292,35 @@ impl Control {
         drop(self.changed.wait_timeout_while(self.state(), timeout, is_looking));
     }
 
-    /// Waits until the node's progress `is_enough`, and returns it. A timeout says what is missing.
-    pub(crate) fn wait_progress(
+    pub(crate) fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
+        self.wait_until(timeout, |state| state.progress.is_joined).map(drop)
+    }
+
+    /// Waits for the end of the search, and returns whether the node has found any state. `true` is
+    /// final, and so is the end of the wait. `has_other_keys` is whether peers have brought keys.
+    pub(crate) fn wait_ready(
         &self,
         timeout: Duration,
-        is_enough: impl Fn(&Progress) -> bool,
-    ) -> Result<Progress, Error> {
+        has_other_keys: impl FnOnce() -> bool,
+    ) -> Result<bool, Error> {
+        let mut state =
+            self.wait_until(timeout, |state| state.told_ready.is_some() || state.is_settled())?;
+        let is_known = state.progress.has_state || state.told_ready == Some(true);
+        state.told_ready = Some(is_known);
+        drop(state);
+        if !is_known && has_other_keys() {
+            self.state().told_ready = Some(true);
+            return Ok(true);
+        }
+        Ok(is_known)
+    }
+
+    /// Waits until the state `is_enough`, and returns it. A timeout says what is missing.
+    fn wait_until(
+        &self,
+        timeout: Duration,
+        is_enough: impl Fn(&ControlState) -> bool,
+    ) -> Result<MutexGuard<'_, ControlState>, Error> {
         let deadline = Instant::now().checked_add(timeout);
         let mut state = self.state();
         loop {
@@ -296,8 +330,8 @@ impl Control {
             if state.is_closing {
                 return Err(Error::Closed);
             }
-            if is_enough(&state.progress) {
-                return Ok(state.progress.clone());
+            if is_enough(&state) {
+                return Ok(state);
             }
             let rest = deadline.map_or(Duration::MAX, |end| end - Instant::now().min(end));
             if rest.is_zero() {

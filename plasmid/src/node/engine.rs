@@ -45,7 +45,7 @@ use plasmid_core::Status;
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::{Card, Phase};
-use crate::node::control::Control;
+use crate::node::control::{Control, Progress};
 use crate::node::engine::conflict_timer::{ConflictTimer, Twins};
 use crate::node::engine::io::{Action, Event, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Link};
@@ -83,6 +83,10 @@ pub(crate) struct Engine {
     routes: Routes,
     lookups: Lookups,
     search: Search,
+    /// What the program was last told about the search.
+    progress: Progress,
+    /// The number of calls of `join` whose seeds have arrived.
+    joins: u64,
     /// The time at which the node has last checked all its connections.
     swept_at: Option<Duration>,
     own_addresses: OwnAddresses,
@@ -139,6 +143,7 @@ impl Engine {
         control.own_card.update(&host, card, true)?;
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
+        let has_state = host.read(|host| host.view().shared_len() > 0)?;
         let mut peers = Peers::new(rng.fork());
         if control.own_card.is_visitor {
             peers.focus = Focus::of_visitor();
@@ -155,6 +160,8 @@ impl Engine {
             routes: Routes::default(),
             lookups,
             search: Search::default(),
+            progress: Progress { has_state, ..Progress::default() },
+            joins: 0,
             swept_at: None,
             own_addresses,
             links: BTreeMap::new(),
@@ -197,7 +204,7 @@ impl Engine {
             Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
             Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
             // Seeds lead to the first connections.
-            Event::Seeds(seeds) => self.on_seeds(seeds, now),
+            Event::Join(join) => self.on_join(join, now),
             Event::LookedUp(seed, found) => self.on_looked_up(&seed, found, now),
         }
         Ok(())

@@ -242,9 +242,8 @@ impl Driver {
     fn on_news(&mut self) -> Result<(), Error> {
         self.news.rearm()?;
         self.report(Event::Woken)?;
-        let seeds = self.control.take_new_seeds();
-        if !seeds.is_empty() {
-            self.report(Event::Seeds(seeds))?;
+        if let Some(join) = self.control.take_join() {
+            self.report(Event::Join(join))?;
         }
         while let Ok((seed, found)) = self.lookups.1.try_recv() {
             self.report(Event::LookedUp(seed, found))?;

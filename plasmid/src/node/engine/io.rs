@@ -14,7 +14,7 @@ pub(crate) type LinkId = usize;
 pub(crate) struct Found {
     /// The addresses. A file can also list names, which get lookups of their own.
     pub(crate) seeds: Vec<Seed>,
-    /// What is wrong with the name, the file or its lines. There is one if `seeds` is empty.
+    /// What is wrong with the name, the file or its lines. A drained pipe has none.
     pub(crate) problems: Vec<String>,
     /// Whether an empty result means that there is no such seed, and not that the lookup failed.
     pub(crate) is_absent: bool,
@@ -25,6 +25,16 @@ impl Found {
     pub(crate) const fn is_definite(&self) -> bool {
         !self.seeds.is_empty() || self.is_absent
     }
+}
+
+/// The calls of `Node::join` that the engine has not seen yet.
+#[derive(Debug)]
+pub(crate) struct Join {
+    pub(crate) seeds: Vec<Seed>,
+    /// The number of all calls so far.
+    pub(crate) number: u64,
+    /// Whether `wait_ready` has ever returned.
+    pub(crate) has_told_ready: bool,
 }
 
 /// The current time.
@@ -61,7 +71,7 @@ pub(crate) enum Event<'a> {
     /// The peer has closed the connection, or the network has failed.
     Closed(LinkId),
     /// The program has added seeds.
-    Seeds(Vec<Seed>),
+    Join(Join),
     /// An [`Action::LookUp`] has finished.
     LookedUp(Seed, Found),
 }

@@ -116,16 +116,18 @@ impl Lookups {
         Some(source.seed.clone())
     }
 
-    /// Records the result of a lookup.
-    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>, is_definite: bool) {
+    /// Records the result of a lookup. Returns whether this or an earlier one has found seeds.
+    pub(crate) fn finish(&mut self, seed: &Seed, found: Vec<Seed>, is_definite: bool) -> bool {
         let Some(source) = self.sources.iter_mut().find(|source| source.seed == *seed) else {
-            return;
+            return !found.is_empty();
         };
         (source.is_running, source.lookups) = (false, source.lookups.saturating_add(1));
         source.is_known |= is_definite;
-        if !found.is_empty() {
-            source.found = found;
-            self.update_sources();
+        if found.is_empty() {
+            return !source.found.is_empty();
         }
+        source.found = found;
+        self.update_sources();
+        true
     }
 }

@@ -1,10 +1,4 @@
-//! Decides when a starting node has the state of its cluster, or knows that nobody has any.
-//!
-//! Another node proves nothing by itself, because it may be starting too. So each node shows its
-//! [`Phase`] on its card. A node is ready after a round with a settled node. If it has tried all
-//! its seeds and local ports, and so has every member that it knows, they found a new cluster.
-
-use std::time::Duration;
+//! Gathers the facts for the [search](super::search), and publishes its result.
 
 use plasmid_core::Status;
 
@@ -12,25 +6,24 @@ use crate::error::Error;
 use crate::node::card::{Card, Phase};
 use crate::node::control::Progress;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::io::{Join, LinkId, Now};
 use crate::node::engine::link::Link;
-
-/// A node that holds shared keys stops waiting for silent seeds after this long. Otherwise one
-/// machine that is gone for good would keep the whole cluster from becoming ready.
-const MAX_SEARCH: Duration = Duration::from_secs(30);
+use crate::node::engine::search::Facts;
 
 /// The number of connections on which a node asks for a round when peers have settled.
 const SYNC_PEERS: usize = 2;
 
 impl Engine {
-    /// Searches again after the program has added seeds, unless the node has found a cluster.
-    pub(super) fn restart_search(&mut self, now: Now) {
-        if self.search.synced.is_empty() {
-            (self.peers.phase, self.search.started_at) = (Phase::Starting, now.uptime);
-            self.search.progress.is_settled = false;
+    /// Adds the seeds of `join`. The next plan publishes what they mean for the search.
+    pub(super) fn on_join(&mut self, Join { seeds, number, has_told_ready }: Join, now: Now) {
+        self.lookups.add(seeds);
+        self.joins = number;
+        if self.search.restart(has_told_ready, self.stats.rounds > 0, now.uptime) {
+            self.peers.phase = Phase::Starting;
             self.links.values_mut().for_each(|link| link.settled_rounds = 0);
             self.peers.scan_now();
         }
+        self.use_seeds();
     }
 
     /// Records a complete round. It has brought all that the peer held at its start. So it counts
@@ -59,7 +52,7 @@ impl Engine {
             return;
         }
         if link.settled_rounds >= if link.is_outbound() { 2 } else { 3 } {
-            self.search.synced.insert(peer, phase);
+            self.search.on_synced(peer, phase);
         } else if link.is_outbound() {
             self.peers.request_round(id);
         } else {
@@ -69,8 +62,7 @@ impl Engine {
 
     /// Asks for rounds with members that the last scan has shown to be settled.
     pub(super) fn sync_with_settled(&mut self, now: Now) {
-        let is_settled =
-            |peer: &[u8]| self.search.phases.get(peer).is_some_and(|one| one.is_settled());
+        let is_settled = |peer: &[u8]| self.search.is_settled(peer);
         let links = self.links.iter().filter(|(_, link)| link.rounds() > 0 && link.can_check());
         let links = links
             .filter(|(_, link)| link.settled_rounds == 0 && link.peer().is_some_and(is_settled));
@@ -85,15 +77,10 @@ impl Engine {
 
     /// Advances this node's phase, and tells the program about it.
     pub(super) fn update_readiness(&mut self, now: Now) -> Result<(), Error> {
-        let is_done = self.peers.phase.is_settled() && self.search.progress.is_settled;
-        if is_done && (self.search.progress.is_joined || self.stats.rounds == 0) {
-            return Ok(());
-        }
         let (mut phase, mut progress) = self.assess(now)?;
-        let is_step =
-            phase != self.peers.phase || progress.is_joined != self.search.progress.is_joined;
+        let is_step = phase != self.peers.phase || progress.is_joined != self.progress.is_joined;
         if is_step
-            && self.host.read(plasmid_core::Host::member_change_count)? != self.search.scanned
+            && !self.search.has_scanned(self.host.read(plasmid_core::Host::member_change_count)?)
         {
             // The decision, and the program that hears of it, need the current states of members.
             self.peers.scan_now();
@@ -105,56 +92,50 @@ impl Engine {
             self.peers.scan_now();
             self.scan_members(now)?;
         }
-        if progress != self.search.progress || is_step {
+        if progress != self.progress || is_step {
             self.control.set_progress(progress.clone(), self.stats);
-            self.search.progress = progress;
+            self.progress = progress;
         }
         Ok(())
     }
 
     /// Returns the phase that this node has reached, and what that means for the program.
     fn assess(&self, now: Now) -> Result<(Phase, Progress), Error> {
-        let (book, search) = (&self.peers.book, &self.search);
-        let lookup = self.lookups.pending().next().map(ToString::to_string);
-        let seed = lookup.or_else(|| Some(book.pending_seed()?.to_string()));
-        let has_seeds = self.lookups.has_seeds();
-        // A node without seeds can be an empty script beside a cluster that it cannot find.
-        let is_proof = |(id, phase): (&Vec<u8>, &Phase)| *phase == Phase::Ready || book.is_seed(id);
-        let settled = if has_seeds { Phase::Ready } else { Phase::Unseeded };
-        let is_overdue =
-            search.started_at + MAX_SEARCH <= now.uptime && self.peers.download.is_none();
-        let (phase, waits_for) = if self.peers.phase.is_settled() {
-            (self.peers.phase, String::new())
-        } else if search.synced.iter().any(is_proof) {
-            (Phase::Ready, String::new())
-        } else if seed.is_none() && !search.synced.is_empty()
-            || is_overdue && self.host.read(|host| host.view().shared_len() > 0)?
-        {
-            (settled, String::new())
-        } else if let Some(seed) = &seed {
-            (Phase::Starting, format!("the seed {seed} has not answered"))
-        } else if book.pending_local_ports().next().is_some() {
-            (Phase::Starting, "a port of this machine has not answered".to_owned())
-        } else {
-            let is_open = |(id, phase): &(&Vec<u8>, &Phase)| {
-                **phase != Phase::Searched && (self.peers.linked.contains(*id) || !book.refuses(id))
-            };
-            match search.phases.iter().find(is_open) {
-                Some((id, Phase::Starting)) => {
-                    let id = id.escape_ascii();
-                    (Phase::Searched, format!("the member {id} is still waiting for its seeds"))
-                }
-                Some((id, _)) => {
-                    let id = id.escape_ascii();
-                    (Phase::Searched, format!("the member {id} has not sent its state"))
-                }
-                None => (settled, String::new()),
-            }
+        let (phase, waits_for, has_tried_enough) = match self.peers.phase {
+            phase if phase.is_settled() => (phase, String::new(), true),
+            _ => self.decide(now)?,
         };
         let is_settled = phase.is_settled();
-        let is_enough = is_settled || seed.is_none() || self.peers.has_remote_seed;
-        let is_joined = search.progress.is_joined || self.stats.rounds > 0 && is_enough;
-        let has_synced = !search.synced.is_empty();
-        Ok((phase, Progress { is_joined, is_settled, has_synced, waits_for }))
+        let progress = Progress {
+            is_joined: self.progress.is_joined
+                || self.stats.rounds > 0 && (is_settled || has_tried_enough),
+            is_settled,
+            has_state: self.progress.has_state || self.search.has_synced(),
+            joins: self.joins,
+            waits_for,
+        };
+        Ok((phase, progress))
+    }
+
+    /// Also returns whether the node has no seed left, or an answer from another machine.
+    fn decide(&self, now: Now) -> Result<(Phase, String, bool), Error> {
+        let (peers, book) = (&self.peers, &self.peers.book);
+        let lookup = self.lookups.pending().next().map(ToString::to_string);
+        // A seed on this machine is only a sibling, unless the whole cluster is here.
+        let is_local = lookup.is_none() && book.seeds.iter().all(|seed| seed.ip().is_loopback());
+        let facts = Facts {
+            has_seeds: self.lookups.has_seeds(),
+            pending_seed: lookup.or_else(|| Some(book.pending_seed()?.to_string())),
+            has_pending_port: book.pending_local_ports().next().is_some(),
+            has_answer_of_seed: peers.has_remote_seed
+                || is_local && peers.linked.iter().any(|id| book.is_seed(id)),
+            has_shared_keys: self.host.read(|host| host.view().shared_writes().next().is_some())?,
+            is_downloading: peers.download.is_some(),
+            is_seed: &|id| book.is_seed(id),
+            is_linked: &|id| peers.linked.contains(id),
+            refuses: &|id| book.refuses(id),
+        };
+        let (phase, waits_for) = self.search.decide(&facts, now.uptime);
+        Ok((phase, waits_for, facts.pending_seed.is_none() || peers.has_remote_seed))
     }
 }

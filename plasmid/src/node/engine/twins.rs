@@ -50,20 +50,26 @@ impl Engine {
         if self.generated_id.is_none() && is_stuck {
             self.report_duplicate_id(None, now);
         }
-        self.change_default_id(now)
+        if let Some([id, new]) = self.change_default_id(now)? {
+            let (id, new) = (id.escape_ascii(), new.escape_ascii());
+            let text = format!("another node has the id {id}: this one is {new} from now on");
+            self.control.add_event(text, now.wall);
+        }
+        Ok(())
     }
 
     /// Changes the default id of a new node, if a peer `held` an earlier process under that id.
     /// Returns whether it did. This must come before the node sends its map, which would replace
     /// the keys and the failure of that process.
     pub(super) fn avoid_taken_id(&mut self, held: Option<u64>, now: Now) -> Result<bool, Error> {
-        let Some(held) = held.filter(|_| self.generated_id.is_some() && self.twins.is_new) else {
-            return Ok(false);
-        };
+        // The program can rely on the id of a node that is ready.
+        let is_free = self.generated_id.is_some() && !self.peers.phase.is_settled();
+        let Some(held) = held.filter(|_| is_free && self.twins.is_new) else { return Ok(false) };
         if held == self.host.read(|host| host.view().generation())? {
             return Ok(false);
         }
-        ignore_nonfatal(self.change_default_id(now))?;
+        // This is usual after a crash, so it is not logged.
+        ignore_nonfatal(self.change_default_id(now).map(drop))?;
         Ok(self.generated_id.is_none())
     }
 
@@ -102,9 +108,9 @@ impl Engine {
             && now.uptime < HOLD_ANSWERS_UNTIL
     }
 
-    /// Adds a random suffix to a default id. A node does so only once.
-    fn change_default_id(&mut self, now: Now) -> Result<(), Error> {
-        let Some(id) = self.generated_id.clone() else { return Ok(()) };
+    /// Adds a random suffix to a default id. A node does so only once. Returns both ids.
+    fn change_default_id(&mut self, now: Now) -> Result<Option<[Vec<u8>; 2]>, Error> {
+        let Some(id) = self.generated_id.clone() else { return Ok(None) };
         let number = self.rng.u16(..);
         let new = [&id, format!("-{number:04x}").as_bytes()].concat();
         // After an error, the next tick tries again.
@@ -116,9 +122,6 @@ impl Engine {
         }
         self.routes.is_outdated = true;
         self.peers.scan_now();
-        let (id, new) = (id.escape_ascii(), new.escape_ascii());
-        let text = format!("another node has the id {id}: this one is {new} from now on");
-        self.control.add_event(text, now.wall);
-        Ok(())
+        Ok(Some([id, new]))
     }
 }

@@ -14,12 +14,6 @@ use crate::node::engine::peers::scan::ScanResult;
 use crate::node::seeds::Seed;
 
 impl Engine {
-    pub(super) fn on_seeds(&mut self, seeds: Vec<Seed>, now: Now) {
-        self.lookups.add(seeds);
-        self.restart_search(now);
-        self.use_seeds();
-    }
-
     /// Starts the lookups that are due.
     pub(super) fn look_up_seeds(&mut self, now: Now) {
         while let Some(seed) = self.lookups.start(self.peers.is_seeking(now.uptime), now.uptime) {
@@ -27,9 +21,12 @@ impl Engine {
         }
     }
 
-    pub(super) fn on_looked_up(&mut self, seed: &Seed, found: Found, now: Now) {
+    pub(super) fn on_looked_up(&mut self, seed: &Seed, mut found: Found, now: Now) {
         let is_definite = found.is_definite();
-        self.lookups.finish(seed, found.seeds, is_definite);
+        let has_seeds = self.lookups.finish(seed, found.seeds, is_definite);
+        if !has_seeds && found.problems.is_empty() {
+            found.problems.push(format!("{seed} has given no address: write one on each line"));
+        }
         if found.problems.is_empty() {
             self.control.clear_problem(&seed.to_string());
         } else {
@@ -75,7 +72,7 @@ impl Engine {
             (result, host.member_change_count())
         })?;
         let ScanResult { states, lost, asked, phases, must_refute, has_new_overlay } = result;
-        (self.search.phases, self.search.scanned) = (phases, count);
+        self.search.on_scan(phases, count);
         self.routes.is_outdated |= has_new_overlay;
         if !states.is_empty() {
             host.lock()

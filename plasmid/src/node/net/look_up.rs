@@ -2,10 +2,16 @@
 
 mod seeds_file;
 
+use std::time::{Duration, Instant};
+
 use dns_lookup::{AddrInfoHints, LookupErrorKind, SockType, getaddrinfo};
 
 use crate::node::engine::io::Found;
 use crate::node::seeds::Seed;
+
+/// A resolver waits at least a second for a silent name server. It may then ask another source,
+/// such as /etc/hosts, and report that the name does not exist. So only a quicker answer proves it.
+const MAX_DENIAL_TIME: Duration = Duration::from_millis(900);
 
 /// Resolves a name, or reads a file. This can block for half a minute. `allows_remote` is whether
 /// the node may talk to other machines.
@@ -17,6 +23,7 @@ pub(crate) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
     };
     // Unlike the standard library, this tells a missing name from a silent name server.
     let hints = AddrInfoHints { socktype: SockType::Stream.into(), ..AddrInfoHints::default() };
+    let start = Instant::now();
     let (seeds, is_absent) = match getaddrinfo(Some(name), Some(&port), Some(hints)) {
         Ok(found) => {
             let seeds = found.flatten().map(|found| Seed::Address(found.sockaddr));
@@ -24,7 +31,9 @@ pub(crate) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
             (seeds.filter(|seed| allows_remote || !seed.is_remote()).collect(), true)
         }
         Err(error) => {
-            (Vec::new(), matches!(error.kind(), LookupErrorKind::NoName | LookupErrorKind::NoData))
+            let is_denial =
+                matches!(error.kind(), LookupErrorKind::NoName | LookupErrorKind::NoData);
+            (Vec::new(), is_denial && start.elapsed() < MAX_DENIAL_TIME)
         }
     };
     let problem = || {

@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
+use crate::node::control::Control;
+use crate::node::engine::io::Event;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::tcp::Cluster;
 
 /// Two machines for two nodes each. Node 0 runs, has the key `sale`, and is the seed.
@@ -27,7 +30,7 @@ fn check_waits(cluster: &mut Cluster, nodes: &[usize], time: Duration) {
     cluster.advance(SECOND);
     for at in nodes {
         let progress = cluster.progress(*at);
-        assert!(progress.is_joined && progress.is_settled && progress.has_synced, "{progress:?}");
+        assert!(progress.is_joined && progress.is_settled && progress.has_state, "{progress:?}");
         assert!(cluster.has_flag(*at, "sale"));
     }
 }
@@ -97,7 +100,7 @@ fn a_lone_node_knows_at_once_that_nobody_has_any_state() {
     cluster.start(0);
     cluster.advance(SECOND / 100);
     let progress = cluster.progress(0);
-    assert!(progress.is_settled && !progress.has_synced && !progress.is_joined, "{progress:?}");
+    assert!(progress.is_settled && !progress.has_state && !progress.is_joined, "{progress:?}");
 }
 
 #[test]
@@ -125,6 +128,130 @@ fn only_a_node_with_shared_keys_stops_waiting_for_a_silent_seed() {
     cluster.set_flag(2, "new");
     cluster.advance(2 * SECOND);
     assert!(cluster.progress(2).is_settled);
+}
+
+fn control(cluster: &Cluster, at: usize) -> &Control {
+    &cluster.nodes[at].process.as_ref().expect("a running node").control
+}
+
+/// What `wait_ready` returns now, if it does.
+fn answer(cluster: &Cluster, at: usize) -> Option<bool> {
+    control(cluster, at).wait_ready(Duration::ZERO, || false).ok()
+}
+
+/// Calls `join` with the first port of a machine.
+fn join(cluster: &mut Cluster, at: usize, machine: usize) {
+    let address = (cluster.network.machines[machine].ip, FIRST_PORT).into();
+    control(cluster, at).add_seeds(vec![Seed::Address(address)]);
+    let join = control(cluster, at).take_join().expect("a seed");
+    cluster.handle(at, Event::Join(join));
+    cluster.perform_actions(at);
+}
+
+/// Three machines that are all seeds. The last one is off.
+fn with_silent_seed() -> Cluster {
+    let mut cluster = Cluster::switched_off(3, 2, 1);
+    cluster.network.records = Some(vec![0, 1, 2]);
+    [4, 5].into_iter().for_each(|at| cluster.power_off(at));
+    cluster
+}
+
+#[test]
+fn a_silent_seed_delays_a_node_by_at_most_ten_seconds_if_another_has_answered() {
+    let mut cluster = with_silent_seed();
+    [0, 1, 2].into_iter().for_each(|at| cluster.start(at));
+    cluster.advance(8 * SECOND);
+    assert_eq!(answer(&cluster, 0), None);
+    cluster.advance(2 * SECOND);
+    for at in [0, 1, 2] {
+        assert!(answer(&cluster, at).is_some(), "{:?}", cluster.progress(at));
+        let silent = cluster.network.machines[2].ip.to_string();
+        assert!(control(&cluster, at).problems().concat().contains(&silent));
+    }
+
+    // The seed knows nobody. The others call one of the three seeds about every 30 seconds.
+    cluster.nodes[4].seeds.clear();
+    cluster.start(4);
+    cluster.set_flag(4, "sale");
+    assert!(cluster.run_until(120 * SECOND, |cluster| cluster.has_flag(0, "sale")));
+}
+
+#[test]
+fn siblings_without_keys_are_no_answer_to_each_other() {
+    let mut cluster = with_silent_seed();
+    cluster.power_off(2);
+    [0, 1].into_iter().for_each(|at| cluster.start(at));
+    cluster.advance(100 * SECOND);
+    assert_eq!([answer(&cluster, 0), answer(&cluster, 1)], [None, None]);
+}
+
+#[test]
+fn a_node_with_saved_keys_is_ready_within_ten_seconds_and_stays_so() {
+    let mut cluster = with_silent_seed();
+    cluster.power_off(2);
+    cluster.nodes[0].disk = Some(MemoryDisk::default());
+    cluster.start(0);
+    cluster.set_flag(0, "sale");
+    cluster.start(0);
+    cluster.advance(10 * SECOND);
+    assert_eq!(answer(&cluster, 0), Some(true));
+    cluster.set_flag(0, "sale");
+    cluster.advance(SECOND);
+    assert_eq!(answer(&cluster, 0), Some(true));
+}
+
+#[test]
+fn a_silent_seed_from_join_makes_no_ready_node_unready() {
+    // Either the program has been told, or the node has served a peer for long.
+    for is_told in [true, false] {
+        let mut cluster = with_silent_seed();
+        cluster.network.records = Some(vec![0]);
+        cluster.start(0);
+        cluster.advance(SECOND);
+        if is_told {
+            assert_eq!(answer(&cluster, 0), Some(false));
+        } else {
+            cluster.start(1);
+            cluster.advance(10 * SECOND);
+        }
+        join(&mut cluster, 0, 2);
+        cluster.start(2);
+        cluster.advance(SECOND);
+        assert_eq!([answer(&cluster, 0), answer(&cluster, 2)], [Some(false), Some(true)]);
+    }
+}
+
+#[test]
+fn a_new_node_waits_for_the_seeds_of_join() {
+    let mut cluster = with_old_node();
+    cluster.nodes[2].seeds.clear();
+    cluster.start(2);
+    cluster.advance(60 * SECOND);
+    cluster.pause(0, SECOND);
+    join(&mut cluster, 2, 0);
+    assert_eq!(answer(&cluster, 2), None);
+    cluster.advance(2 * SECOND);
+    assert!(answer(&cluster, 2) == Some(true) && cluster.has_flag(2, "sale"));
+}
+
+#[test]
+fn the_successor_of_a_killed_node_has_its_final_id_when_ready_and_logs_nothing() {
+    let mut cluster = with_old_node();
+    cluster.nodes[1].has_default_id = true;
+    let id = |cluster: &Cluster| {
+        cluster.host(1).expect("a node").read(|host| host.id().to_vec()).expect("a host")
+    };
+    cluster.start(1);
+    cluster.advance(SECOND);
+    let first = id(&cluster);
+    cluster.start(1);
+    while answer(&cluster, 1).is_none() {
+        cluster.advance(SECOND / 10_000);
+    }
+    let second = id(&cluster);
+    cluster.advance(20 * SECOND);
+    assert!(second != first && second == id(&cluster));
+    assert_eq!(control(&cluster, 1).wait_events(0, Duration::ZERO), []);
 }
 
 #[test]

@@ -31,7 +31,11 @@ const PIPE_PAUSE: Duration = Duration::from_millis(10);
 
 /// Returns the usable seeds of a file, and the problems of all others.
 pub(super) fn look_up(path: &Path, allows_remote: bool) -> Found {
+    let was_drained =
+        |text: &str| text.is_empty() && fs::metadata(path).is_ok_and(|it| is_pipe(it.file_type()));
     match read(path, PIPE_TIMEOUT).and_then(|bytes| decode(&bytes)) {
+        // A pipe gives its text only once.
+        Ok(text) if was_drained(&text) => Found { is_absent: true, ..Found::default() },
         Ok(text) => parse(&text, path, allows_remote),
         Err(error) => {
             let problem = format!("the file {} cannot be read: {error}", path.display());
@@ -49,14 +53,17 @@ fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
     }
     let file = open_without_blocking(path)?;
     let (mut file, mut bytes, start) = (file.take(MAX_BYTES + 1), Vec::new(), Instant::now());
-    while let Err(error) = file.read_to_end(&mut bytes) {
-        if error.kind() != ErrorKind::WouldBlock {
-            return Err(error);
+    loop {
+        let is_late = start.elapsed() >= pipe_timeout;
+        match file.read_to_end(&mut bytes) {
+            // A pipe also seems to have ended before its writer opens it.
+            Ok(_) if kind.is_file() || !bytes.is_empty() || is_late => break,
+            Err(error) if error.kind() != ErrorKind::WouldBlock => return Err(error),
+            Err(_) if is_late => {
+                return Err(io::Error::other("it is a pipe, and its writer does not close it"));
+            }
+            _ => thread::sleep(PIPE_PAUSE),
         }
-        if start.elapsed() >= pipe_timeout {
-            return Err(io::Error::other("it is a pipe, and its writer does not close it"));
-        }
-        thread::sleep(PIPE_PAUSE);
     }
     if bytes.len() as u64 > MAX_BYTES {
         return Err(io::Error::other("it is larger than 1 MiB, the limit for a seeds file"));

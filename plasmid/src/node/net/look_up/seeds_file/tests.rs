@@ -107,3 +107,21 @@ fn a_pipe_never_blocks() {
     assert!(error.contains("its writer does not close it"), "{error}");
     fs::remove_file(&path).expect("a pipe");
 }
+
+#[test]
+fn the_writer_of_a_pipe_can_come_after_the_reader() {
+    let path = temporary("late-writer");
+    let Some(created) = create_pipe(&path) else {
+        return skip("this platform has no named pipes among its files");
+    };
+    created.expect("a pipe");
+    std::thread::scope(|scope| {
+        let reader = scope.spawn(|| read(&path, Duration::from_secs(60)));
+        // Without the pause, the test would pass for a reader that does not wait.
+        std::thread::sleep(Duration::from_millis(50));
+        assert!(!reader.is_finished());
+        fs::write(&path, "10.0.0.7").expect("a reader");
+        assert_eq!(reader.join().expect("no panic").expect("a writer"), b"10.0.0.7");
+    });
+    fs::remove_file(&path).expect("a pipe");
+}
