@@ -1280,7 +1280,12 @@ plasmid_status plasmid_config_set_advertise(plasmid_config *config,
  * ---- Reading ------------------------------------------------------------------------------------
  */
 
-/** Copy the id of the host's own participant to `out`. */
+/**
+ * Copy the id of the host's own participant to `out`.
+ *
+ * A node's default id can gain a suffix until `plasmid_node_wait_ready` returns. Later, it changes
+ * only if a running member turns out to have the same one.
+ */
 PLASMID_API
 plasmid_status plasmid_host_id(const plasmid_host *host,
                                void *out,
@@ -2276,8 +2281,8 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  *   without a node.
  * - `ordering` (depth or breadth): The order in which this host sends updates that need several
  *   messages. Default: depth.
- * - `evict_after_ms` (number): Evict members that have been silent for this long. 0 means never.
- *   Default: 1h for a node, 0 for a host without a node.
+ * - `evict_after_ms` (number): Evict members that have been silent for this long, on a node at
+ *   least 5s. 0 means never. Default: 1h for a node, 0 for a host without a node.
  * - `auto_compact` (flag): Remove replaced values and old records of deleted keys automatically.
  *   Default: on.
  * - `tombstone_age_ms` (number): The age at which `auto_compact` removes the records of deleted own

@@ -251,7 +251,10 @@ class Node(Generic[T]):
         """The `plasmid.Host` of this node. All its methods can be used, from any thread."""
     @property
     def id(self) -> T:
-        """The id of this node."""
+        """The id of this node. A default id can gain a suffix while the node starts, so read it
+        after `wait_ready`. Later, it changes only if a running member turns out to have the same
+        one.
+        """
     @property
     def address(self) -> str | None:
         """The address that peers connect to, as in `"10.0.0.7:7527"`. None if there is none."""
@@ -508,8 +511,8 @@ class Host(Generic[T]):
       cluster. Default: False.
     - `ordering`: The order in which this host sends updates that need several messages. Default:
       "depth".
-    - `evict_after_ms`: Evict members that have been silent for this long. 0 means never. Default:
-      0. For a node: 3600000 (1h).
+    - `evict_after_ms`: Evict members that have been silent for this long, on a node at least 5s. 0
+      means never. Default: 0. For a node: 3600000 (1h).
     - `auto_compact`: Remove replaced values and old records of deleted keys automatically. Default:
       True.
     - `tombstone_age_ms`: The age at which `auto_compact` removes the records of deleted own keys. 0
