@@ -22,7 +22,7 @@ class Cache:
         self.entries: dict[str, list[Any]] = {}
         self.ttl_ms = ttl_ms
         self.node = plasmid.Node.from_env("shop")
-        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+        with contextlib.suppress(TimeoutError):  # the log says why, and the search goes on
             self.node.wait_ready(timeout=20)
         self.changes = self.node.changes(prefix="stale/")
         next(self.changes)  # start to follow before any entry exists, even if the thread is late

@@ -10,7 +10,7 @@ class Services:
 
     def __init__(self) -> None:
         self.node = plasmid.Node.from_env("shop", encoding="json")
-        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+        with contextlib.suppress(TimeoutError):  # the log says why, and the search goes on
             self.node.wait_ready(timeout=20)
 
     def offer(self, service: str, url: str, load: float) -> None:

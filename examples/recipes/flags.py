@@ -12,7 +12,7 @@ class Flags:
 
     def __init__(self) -> None:
         self.node = plasmid.Node.from_env("shop", data_dir="shop-data", encoding="json")
-        with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+        with contextlib.suppress(TimeoutError):  # the log says why, and the search goes on
             self.node.wait_ready(timeout=20)
 
     def get(self, name: str, default: Any) -> Any:

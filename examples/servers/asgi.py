@@ -14,7 +14,7 @@ import plasmid.aio
 async def run_node(app: FastAPI) -> AsyncIterator[None]:
     """Run the node of this worker as long as the worker itself."""
     with plasmid.Node.from_env("shop", data_dir="shop-data") as node:
-        with suppress(TimeoutError):  # the node logs why, and keeps trying
+        with suppress(TimeoutError):  # the log says why, and the search goes on
             await plasmid.aio.wait_ready(node, timeout=20)
         node["pid"] = os.getpid()
         app.state.node = node

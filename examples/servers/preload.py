@@ -19,7 +19,7 @@ def post_fork(_server: object, _worker: object) -> None:
     """Start the node of this worker. Gunicorn calls this after the fork."""
     global node
     node = plasmid.Node.from_env("shop", data_dir="shop-data")
-    with contextlib.suppress(TimeoutError):  # the node logs why, and keeps trying
+    with contextlib.suppress(TimeoutError):  # the log says why, and the search goes on
         node.wait_ready(timeout=20)
     node["pid"] = os.getpid()
 
