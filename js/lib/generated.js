@@ -19,8 +19,8 @@
  *   `true` for other hosts.
  * @property {'depth' | 'breadth'} [ordering] The order in which this host sends updates that need
  *   several messages. Default: `'depth'`.
- * @property {number} [evictAfter] Evict members that have been silent for this long. 0 means never.
- *   In milliseconds. Default: 1h for a node, 0 for other hosts.
+ * @property {number} [evictAfter] Evict members that have been silent for this long, on a node at
+ *   least 5s. 0 means never. In milliseconds. Default: 1h for a node, 0 for other hosts.
  * @property {boolean} [autoCompact] Remove replaced values and old records of deleted keys
  *   automatically. Default: `true`.
  * @property {number} [tombstoneAge] The age at which `autoCompact` removes the records of deleted

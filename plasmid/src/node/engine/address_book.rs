@@ -331,14 +331,11 @@ impl AddressBook {
         if rng.bool() { lost.or(former) } else { former.or(lost) }
     }
 
-    /// Returns the least recently tried seed.
-    pub(crate) fn next_seed(&self) -> Option<SocketAddr> {
-        self.least_recently_tried(&self.seeds)
-    }
-
-    /// Returns the least recently tried local port.
-    pub(crate) fn next_local_port(&self) -> Option<SocketAddr> {
-        self.least_recently_tried(&self.local_ports)
+    /// Returns the least recently tried seed that `is_free`. Without seeds, it is a local port.
+    pub(crate) fn next_seed(&self, is_free: impl Fn(&SocketAddr) -> bool) -> Option<SocketAddr> {
+        let has_seeds = self.least_recently_tried(&self.seeds).is_some();
+        let all = self.seeds.iter().chain(self.local_ports.iter().filter(|_| !has_seeds));
+        self.least_recently_tried(all.filter(|at| is_free(at)))
     }
 
     fn least_recently_tried<'a>(

@@ -169,11 +169,11 @@ fn a_silent_seed_delays_a_node_by_at_most_ten_seconds_if_another_has_answered() 
         assert!(control(&cluster, at).problems().concat().contains(&silent));
     }
 
-    // The seed knows nobody. The others call one of the three seeds about every 30 seconds.
+    // The seed knows nobody. The others call a seed about every 30 seconds.
     cluster.nodes[4].seeds.clear();
     cluster.start(4);
     cluster.set_flag(4, "sale");
-    assert!(cluster.run_until(120 * SECOND, |cluster| cluster.has_flag(0, "sale")));
+    assert!(cluster.run_until(60 * SECOND, |cluster| cluster.has_flag(0, "sale")));
 }
 
 #[test]

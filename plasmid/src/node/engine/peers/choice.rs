@@ -99,8 +99,7 @@ impl Peers {
         }
         if self.try_seed_at <= now {
             self.try_seed_at = now + SEED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            let seed = book.next_seed().or_else(|| book.next_local_port());
-            return seed.filter(is_free);
+            return book.next_seed(is_free);
         }
         None
     }
