@@ -3,6 +3,7 @@
 use std::io::Write as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::mpsc::{self, SyncSender};
 use std::time::Duration;
 
 use plasmid::Event;
@@ -13,6 +14,9 @@ use pyo3::sync::PyOnceLock;
 use crate::green::Hub;
 use crate::text::{OutputType, Text};
 use crate::wait::{Cause, wait};
+
+/// The longest wait for a logging thread to start.
+const START_PATIENCE: Duration = Duration::from_secs(5);
 
 /// A node, and how many of its events are logged.
 pub(crate) struct NodeLog {
@@ -29,17 +33,22 @@ impl NodeLog {
     /// Starts a Python thread that logs the node's events until the node is closed. The node's own
     /// thread never runs Python code, so it never waits for the GIL.
     pub(crate) fn follow(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
-        let reader = Bound::new(py, Reader(self))?;
+        let (on_wait, has_waited) = mpsc::sync_channel(1);
+        let reader = Bound::new(py, Reader { log: self, on_wait: Some(on_wait) })?;
         let (wait, take) = (reader.getattr("wait")?, reader.getattr("take")?);
         // The warnings about the options are logged before the constructor returns.
         call(py, "flush", (&take,));
         log_module(py)?.call_method1("follow", (wait, take))?;
+        // uWSGI forks right after it has loaded the application, and without Python's hooks. A
+        // thread that holds the GIL at that moment would hold it in the worker for good.
+        let _ = py.detach(move || has_waited.recv_timeout(START_PATIENCE));
         Ok(())
     }
 
     /// Logs the remaining events in this thread, after the one that the logging thread has taken.
     pub(crate) fn flush(self: Arc<Self>, py: Python<'_>) -> PyResult<()> {
-        call(py, "flush", (Bound::new(py, Reader(self))?.getattr("take")?,));
+        let reader = Bound::new(py, Reader { log: self, on_wait: None })?;
+        call(py, "flush", (reader.getattr("take")?,));
         Ok(())
     }
 
@@ -68,14 +77,21 @@ impl NodeLog {
 
 /// The events of a node, for `plasmid/_log.py`.
 #[pyclass(frozen)]
-struct Reader(Arc<NodeLog>);
+struct Reader {
+    log: Arc<NodeLog>,
+    /// Tells the node's constructor that the logging thread no longer runs Python code.
+    on_wait: Option<SyncSender<()>>,
+}
 
 #[pymethods]
 impl Reader {
     /// Wait for an event. Returns False once the node is closed and all events are taken.
     fn wait(&self, py: Python<'_>) -> PyResult<bool> {
-        let (log, host) = (&self.0, self.0.node.host());
-        let has_events = |timeout| !log.unlogged(timeout).is_empty();
+        let (log, host) = (&self.log, self.log.node.host());
+        let has_events = |timeout| {
+            let _ = self.on_wait.as_ref().map(|constructor| constructor.try_send(()));
+            !log.unlogged(timeout).is_empty()
+        };
         // With gevent or eventlet, the logging thread is a greenlet.
         if Hub::current(py)?.is_none() {
             return Ok(py.detach(|| has_events(Duration::MAX)));
@@ -90,8 +106,8 @@ impl Reader {
 
     /// Return the node's id and the oldest event that no thread has taken yet.
     fn take(&self) -> Option<(Text, String)> {
-        let text = self.0.take()?;
-        Some((OutputType::Text.copy(&self.0.id()), text))
+        let text = self.log.take()?;
+        Some((OutputType::Text.copy(&self.log.id()), text))
     }
 }
 

@@ -114,10 +114,9 @@ def test_two_requests_wait_at_once(command: str, node: plasmid.Node, tmp_path: P
     wait_until(lambda: all_have_left(node))
 
 
+# One worker is enough. A second one could still be starting at the end, and then misses SIGTERM.
 @pytest.mark.usefixtures("node")
-@pytest.mark.parametrize(
-    "command", [f"{GUNICORN} --preload", f"{UWSGI} --processes 2"], ids=["gunicorn", "uwsgi"]
-)
+@pytest.mark.parametrize("command", [f"{GUNICORN} --preload", UWSGI], ids=["gunicorn", "uwsgi"])
 def test_an_inherited_node_refuses_writes(command: str, tmp_path: Path) -> None:
     with (
         server(command, tmp_path) as port,

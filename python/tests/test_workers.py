@@ -38,6 +38,21 @@ os.wait()
     assert warning.startswith("host 'parent': this process has inherited the node through a fork")
 
 
+def test_the_constructor_lets_the_logging_thread_settle(cluster: str, tmp_path: Path) -> None:
+    # A fork by native code can follow at once. The profiler slows the logging thread down.
+    code = """
+import threading, time, plasmid
+steps = []
+def step(frame, kind, function):
+    time.sleep(0.01)
+    steps.append(getattr(function, "__qualname__", None))
+threading.setprofile(step)
+node = plasmid.Node(CLUSTER)
+print("Reader.wait" in steps)
+"""
+    assert run(code, cluster, tmp_path).stdout == "True\n"
+
+
 WORKER = """
 import concurrent.futures, functools, multiprocessing, os, signal, sys
 
