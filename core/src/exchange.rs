@@ -14,6 +14,7 @@ pub(crate) mod compare;
 mod decide;
 pub(crate) mod describe;
 mod fragment;
+pub(crate) mod lack;
 mod packing;
 pub(crate) mod put;
 pub(crate) mod resume;

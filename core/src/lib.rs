@@ -74,6 +74,8 @@ pub use error::{Error, Limit};
 pub use exchange::answer::Answer;
 pub use exchange::apply::Applied;
 pub use exchange::describe::Opening;
+#[doc(hidden)]
+pub use exchange::lack::Lack;
 pub use exchange::terms::{StreamTerms, Terms};
 pub use host::Host;
 pub use host::change::{Change, Filter, Origin};
@@ -83,6 +85,8 @@ pub use host::refused::RefusedMessages;
 pub use log::subject::Update;
 #[doc(hidden)]
 pub use push::pusher::Pusher;
+#[doc(hidden)]
+pub use push::receipt::{Objection, Question, Receipt, Slip};
 pub use replica::member_state::MemberState;
 pub use replica::participant::Participant;
 pub use replica::refusal::Refusal;

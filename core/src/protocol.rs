@@ -24,6 +24,7 @@ use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::host::Host;
 use crate::push::outbox::Item;
+use crate::push::receipt::Slip;
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
@@ -96,7 +97,7 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        if message.sketch.is_some() {
+        if message.sketch.is_some() || Slip::is_asked_by(message) {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();
         }
@@ -150,6 +151,7 @@ impl View {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
+            push.slip = Slip::of(message, self);
             return Answer { push: Some(push), ..Answer::default() };
         }
         if *message.sender.id == *self.id() {

@@ -5,7 +5,9 @@
 //! 1. [`outbox`] records which shared keys and copies have changed.
 //! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
 //! 3. [`section`] encodes the sections that announce the feature and mark a push.
+//! 4. [`receipt`] encodes those with which a node has its state confirmed without a round.
 
 pub(crate) mod outbox;
 pub(crate) mod pusher;
+pub(crate) mod receipt;
 pub(crate) mod section;

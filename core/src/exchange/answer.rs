@@ -9,6 +9,7 @@ use crate::exchange::apply::Applied;
 use crate::exchange::compare::{Coverage, Missing, Summary};
 use crate::exchange::decide::Payload;
 use crate::exchange::describe::{MAX_STATUS_LEN, MIN_REQUEST_LEN, Opening, Request, describe};
+use crate::exchange::lack::Lack;
 use crate::exchange::resume::{Position, Progress};
 use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
 use crate::exchange::terms::{Pushes, StreamTerms, Terms};
@@ -39,14 +40,14 @@ impl View {
     pub fn syn(&self, opening: &Opening, terms: &Terms) -> Vec<u8> {
         let request = opening.request.clone();
         let missing = opening.held.and_then(|held| self.own_updates(held));
-        let accepts_pushes = terms.stream.is_some_and(|stream| stream.pushes == Pushes::Offered);
+        let offering = terms.stream.filter(|stream| stream.pushes == Pushes::Offered);
         let contents = Draft {
             kind: Kind::Syn,
             peer: None,
             missing: missing.into_iter().collect(),
             shared_first: true,
             until: None,
-            announces: Features { accepts_pushes, is_read_only: false },
+            announces: offering.map(|stream| stream.offer).unwrap_or_default(),
             time_ms: None,
             progress: terms.stream.map(|_| Progress::default()),
             request,
@@ -97,6 +98,8 @@ pub struct Answer {
     pub(crate) is_news: bool,
     /// Set if the received message was a push.
     pub(crate) push: Option<Push>,
+    /// On a stream, the updates that the received message has shown the peer to lack.
+    pub(crate) lacks: Vec<Lack>,
 }
 
 impl Answer {
@@ -125,6 +128,12 @@ impl Answer {
     #[doc(hidden)]
     pub fn shown_generation(&self) -> Option<u64> {
         self.learned.own.map(|(generation, _)| generation)
+    }
+
+    /// Takes the updates that the received message has shown the peer of a stream to lack.
+    #[doc(hidden)]
+    pub fn take_lacks(&mut self) -> Vec<Lack> {
+        core::mem::take(&mut self.lacks)
     }
 
     /// Whether the peer will reply to this answer. If not, the round is complete.
@@ -198,10 +207,9 @@ impl AnswerBuilder<'_, '_> {
         let in_sync = if until.is_none() { view.total().saturating_sub(missing.len()) } else { 0 };
         let progress =
             terms.stream.map(|stream| Progress::after(message, stream.progress, in_sync));
-        let announces = terms.stream.filter(|_| kind == Kind::SynAck).map(|stream| Features {
-            accepts_pushes: features.accepts_pushes && stream.pushes != Pushes::Off,
-            is_read_only: stream.is_read_only,
-        });
+        let announces = terms.stream.filter(|_| kind == Kind::SynAck);
+        let announces = announces.map(|stream| stream.offer.agree(features));
+        let lacks = missing.iter().filter(|_| terms.is_stream()).filter_map(Lack::of).collect();
         let shows_time = kind == Kind::SynAck
             && terms.is_stream()
             && message.sender.id.starts_with(VISITOR_PREFIX);
@@ -232,6 +240,7 @@ impl AnswerBuilder<'_, '_> {
             progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
             learned: Learned { sent, room_needed, ..learned },
             features,
+            lacks,
             ..Answer::default()
         }
     }

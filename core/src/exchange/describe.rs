@@ -83,10 +83,25 @@ pub(crate) fn describe(
     // peer's id. The peer needs to know whether that process is still alive.
     let twin = copy.filter(|(_, copy)| peer.is_some_and(|peer| peer.1 < copy.generation));
     out.section(tag::HEARD, rest, MAX_HEARD_LEN, |out, space| heard(view, twin, rng, out, space));
+    put_acked(out, copy.map(|(_, copy)| copy));
+    if let Some(refusal) = view.refusals.recent(view.id(), view.now_ms().unwrap_or(0)) {
+        let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
+        let refused = Refused { writer, ahead_ms };
+        let rest = out.remaining();
+        out.section(tag::REFUSED, rest, REFUSED_LEN, |out, space| {
+            if space >= REFUSED_LEN {
+                refused.put(out);
+            }
+        });
+    }
+}
+
+/// Appends the section `acked` for this copy of the receiver's map.
+pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
     // Send `acked` even for an empty copy that is catching up. Without it, the owner could not
     // detect that the copy is waiting for a forged compaction.
     let should_ack = |copy: &&Replica| copy.max_version > 0 || copy.catch_up().is_some();
-    let copy = copy.map(|(_, copy)| copy).filter(should_ack);
+    let copy = copy.filter(should_ack);
     if let Some(copy) = copy.filter(|_| out.remaining() >= ACKED_LEN) {
         let version = copy.max_version;
         let has_space = out.remaining() >= ACKED_LEN + HORIZON_LEN;
@@ -97,16 +112,6 @@ pub(crate) fn describe(
         let (generation, checksum) = (copy.generation, copy.checksum());
         let acked = Acked { generation, version, checksum, horizon };
         out.section(tag::ACKED, usize::MAX, 1, |out, _| acked.put(out));
-    }
-    if let Some(refusal) = view.refusals.recent(view.id(), view.now_ms().unwrap_or(0)) {
-        let (writer, ahead_ms) = (&*refusal.writer, millis(refusal.ahead));
-        let refused = Refused { writer, ahead_ms };
-        let rest = out.remaining();
-        out.section(tag::REFUSED, rest, REFUSED_LEN, |out, space| {
-            if space >= REFUSED_LEN {
-                refused.put(out);
-            }
-        });
     }
 }
 

@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::exchange::compare::{Coverage, Summary};
 use crate::exchange::resume::{Position, Progress};
 use crate::frame::MAX_STREAM_MESSAGE;
-use crate::push::section::Push;
+use crate::push::section::{Features, Push};
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
 use crate::wire::message::{Kind, Message};
@@ -40,6 +40,8 @@ pub struct StreamTerms {
     /// The kind of message that must come next in a round, or `None` if only a push can come.
     pub(crate) expected: Option<Kind>,
     pub(crate) pushes: Pushes,
+    /// What this end announces until the other end has agreed.
+    pub(crate) offer: Features,
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.

@@ -9,12 +9,14 @@ use alloc::vec::Vec;
 use core::mem;
 
 use crate::exchange::compare::Missing;
+use crate::exchange::describe::put_acked;
 use crate::exchange::put::Fit;
 use crate::exchange::terms::StreamTerms;
 use crate::host::Host;
 use crate::log::scan::Quota;
 use crate::push::outbox::{Item, Outbox};
-use crate::push::section::{MAX_DIRECT, Push, Relay};
+use crate::push::receipt::{Question, Receipt, Slip};
+use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::{Trailer, put_header};
@@ -23,7 +25,7 @@ use crate::wire::short::ShortId;
 use crate::wire::varint;
 
 /// The space in a push for the host's own map, and again for all other changes. Two of these and
-/// the longest section `push` fit into a message on a stream.
+/// the longest other sections fit into a message on a stream.
 const SHARE: Quota = Quota { bytes: 120 << 10, entries: 2048 };
 
 /// A point in the changes of a host.
@@ -49,8 +51,10 @@ struct NeedsRound;
 #[doc(hidden)]
 #[derive(Debug)]
 pub struct Pusher {
-    /// Whether both ends have announced that they accept pushes.
-    pub(crate) is_agreed: bool,
+    /// What this end announces.
+    pub(crate) offer: Features,
+    /// What both ends have announced.
+    agreed: Features,
     /// The peer has, or was sent, all changes up to this mark. `None` until a round is complete.
     sent: Option<Mark>,
     /// The host's mark at the last attempt to push.
@@ -69,13 +73,16 @@ pub struct Pusher {
     relay: (Relay, bool),
     /// The peer's request to relay changes.
     peer_relay: Relay,
+    /// What this end has yet to send, and what it has received.
+    slips: (Slip, Slip),
 }
 
 impl Pusher {
     pub(crate) fn new(host: &mut Host) -> Self {
         host.outbox.is_used = true;
         Pusher {
-            is_agreed: false,
+            offer: Features { accepts_pushes: true, ..Features::default() },
+            agreed: Features::default(),
             sent: None,
             latest: Mark::of(host),
             round_start: Mark::of(host),
@@ -85,12 +92,46 @@ impl Pusher {
             must_answer: false,
             relay: (None, false),
             peer_relay: None,
+            slips: Default::default(),
         }
     }
 
     /// Whether both ends have announced that they accept pushes.
     pub const fn is_agreed(&self) -> bool {
-        self.is_agreed
+        self.agreed.accepts_pushes
+    }
+
+    /// Announces that this end answers questions. With `is_required`, it accepts pushes only from
+    /// a peer that does so too.
+    pub const fn offer_receipts(&mut self, is_required: bool) {
+        (self.offer.gives_receipts, self.offer.accepts_pushes) = (true, !is_required);
+    }
+
+    /// Whether both ends have announced that they answer questions.
+    pub const fn has_receipts(&self) -> bool {
+        self.agreed.gives_receipts
+    }
+
+    /// Sends a question after all changes so far. It replaces one that has not been sent yet.
+    pub fn ask(&mut self, question: Question) {
+        self.slips.0.question = Some(question);
+    }
+
+    /// Sends a receipt with the next push. It replaces one that has not been sent yet.
+    pub fn give(&mut self, receipt: Receipt) {
+        self.slips.0.receipt = Some(receipt);
+    }
+
+    /// Takes the latest question and the latest receipt that have arrived.
+    pub fn take_slip(&mut self) -> Slip {
+        mem::take(&mut self.slips.1)
+    }
+
+    /// Records what the peer has announced in a message of a round.
+    pub(crate) const fn on_features(&mut self, peer: Features) {
+        if !self.is_agreed() {
+            self.agreed = self.offer.agree(peer);
+        }
     }
 
     /// Records that only a round can show what the peer has.
@@ -159,7 +200,7 @@ impl Pusher {
         let Mark { own, outbox } = self.round_start;
         let sent = self.sent.unwrap_or(self.round_start);
         let sent = Mark { own: sent.own.max(own), outbox: sent.outbox.max(outbox) };
-        self.sent = self.is_agreed.then_some(sent);
+        self.sent = self.is_agreed().then_some(sent);
     }
 
     /// Handles the section of a received push.
@@ -168,6 +209,9 @@ impl Pusher {
         self.must_answer |= push.is_ping;
         if let Some(relay) = push.relay {
             self.peer_relay = relay;
+        }
+        if self.has_receipts() {
+            self.slips.1.update(push.slip);
         }
     }
 
@@ -182,9 +226,13 @@ impl Pusher {
     ) -> Option<Vec<u8>> {
         let has_changes = self.has_changes(host) && !stream.is_pull;
         let has_requests = self.relay.1 || self.must_ping || self.needs_round && is_responder;
+        let has_requests = has_requests || !self.slips.0.is_empty();
         let must_answer = mem::take(&mut self.must_answer);
-        if !self.is_agreed || !has_changes && !has_requests && !must_answer {
+        if !self.is_agreed() || !has_changes && !has_requests && !must_answer {
             return None;
+        }
+        if self.slips.0.question.is_some() {
+            host.state.track_full_sketch();
         }
         let (view, outbox) = (host.view(), &host.outbox);
         let mut terms = view.stream_terms(stream);
@@ -204,7 +252,11 @@ impl Pusher {
             }
         }
         let has_updates = out.len() > start;
+        let is_complete = !self.has_changes(host);
+        let Slip { question, receipt } = &mut self.slips.0;
+        let slip = Slip { question: question.take_if(|_| is_complete), receipt: receipt.take() };
         let push = Push {
+            slip,
             asks_for_round: is_responder && self.take_need_for_round(),
             is_ping: mem::take(&mut self.must_ping),
             relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
@@ -212,7 +264,11 @@ impl Pusher {
         if !has_updates && !must_answer && push == Push::default() {
             return None;
         }
+        if push.slip.receipt.is_some() {
+            put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
+        }
         push.put(&mut out);
+        push.slip.put(&mut out, view);
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());

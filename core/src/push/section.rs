@@ -8,6 +8,7 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::push::receipt::{Slip, body, flag};
 use crate::wire::message::{Kind, Message, Writer, tag};
 use crate::wire::reader::Reader;
 use crate::wire::short::ShortId;
@@ -17,6 +18,10 @@ const ACCEPTS_PUSHES: u8 = 1;
 
 /// The flag in `features` by which a responder announces that it drops all updates.
 const READ_ONLY: u8 = 2;
+
+/// The flag in `features` by which a host announces that it gives receipts on this stream. It
+/// accepts pushes if the peer has this flag too.
+const GIVES_RECEIPTS: u8 = 4;
 
 /// The size of the section `features`, in bytes.
 const FEATURES_LEN: usize = 3;
@@ -43,10 +48,8 @@ pub(crate) struct Push {
     pub(crate) is_ping: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
-}
-
-fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
-    message.skipped.iter().find(|section| section.0 == tag).map(|section| section.1)
+    /// The sections `question` and `receipt`, which follow this one.
+    pub(crate) slip: Slip,
 }
 
 /// The section `features`: what one end of a stream announces about itself.
@@ -54,6 +57,7 @@ fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
 pub(crate) struct Features {
     pub(crate) accepts_pushes: bool,
     pub(crate) is_read_only: bool,
+    pub(crate) gives_receipts: bool,
 }
 
 impl Features {
@@ -64,7 +68,15 @@ impl Features {
         Features {
             accepts_pushes: has(ACCEPTS_PUSHES) && message.kind != Kind::Ack,
             is_read_only: has(READ_ONLY) && message.kind == Kind::SynAck,
+            gives_receipts: has(GIVES_RECEIPTS) && message.kind != Kind::Ack,
         }
+    }
+
+    /// What an end that offers `self` agrees to, if its peer announces `peer`.
+    pub(crate) const fn agree(self, peer: Features) -> Self {
+        let gives_receipts = self.gives_receipts && peer.gives_receipts;
+        let accepts_pushes = self.accepts_pushes && peer.accepts_pushes || gives_receipts;
+        Features { accepts_pushes, is_read_only: self.is_read_only, gives_receipts }
     }
 
     /// The number of bytes that [`put`](Features::put) appends.
@@ -74,15 +86,13 @@ impl Features {
 
     /// Appends the section to a message, unless it would announce nothing.
     pub(crate) fn put(self, out: &mut Writer) {
-        let flags = flag(self.accepts_pushes, ACCEPTS_PUSHES) | flag(self.is_read_only, READ_ONLY);
+        let flags = flag(self.accepts_pushes, ACCEPTS_PUSHES)
+            | flag(self.is_read_only, READ_ONLY)
+            | flag(self.gives_receipts, GIVES_RECEIPTS);
         if flags > 0 {
             out.section(tag::FEATURES, FEATURES_LEN, 1, |out, _| out.push(flags));
         }
     }
-}
-
-const fn flag(is_set: bool, flag: u8) -> u8 {
-    if is_set { flag } else { 0 }
 }
 
 impl Push {
@@ -111,7 +121,8 @@ impl Push {
             _ => return Err(Error::Malformed("a push has a contradictory request to relay")),
         };
         let has = |flag| flags & flag > 0;
-        Ok(Some(Push { asks_for_round: has(ASKS_FOR_ROUND), is_ping: has(PING), relay }))
+        let (asks_for_round, is_ping) = (has(ASKS_FOR_ROUND), has(PING));
+        Ok(Some(Push { asks_for_round, is_ping, relay, slip: Slip::default() }))
     }
 
     /// Appends the section to a message.

@@ -9,6 +9,7 @@ use crate::exchange::terms::{OUT_OF_TURN, Pushes, StreamTerms};
 use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
 use crate::host::Host;
 use crate::push::pusher::Pusher;
+use crate::push::section::Features;
 use crate::seal::SEALED;
 use crate::wire::message::Kind;
 use crate::wire::short::ShortId;
@@ -90,8 +91,12 @@ impl Endpoint {
             expected,
             pushes: match &self.pusher {
                 None => Pushes::Off,
-                Some(pusher) if pusher.is_agreed => Pushes::Agreed,
+                Some(pusher) if pusher.is_agreed() => Pushes::Agreed,
                 Some(_) => Pushes::Offered,
+            },
+            offer: Features {
+                is_read_only: self.is_read_only,
+                ..self.pusher.as_ref().map(|pusher| pusher.offer).unwrap_or_default()
             },
             asked: self.asked,
             progress: self.progress,
@@ -207,7 +212,7 @@ impl Endpoint {
                 pusher.on_push(push);
                 return Ok(());
             }
-            pusher.is_agreed |= answer.features.accepts_pushes;
+            pusher.on_features(answer.features);
             pusher.is_peer_sealing = frame.first() == Some(&SEALED);
             if expected == Some(Kind::Syn) {
                 pusher.on_round_started();

@@ -38,6 +38,9 @@ pub(crate) mod tag {
     pub(crate) const PUSH: u64 = 26;
     /// The decoder skips this one too. Only a visitor reads it.
     pub(crate) const TIME: u64 = 28;
+    /// And these. They count only in a push.
+    pub(crate) const QUESTION: u64 = 30;
+    pub(crate) const RECEIPT: u64 = 32;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -43,7 +43,7 @@ pub struct Cell {
 }
 
 impl Cell {
-    fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
+    pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
         let cell = Cell { sum: reader.u64()?, places: reader.u64()?, checks: reader.u32()? };
         if cell.places >= P || u64::from(cell.checks) >= P_CHECK {
             return Err(Error::Malformed("a sum in a sketch is not below its modulus"));

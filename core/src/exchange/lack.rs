@@ -1,0 +1,46 @@
+//! The updates that a peer lacks. One that it still lacks after a complete round, it has refused.
+
+use crate::exchange::compare::Missing;
+use crate::exchange::decide::Payload;
+use crate::replica::view::View;
+use crate::wire::short::ShortId;
+
+/// Some updates of one participant, or one write of a shared key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Lack {
+    /// The short id of the participant or key, and the generation or the version of the write.
+    pub subject: (ShortId, u64),
+    /// The version that the peer has.
+    pub from: u64,
+    /// The version that this host has.
+    pub to: u64,
+}
+
+impl Lack {
+    pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
+        let to = copy.max_version;
+        match *payload {
+            _ if copy.is_shared => Some(Lack { subject: (*short, to), from: 0, to }),
+            Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
+                Some(Lack { subject: (*short, copy.generation), from, to })
+            }
+            Payload::HeaderOnly(_) => None,
+        }
+    }
+}
+
+impl View {
+    /// Returns the short id of a participant.
+    #[doc(hidden)]
+    pub fn short_id(&self, id: &[u8]) -> ShortId {
+        self.short(id)
+    }
+
+    /// Returns the id of the participant with this short id, or the shared key and its writer.
+    #[doc(hidden)]
+    pub fn subject(&self, short: ShortId) -> Option<(&[u8], Option<&[u8]>)> {
+        let copy = self.at(short)?;
+        Some((&copy.id, copy.shared().map(|write| write.writer)))
+    }
+}
