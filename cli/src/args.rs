@@ -107,6 +107,9 @@ pub(crate) enum Command {
         /// Print only the readable keys, as JSON for `import`
         #[arg(long)]
         export: bool,
+        /// Print the shared keys that are set aside, instead of the live ones
+        #[arg(long, conflicts_with = "member")]
+        set_aside: bool,
         #[command(flatten)]
         owner: Owner,
     },

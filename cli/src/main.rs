@@ -90,7 +90,9 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             write::report(out, &format!("Evicted {}", quoted(id)), confirmed)
         }
         Command::Doctor { key } => doctor::run(out, settings()?, timeout, bytes(&key)),
-        Command::Inspect { file, export, owner } => inspect::run(out, &file, owner.id(), export),
+        Command::Inspect { file, export, set_aside, owner } => {
+            inspect::run(out, &file, owner.id(), export, set_aside)
+        }
         Command::Agent(args) => agent::run(args, settings()?.into()).map_err(Failure::usage),
         Command::Secret => match plasmid::new_secret()? {
             secret if out.is_json => out.json(&secret.into()),

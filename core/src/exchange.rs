@@ -21,3 +21,4 @@ pub(crate) mod resume;
 pub(crate) mod sample;
 pub(crate) mod select;
 pub(crate) mod terms;
+pub(crate) mod vouch;

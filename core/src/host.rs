@@ -17,6 +17,7 @@ pub(crate) mod cursor;
 pub(crate) mod durable;
 mod generation;
 mod learn;
+mod ledger;
 mod mark;
 mod own;
 pub(crate) mod peers;
@@ -309,7 +310,11 @@ impl Host {
             let own = self.state.own();
             self.identity.sent.add(own.max_version, own.log.checksum());
         }
-        Opening { request, held, seed: self.rng.u64(..) }
+        self.state.settle_ledger();
+        let peer = terms.stream.and_then(|stream| stream.peer);
+        let ledger = &mut self.state.view_mut().ledger;
+        let objections = peer.map(|peer| ledger.take_objections(peer)).unwrap_or_default();
+        Opening { request, held, objections, seed: self.rng.u64(..) }
     }
 }
 

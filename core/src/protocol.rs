@@ -22,6 +22,7 @@ use crate::exchange::compare::Comparison;
 use crate::exchange::describe::Request;
 use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
+use crate::exchange::vouch::Vouching;
 use crate::host::Host;
 use crate::push::outbox::Item;
 use crate::push::receipt::Slip;
@@ -101,6 +102,10 @@ impl Host {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();
         }
+        if message.kind == Kind::Syn {
+            self.state.settle_ledger();
+        }
+        message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
         let peer = message.sender.short;
         self.state.track_checksums(peer);
         Applied { peer, seed: self.rng.u64(..), ..Applied::default() }
@@ -160,7 +165,10 @@ impl View {
             return Answer { is_for_twin, ..Answer::default() };
         }
         let sample = Sample::new(terms.budget, terms.is_stream(), applied.seed);
-        let Comparison { missing, wants, summary } = Comparison::new(self, message, sample);
+        let found = Comparison::new(self, message, sample);
+        let vouching = Vouching::for_answer(self, message, &found, terms);
+        let lacks_no_shared_key = found.lacks_no_shared_key();
+        let Comparison { missing, wants, summary } = found;
         let request = match message.kind {
             // The peer's sketch was too small to decode. Send a larger sketch or a digest, so that
             // the peer can find the differences.
@@ -174,6 +182,9 @@ impl View {
             // An Ack never leads to a new want.
             Kind::Ack => Request::Nothing,
         };
-        AnswerBuilder { message, applied, summary, missing, request }.write(self, terms)
+        let builder = AnswerBuilder { message, applied, summary, missing, request, vouching };
+        let mut answer = builder.write(self, terms);
+        answer.learned.lacks_no_shared_key = lacks_no_shared_key;
+        answer
     }
 }

@@ -30,6 +30,8 @@ use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
 use crate::replica::status::Status;
+use crate::replica::stored_ledger::LedgerMark;
+use crate::replica::view::View;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::Entry;
 use crate::wire::reader::Reader;
@@ -179,6 +181,14 @@ impl<'a> Record<'a> {
 pub(crate) fn put_copy(out: &mut Vec<u8>, copy: &Replica) {
     Record::Copy.put(out);
     copy.put(out);
+}
+
+/// Appends the records of the ledger, or of its changes since `mark`.
+pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
+    if let Some(ledger) = view.stored_ledger(mark) {
+        put_copy(out, &ledger);
+        put_copy(out, &view.ledger_end());
+    }
 }
 
 /// Appends the record of all deadlines.

@@ -28,6 +28,7 @@ pub(crate) mod digest;
 pub(crate) mod entries;
 pub(crate) mod entry;
 pub(crate) mod keep;
+pub(crate) mod ledger;
 pub(crate) mod lines;
 pub(crate) mod message;
 pub(crate) mod reader;

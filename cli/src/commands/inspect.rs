@@ -16,14 +16,25 @@ use crate::{document, input};
 const MAX_BYTES: u64 = 4 << 30;
 
 /// Prints a file. It takes no lock, so a node can have the file open.
-pub(crate) fn run(out: &mut Output, file: &Path, owner: Option<&[u8]>, is_export: bool) -> Result {
+pub(crate) fn run(
+    out: &mut Output,
+    file: &Path,
+    owner: Option<&[u8]>,
+    is_export: bool,
+    is_set_aside: bool,
+) -> Result {
     let name = input::name(file);
     let mut found = load(file)?;
     if found.damage.is_some() && file.is_file() {
         // A node may have appended to the file while it was read, which can look like a gap.
         found = load(file)?;
     }
-    let entries = entries::list(&found.view, owner, b"")?;
+    let set_aside = set_aside(&found);
+    if !is_set_aside && owner.is_none() && !set_aside.is_empty() {
+        let keys = count(set_aside.len(), "shared key");
+        tell(&format!("the file also has {keys} set aside: add --set-aside to print those"));
+    }
+    let entries = if is_set_aside { set_aside } else { entries::list(&found.view, owner, b"")? };
     if is_export {
         document::print(out, &entries)?;
         if let Some(member) = members(&found).find(|one| owner.is_none() && !one.is_empty()) {
@@ -54,6 +65,16 @@ fn load(file: &Path) -> Result<Inspection> {
         FileError::Newer { format } => refuse(&format!("has format {format}: upgrade plasmid")),
         _ => refuse("is not a state file, a snapshot or a file of a data directory"),
     })
+}
+
+/// The old values that the cluster has deleted or replaced, in ascending order of their keys.
+fn set_aside(found: &Inspection) -> Vec<Entry> {
+    let entries = found.view.set_aside_writes().filter_map(|write| {
+        Some(Entry { key: write.key.to_vec(), value: write.value?.to_vec(), ttl_ms: None })
+    });
+    let mut entries: Vec<Entry> = entries.collect();
+    entries.sort_unstable_by(|a, b| a.key.cmp(&b.key));
+    entries
 }
 
 fn describe(damage: &FileError) -> String {

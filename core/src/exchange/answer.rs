@@ -13,6 +13,7 @@ use crate::exchange::lack::Lack;
 use crate::exchange::resume::{Position, Progress};
 use crate::exchange::select::{DeltaBudget, Omitted, Order, select};
 use crate::exchange::terms::{Pushes, StreamTerms, Terms};
+use crate::exchange::vouch::Vouching;
 use crate::log::checksum::Checksum;
 use crate::push::section::{Features, Push};
 use crate::replica::view::View;
@@ -51,6 +52,7 @@ impl View {
             time_ms: None,
             progress: terms.stream.map(|_| Progress::default()),
             request,
+            vouching: Vouching::for_syn(self, terms, opening.objections.clone()),
         };
         write(self, contents, opening.seed, terms).bytes
     }
@@ -155,6 +157,8 @@ pub(crate) struct Learned {
     pub(crate) sent: Option<(u64, Option<Checksum>)>,
     /// The budget needed to send the largest update unfragmented, or 0 if no update is too large.
     pub(crate) room_needed: usize,
+    /// Whether the message has shown that this host has all shared writes of the peer.
+    pub(crate) lacks_no_shared_key: bool,
 }
 
 /// The inputs from which an [`Answer`] is built.
@@ -167,6 +171,7 @@ pub(crate) struct AnswerBuilder<'a, 'm> {
     pub(crate) missing: Vec<Missing<'a>>,
     /// The request of this host.
     pub(crate) request: Request<'a>,
+    pub(crate) vouching: Vouching,
 }
 
 impl AnswerBuilder<'_, '_> {
@@ -192,7 +197,7 @@ impl AnswerBuilder<'_, '_> {
             let peer = self.applied.peer;
             return Answer { again, peer, learned, features, ..Answer::default() };
         }
-        let AnswerBuilder { message, applied, summary, missing, request } = self;
+        let AnswerBuilder { message, applied, summary, missing, request, vouching } = self;
         let kind = if message.kind == Kind::Syn { Kind::SynAck } else { Kind::Ack };
         let peer = Some((message.sender.short, message.sender.generation));
         // `until` makes the peer request more updates, which is pointless in pull mode.
@@ -224,6 +229,7 @@ impl AnswerBuilder<'_, '_> {
             time_ms,
             progress,
             request,
+            vouching,
         };
         let EncodedMessage { bytes, has_updates, more, truncated, room_needed } =
             write(view, contents, applied.seed, terms);
@@ -270,7 +276,9 @@ impl AnswerBuilder<'_, '_> {
         if terms.is_stream() {
             return self.message.asks();
         }
-        let has_news = !self.missing.is_empty() || !self.request.is_empty();
+        let has_news = !self.missing.is_empty()
+            || !self.request.is_empty()
+            || !self.vouching.objections.is_empty();
         terms.budget > 0 && (self.message.kind == Kind::Syn || has_news)
     }
 }
@@ -314,6 +322,7 @@ struct Draft<'a> {
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
     request: Request<'a>,
+    vouching: Vouching,
 }
 
 /// An encoded message, and a summary of its contents.
@@ -331,8 +340,9 @@ struct EncodedMessage {
 
 /// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, announces, time_ms, progress, request } =
+    let Draft { kind, peer, missing, shared_first, until, announces, time_ms, progress, .. } =
         contents;
+    let Draft { request, vouching, .. } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
     let budget = terms.budget.max(MIN_BUDGET);
     let mut out = Writer::new(kind, view.cluster, view.sender(), budget);
@@ -374,6 +384,7 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     if let Some(time_ms) = time_ms {
         put_time(&mut out, time_ms);
     }
+    vouching.put(&mut out, view, seed);
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;

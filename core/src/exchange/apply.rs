@@ -58,7 +58,7 @@ pub(crate) fn apply(
     if updates.is_shared && updates.fragment.is_none() {
         // Spare a shared write the two lookups below. Among very many keys, each one is slow.
         let before = state.journal.changes();
-        let outcome = apply_shared(state, updates, short);
+        let outcome = apply_shared(state, updates, short, applied.peer);
         applied.is_news |= state.journal.changes() != before;
         return finish(state, updates, outcome);
     }
@@ -102,7 +102,12 @@ fn apply_with_retries(
 ) -> Outcome {
     let mut replaced = None;
     loop {
-        match try_apply(state, updates, short, replaced) {
+        let outcome = if updates.is_shared {
+            apply_shared(state, updates, short, applied.peer)
+        } else {
+            try_apply(state, updates, short, replaced)
+        };
+        match outcome {
             Outcome::FragmentLimit if applied.discarded_partials == MAX_DISCARDED_PARTIALS => {
                 return Outcome::Skipped;
             }
@@ -134,9 +139,6 @@ fn try_apply(
     short: ShortId,
     replaced: Option<ShortId>,
 ) -> Outcome {
-    if updates.is_shared {
-        return apply_shared(state, updates, short);
-    }
     let (max_version, catch_up) = match accept(state, updates, short, replaced.is_some()) {
         Ok(accepted) => accepted,
         Err(outcome) => return outcome,

@@ -14,11 +14,12 @@ pub(super) fn apply_shared(
     state: &mut State,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
+    peer: ShortId,
 ) -> Outcome {
     let key = updates.id;
     match (updates.entries.clone().next(), updates.fragment) {
-        (Some(entry), _) => apply_write(state, key, short, &entry),
-        (None, Some(fragment)) => apply_fragment(state, key, short, &fragment),
+        (Some(entry), _) => apply_write(state, key, short, &entry, peer),
+        (None, Some(fragment)) => apply_fragment(state, key, short, &fragment, peer),
         (None, None) => Outcome::Complete,
     }
 }
@@ -29,7 +30,13 @@ fn is_other_key(held: Option<&Replica>, key: &[u8]) -> bool {
 }
 
 /// Applies a complete (unfragmented or reassembled) write.
-fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>) -> Outcome {
+fn apply_write(
+    state: &mut State,
+    key: &[u8],
+    short: ShortId,
+    entry: &Entry<'_>,
+    peer: ShortId,
+) -> Outcome {
     let Some(write @ SharedValue { writer, value, end_ms }) = SharedValue::of(entry) else {
         return Outcome::Skipped;
     };
@@ -38,6 +45,10 @@ fn apply_write(state: &mut State, key: &[u8], short: ShortId, entry: &Entry<'_>)
         return Outcome::Skipped;
     }
     if held.is_some_and(|held| !held.loses_to(entry)) {
+        return Outcome::Complete;
+    }
+    if let Some(objection) = state.objection(short, held, entry.version, &write) {
+        state.view_mut().ledger.object(peer, objection);
         return Outcome::Complete;
     }
     if !state.would_remember_shared(short, entry) {
@@ -69,6 +80,7 @@ fn apply_fragment(
     key: &[u8],
     short: ShortId,
     fragment: &Fragment<'_>,
+    peer: ShortId,
 ) -> Outcome {
     let writer = SharedValue::writer_in(fragment.bytes).filter(|_| fragment.offset == 0);
     if is_other_key(state.at(short), key) || state.refuses(fragment.version, writer) {
@@ -91,7 +103,7 @@ fn apply_fragment(
     let outcome = match added {
         Some(Ok(Some(partial))) => {
             let whole = partial.whole().and_then(|bytes| fragments::entry(fragment.version, bytes));
-            whole.map_or(Outcome::Skipped, |entry| apply_write(state, key, short, &entry))
+            whole.map_or(Outcome::Skipped, |entry| apply_write(state, key, short, &entry, peer))
         }
         Some(Err(outcome)) => outcome,
         _ => Outcome::Complete,
@@ -122,7 +134,7 @@ mod tests {
         let stamp = crate::wire::shared::Stamp { lowest: time_ms << 18, bits: 18 };
         SharedValue { writer: b"w", end_ms: 0, value }.put(&mut bytes, key, stamp);
         let short = shared_short_id(state.cluster, key);
-        apply_write(state, key, short, &Entry::stored(&bytes, 0))
+        apply_write(state, key, short, &Entry::stored(&bytes, 0), 0)
     }
 
     #[test]

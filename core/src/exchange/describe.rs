@@ -14,6 +14,7 @@ use crate::replica::view::View;
 use crate::sketch::round_up_size;
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
 use crate::wire::digest::{self, DigestLine, Range};
+use crate::wire::ledger::Objection;
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, Writer, tag};
 use crate::wire::short::ShortId;
@@ -123,6 +124,7 @@ pub struct Opening {
     /// The version of this host's own map that the peer is known to have. The Syn includes the
     /// later updates, so that a change arrives with the first message.
     pub(crate) held: Option<u64>,
+    pub(crate) objections: Vec<Objection>,
     /// The seed of the random choices in the Syn.
     pub(crate) seed: u64,
 }

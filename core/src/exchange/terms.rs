@@ -11,7 +11,7 @@ use crate::frame::MAX_STREAM_MESSAGE;
 use crate::push::section::{Features, Push};
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::{Kind, Message, tag};
 use crate::wire::short::ShortId;
 
 /// The parameters for handling one message and its answer: the size limits, the sealing, and the
@@ -138,6 +138,7 @@ impl Terms {
         }
         if self.is_read_only() {
             (message.delta, message.pull) = (None, message.kind == Kind::Syn);
+            message.skipped.retain(|section| section.0 != tag::OBJECTIONS);
         }
         Ok(message)
     }

@@ -28,7 +28,7 @@ impl Host {
     /// Step 4 of handling a message: records signs of life and acknowledgements, and reacts to an
     /// id conflict or to the eviction of this host.
     pub fn learn(&mut self, message: &Message<'_>, answer: &Answer) {
-        let Learned { own, differences, sent, room_needed } = answer.learned;
+        let Learned { own, differences, sent, room_needed, .. } = answer.learned;
         if answer.is_for_follower {
             // The host believes nothing that a follower says. It notes only what it has sent.
             return self.note_sent(sent);
@@ -47,6 +47,7 @@ impl Host {
             Finding::BadCopy => self.request_renewal(),
         }
         self.note_refusal(message);
+        self.learn_ledger(message, answer);
         self.renew_if_due();
         self.peers.note_differences(differences);
         self.note_sent(sent);

@@ -54,7 +54,7 @@ impl Host {
         ttl: Option<Duration>,
     ) -> Result<u64, Error> {
         self.config().limits.check_op(Op { key, value: Some(value) })?;
-        let now = self.state.shared_time();
+        let now = self.write_time();
         let end_ms = |ttl| millis(now).saturating_add(millis(ttl)).clamp(1, MAX_VERSION);
         self.write_shared(key, Some(value), ttl.map_or(0, end_ms), now)
     }
@@ -63,7 +63,8 @@ impl Host {
     /// at this host.
     ///
     /// The host of a node writes the delete in either case, because the value may not have arrived
-    /// yet. Any other host changes nothing if it returns `None`.
+    /// yet. Any other host changes nothing if it returns `None`, unless it drops a value that it
+    /// has set aside.
     ///
     /// # Errors
     ///
@@ -88,7 +89,7 @@ impl Host {
     /// Deletes the value that a shared key has here. A node also deletes the values that have not
     /// arrived yet, if they were written before the time `until`.
     fn delete_shared_until(&mut self, key: &[u8], until: Duration) -> Result<Option<u64>, Error> {
-        let now = self.state.shared_time();
+        let now = self.write_time();
         let held = self.written_shared(key, self.state.shared_copy(key));
         let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
         let (remembered, max) = (&self.state.remembered, self.config().remembered);
@@ -102,7 +103,7 @@ impl Host {
         let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, Replica::gossiped_version).max(floor) < version_at(until);
-        if is_possible {
+        if is_possible || held.is_some_and(Replica::is_set_aside) {
             self.write_shared(key, None, end_ms, now.min(until))?;
         }
         Ok(None)
@@ -142,7 +143,12 @@ impl Host {
         let (elapsed_ms, max) = (self.state.elapsed_ms, self.config().remembered);
         let refusals = self.state.refusals.clone();
         let ahead = self.state.remembered.ahead_len() as u64;
-        self.state.losses.take_warnings(elapsed_ms, max, ahead, &refusals)
+        let mut warnings = self.state.losses.take_warnings(elapsed_ms, max, ahead, &refusals);
+        let has_set_aside = self.state.remembered.dead().is_some();
+        if !core::mem::replace(&mut self.state.losses.has_set_aside, has_set_aside) {
+            warnings.extend(self.set_aside_problem());
+        }
+        warnings
     }
 
     /// Returns only the warning about writes of this host that a wrong time may have cost. The
@@ -175,6 +181,16 @@ impl Host {
         self.view().refusals.last.as_deref()
     }
 
+    /// Reads the clock for a shared write.
+    fn write_time(&mut self) -> Duration {
+        let now = self.state.shared_time();
+        let is_applied = self.durable.as_ref().is_none_or(|durable| durable.shared.is_empty());
+        if is_applied && !self.is_untimed() {
+            self.state.note_write_time(version_at(now));
+        }
+        now
+    }
+
     /// Returns the newest write of a shared key: either the visible one, `shown`, or an unsaved
     /// one.
     fn written_shared<'a>(&'a self, key: &[u8], shown: Option<&'a Replica>) -> Option<&'a Replica> {
@@ -188,6 +204,18 @@ impl Host {
 
     fn write_shared(
         &mut self,
+        key: &[u8],
+        value: Option<&[u8]>,
+        end_ms: u64,
+        now: Duration,
+    ) -> Result<u64, Error> {
+        self.write_shared_above(0, key, value, end_ms, now)
+    }
+
+    /// Writes a shared key. A permanent value gets a version above `floor`.
+    pub(super) fn write_shared_above(
+        &mut self,
+        floor: u64,
         key: &[u8],
         value: Option<&[u8]>,
         end_ms: u64,
@@ -210,13 +238,24 @@ impl Host {
         // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
-        let floor =
-            if is_permanent { 0 } else { self.state.remembered.floor(end_ms, config.remembered) };
+        let floor = if is_permanent {
+            floor
+        } else {
+            self.state.remembered.floor(end_ms, config.remembered)
+        };
         let stamp = self.stamp(now, held, floor, value.is_none())?;
 
         let mut bytes = Vec::new();
         let written = SharedValue { writer: self.id(), end_ms, value };
         let version = written.put(&mut bytes, key, stamp);
+        // Peers would take a new value for a dead one if the ledger covered it. That can happen
+        // only after the clock was set back.
+        if is_permanent
+            && self.state.shares_ledger()
+            && let Some(floor) = self.state.ledger.covered_until(self.state.own_short(), version)
+        {
+            return self.write_shared_above(floor, key, value, end_ms, now);
+        }
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
         let entry = Entry::stored(&bytes, 0);
         self.state.check_shared_limits(shown, key, &entry)?;
@@ -225,6 +264,7 @@ impl Host {
             self.state.losses.untimed.add(value.is_some() && end_ms > 0 || self.durable.is_some());
         }
         let Host { state, durable, outbox, .. } = self;
+        state.note_own_write(version);
         state.shared_writes += 1;
         if let Some(durable) = durable {
             let mut copy = Replica::new_shared(key);

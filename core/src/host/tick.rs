@@ -46,6 +46,7 @@ impl Host {
             self.withhold_future_writes();
         }
         self.state.release_future_writes();
+        self.state.settle_ledger();
         let now_ms = clock.now_ms;
         self.state.view_mut().elapsed_ms += clock.step_ms;
         self.renew_if_due();

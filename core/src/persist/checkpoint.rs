@@ -5,9 +5,10 @@ use alloc::vec::Vec;
 
 use crate::host::Host;
 use crate::persist::saving::stored_view;
-use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines};
+use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
+use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::short::ShortId;
 
@@ -67,14 +68,17 @@ impl Checkpoint {
             put_deadlines(&mut next, &view.expiry);
         }
         let mut others = view.all_others();
-        core::iter::from_fn(move || {
+        let mut ledger = Vec::new();
+        put_ledger(&mut ledger, view, None);
+        let copies = core::iter::from_fn(move || {
             while next.len() < CHUNK_LEN
                 && let Some((_, copy)) = others.next()
             {
                 put_copy(&mut next, copy);
             }
             (!next.is_empty()).then(|| core::mem::take(&mut next))
-        })
+        });
+        copies.chain((!ledger.is_empty()).then_some(ledger))
     }
 }
 
@@ -84,12 +88,14 @@ struct CopySummary {
     reached: (u64, u64),
     gc_version: u64,
     is_plain: bool,
+    is_set_aside: bool,
 }
 
 impl CopySummary {
     fn of(copy: &Replica) -> Self {
         let Replica { gc_version, .. } = *copy;
-        CopySummary { reached: copy.reached(), gc_version, is_plain: copy.is_plain() }
+        let (is_plain, is_set_aside) = (copy.is_plain(), copy.is_set_aside());
+        CopySummary { reached: copy.reached(), gc_version, is_plain, is_set_aside }
     }
 
     /// Returns whether the copy has only received more entries since `before`.
@@ -105,6 +111,7 @@ impl CopySummary {
 pub struct StoredCopies {
     summaries: BTreeMap<ShortId, CopySummary>,
     clock: Option<Clock>,
+    ledger: LedgerMark,
 }
 
 impl StoredCopies {
@@ -112,7 +119,8 @@ impl StoredCopies {
     pub fn new(checkpoint: &Checkpoint) -> Self {
         let summaries =
             checkpoint.view.all_others().map(|(short, copy)| (short, CopySummary::of(copy)));
-        StoredCopies { summaries: summaries.collect(), clock: checkpoint.view.clock }
+        let (clock, ledger) = (checkpoint.view.clock, checkpoint.view.ledger_mark());
+        StoredCopies { summaries: summaries.collect(), clock, ledger }
     }
 
     /// Returns the records that bring the store up to date with `view`, or no bytes if it is up to
@@ -134,6 +142,8 @@ impl StoredCopies {
                 _ => put_copy(&mut out, copy),
             }
         }
+        put_ledger(&mut out, view, Some(self.ledger));
+        self.ledger = view.ledger_mark();
         if let Some(clock) = view.clock.filter(|clock| Some(*clock) != self.clock) {
             Record::Clock(clock).put(&mut out);
             self.clock = Some(clock);

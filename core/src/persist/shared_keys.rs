@@ -5,8 +5,9 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::record::{Record, put_copy};
+use crate::record::{Record, put_copy, put_ledger};
 use crate::replica::copy::Replica;
+use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::reader::Reader;
 
@@ -15,12 +16,12 @@ const GROUP_BYTES: usize = 64 << 10;
 
 /// A point in the changes of a host's shared keys. It is valid only for that host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct SharedPosition(u64);
+pub struct SharedPosition(u64, LedgerMark);
 
 impl SharedPosition {
     /// The position after all changes so far.
     pub fn now(host: &mut Host) -> Self {
-        SharedPosition(host.state.journal.issue())
+        SharedPosition(host.state.journal.issue(), host.state.ledger_mark())
     }
 }
 
@@ -28,10 +29,13 @@ fn has_write(copy: &Replica) -> bool {
     copy.is_shared && copy.max_version > 0
 }
 
-/// Returns the records of all shared keys, including deleted ones, in groups.
+/// Returns the records of all shared keys, including deleted ones, in groups. The last group can
+/// be the host's record of the values that were replaced, which keeps them from returning.
 pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
     let mut copies = view.shared_copies().filter(|(_, copy)| has_write(copy));
-    core::iter::from_fn(move || {
+    let mut ledger = Vec::new();
+    put_ledger(&mut ledger, view, None);
+    let keys = core::iter::from_fn(move || {
         let mut out = Vec::new();
         while out.len() < GROUP_BYTES
             && let Some((_, copy)) = copies.next()
@@ -39,7 +43,8 @@ pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
             put_copy(&mut out, copy);
         }
         (!out.is_empty()).then_some(out)
-    })
+    });
+    keys.chain((!ledger.is_empty()).then_some(ledger))
 }
 
 /// Returns the records of the shared keys that have changed since `position`, and advances it.
@@ -55,16 +60,32 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
             put_copy(&mut out, copy);
         }
     }
+    put_ledger(&mut out, host.view(), Some(position.1));
     *position = to;
     Some(out)
 }
 
-/// Adds the shared keys in `records` to the host, except where it has newer writes.
+/// Adds the shared keys in `records` to the host, except where it has newer writes. Pass all
+/// records of a store, in their order. If some are lost, use [`salvage_shared`].
 ///
 /// # Errors
 ///
 /// [`Error::Malformed`] at the first invalid record. The earlier ones are applied.
 pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
+    adopt(host, records, true)
+}
+
+/// Like [`adopt_shared`], for a store that has lost some records. The host then does not take the
+/// missing keys for deleted ones.
+///
+/// # Errors
+///
+/// The same as for [`adopt_shared`].
+pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
+    adopt(host, records, false)
+}
+
+fn adopt(host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
     let mut reader = Reader::new(records);
     while !reader.is_empty() {
         let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
@@ -72,7 +93,9 @@ pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
             is_copy.then(|| Replica::read(&mut reader, host.state.settings())).transpose()?;
         let copy =
             copy.filter(has_write).ok_or(Error::Malformed("a record is not a shared key"))?;
-        host.state.adopt_shared(&copy);
+        if is_whole || !copy.is_ledger() {
+            host.state.adopt_shared(&copy);
+        }
     }
     Ok(())
 }

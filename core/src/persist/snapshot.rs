@@ -33,9 +33,11 @@ pub fn snapshot(view: &View) -> Vec<u8> {
     out.extend_from_slice(&view.cluster.to_be_bytes());
     out.push(u8::from(now_ms.is_some()));
     varint::put(&mut out, now_ms.unwrap_or(0).min(MAX_GENERATION));
-    varint::put(&mut out, 1 + view.all_others().count() as u64);
+    let ledger = view.stored_ledger(None);
+    varint::put(&mut out, (1 + view.all_others().count() + ledger.iter().len()) as u64);
     view.own().put(&mut out);
     view.all_others().for_each(|(_, copy)| copy.put(&mut out));
+    ledger.iter().for_each(|ledger| ledger.put(&mut out));
     view.expiry.put(&mut out);
     let crc = crc32c(&out);
     out.extend_from_slice(&crc.to_le_bytes());
@@ -127,7 +129,7 @@ impl Host {
         host.reset_instance_id();
         for _ in 1..count {
             let copy = Replica::read(&mut reader, host.state.settings())?;
-            if host.state.at(host.state.short_of(&copy)).is_some() {
+            if !copy.is_ledger() && host.state.at(host.state.short_of(&copy)).is_some() {
                 return Err(MALFORMED);
             }
             if copy.is_shared {

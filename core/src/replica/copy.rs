@@ -62,6 +62,8 @@ pub(crate) enum Withheld {
     Displaced,
     /// The time of the write is too far ahead of the host's clock.
     Ahead,
+    /// The value is set aside: a write that hosts have forgotten has replaced it.
+    Dead,
 }
 
 /// One copy of a participant's state. A large log is copy-on-write, so cloning is cheap.

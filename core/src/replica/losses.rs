@@ -83,6 +83,8 @@ pub(crate) struct Losses {
     pub(crate) untimed: Untimed,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,
+    /// Whether some keys were set aside at the last check.
+    pub(crate) has_set_aside: bool,
 }
 
 impl Losses {

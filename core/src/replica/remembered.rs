@@ -61,6 +61,8 @@ pub(crate) struct Remembered {
     displaced: Sorted,
     /// The keys that are [`Withheld::Ahead`], sorted by version.
     ahead: Sorted,
+    /// The keys that are [`Withheld::Dead`], sorted by version.
+    dead: Sorted,
     /// The latest time of arrival in `expiring`.
     last_arrival_ms: u64,
     /// The value of `last_arrival_ms` when [`note_arrival`](Remembered::note_arrival) last found a
@@ -99,6 +101,7 @@ impl Remembered {
         match withheld {
             Some(Withheld::Displaced) => set(&mut self.displaced, end_ms),
             Some(Withheld::Ahead) => set(&mut self.ahead, version),
+            Some(Withheld::Dead) => set(&mut self.dead, version),
             None if end_ms > 0 && is_listed => drop(self.expiring.insert((version, short), 0)),
             None if end_ms > 0 => drop(self.expiring.remove(&(version, short))),
             None if !has_value => set(&mut self.deleted, version),
@@ -142,9 +145,9 @@ impl Remembered {
     }
 
     /// Returns the next key to forget: the oldest one of a list that has more than `max` keys.
-    pub(crate) fn surplus(&self, max: usize) -> Option<ShortId> {
+    pub(crate) fn surplus(&self, max: usize) -> Option<(u64, ShortId)> {
         let len = max.saturating_add(1);
-        self.oldest(0, len).or_else(|| self.oldest(1, len)).map(|(_, short)| short)
+        self.oldest(0, len).or_else(|| self.oldest(1, len))
     }
 
     /// Returns the displaced key that expires first, if it has expired or there are more than
@@ -157,6 +160,11 @@ impl Remembered {
     /// The number of keys that are [`Withheld::Ahead`].
     pub(crate) fn ahead_len(&self) -> usize {
         self.ahead.len()
+    }
+
+    /// The number of keys that are [`Withheld::Dead`], and the newest of them.
+    pub(crate) fn dead(&self) -> Option<(usize, ShortId)> {
+        self.dead.last().map(|(_, short)| (self.dead.len(), *short))
     }
 
     /// The lowest version among the keys that are [`Withheld::Ahead`], and its key.
@@ -219,7 +227,7 @@ mod tests {
 
         all.change(2, Some(retention(20, 500, true)), Some(retention(21, 500, false)));
         all.change(4, None, Some(retention(15, 900, true)));
-        assert_eq!(all.surplus(1), Some(4), "it has the lowest version of the expiring keys");
+        assert_eq!(all.surplus(1), Some((15, 4)), "it has the lowest version of the expiring keys");
     }
 
     #[test]

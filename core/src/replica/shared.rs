@@ -6,7 +6,7 @@
 use core::cmp::Ordering;
 
 use crate::log::index::KeyHasher;
-use crate::replica::copy::Replica;
+use crate::replica::copy::{Replica, Withheld};
 use crate::replica::tie_cache::TieCache;
 use crate::wire::entry::Entry;
 use crate::wire::shared::{SharedValue, tie};
@@ -20,6 +20,11 @@ impl Replica {
     /// Returns whether this copy stores the shared key `key`.
     pub(crate) fn is_shared_key(&self, key: &[u8]) -> bool {
         self.is_shared && *self.id == *key
+    }
+
+    /// Returns whether this is a shared key whose value is set aside.
+    pub(crate) const fn is_set_aside(&self) -> bool {
+        matches!(self.withheld, Some(Withheld::Dead))
     }
 
     /// Replaces the entry of this shared key. No history is kept, because each host sees a

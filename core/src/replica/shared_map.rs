@@ -10,6 +10,7 @@ use crate::replica::copy::{COPY_COST, Replica, Settings, Withheld};
 use crate::replica::losses::Overruled;
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
+use crate::replica::set_aside::Successor;
 use crate::replica::state::{OtherUsage, State};
 use crate::replica::time_source::TimeSource;
 use crate::replica::view::View;
@@ -61,7 +62,8 @@ impl View {
     ) -> Option<&'a [u8]> {
         // A program that sets the clock itself vouches for it. A node must also work on a machine
         // that starts with a wrong clock.
-        let is_hidden = copy.withheld == Some(Withheld::Ahead) && self.time_source.is_none();
+        let is_hidden = copy.withheld == Some(Withheld::Ahead) && self.time_source.is_none()
+            || copy.is_set_aside();
         let write = copy.shared().filter(|_| !is_hidden)?;
         write.value.filter(|_| write.end_ms == 0 || now() < write.end_ms)
     }
@@ -113,13 +115,20 @@ impl State {
     }
 
     fn put(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>, withheld: Option<Withheld>) {
+        let successor = Successor::new(self, entry);
         let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
+            let replaced = successor.replaces(copy);
             copy.set_shared_entry(entry, settings.hasher);
             copy.withheld = withheld;
+            replaced
         };
-        if self.change(short, hold).is_none() {
-            self.insert(short, Replica::new_shared(key));
-            self.change(short, hold);
+        match self.change(short, hold) {
+            Some(Some((writer, version))) => self.note_replaced(short, writer, version),
+            Some(None) => {}
+            None => {
+                self.insert(short, Replica::new_shared(key));
+                self.change(short, hold);
+            }
         }
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if self.clock.is_none() {
@@ -132,17 +141,29 @@ impl State {
     /// have sent that one while the disk was busy.
     pub(crate) fn adopt_shared(&mut self, stored: &Replica) {
         let short = self.short_of(stored);
-        let Some(entry) = stored.shared_entry() else {
+        let Some((entry, write)) = stored.shared_entry().zip(stored.shared()) else {
             return;
         };
+        if stored.is_ledger() {
+            return self.adopt_ledger(stored);
+        }
+        let held = self.at(short);
+        if stored.is_set_aside() || self.objection(short, held, entry.version, &write).is_some() {
+            let is_wanted =
+                |held: &Replica| held.is_shared_key(&stored.id) && held.order() <= stored.order();
+            if held.is_none_or(is_wanted) {
+                self.put(short, &stored.id, &entry, Some(Withheld::Dead));
+            }
+            return;
+        }
         // The clock may have been set back since either write was made.
         let is_ahead = |copy: &Replica| self.too_far_ahead(copy.max_version).is_some();
         let is_withheld = is_ahead(stored);
-        if let Some(held) = self.at(short) {
+        if let Some(held) = held {
             if !held.is_shared_key(&stored.id) {
                 return;
             }
-            let is_absent = held.withheld.is_some() || is_ahead(held);
+            let is_absent = !held.is_set_aside() && (held.withheld.is_some() || is_ahead(held));
             let is_wanted = if is_withheld {
                 held.order() <= stored.order()
             } else {

@@ -32,12 +32,22 @@ impl View {
     /// Returns the newest write of a shared key.
     #[doc(hidden)]
     pub fn shared_write(&self, key: &[u8]) -> Option<SharedWrite<'_>> {
-        write_of(self.shared_copy(key)?)
+        write_of(self.shared_copy(key).filter(|copy| !copy.is_set_aside())?)
     }
 
     /// Returns the newest write of each shared key, in no particular order.
     #[doc(hidden)]
     pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
-        self.shared_copies().filter_map(|(_, copy)| write_of(copy))
+        self.shared_copies()
+            .filter(|(_, copy)| !copy.is_set_aside())
+            .filter_map(|(_, copy)| write_of(copy))
+    }
+
+    /// Returns the values that are set aside, in no particular order.
+    #[doc(hidden)]
+    pub fn set_aside_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
+        self.shared_copies()
+            .filter(|(_, copy)| copy.is_set_aside())
+            .filter_map(|(_, copy)| write_of(copy))
     }
 }

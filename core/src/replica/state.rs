@@ -12,6 +12,7 @@ use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
 use crate::replica::excess::Excess;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
+use crate::replica::ledger::{Ledger, OwnWrites};
 use crate::replica::losses::Losses;
 use crate::replica::member_state::MemberState;
 use crate::replica::refusal::Refusals;
@@ -64,6 +65,7 @@ pub(crate) struct State {
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
+    pub(crate) own_writes: OwnWrites,
     pub(crate) losses: Losses,
     /// The last received update that has exceeded a limit.
     pub(crate) excess: Option<Excess>,
@@ -98,6 +100,7 @@ impl State {
                 former: Arc::default(),
                 shared: Table::default(),
                 newest_shared: 0,
+                ledger: Ledger::default(),
                 refusals: Refusals::default(),
                 clock: None,
                 time_source: None,
@@ -113,6 +116,7 @@ impl State {
             refusals: 0,
             departed: BTreeSet::new(),
             remembered: Remembered::default(),
+            own_writes: OwnWrites::default(),
             losses: Losses::default(),
             excess: None,
             shared_writes: 0,

@@ -8,7 +8,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::replica::copy::{Replica, Settings};
+use crate::replica::copy::{Replica, Settings, Withheld};
 use crate::replica::extras::MissedCompaction;
 use crate::replica::state::State;
 use crate::replica::status::Status;
@@ -20,6 +20,9 @@ use crate::wire::varint;
 
 /// The value of the status byte that marks a copy as a shared key.
 const SHARED: u8 = 3;
+
+/// The stored generation of a shared key that is set aside. Earlier releases ignore it.
+const SET_ASIDE: u64 = 1;
 
 const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
 
@@ -38,7 +41,7 @@ impl Replica {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.id.len() as u64);
         out.extend_from_slice(&self.id);
-        varint::put(out, self.generation);
+        varint::put(out, if self.is_set_aside() { SET_ASIDE } else { self.generation });
         out.push(if self.is_shared { SHARED } else { self.status as u8 });
         for version in [self.max_version, self.gc_version, self.horizon] {
             varint::put(out, version);
@@ -116,6 +119,9 @@ impl Replica {
             || (copy.is_shared && !is_one_write)
         {
             return Err(MALFORMED);
+        }
+        if copy.generation == SET_ASIDE && copy.shared().is_some_and(|write| write.is_permanent()) {
+            (copy.generation, copy.withheld) = (0, Some(Withheld::Dead));
         }
         copy.max_version = max_version;
         copy.mark_compacted(gc_version);

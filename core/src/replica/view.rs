@@ -15,6 +15,7 @@ use crate::random;
 use crate::replica::clock::Clock;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::expiry::{Deadlines, Expiry};
+use crate::replica::ledger::Ledger;
 use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
@@ -71,6 +72,7 @@ pub struct View {
     pub(super) shared: Table,
     /// The highest version of any shared key so far.
     pub(super) newest_shared: u64,
+    pub(crate) ledger: Ledger,
     pub(crate) refusals: Refusals,
     /// `None` until the program sets the clock.
     pub(crate) clock: Option<Clock>,

@@ -16,7 +16,9 @@ impl State {
     /// `Config::remembered`. Those that still have a value are withheld, and the others forgotten.
     pub(crate) fn forget_shared(&mut self) {
         let max = self.config.remembered;
-        while let Some(short) = self.remembered.surplus(max) {
+        while let Some((version, short)) = self.remembered.surplus(max) {
+            let ledger = &mut self.view_mut().ledger;
+            ledger.forgotten = ledger.forgotten.max(version);
             let is_live = self.at(short).is_some_and(|copy| self.shared_value(copy).is_some());
             self.losses.dropped.count += u64::from(is_live);
             // Without a clock, a withheld key might never expire.
@@ -53,7 +55,8 @@ impl State {
             return Vec::new();
         }
         let ahead = self.shared_copies().filter(|(_, copy)| {
-            copy.withheld != Some(Withheld::Ahead) && self.too_far_ahead(copy.max_version).is_some()
+            matches!(copy.withheld, None | Some(Withheld::Displaced))
+                && self.too_far_ahead(copy.max_version).is_some()
         });
         let ahead: Vec<ShortId> = ahead.map(|(short, _)| short).collect();
         for short in &ahead {

@@ -41,6 +41,9 @@ pub(crate) mod tag {
     /// And these. They count only in a push.
     pub(crate) const QUESTION: u64 = 30;
     pub(crate) const RECEIPT: u64 = 32;
+    /// And these, which a host reads when it applies the message and learns from it.
+    pub(crate) const LEDGER: u64 = 34;
+    pub(crate) const OBJECTIONS: u64 = 36;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

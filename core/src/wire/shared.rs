@@ -49,6 +49,11 @@ impl<'a> SharedValue<'a> {
         SharedValue::read(stored(entry)?)
     }
 
+    /// Whether the write sets a value without a TTL.
+    pub(crate) const fn is_permanent(&self) -> bool {
+        self.value.is_some() && self.end_ms == 0
+    }
+
     /// Extracts the writer's id from a prefix of an encoded entry. Returns `None` if the prefix is
     /// too short or malformed.
     pub(crate) fn writer_in(start: &'a [u8]) -> Option<&'a [u8]> {

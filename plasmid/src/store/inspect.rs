@@ -86,7 +86,7 @@ fn keys(bytes: &[u8]) -> Result<Inspection, FileError> {
     let (contents, mut host) = (keys_file::read(bytes)?, empty_host()?);
     let mut damage = contents.damaged_at.map(|at| FileError::Damaged { at: at as u64 });
     for records in contents.records {
-        let result = persist::adopt_shared(&mut host, records);
+        let result = persist::salvage_shared(&mut host, records);
         damage = damage.or(result.err().map(malformed));
     }
     Ok(Inspection::new("keys of a data directory", keys_file::FORMAT, host.view(), damage))

@@ -3,6 +3,7 @@
 //! To try other schedules: `RUNS=100000 SEED=50000 cargo test -p plasmid-tests --test convergence`.
 
 mod copies;
+mod forgotten;
 mod large_rounds;
 mod long_schedules;
 mod shared_map;

@@ -33,6 +33,7 @@ mod copies;
 mod counterexamples;
 mod fingerprint;
 mod fingerprint_set;
+mod forgotten;
 mod guards;
 mod invariants;
 mod necessity;

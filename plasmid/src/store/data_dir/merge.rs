@@ -75,7 +75,12 @@ impl Merge {
                 keys_file::read(&bytes).map_err(|error| Error::file(Some(path), error))?;
             damaged_at = contents.damaged_at;
             for records in contents.records {
-                if host.write(|host| persist::adopt_shared(host, records))?.is_err() {
+                let adopt = if damaged_at.is_some() {
+                    persist::salvage_shared
+                } else {
+                    persist::adopt_shared
+                };
+                if host.write(|host| adopt(host, records))?.is_err() {
                     damaged_at.get_or_insert(records.as_ptr().addr() - bytes.as_ptr().addr());
                 }
             }

@@ -1,5 +1,6 @@
 //! The path of a data directory, and the names of one cluster's files in it.
 
+use std::cmp::Reverse;
 use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -39,7 +40,8 @@ impl Place {
         Ok(self.path.join(format!("{}{:016x}", self.prefix, random()?)))
     }
 
-    /// The complete and the unfinished files of this cluster.
+    /// The complete and the unfinished files of this cluster. The newest come first, because they
+    /// can show that a key in an older file was deleted.
     pub(super) fn list(&self) -> Result<Vec<PathBuf>, Error> {
         let failed = |error| self.error("read", &error);
         let mut paths = Vec::new();
@@ -50,6 +52,8 @@ impl Place {
             };
             paths.extend(name.to_str().is_some_and(is_ours).then(|| self.path.join(&name)));
         }
+        let modified = |path: &PathBuf| fs::metadata(path).and_then(|file| file.modified()).ok();
+        paths.sort_by_cached_key(|path| Reverse(modified(path)));
         Ok(paths)
     }
 

@@ -1,0 +1,153 @@
+//! Keeps the [ledger](super::ledger) as shared keys change, and sets the dead values aside.
+//!
+//! A host refuses a dead value, and objects to the peer that has sent it. That peer then withholds
+//! the value and hides it from readers, but keeps it.
+
+use alloc::format;
+use alloc::string::String;
+
+use crate::replica::copy::{Replica, Withheld};
+use crate::replica::ledger::OwnWrites;
+use crate::replica::state::State;
+use crate::replica::view::View;
+use crate::wire::entry::Entry;
+use crate::wire::ledger::{Objection, Span};
+use crate::wire::shared::{HASH_BITS, SharedValue};
+use crate::wire::short::{ShortId, short_id};
+
+/// If a writer replaces its own value within a minute, other hosts leave that to its ledger.
+const SOON: u64 = 60_000 << HASH_BITS;
+
+/// A step of the clock by more than an hour can be a jump over the writes of an earlier process.
+const JUMP: u64 = 3_600_000 << HASH_BITS;
+
+impl View {
+    /// Whether the ledger belongs in messages and files. A node shares it from the start, because
+    /// all members can be replaced between a delete and the time when it is forgotten.
+    pub(crate) fn shares_ledger(&self) -> bool {
+        let ledger = &self.ledger;
+        !ledger.is_empty()
+            && (ledger.forgotten > 0 || ledger.is_inherited || self.time_source.is_some())
+    }
+
+    /// Returns the objection to a write that would replace `held`, if it is a dead value.
+    pub(crate) fn objection(
+        &self,
+        key: ShortId,
+        held: Option<&Replica>,
+        version: u64,
+        write: &SharedValue<'_>,
+    ) -> Option<Objection> {
+        match held.map(|held| (held.withheld, held.max_version)) {
+            _ if !write.is_permanent() => None,
+            Some((Some(Withheld::Dead), dead)) if version <= dead => {
+                Some(Objection { key, version, span: (version, version) })
+            }
+            _ if version >= self.ledger.forgotten => None,
+            Some((withheld, held)) if held == version || withheld == Some(Withheld::Ahead) => None,
+            _ => self.ledger.judge(key, self.short(write.writer), version),
+        }
+    }
+}
+
+impl State {
+    /// Records the clock as a version, before a shared write. All earlier writes must be applied.
+    pub(crate) fn note_write_time(&mut self, now: u64) {
+        let steady = &mut self.own_writes_now().steady;
+        let is_steady = steady.1 > 0 && now.wrapping_sub(steady.1) <= JUMP;
+        *steady = (if is_steady { steady.0 } else { now }, now);
+    }
+
+    /// Records the version of a shared write of this process.
+    pub(crate) fn note_own_write(&mut self, version: u64) {
+        let versions = &mut self.own_writes_now().versions;
+        let (lowest, highest) = versions.unwrap_or((version, version));
+        *versions = Some((lowest.min(version), highest.max(version)));
+    }
+
+    fn own_writes_now(&mut self) -> &mut OwnWrites {
+        let writer = self.own_short();
+        if self.own_writes.writer != writer {
+            self.own_writes = OwnWrites { writer, ..OwnWrites::default() };
+        }
+        &mut self.own_writes
+    }
+
+    /// Records that a newer write has replaced the permanent value of `key` with this version.
+    pub(super) fn note_replaced(&mut self, key: ShortId, writer: ShortId, version: u64) {
+        let (own, ledger) = (self.own_writes, &mut self.view_mut().ledger);
+        let span = Span { key, writer, from: version, to: version };
+        if writer != own.writer || !(own.steady.0..own.steady.1).contains(&version) {
+            return ledger.add(span);
+        }
+        let is_steady = |span: &Span| own.steady.0 <= span.from && span.to < own.steady.1;
+        match &mut ledger.own {
+            Some(held) if held.writer == writer && is_steady(held) => {
+                (held.from, held.to) = (held.from.min(version), held.to.max(version));
+            }
+            held => held.replace(Span { key: 0, ..span }).into_iter().for_each(|s| ledger.add(s)),
+        }
+    }
+
+    /// Brings the ledger up to date, before it is sent or stored.
+    pub(crate) fn settle_ledger(&mut self) {
+        let is_doubtful = self.remembered.ahead_len() > 0;
+        if self.shares_ledger() {
+            let ledger = &mut self.view_mut().ledger;
+            ledger.is_doubtful = is_doubtful;
+            ledger.settle();
+        }
+    }
+
+    /// Sets a permanent value aside.
+    pub(crate) fn set_aside(&mut self, key: ShortId) {
+        self.change(key, |copy, _, _| copy.withheld = Some(Withheld::Dead));
+    }
+
+    /// Describes the keys that are set aside, if there are any.
+    pub(crate) fn set_aside_problem(&self) -> Option<String> {
+        let (count, newest) = self.remembered.dead()?;
+        let key = self.at(newest)?.id.escape_ascii();
+        let keys = match count {
+            1 => format!("1 shared key, '{key}', is"),
+            _ => format!("{count} shared keys, such as '{key}', are"),
+        };
+        Some(format!(
+            "{keys} set aside: this host had an old value, which the cluster has deleted or \
+             replaced meanwhile. Run `plasmid inspect FILE --set-aside --export` on its file or \
+             snapshot to get the values. Delete a key to drop it, or set it again"
+        ))
+    }
+}
+
+/// A write that is about to be stored.
+#[derive(Clone, Copy)]
+pub(super) struct Successor<'a> {
+    version: u64,
+    write: Option<SharedValue<'a>>,
+    /// The short id of the host, if it is the writer.
+    own: Option<ShortId>,
+    cluster: u64,
+}
+
+impl<'a> Successor<'a> {
+    #[inline]
+    pub(super) fn new(view: &View, entry: &Entry<'a>) -> Self {
+        let write = SharedValue::of(entry);
+        let own = write.is_some_and(|write| write.writer == view.id()).then(|| view.own_short());
+        Successor { version: entry.version, write, own, cluster: view.cluster }
+    }
+
+    /// Returns the writer and the version of `held`, if the ledger must record its replacement.
+    #[inline]
+    pub(super) fn replaces(&self, held: &Replica) -> Option<(ShortId, u64)> {
+        let age = self.version.checked_sub(held.max_version).filter(|age| *age > 0)?;
+        let old = held.shared().filter(|old| old.is_permanent() && held.withheld.is_none())?;
+        let writer = match (self.write.filter(|new| new.writer == old.writer), self.own) {
+            (Some(_), Some(own)) => own,
+            (Some(new), None) if new.is_permanent() && age < SOON => return None,
+            _ => short_id(self.cluster, old.writer),
+        };
+        Some((writer, held.max_version))
+    }
+}

@@ -1,0 +1,162 @@
+//! The table of a ledger: a bounded set of [`Span`]s.
+//!
+//! Its contents depend only on the spans that were added, and not on their order. So hosts that
+//! exchange their tables end up with equal ones.
+
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+use core::cmp::Reverse;
+
+use crate::wire::ledger::{Outline, Span};
+use crate::wire::short::ShortId;
+
+/// The number of spans that every host keeps. It is part of the protocol.
+pub(crate) const MAX_SPANS: usize = 8192;
+
+/// The place of a span in the table: (key, 0, 0), or (0, writer, from).
+type Place = (ShortId, ShortId, u64);
+
+const fn place(span: &Span) -> Place {
+    if span.key == 0 { (0, span.writer, span.from) } else { (span.key, 0, 0) }
+}
+
+fn hash(span: &Span) -> u64 {
+    [span.key, span.writer, span.from, span.to].into_iter().fold(0, |hash: u64, word| {
+        (hash.rotate_left(29) ^ word).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(32)
+    })
+}
+
+/// The spans of one writer do not overlap, and a key has at most one span.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Spans {
+    /// Each span has the value of `changes` after its last change.
+    all: BTreeMap<Place, (Span, u64)>,
+    checksum: u64,
+    pub(crate) changes: u64,
+    /// The value of `changes` at the last [`trim`](Spans::trim).
+    trimmed: u64,
+}
+
+impl Spans {
+    pub(crate) fn outline(&self) -> Outline {
+        Outline { checksum: self.checksum, len: self.all.len() as u64 }
+    }
+
+    /// The spans that have changed since the table had made `changes` changes.
+    pub(crate) fn since(&self, changes: u64) -> impl Iterator<Item = Span> + Clone {
+        self.all.values().filter(move |(_, at)| *at > changes).map(|(span, _)| *span)
+    }
+
+    /// The last span of `writer` that starts at or before `version`.
+    pub(crate) fn last_of(&self, writer: ShortId, version: u64) -> Option<Span> {
+        self.all.range((0, writer, 0)..=(0, writer, version)).next_back().map(|(_, held)| held.0)
+    }
+
+    /// The span of `writer` that covers `version`.
+    pub(crate) fn of_writer(&self, writer: ShortId, version: u64) -> Option<Span> {
+        self.last_of(writer, version).filter(|span| version <= span.to)
+    }
+
+    pub(crate) fn of_key(&self, key: ShortId) -> Option<Span> {
+        self.all.get(&(key, 0, 0)).map(|held| held.0)
+    }
+
+    fn is_within_writer(&self, span: &Span) -> bool {
+        self.of_writer(span.writer, span.from).is_some_and(|held| span.to <= held.to)
+    }
+
+    /// Whether adding `span` would change the table.
+    pub(crate) fn lacks(&self, span: &Span) -> bool {
+        let held = self.of_key(span.key).filter(|_| span.key != 0);
+        !self.is_within_writer(span) && held.is_none_or(|held| joined(held, *span) != held)
+    }
+
+    /// Adds a span. The table can grow to twice its size until the next [`trim`](Spans::trim).
+    pub(crate) fn add(&mut self, mut span: Span) {
+        if !self.lacks(&span) {
+            return;
+        }
+        loop {
+            let held = match span.key {
+                0 => self.last_of(span.writer, span.to).filter(|held| span.from <= held.to),
+                key => self.of_key(key),
+            };
+            let Some(held) = held else { break };
+            self.remove(&held);
+            span = joined(held, span);
+        }
+        self.changes += 1;
+        self.checksum = self.checksum.wrapping_add(hash(&span));
+        self.all.insert(place(&span), (span, self.changes));
+        if self.all.len() >= 2 * MAX_SPANS {
+            self.trim();
+        }
+    }
+
+    fn remove(&mut self, span: &Span) {
+        self.all.remove(&place(span));
+        self.checksum = self.checksum.wrapping_sub(hash(span));
+    }
+
+    pub(crate) const fn is_trim(&self) -> bool {
+        self.trimmed == self.changes
+    }
+
+    /// Removes the spans of keys that their writer's span includes, and then those beyond
+    /// [`MAX_SPANS`]. The writers with the most spans lose their oldest ones. So the short-lived
+    /// keys of a busy writer do not displace the one key of another.
+    pub(crate) fn trim(&mut self) {
+        let is_included = |span: &Span| span.key != 0 && self.is_within_writer(span);
+        let (mut surplus, mut rest): (Vec<Span>, Vec<Span>) = self.since(0).partition(is_included);
+        if rest.len() > MAX_SPANS {
+            rest.sort_by_key(|span| (span.writer, span.key != 0, Reverse(span.to)));
+            let writers = rest.chunk_by(|one, other| one.writer == other.writer);
+            let mut ranked: Vec<_> = writers.flat_map(|spans| spans.iter().enumerate()).collect();
+            ranked.sort_by_key(|(rank, span)| (*rank, Reverse(span.to)));
+            surplus.extend(ranked[MAX_SPANS..].iter().map(|(_, span)| **span));
+        }
+        surplus.iter().for_each(|span| self.remove(span));
+        self.trimmed = self.changes;
+    }
+}
+
+fn joined(one: Span, other: Span) -> Span {
+    let writer = if one.writer == other.writer { one.writer } else { 0 };
+    Span { key: one.key, writer, from: one.from.min(other.from), to: one.to.max(other.to) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const fn span(key: ShortId, writer: ShortId, from: u64, to: u64) -> Span {
+        Span { key, writer, from, to }
+    }
+
+    fn table(spans: impl IntoIterator<Item = Span>) -> Spans {
+        let mut table = Spans::default();
+        spans.into_iter().for_each(|span| table.add(span));
+        table.trim();
+        table
+    }
+
+    #[test]
+    fn spans_are_joined_in_any_order_but_never_across_a_gap() {
+        let of_writer = [span(0, 1, 10, 20), span(0, 1, 15, 30), span(0, 1, 32, 40)];
+        let of_keys = [span(7, 1, 12, 12), span(8, 2, 5, 5), span(8, 3, 9, 9), span(9, 1, 31, 31)];
+        let all = of_writer.into_iter().chain(of_keys);
+        let (forwards, backwards) = (table(all.clone()), table(all.rev()));
+        let expected = [span(0, 1, 10, 30), of_writer[2], span(8, 0, 5, 9), of_keys[3]];
+        assert_eq!(forwards.since(0).collect::<Vec<_>>(), expected);
+        assert_eq!(forwards.outline(), backwards.outline());
+        assert_eq!(forwards.of_writer(1, 31), None);
+    }
+
+    #[test]
+    fn a_busy_writer_displaces_only_its_own_spans() {
+        let busy = (10..3 * MAX_SPANS as u64).map(|n| span(n, 2, n, n));
+        let table = table([span(1, 1, 1, 1)].into_iter().chain(busy));
+        assert_eq!(table.outline().len, MAX_SPANS as u64);
+        assert_eq!((table.of_key(1), table.of_key(10)), (Some(span(1, 1, 1, 1)), None));
+    }
+}

@@ -1,0 +1,91 @@
+//! Stores the ledger in the form of a shared key, so that earlier releases can read the file.
+//!
+//! They ignore the generation of a stored shared key, which is otherwise 0. So it marks the
+//! records of the ledger. An earlier release takes such a record for a key that has expired in
+//! 1970. Its value is `<forgotten (Version)> <Span>*`.
+
+use alloc::vec::Vec;
+
+use crate::replica::copy::Replica;
+use crate::replica::state::State;
+use crate::replica::view::View;
+use crate::wire::bounds::MAX_ID_BYTES;
+use crate::wire::entry::Entry;
+use crate::wire::ledger::Span;
+use crate::wire::reader::Reader;
+use crate::wire::shared::{SharedValue, Stamp};
+use crate::wire::varint;
+
+const KEY: &[u8] = b"\0plasmid-ledger";
+
+/// The generation of a record of the ledger.
+const LEDGER: u64 = 2;
+
+/// The state of a ledger that a store has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LedgerMark {
+    changes: u64,
+    forgotten: u64,
+}
+
+impl Replica {
+    pub(crate) const fn is_ledger(&self) -> bool {
+        self.is_shared && self.generation == LEDGER
+    }
+}
+
+impl View {
+    pub(crate) fn ledger_mark(&self) -> LedgerMark {
+        let mark =
+            LedgerMark { changes: self.ledger.spans.changes, forgotten: self.ledger.settled };
+        if self.shares_ledger() { mark } else { LedgerMark::default() }
+    }
+
+    /// Returns the ledger, or its changes since `mark`, if there is anything to store. It must
+    /// follow the keys in the store, because it promises that they are there.
+    pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Replica> {
+        if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
+            return None;
+        }
+        let mut value = Vec::new();
+        varint::put(&mut value, self.ledger.forgotten);
+        let spans = self.ledger.spans.since(mark.map_or(0, |mark| mark.changes));
+        spans.chain(self.ledger.own).for_each(|span| span.put(&mut value));
+        Some(self.ledger_record(1, Some(&value)))
+    }
+
+    /// Returns a delete to follow [`stored_ledger`](View::stored_ledger). An earlier release then
+    /// keeps and gossips a few bytes instead of the spans.
+    pub(crate) fn ledger_end(&self) -> Replica {
+        self.ledger_record(2, None)
+    }
+
+    fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Replica {
+        let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
+        // An earlier release can have gossiped such a record, and a snapshot has no key twice.
+        let mut key = KEY.to_vec();
+        while key.len() < MAX_ID_BYTES && self.shared_copy(&key).is_some() {
+            key.push(b'+');
+        }
+        SharedValue { writer: b"-", end_ms: 1, value }.put(&mut bytes, &key, stamp);
+        let mut copy = Replica { generation: LEDGER, ..Replica::new_shared(&key) };
+        copy.set_shared_entry(&Entry::stored(&bytes, 0), &self.hasher);
+        copy
+    }
+}
+
+impl State {
+    /// Takes over spans from a peer or a file.
+    pub(crate) fn inherit_ledger(&mut self, forgotten: u64, spans: impl Iterator<Item = Span>) {
+        let spans: Vec<Span> = spans.filter(|span| self.too_far_ahead(span.to).is_none()).collect();
+        self.view_mut().ledger.inherit(forgotten, spans.into_iter());
+    }
+
+    pub(super) fn adopt_ledger(&mut self, stored: &Replica) {
+        let value = stored.shared().and_then(|write| write.value);
+        let mut reader = Reader::new(value.unwrap_or_default());
+        if let Ok(forgotten) = reader.version() {
+            self.inherit_ledger(forgotten, Span::all(reader));
+        }
+    }
+}

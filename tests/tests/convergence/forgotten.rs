@@ -1,0 +1,175 @@
+//! Old state that returns after the hosts have forgotten the deletes that it has missed.
+
+mod cluster;
+mod random;
+
+use std::time::Duration;
+
+use plasmid_core::wire::Message;
+use plasmid_core::{Config, Host, Process, persist};
+
+use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
+
+fn has(host: &Host, key: &str) -> bool {
+    host.view().get_shared(key.as_bytes()).is_some()
+}
+
+fn set_aside(host: &Host) -> Vec<String> {
+    host.view().set_aside_writes().map(|write| write.key.escape_ascii().to_string()).collect()
+}
+
+fn delete(host: &mut Host, key: &str) {
+    host.delete_shared(key.as_bytes()).expect("a valid key");
+}
+
+/// Returns a member that has deleted "guest", and the state of one that has missed this.
+fn missed_delete(time: &Time) -> (Host, [Stored; 3]) {
+    let (mut member, mut away) = (time.start("member"), time.start("away"));
+    let mut visitor = time.start("plasmid-visitor:1");
+    set(&mut visitor, "guest");
+    rounds(&mut visitor, &mut member, 1);
+    set(&mut member, "kept");
+    rounds(&mut away, &mut member, 1);
+    set(&mut away, "unsent");
+    delete(&mut member, "guest");
+    (member, Disk::new(&mut away).forms(&mut away))
+}
+
+#[test]
+fn a_deleted_key_is_set_aside_in_every_kind_of_store() {
+    let time = Time::new();
+    let (mut member, stored) = missed_delete(&time);
+    overflow(&mut member);
+    for (form, stored) in stored.iter().enumerate() {
+        let mut back = time.restore("away", stored, 0);
+        let mut disk = Disk::new(&mut back);
+        rounds(&mut back, &mut member, 2);
+        assert!(!has(&member, "guest") && has(&member, "unsent"));
+        let warnings = back.take_warnings();
+        assert_eq!(warnings, [back.set_aside_problem().expect("a problem")]);
+        assert!(warnings[0].contains("'guest'") && back.take_warnings().is_empty());
+
+        let mut again = time.restore("away", &disk.forms(&mut back)[form], 0);
+        assert!(!has(&again, "guest") && has(&again, "kept"));
+        assert_eq!(set_aside(&again), ["guest"]);
+        delete(&mut again, "guest");
+        assert_eq!(again.set_aside_problem(), None);
+    }
+}
+
+#[test]
+fn the_members_can_be_replaced_before_and_after_they_forget() {
+    let time = Time::new();
+    let (mut member, [stored, ..]) = missed_delete(&time);
+    for step in 0..4 {
+        if step == 2 {
+            overflow(&mut member);
+        }
+        let mut next = time.start(&format!("next-{step}"));
+        rounds(&mut next, &mut member, 2);
+        member = time.restore("restarted", &Disk::new(&mut next).forms(&mut next)[step % 3], 0);
+    }
+    let mut back = time.restore("away", &stored, 0);
+    rounds(&mut member, &mut back, 2);
+    assert!(!has(&member, "guest"));
+    assert_eq!(set_aside(&back), ["guest"]);
+}
+
+#[test]
+fn stale_siblings_keep_their_keys_until_they_meet_the_cluster() {
+    let time = Time::new();
+    let (mut member, [_, directory, _]) = missed_delete(&time);
+    overflow(&mut member);
+    let [mut one, mut two] = ["one", "two"].map(|id| time.restore(id, &directory, 0));
+    let mut empty = time.start("empty");
+    overflow(&mut one);
+    rounds(&mut two, &mut one, 2);
+    rounds(&mut empty, &mut two, 2);
+    assert!(has(&empty, "guest"), "this could be all that is left of the cluster");
+    rounds(&mut one, &mut member, 2);
+    rounds(&mut two, &mut one, 2);
+    rounds(&mut two, &mut empty, 2);
+    for host in [&member, &one, &two, &empty] {
+        assert!(!has(host, "guest") && has(host, "kept") && has(host, "unsent"));
+    }
+}
+
+#[test]
+fn a_value_that_an_expired_key_has_replaced_stays_away() {
+    let time = Time::new();
+    let (mut member, mut frozen) = (time.start("member"), time.start("frozen"));
+    set(&mut frozen, "mode");
+    rounds(&mut frozen, &mut member, 1);
+    member.set_shared(b"mode", b"brief", Some(Duration::from_secs(1))).expect("a small value");
+    time.pass(2000);
+    overflow(&mut member);
+    rounds(&mut frozen, &mut member, 2);
+    assert!(!has(&member, "mode"));
+    assert_eq!(set_aside(&frozen), ["mode"]);
+}
+
+/// The ledger has room for 8,192 spans.
+#[test]
+fn a_writer_needs_one_span_for_any_number_of_deletes() {
+    let time = Time::new();
+    let (mut member, mut away) = (time.start("member"), time.start("away"));
+    set(&mut member, "guest");
+    rounds(&mut away, &mut member, 1);
+    delete(&mut member, "guest");
+    (0..2000).for_each(|_| overflow(&mut member));
+    assert!(member.snapshot().len() < 2000);
+    rounds(&mut away, &mut member, 2);
+    assert_eq!(set_aside(&away), ["guest"]);
+}
+
+#[test]
+fn a_successor_whose_clock_is_set_back_loses_no_write() {
+    let time = Time::new();
+    let (mut member, mut first) = (time.start("member"), time.start("worker"));
+    overflow(&mut first);
+    time.pass(60_000);
+    overflow(&mut first);
+    rounds(&mut first, &mut member, 2);
+    let mut second = time.start_with("worker", config(), 30_000);
+    set(&mut second, "early");
+    rounds(&mut second, &mut member, 3);
+    set(&mut second, "late");
+    rounds(&mut second, &mut member, 1);
+    assert!(has(&member, "early") && has(&member, "late"));
+}
+
+#[test]
+fn the_keys_that_damage_has_cost_are_not_taken_for_deleted() {
+    let time = Time::new();
+    let (mut member, mut peer) = (time.start("member"), time.start("peer"));
+    overflow(&mut member);
+    set(&mut member, "kept");
+    overflow(&mut member);
+    rounds(&mut peer, &mut member, 1);
+    let last = persist::all_shared(member.view()).last().expect("the ledger");
+    let mut salvaged = time.start("salvaged");
+    persist::salvage_shared(&mut salvaged, &last).expect("valid records");
+    rounds(&mut salvaged, &mut peer, 2);
+    assert!(has(&salvaged, "kept"));
+}
+
+#[test]
+fn a_host_without_a_node_sends_its_ledger_only_after_it_has_forgotten_a_key() {
+    let host = |id, nonce| {
+        let process = Process { generation: 1, nonce, seed: nonce };
+        Host::new(id, process, Config { pad_datagrams: false, ..config() }).expect("an id")
+    };
+    let has_ledger = |host: &mut Host| {
+        let syn = host.initiate(1200).expect("a valid budget");
+        !Message::decode(&syn).expect("a valid message").skipped.is_empty()
+    };
+    let (mut a, mut b) = (host(b"a", 1), host(b"b", 2));
+    set(&mut a, "guest");
+    datagrams(&mut b, &mut a, 1200, 4);
+    delete(&mut a, "guest");
+    assert!(!has_ledger(&mut a));
+    overflow(&mut a);
+    assert!(has_ledger(&mut a));
+    (0..2).for_each(|_| _ = datagrams(&mut b, &mut a, 1200, 4));
+    assert_eq!(set_aside(&b), ["guest"]);
+}

@@ -1,0 +1,157 @@
+//! Random deployments, with partitions, outdated files, limits, late clocks and new members.
+//!
+//! Host 0, the *keeper*, never loses state: it restarts from its current disk, or hands over to a
+//! new process. So no value that it has seen replaced may be live in the end.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use fastrand::Rng;
+use plasmid_core::{Config, Host, Limits};
+use plasmid_tests::seeds::{Coverage, run_all};
+
+use super::cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
+
+const HOSTS: usize = 4;
+const KEYS: [&str; 8] = ["a", "b", "c", "d", "e", "f", "g", "h"];
+
+/// A key, and the version of one of its writes.
+type Write = (Vec<u8>, u64);
+
+struct Run {
+    rng: Rng,
+    time: Time,
+    hosts: Vec<Host>,
+    disks: Vec<Disk>,
+    /// How late the clock of each machine is.
+    behind_ms: [u64; HOSTS],
+    /// The side of the partition that each machine is on.
+    sides: [bool; HOSTS],
+    backups: Vec<Option<Stored>>,
+    /// The highest version that each key has had.
+    newest: BTreeMap<Vec<u8>, u64>,
+    /// The keeper's permanent values, and those that it has seen replaced.
+    kept: BTreeSet<Write>,
+    dead: BTreeSet<Write>,
+    set_aside: BTreeSet<Write>,
+}
+
+#[test]
+fn no_deleted_key_returns_and_no_live_key_is_set_aside() {
+    run_all(150, &[("values set aside", 0.5), ("live values", 1.0)], |seed| {
+        let mut run = Run::new(seed);
+        for _ in 0..run.rng.u32(50..250) {
+            run.step();
+            run.check();
+        }
+        run.finish()
+    });
+}
+
+fn values(host: &Host) -> BTreeSet<Write> {
+    let writes = host.view().shared_writes();
+    let values = writes.filter(|write| write.value.is_some() && write.end_ms.is_none());
+    values.map(|write| (write.key.to_vec(), write.version)).collect()
+}
+
+impl Run {
+    fn new(seed: u64) -> Self {
+        let (mut rng, time) = (Rng::with_seed(seed), Time::new());
+        let behind_ms = [0, 0, rng.u64(..3) * 40_000, rng.u64(..2) * 7_200_000];
+        let start = |at: usize| time.start_with(&format!("m{at}"), config(), behind_ms[at]);
+        let mut hosts: Vec<Host> = (0..HOSTS).map(start).collect();
+        let disks = hosts.iter_mut().map(Disk::new).collect();
+        let (sides, backups) = ([false; HOSTS], vec![None; HOSTS]);
+        let (newest, kept, dead, set_aside) = Default::default();
+        Run { rng, time, hosts, disks, behind_ms, sides, backups, newest, kept, dead, set_aside }
+    }
+
+    fn step(&mut self) {
+        let Run { rng, time, hosts, .. } = self;
+        time.pass(if rng.u8(..20) == 0 { 100_000 } else { rng.u64(..2000) });
+        let (at, key) = (rng.usize(..HOSTS), KEYS[rng.usize(..KEYS.len())].as_bytes());
+        let peer = (at + rng.usize(1..HOSTS)) % HOSTS;
+        let [host, other] = hosts.get_disjoint_mut([at, peer]).expect("two hosts");
+        let is_connected = self.sides[at] == self.sides[peer];
+        let id = format!("m{at}/{}", if rng.bool() { 0 } else { rng.u32(..) });
+        match rng.u8(..40) {
+            // A host with a small limit can refuse these.
+            0..6 => drop(host.set_shared(key, &vec![7; [2, 2, 300, 900][rng.usize(..4)]], None)),
+            6..9 => drop(host.delete_shared(key)),
+            9 => drop(host.set_shared(key, b"", Some(Duration::from_secs(rng.u64(1..100))))),
+            10..13 => overflow(host),
+            13..15 => {
+                let mut visitor = time.start(&format!("plasmid-visitor:{}", rng.u64(..)));
+                set(&mut visitor, KEYS[rng.usize(..KEYS.len())]);
+                rounds(&mut visitor, host, 1);
+            }
+            15..24 if is_connected => _ = datagrams(host, other, 600, rng.usize(1..5)),
+            24..32 if is_connected => rounds(host, other, 1),
+            32 => self.sides = [false, rng.bool(), rng.bool(), rng.bool()],
+            33..35 => self.backups[at] = rng.choice(self.disks[at].forms(host)),
+            35..38 => {
+                let current = || rng.choice(self.disks[at].forms(host));
+                let stored = self.backups[at].clone().filter(|_| at > 0).or_else(current);
+                *host = time.restore(&id, &stored.expect("three forms"), self.behind_ms[at]);
+                self.disks[at] = Disk::new(host);
+            }
+            38..40 => {
+                let value_bytes = if at > 0 && rng.bool() { 100 } else { 1000 };
+                let config =
+                    Config { limits: Limits { value_bytes, ..config().limits }, ..config() };
+                let id = format!("m{at}/{}", rng.u32(..));
+                let mut next = time.start_with(&id, config, self.behind_ms[at]);
+                rounds(&mut next, host, if at == 0 { 3 } else { rng.usize(..2) });
+                self.disks[at] = Disk::new(&mut next);
+                *host = next;
+            }
+            _ => {}
+        }
+        self.disks.iter_mut().zip(hosts).for_each(|(disk, host)| disk.save(host));
+    }
+
+    fn check(&mut self) {
+        for write in self.hosts.iter().flat_map(|host| host.view().shared_writes()) {
+            let newest = self.newest.entry(write.key.to_vec()).or_default();
+            *newest = write.version.max(*newest);
+        }
+        for write in self.hosts.iter().flat_map(|host| host.view().set_aside_writes()) {
+            assert!(write.version < self.newest[write.key], "the live {write:?} is set aside");
+            self.set_aside.insert((write.key.to_vec(), write.version));
+        }
+        let keeper = self.hosts[0].view();
+        let is_replaced = |(key, version): &&Write| {
+            keeper.shared_write(key).is_some_and(|write| write.version > *version)
+        };
+        self.dead.extend(self.kept.iter().filter(is_replaced).cloned());
+        self.kept = values(&self.hosts[0]);
+        assert_eq!(self.kept.intersection(&self.dead).next(), None, "a value is back");
+    }
+
+    fn finish(mut self) -> Coverage {
+        let mut live: BTreeSet<Write> = self.hosts.iter().flat_map(values).collect();
+        live.retain(|(key, version)| self.newest[key] == *version);
+        // This lifts the limits.
+        for (at, host) in self.hosts.iter_mut().enumerate() {
+            *host = self.time.restore("", &Stored::Snapshot(host.snapshot()), self.behind_ms[at]);
+        }
+        assert!((0..20).any(|_| self.all_rounds() == 0), "the hosts never stop sending");
+        let end = values(&self.hosts[0]);
+        assert!(self.hosts.iter().all(|host| values(host) == end), "the hosts differ");
+        assert_eq!(live.difference(&end).next(), None, "a live value is lost");
+        let counts = [("values set aside", self.set_aside.len()), ("live values", live.len())];
+        counts.map(|(name, count)| (name, count as u64)).into()
+    }
+
+    /// Returns the number of shared writes that were sent.
+    fn all_rounds(&mut self) -> usize {
+        let pairs = (0..HOSTS).flat_map(|a| (0..HOSTS).map(move |b| [a, b]));
+        let round = |pair| {
+            let Ok([a, b]) = self.hosts.get_disjoint_mut(pair) else { return 0 };
+            let writes = datagrams(a, b, 60_000, 4);
+            self.check();
+            writes
+        };
+        pairs.map(round).sum()
+    }
+}

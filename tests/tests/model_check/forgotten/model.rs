@@ -1,0 +1,210 @@
+//! The actions of the hosts, the rules of the ledger, and the checks.
+
+use std::fmt;
+
+use super::host::{KEYS, State, Write};
+use crate::fingerprint_set::mix;
+use crate::search::{Divergence, Model};
+
+/// The rule for a value that a host lacks. All but the first are wrong.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Rule {
+    /// The host refuses it if its ledger covers it.
+    Ledger,
+    /// The host accepts it, as earlier releases do.
+    AcceptAll,
+    /// The host refuses it if it is older than a forgotten delete.
+    RefuseOld,
+    /// Like `Ledger`, but a host takes a peer's ledger even if it lacks one of its values.
+    AlwaysInherit,
+    /// Like `Ledger`, but no host takes a peer's ledger.
+    NeverInherit,
+    /// Like `Ledger`, but every host covers all older values of a dead value's writer.
+    AnyoneJoins,
+}
+
+#[derive(Clone, Copy)]
+pub(crate) enum Action {
+    Write(Write),
+    Forget { at: u8, key: u8 },
+    Send { from: u8, to: u8, key: u8 },
+    Vouch { from: u8, to: u8 },
+}
+
+const fn host_name(at: u8) -> char {
+    (b'A' + at) as char
+}
+
+const fn key_name(key: u8) -> char {
+    (b'x' + key) as char
+}
+
+impl fmt::Display for Action {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Action::Write(Write { key, writer, is_delete }) => {
+                let verb = if is_delete { "deletes" } else { "sets" };
+                write!(f, "{} {verb} {}", host_name(writer), key_name(key))
+            }
+            Action::Forget { at, key } => write!(f, "{} forgets {}", host_name(at), key_name(key)),
+            Action::Send { from, to, key } => {
+                write!(f, "{} sends {} to {}", host_name(from), key_name(key), host_name(to))
+            }
+            Action::Vouch { from, to } => {
+                write!(f, "{} offers its ledger to {}", host_name(from), host_name(to))
+            }
+        }
+    }
+}
+
+/// One configuration of the model.
+#[derive(Clone, Copy)]
+pub(crate) struct Forgotten {
+    pub(crate) name: &'static str,
+    pub(crate) hosts: u8,
+    /// The number of hosts that write.
+    pub(crate) writers: u8,
+    pub(crate) writes: u8,
+    pub(crate) rule: Rule,
+}
+
+impl Forgotten {
+    fn pairs(&self) -> impl Iterator<Item = (u8, u8)> {
+        let all = (0..self.hosts).flat_map(|from| (0..self.hosts).map(move |to| (from, to)));
+        all.filter(|(from, to)| from != to)
+    }
+
+    /// Stores a write, and records the value that it replaces.
+    fn store(&self, state: &mut State, at: u8, version: u8) {
+        let (key, mut host) = (state.write(version).key, state.hosts[at as usize]);
+        let old = host.gossiped(key);
+        if state.is_value(old) {
+            let writer = state.write(old).writer;
+            let joins = writer == at || self.rule == Rule::AnyoneJoins;
+            host.covered |= state.values(|version, write| {
+                version <= old && (write.key == key || joins && write.writer == writer)
+            });
+            host.replaced |= 1 << old;
+        }
+        host.aside &= !(1 << host.held[key as usize]);
+        host.held[key as usize] = version;
+        state.hosts[at as usize] = host;
+    }
+
+    fn send(&self, state: &mut State, from: u8, to: u8, key: u8) -> Result<(), String> {
+        let (version, host) = (state.hosts[from as usize].gossiped(key), state.hosts[to as usize]);
+        if version <= host.gossiped(key) {
+            return Ok(());
+        }
+        let is_judged = match self.rule {
+            Rule::AcceptAll => false,
+            Rule::RefuseOld => version < host.forgotten,
+            _ => version < host.forgotten && host.covered & 1 << version != 0,
+        };
+        let name = format_args!("{}@{version}", key_name(key));
+        if state.is_value(version) && (is_judged || version <= host.held[key as usize]) {
+            state.hosts[from as usize].aside |= 1 << version;
+            let is_dead = (version + 1..=state.count).any(|later| state.write(later).key == key);
+            return if is_dead { Ok(()) } else { Err(format!("the live {name} is set aside")) };
+        }
+        if host.replaced & 1 << version != 0 {
+            return Err(format!("{name} returns at {}", host_name(to)));
+        }
+        self.store(state, to, version);
+        Ok(())
+    }
+
+    fn vouch(&self, state: &mut State, from: u8, to: u8) {
+        let (giver, mut taker) = (state.hosts[from as usize], state.hosts[to as usize]);
+        let lacks = move |key: u8| giver.gossiped(key) > taker.gossiped(key);
+        let mut lacked = (0..KEYS as u8).filter(|key| lacks(*key)).map(|key| giver.gossiped(key));
+        if lacked.clone().next().is_none() {
+            taker.replaced |= giver.replaced;
+        }
+        let may_take = self.rule == Rule::AlwaysInherit || !lacked.any(|one| state.is_value(one));
+        if may_take && self.rule != Rule::NeverInherit {
+            taker.covered |= giver.covered;
+            taker.forgotten = taker.forgotten.max(giver.forgotten);
+        }
+        state.hosts[to as usize] = taker;
+    }
+}
+
+impl Model for Forgotten {
+    type State = State;
+    type Action = Action;
+
+    fn name(&self) -> &'static str {
+        self.name
+    }
+
+    fn start(&self) -> State {
+        State::default()
+    }
+
+    fn actions(&self, state: &State, into: &mut Vec<Action>) {
+        for (at, host) in (0..self.hosts).zip(&state.hosts) {
+            for key in 0..KEYS as u8 {
+                let held = host.held[key as usize];
+                // The keys are alike, so the first write needs to try only one.
+                if at < self.writers && state.count < self.writes && key <= state.count {
+                    let write = |is_delete| Action::Write(Write { key, writer: at, is_delete });
+                    into.push(write(false));
+                    into.extend(state.is_value(held).then(|| write(true)));
+                }
+                let is_deleted = held > 0 && !state.is_value(held);
+                into.extend(is_deleted.then_some(Action::Forget { at, key }));
+            }
+        }
+        for (from, to) in self.pairs() {
+            into.extend((0..KEYS as u8).map(|key| Action::Send { from, to, key }));
+            into.push(Action::Vouch { from, to });
+        }
+    }
+
+    fn step(&self, state: &mut State, action: Action) -> Result<(), String> {
+        match action {
+            Action::Write(write) => {
+                state.writes[state.count as usize] = write;
+                state.count += 1;
+                self.store(state, write.writer, state.count);
+            }
+            Action::Forget { at, key } => {
+                let host = &mut state.hosts[at as usize];
+                host.forgotten = host.forgotten.max(std::mem::take(&mut host.held[key as usize]));
+            }
+            Action::Send { from, to, key } => self.send(state, from, to, key)?,
+            Action::Vouch { from, to } => self.vouch(state, from, to),
+        }
+        Ok(())
+    }
+
+    fn fingerprint(&self, state: &State) -> u64 {
+        let writes = state.writes.iter().fold(u64::from(state.count), |word, write| {
+            word << 8 | u64::from(write.key << 4 | write.writer << 1 | u8::from(write.is_delete))
+        });
+        state.hosts.iter().fold(mix(1, writes), |hash, host| mix(hash, host.word()))
+    }
+
+    fn convergence_fingerprint(&self, state: &State) -> u64 {
+        self.fingerprint(state)
+    }
+
+    /// The hosts must end up gossiping the same writes, so that none is sent again.
+    fn converge(&self, state: &State) -> Result<u32, Box<Divergence<State>>> {
+        let mut end = *state;
+        for round in 0..4 {
+            let gossiped = |at: u8| [0, 1].map(|key| end.hosts[at as usize].gossiped(key));
+            if (1..self.hosts).all(|at| gossiped(at) == gossiped(0)) {
+                return Ok(round);
+            }
+            for (from, to) in self.pairs() {
+                if (0..KEYS as u8).any(|key| self.send(&mut end, from, to, key).is_err()) {
+                    // The search reaches this violation too, and reports it with all its steps.
+                    return Ok(round);
+                }
+            }
+        }
+        Err(Box::new(Divergence { why: "the hosts never stop sending".into(), end }))
+    }
+}
