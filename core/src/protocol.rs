@@ -184,6 +184,7 @@ impl View {
         };
         let builder = AnswerBuilder { message, applied, summary, missing, request, vouching };
         let mut answer = builder.write(self, terms);
+        answer.is_first_ledger = self.is_first_ledger(message);
         answer.learned.lacks_no_shared_key = lacks_no_shared_key;
         answer
     }

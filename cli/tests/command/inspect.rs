@@ -5,7 +5,7 @@ use std::path::Path;
 
 use plasmid::{DurableState, Host};
 
-use crate::cluster::{Cluster, Ran, finish, plasmid};
+use crate::cluster::{Cluster, Ran, eventually, finish, plasmid, shared};
 
 fn inspect(path: &Path, flags: &[&str]) -> Ran {
     let before = fs::read(path).expect("a file");
@@ -77,4 +77,29 @@ fn the_files_of_a_data_directory_and_snapshots_of_any_cluster_are_read() {
     from_input(&snapshot[..snapshot.len() - 1]).fails(1, "is damaged");
     from_input(&[b'x'; 100]).fails(2, "is not a state file");
     finish(plasmid(&["inspect"]).arg(directory.path()), b"").fails(2, "is a directory");
+}
+
+#[test]
+fn a_deleted_key_in_an_old_data_directory_is_set_aside_and_can_be_imported() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let mut cluster = Cluster::of(1);
+    cluster.add("m1", |node| node.data_dir(directory.path()));
+    cluster.run("set guest allowed --all").ok();
+    cluster.run("set sale on --all").ok();
+    drop(cluster.nodes.pop());
+    cluster.run("delete guest").ok();
+    let keys = cluster.host().shared();
+    for session in 0..cluster.config().remembered {
+        keys.delete(format!("session/{session}")).expect("a write");
+    }
+
+    cluster.add("m1", |node| node.data_dir(directory.path()));
+    eventually("the key is set aside", || shared(cluster.nodes[1].host(), "guest").is_none());
+    drop(cluster.nodes.pop());
+    assert_eq!(cluster.run("list").ok(), "sale\ton\n");
+    let file = fs::read_dir(directory.path()).expect("a directory").flatten().next();
+    let file = file.expect("the file of m1").path();
+    assert_eq!(inspect(&file, &["--export"]).text(), "{\n  \"sale\": \"on\"\n}\n");
+    cluster.feed("import -", &inspect(&file, &["--set-aside", "--export"]).out).ok();
+    assert_eq!(cluster.run("list").ok(), "guest\tallowed\nsale\ton\n");
 }

@@ -98,6 +98,8 @@ pub struct Answer {
     pub(crate) features: Features,
     /// Whether the received message advanced any copy.
     pub(crate) is_news: bool,
+    /// Whether the received message was the first to show a ledger that this host lacks.
+    pub(crate) is_first_ledger: bool,
     /// Set if the received message was a push.
     pub(crate) push: Option<Push>,
     /// On a stream, the updates that the received message has shown the peer to lack.

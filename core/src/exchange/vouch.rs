@@ -88,6 +88,16 @@ impl Vouching {
     }
 }
 
+impl View {
+    /// Whether `message` is the first SynAck with a ledger, and that differs from this host's. A
+    /// further round then brings the spans and the objections, before the peer can be replaced.
+    pub(crate) fn is_first_ledger(&self, message: &Message<'_>) -> bool {
+        message.kind == Kind::SynAck
+            && self.ledger.heard.is_none()
+            && message.ledger().is_some_and(|(theirs, _)| theirs != self.ledger.spans.outline())
+    }
+}
+
 impl Comparison<'_> {
     /// Whether the peer has no write of a shared key that this host lacks.
     pub(crate) fn lacks_no_shared_key(&self) -> bool {

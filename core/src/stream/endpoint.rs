@@ -213,6 +213,9 @@ impl Endpoint {
                 return Ok(());
             }
             pusher.on_features(answer.features);
+            if answer.is_first_ledger {
+                pusher.ask_for_round();
+            }
             pusher.is_peer_sealing = frame.first() == Some(&SEALED);
             if expected == Some(Kind::Syn) {
                 pusher.on_round_started();

@@ -6,7 +6,7 @@ mod random;
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
-use plasmid_core::{Config, Host, Process, persist};
+use plasmid_core::{Config, Host, Mode, Process, Rounds, persist};
 
 use cluster::{Disk, Stored, Time, config, datagrams, overflow, rounds, set};
 
@@ -73,6 +73,42 @@ fn the_members_can_be_replaced_before_and_after_they_forget() {
     rounds(&mut member, &mut back, 2);
     assert!(!has(&member, "guest"));
     assert_eq!(set_aside(&back), ["guest"]);
+}
+
+#[test]
+fn a_new_process_asks_for_a_second_round_to_get_the_ledger() {
+    let time = Time::new();
+    let (mut member, mut next) = (missed_delete(&time).0, time.start("next"));
+    let mut stream = next.create_stream(Rounds::Many, Mode::PushPull);
+    let mut exchange = member.exchange(Rounds::Many);
+    stream.enable_push(&mut next);
+    exchange.enable_push(&mut member);
+    for is_needed in [true, false] {
+        stream.gossip();
+        let syn = stream.transmit(&mut next, usize::MAX);
+        exchange.receive(&mut member, &syn).expect("a valid message");
+        stream.receive(&mut next, &exchange.transmit(usize::MAX)).expect("a valid message");
+        assert_eq!(stream.pusher().expect("pushes").take_need_for_round(), is_needed);
+    }
+}
+
+#[test]
+fn a_follower_cannot_object() {
+    let time = Time::new();
+    let (mut member, [stored, ..]) = missed_delete(&time);
+    overflow(&mut member);
+    let mut back = time.restore("away", &stored, 0);
+    rounds(&mut back, &mut member, 1);
+    let mut stream = member.create_stream(Rounds::Many, Mode::PushPull);
+    let mut exchange = back.read_only_exchange(Rounds::Many);
+    // Only the second Syn knows its peer, and so has the objection.
+    for _ in 0..2 {
+        stream.gossip();
+        let syn = stream.transmit(&mut member, usize::MAX);
+        exchange.receive(&mut back, &syn).expect("a valid message");
+        stream.receive(&mut member, &exchange.transmit(usize::MAX)).expect("a valid message");
+    }
+    assert!(has(&back, "guest"));
 }
 
 #[test]
