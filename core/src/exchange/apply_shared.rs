@@ -66,7 +66,7 @@ fn apply_write(
         return Outcome::Skipped;
     }
     state.note_overruled(overruled);
-    state.put_shared(short, key, entry);
+    state.put_shared(short, key, entry, &write);
     if end_ms > 0 {
         state.note_arrival(entry.version, short);
     }

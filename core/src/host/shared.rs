@@ -275,7 +275,8 @@ impl Host {
                 return Ok(version);
             }
         }
-        state.put_shared(short, key, &entry);
+        let Some(write) = SharedValue::of(&entry) else { return Ok(version) };
+        state.put_shared(short, key, &entry, &write);
         outbox.add(Item { short, origin: state.own_short(), version });
         Ok(version)
     }

@@ -124,7 +124,7 @@ impl Ledger {
 /// The shared writes that this process has made under its current id.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct OwnWrites {
-    /// The lowest and the highest version.
+    /// The bounds of their versions, and of the spans that this process has made.
     pub(crate) versions: Option<(u64, u64)>,
     /// The clock has run steadily from the first of these versions to the second. The process
     /// knows all its writes in between, and no further one will be there.

@@ -10,13 +10,9 @@ use crate::replica::copy::{Replica, Withheld};
 use crate::replica::ledger::OwnWrites;
 use crate::replica::state::State;
 use crate::replica::view::View;
-use crate::wire::entry::Entry;
 use crate::wire::ledger::{Objection, Span};
 use crate::wire::shared::{HASH_BITS, SharedValue};
 use crate::wire::short::{ShortId, short_id};
-
-/// If a writer replaces its own value within a minute, other hosts leave that to its ledger.
-const SOON: u64 = 60_000 << HASH_BITS;
 
 /// A step of the clock by more than an hour can be a jump over the writes of an earlier process.
 const JUMP: u64 = 3_600_000 << HASH_BITS;
@@ -54,8 +50,12 @@ impl State {
     /// Records the clock as a version, before a shared write. All earlier writes must be applied.
     pub(crate) fn note_write_time(&mut self, now: u64) {
         let steady = &mut self.own_writes_now().steady;
-        let is_steady = steady.1 > 0 && now.wrapping_sub(steady.1) <= JUMP;
-        *steady = (if is_steady { steady.0 } else { now }, now);
+        if steady.1 > 0 && now.wrapping_sub(steady.1) <= JUMP {
+            steady.1 = now;
+        } else {
+            *steady = (now, now);
+            self.note_own_write(now);
+        }
     }
 
     /// Records the version of a shared write of this process.
@@ -80,12 +80,12 @@ impl State {
         if writer != own.writer || !(own.steady.0..own.steady.1).contains(&version) {
             return ledger.add(span);
         }
-        let is_steady = |span: &Span| own.steady.0 <= span.from && span.to < own.steady.1;
+        let span = Span { key: 0, from: own.steady.0, ..span };
         match &mut ledger.own {
-            Some(held) if held.writer == writer && is_steady(held) => {
-                (held.from, held.to) = (held.from.min(version), held.to.max(version));
+            Some(held) if (held.writer, held.from) == (writer, span.from) => {
+                held.to = held.to.max(version);
             }
-            held => held.replace(Span { key: 0, ..span }).into_iter().for_each(|s| ledger.add(s)),
+            held => held.replace(span).into_iter().for_each(|earlier| ledger.add(earlier)),
         }
     }
 
@@ -124,30 +124,36 @@ impl State {
 #[derive(Clone, Copy)]
 pub(super) struct Successor<'a> {
     version: u64,
-    write: Option<SharedValue<'a>>,
-    /// The short id of the host, if it is the writer.
-    own: Option<ShortId>,
+    write: &'a SharedValue<'a>,
+    /// If this host is the writer: its short id, and since when its clock has run steadily.
+    own: Option<(ShortId, u64)>,
     cluster: u64,
 }
 
 impl<'a> Successor<'a> {
     #[inline]
-    pub(super) fn new(view: &View, entry: &Entry<'a>) -> Self {
-        let write = SharedValue::of(entry);
-        let own = write.is_some_and(|write| write.writer == view.id()).then(|| view.own_short());
-        Successor { version: entry.version, write, own, cluster: view.cluster }
+    pub(super) fn new(state: &State, version: u64, write: &'a SharedValue<'a>) -> Self {
+        let is_own = write.writer == state.id();
+        let own = is_own.then(|| (state.own_short(), state.own_writes.steady.0));
+        Successor { version, write, own, cluster: state.cluster }
     }
 
     /// Returns the writer and the version of `held`, if the ledger must record its replacement.
+    ///
+    /// It need not if a process overwrites its own value. The span that will cover the new value
+    /// covers the old one too.
     #[inline]
     pub(super) fn replaces(&self, held: &Replica) -> Option<(ShortId, u64)> {
-        let age = self.version.checked_sub(held.max_version).filter(|age| *age > 0)?;
+        let version = held.max_version;
         let old = held.shared().filter(|old| old.is_permanent() && held.withheld.is_none())?;
-        let writer = match (self.write.filter(|new| new.writer == old.writer), self.own) {
-            (Some(_), Some(own)) => own,
-            (Some(new), None) if new.is_permanent() && age < SOON => return None,
-            _ => short_id(self.cluster, old.writer),
-        };
-        Some((writer, held.max_version))
+        let is_same_writer = old.writer == self.write.writer;
+        let is_renewal = is_same_writer
+            && self.write.is_permanent()
+            && self.own.is_none_or(|(_, since)| since <= version);
+        if is_renewal || self.version <= version {
+            return None;
+        }
+        let own = self.own.filter(|_| is_same_writer);
+        Some((own.map_or_else(|| short_id(self.cluster, old.writer), |own| own.0), version))
     }
 }

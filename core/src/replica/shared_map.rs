@@ -109,13 +109,26 @@ impl View {
 
 impl State {
     /// Stores a write of a shared key. The caller has checked that it wins over the current one.
-    pub(crate) fn put_shared(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>) {
+    pub(crate) fn put_shared(
+        &mut self,
+        short: ShortId,
+        key: &[u8],
+        entry: &Entry<'_>,
+        write: &SharedValue<'_>,
+    ) {
         self.shared_changes += 1;
-        self.put(short, key, entry, None);
+        self.put(short, key, entry, write, None);
     }
 
-    fn put(&mut self, short: ShortId, key: &[u8], entry: &Entry<'_>, withheld: Option<Withheld>) {
-        let successor = Successor::new(self, entry);
+    fn put(
+        &mut self,
+        short: ShortId,
+        key: &[u8],
+        entry: &Entry<'_>,
+        write: &SharedValue<'_>,
+        withheld: Option<Withheld>,
+    ) {
+        let successor = Successor::new(self, entry.version, write);
         let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
             let replaced = successor.replaces(copy);
             copy.set_shared_entry(entry, settings.hasher);
@@ -152,7 +165,7 @@ impl State {
             let is_wanted =
                 |held: &Replica| held.is_shared_key(&stored.id) && held.order() <= stored.order();
             if held.is_none_or(is_wanted) {
-                self.put(short, &stored.id, &entry, Some(Withheld::Dead));
+                self.put(short, &stored.id, &entry, &write, Some(Withheld::Dead));
             }
             return;
         }
@@ -175,7 +188,7 @@ impl State {
                 return self.note_overruled(overruled);
             }
         }
-        self.put(short, &stored.id, &entry, is_withheld.then_some(Withheld::Ahead));
+        self.put(short, &stored.id, &entry, &write, is_withheld.then_some(Withheld::Ahead));
     }
 
     /// Returns the details if `lost` is a write of this process, and loses to a write of `winner`

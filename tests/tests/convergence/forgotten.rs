@@ -144,6 +144,26 @@ fn a_value_that_an_expired_key_has_replaced_stays_away() {
     assert_eq!(set_aside(&frozen), ["mode"]);
 }
 
+#[test]
+fn the_earlier_values_of_a_deleted_key_stay_away_too() {
+    for has_successor in [false, true] {
+        let time = Time::new();
+        let (mut writer, mut away) = (time.start("writer"), time.start("away"));
+        set(&mut writer, "guest");
+        rounds(&mut away, &mut writer, 1);
+        if has_successor {
+            writer = time.restore("", &Stored::Snapshot(writer.snapshot()), 0);
+        }
+        for key in ["kept", "guest", "guest"] {
+            set(&mut writer, key);
+        }
+        delete(&mut writer, "guest");
+        overflow(&mut writer);
+        rounds(&mut away, &mut writer, 2);
+        assert_eq!(set_aside(&away), ["guest"]);
+    }
+}
+
 /// The ledger has room for 8,192 spans.
 #[test]
 fn a_writer_needs_one_span_for_any_number_of_deletes() {
@@ -208,4 +228,22 @@ fn a_host_without_a_node_sends_its_ledger_only_after_it_has_forgotten_a_key() {
     assert!(has_ledger(&mut a));
     (0..2).for_each(|_| _ = datagrams(&mut b, &mut a, 1200, 4));
     assert_eq!(set_aside(&b), ["guest"]);
+}
+
+#[test]
+fn malformed_sections_do_no_harm() {
+    let (time, mut rng) = (Time::new(), fastrand::Rng::with_seed(1));
+    let (mut member, mut peer) = (time.start("member"), time.start("peer"));
+    set(&mut member, "kept");
+    let syn = peer.initiate(1200).expect("a valid budget");
+    for _ in 0..2000 {
+        let mut byte = || [0, 1, 0x7f, 0xff, rng.u8(..)][rng.usize(..5)];
+        let body: Vec<u8> = (0..usize::from(byte())).map(|_| byte()).collect();
+        let mut message = Message::decode(&syn).expect("a valid message");
+        message.skipped = vec![(34, &body), (36, &body)];
+        member.receive(&message.encode(), 1200).expect("invalid lines are ignored");
+    }
+    let mut restored = time.restore("", &Stored::Snapshot(member.snapshot()), 0);
+    rounds(&mut peer, &mut restored, 2);
+    assert!(has(&peer, "kept"));
 }
