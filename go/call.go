@@ -33,7 +33,7 @@ func check[Handle any](handle *Handle, result status) error {
 	C.plasmid_bytes_data(text, &slice)
 	failure.Text = cmp.Or(textOf(slice), failure.Code.name())
 	if failure.Code == ErrLimit {
-		failure.Limit, _, _ = strings.Cut(failure.Text, " ")
+		failure.Limit = limitName(failure.Text)
 	}
 	return failure
 }
@@ -142,4 +142,14 @@ func nameOf(names []string, number int) string {
 		return "unknown"
 	}
 	return names[number-1]
+}
+
+// limitName finds the name of the limit in the text of an error. The text starts with that name, or
+// with the quoted id of a peer that refuses a write.
+func limitName(text string) string {
+	if strings.HasPrefix(text, "'") {
+		_, text, _ = strings.Cut(text, ", because its limit ")
+	}
+	name, _, _ := strings.Cut(text, " ")
+	return name
 }

@@ -152,3 +152,15 @@ func TestTheMemberExample(t *testing.T) {
 	}
 	equal(t, stateOf(node, "example"), plasmid.StateFailed)
 }
+
+func TestAWriteThatTheOnlyPeerRefusesIsNotSeen(t *testing.T) {
+	cluster, ctx := newCluster(), patient(t)
+	member := newNode(t, plasmid.Options{Cluster: cluster, ID: "member"})
+	must(member.WaitReady(ctx))
+	more := map[string]string{"value_bytes": "2000000"}
+	writer := newNode(t, plasmid.Options{Cluster: cluster, More: more})
+	must(writer.WaitReady(ctx))
+	err := writer.WaitSeen(ctx, must(writer.Shared().Set("rules", make([]byte, 1<<20+1))), 0)
+	fails(t, err, plasmid.ErrLimit, "'member' refuses 'rules'")
+	equal(t, err.(*plasmid.Error).Limit, "value_bytes")
+}

@@ -346,7 +346,7 @@ PLASMID_API plasmid_status plasmid_node_wait_joined(plasmid_node *node, uint64_t
 /**
  * Shut down a node. The node first sends its state to three other nodes, or to all if there are
  * fewer. This takes at most two seconds, or ten if a large state delays shared writes. Closing it
- * again does nothing.
+ * again does nothing. An event loop calls `plasmid_node_begin_close` instead.
  *
  * A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
  * file. A node without a file leaves the cluster, and its keys disappear.
@@ -916,7 +916,10 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  */
 #define PLASMID_MALFORMED 4
 
-/** A limit would be exceeded. The error text names the limit. Nothing has changed. */
+/**
+ * A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
+ * peer that refuses a write.
+ */
 #define PLASMID_LIMIT 5
 
 /**
@@ -1252,6 +1255,22 @@ plasmid_status plasmid_node_join(plasmid_node *node,
  * even then.
  */
 PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
+
+/** Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`. */
+PLASMID_API plasmid_status plasmid_node_begin_close(plasmid_node *node);
+
+/**
+ * Block until the node is closed, for at most `timeout_ms`. Freeing it does not block afterwards.
+ * An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the node still runs.
+ * - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
+ */
+PLASMID_API
+PLASMID_NODISCARD
+plasmid_status plasmid_node_wait_closed(plasmid_node *node,
+                                        uint64_t timeout_ms);
 
 /**
  * Set the address on which a node listens, such as `0.0.0.0` or `10.0.0.7:7527`. Without a port,
@@ -1658,9 +1677,9 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
  *
  * If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
  * 0, wait until they have the host's entire state as of this call, including shared keys and
- * copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
- * initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
- * arrives on that stream.
+ * copies of other maps. Without a node, only rounds on streams can confirm the entire state. If
+ * this host is the initiator, the stream must use `PLASMID_PUSH_PULL`. A round in which the peer
+ * lacked something counts after the next round on that stream.
  *
  * `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
  * but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
@@ -1669,6 +1688,8 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
  * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
  *   text names a host that has not confirmed the state. Signals do not affect a
  *   `plasmid_receipt`.
+ * - `PLASMID_LIMIT`: peers refuse a write, and too few others are left. The error text names them
+ *   and their limit.
  * - `PLASMID_CLOSED`: the host was closed before or during the call.
  */
 PLASMID_API
@@ -1688,7 +1709,7 @@ typedef struct plasmid_receipt plasmid_receipt;
  * `plasmid_host_wait_seen`.
  *
  * Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
- * starts extra rounds while a receipt exists.
+ * keeps asking its peers while a receipt exists.
  *
  * Returns `PLASMID_CLOSED` if the host is closed.
  */
@@ -1708,6 +1729,7 @@ plasmid_status plasmid_receipt_new(const plasmid_host *host,
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired. The error text names a host that has not confirmed
  *   the state. A later call continues the wait.
+ * - `PLASMID_LIMIT`: peers refuse a write, and too few others are left.
  * - `PLASMID_CLOSED`: the host was closed before enough hosts had confirmed.
  */
 PLASMID_API plasmid_status plasmid_receipt_wait(plasmid_receipt *receipt, uint64_t timeout_ms);

@@ -1508,7 +1508,8 @@ class Host {
   /// host's entire state as of this call, including shared keys.
   ///
   /// Throws PLASMID_TIMED_OUT if `timeout` expires or a signal handler runs in this thread. The
-  /// error text names a host that has not confirmed the state.
+  /// error text names a host that has not confirmed the state. Throws PLASMID_LIMIT if peers
+  /// refuse a write, and too few others are left.
   void wait_seen(std::chrono::milliseconds timeout, std::uint64_t version = 0,
                  std::uint64_t peers = 0) const {
     check(plasmid_host_wait_seen(handle(), version, peers, detail::ms(timeout)));
@@ -1843,6 +1844,19 @@ class Node {
   ///
   /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
   void close() { check(plasmid_node_close(handle())); }
+
+  /// Start close(), without blocking.
+  void begin_close() { check(plasmid_node_begin_close(handle())); }
+
+  /// Wait for the end of begin_close(). Returns false if the node still runs after `timeout`. An
+  /// event loop can call this with a timeout of zero whenever the host's News is signalled.
+  ///
+  /// Throws PLASMID_STORE if the file cannot be written. The node is closed even then.
+  bool wait_closed(std::chrono::milliseconds timeout) {
+    const plasmid_status status = plasmid_node_wait_closed(handle(), detail::ms(timeout));
+    if (status != PLASMID_TIMED_OUT) check(status);
+    return status == PLASMID_OK;
+  }
 
   /// Leave the cluster, and close the node. Only a node with a file needs this: a node without one
   /// leaves when it is closed.

@@ -23,5 +23,6 @@ mod table;
 pub(crate) use cases::{all_cases, names_systems, one_case};
 pub(crate) use cluster::serve as cluster;
 pub(crate) use member::serve as member;
+pub(crate) use programs::isolated;
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;

@@ -12,6 +12,7 @@ mod callgrind;
 mod check;
 mod clock;
 mod cluster;
+mod confirm;
 mod contest;
 mod costs;
 mod delivery;
@@ -26,13 +27,15 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match words[..] {
-        // The first six subcommands are for the benchmark's own child processes.
+        // The first eight subcommands are for the benchmark's own child processes.
         ["ours"] => ours::serve(),
         ["cluster", system] => cluster::serve(system),
         ["node", id] => cluster::node(id),
         ["subscriber", id] => cluster::subscriber(id),
         ["delivery-cluster", ref setup @ ..] => delivery::cluster(setup),
         ["delivery-member", number, ref setup @ ..] => delivery::member(number, setup),
+        ["confirm-cluster", size] => confirm::cluster(size),
+        ["confirm-member"] => confirm::member(),
         ["delivery", systems, ref options @ ..] if delivery::names_systems(systems) => {
             delivery::one_case(systems, options)
         }
@@ -51,7 +54,7 @@ fn main() -> ExitCode {
 
 /// Runs the workloads in `only`, or all if it is empty, and prints the results.
 fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
-    let has_own_table = |name: &&str| ["costs", "delivery"].contains(name);
+    let has_own_table = |name: &&str| ["confirm", "costs", "delivery"].contains(name);
     let workloads: Vec<&str> = only.iter().copied().filter(|name| !has_own_table(name)).collect();
     let (mut all, before) = (String::new(), load());
     // The file is written after each part, so that an interrupted run loses nothing.
@@ -65,6 +68,9 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     }
     if only.is_empty() || only.contains(&"delivery") {
         report(delivery::all_cases(&results_dir()?)?)?;
+    }
+    if only.is_empty() || only.contains(&"confirm") {
+        report(confirm::table()?)?;
     }
     if only.is_empty() || only.contains(&"costs") {
         report(costs::run()?)?;

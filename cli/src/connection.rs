@@ -1,13 +1,10 @@
-//! A direct connection to one node. Unlike the visitor's own connections, it shows what happens in
-//! each round.
+//! A direct connection that reads the state and the clock of one node.
 
-use std::collections::BTreeSet;
 use std::fmt;
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 use std::time::Duration;
 
-use plasmid::core::wire::Message;
 use plasmid::core::{self, StreamTerms};
 use plasmid::{Answer, Host, Mode, Node, Rounds};
 
@@ -59,19 +56,10 @@ impl fmt::Display for Fault {
     }
 }
 
-/// What a key or an id in a message names.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Subject {
-    SharedKey(Vec<u8>),
-    Member(Vec<u8>),
-}
-
 /// The observations of a complete round.
 #[derive(Debug, Default)]
 pub(crate) struct Round {
     pub(crate) peer: Vec<u8>,
-    /// Everything of which the peer lacked the newest state, so that the host had to send it.
-    pub(crate) sent: BTreeSet<Subject>,
     /// The least amount by which the peer's clock is ahead, or behind if negative. `None` if the
     /// peer does not show its clock.
     pub(crate) clock_ahead_ms: Option<i64>,
@@ -155,15 +143,6 @@ fn respond(
     let applied = host.apply(&message);
     let answer = host.view().answer(&message, applied, &terms);
     host.learn(&message, &answer);
-    if let Some(sent) = &answer.message {
-        let sent = terms.unpack(sent)?;
-        round.sent.extend(Message::decode(&sent)?.updates().map(
-            |updates| match updates.is_shared {
-                true => Subject::SharedKey(updates.id.to_vec()),
-                false => Subject::Member(updates.id.to_vec()),
-            },
-        ));
-    }
     Ok(answer)
 }
 

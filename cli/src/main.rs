@@ -28,6 +28,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
+use plasmid::NodeBuilder;
 
 use crate::args::{Command, Program};
 use crate::commands::{doctor, inspect, members, read, watch, write};
@@ -55,7 +56,8 @@ fn main() -> ExitCode {
 fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
     let Program { command, timeout, .. } = program;
     let settings = || flags::settings(matches).map_err(Failure::usage);
-    let join = || Visit::join(settings()?, timeout);
+    let join = || Visit::join(settings()?, timeout, NodeBuilder::visitor);
+    let join_to_write = || Visit::join(settings()?, timeout, NodeBuilder::courier);
     let view = || complete_view(&join()?);
     match command {
         Command::Get { key, owner } => read::get(out, &join()?, owner.id(), key.as_encoded_bytes()),
@@ -69,24 +71,24 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
         }
         Command::Set { key, value, ttl, quorum } => {
             let key = shared_key(&key)?;
-            let confirmed = write::set(&join()?, key, &value, ttl, quorum)?;
+            let confirmed = write::set(&join_to_write()?, key, &value, ttl, quorum)?;
             write::report(out, &format!("Set {}", quoted(key)), confirmed)
         }
         Command::Delete { key, quorum } => {
             let key = shared_key(&key)?;
-            let confirmed = write::delete(&join()?, key, quorum)?;
+            let confirmed = write::delete(&join_to_write()?, key, quorum)?;
             write::report(out, &format!("Deleted {}", quoted(key)), confirmed)
         }
         Command::Import { file, quorum } => {
             let document = write::load(&file)?;
-            let confirmed = write::import(&join()?, &file, &document, quorum)?;
+            let confirmed = write::import(&join_to_write()?, &file, &document, quorum)?;
             write::report(out, &format!("Set {}", count(document.entries.len(), "key")), confirmed)
         }
         Command::Watch(args) => watch::run(out, join, &args),
         Command::Members { state } => members::list(out, &join()?, state.as_deref()),
         Command::Evict { member, quorum } => {
             let id = member.as_encoded_bytes();
-            let confirmed = members::evict(&join()?, id, quorum)?;
+            let confirmed = members::evict(&join_to_write()?, id, quorum)?;
             write::report(out, &format!("Evicted {}", quoted(id)), confirmed)
         }
         Command::Doctor { key } => doctor::run(out, settings()?, timeout, bytes(&key)),

@@ -1,15 +1,12 @@
 //! Joins a cluster as a visitor: a node that takes no port and never becomes a member.
 
 use std::mem::ManuallyDrop;
-use std::sync::mpsc::Receiver;
 use std::time::Duration;
 
-use plasmid::{Error, Host, Member, MemberState, Mode, Node, NodeBuilder, OptionValue, Settings};
+use plasmid::{Error, Host, Member, MemberState, Node, NodeBuilder, OptionValue, Settings};
 
-use crate::connection::{Connection, Fault};
 use crate::failure::{Code, Failure, Result};
 use crate::output::tell;
-use crate::parallel;
 use crate::progress::Progress;
 use crate::text::quoted;
 
@@ -26,8 +23,12 @@ const LIMITS: [(&str, u64); 9] = [
     ("fragment_bytes", u64::MAX),
 ];
 
-/// A visitor that has heard nothing for this long checks whether its seeds reject it.
+/// A visitor gives up if its seeds still reject it after this time. A node would keep trying,
+/// because they may be restarting. A person wants to hear of a wrong secret now.
 const SUSPICION_DELAY: Duration = Duration::from_secs(1);
+
+/// [`NodeBuilder::visitor`], or [`NodeBuilder::courier`] for a command that writes.
+pub(crate) type Role = fn(NodeBuilder) -> NodeBuilder;
 
 /// A running visitor.
 pub(crate) struct Visit {
@@ -42,8 +43,8 @@ pub(crate) struct Visit {
 
 impl Visit {
     /// Starts the visitor, and waits until it has the state of the cluster.
-    pub(crate) fn join(settings: Settings, timeout: Duration) -> Result<Visit> {
-        let visit = Visit::start(settings, timeout)?;
+    pub(crate) fn join(settings: Settings, timeout: Duration, role: Role) -> Result<Visit> {
+        let visit = Visit::start(settings, timeout, role)?;
         if let Err(failure) = visit.wait_ready() {
             visit.end();
             return Err(failure);
@@ -54,7 +55,7 @@ impl Visit {
         Ok(visit)
     }
 
-    pub(crate) fn start(mut settings: Settings, timeout: Duration) -> Result<Visit> {
+    pub(crate) fn start(mut settings: Settings, timeout: Duration, role: Role) -> Result<Visit> {
         let cluster = settings.config().cluster;
         if cluster.is_empty() {
             return Err(Failure::usage("name the cluster with --cluster or PLASMID_CLUSTER"));
@@ -66,19 +67,18 @@ impl Visit {
             Some(OptionValue::List(seeds)) => seeds.clone(),
             _ => Vec::new(),
         };
-        let node = ManuallyDrop::new(NodeBuilder::from(settings).visitor().start()?);
+        let node = ManuallyDrop::new(role(NodeBuilder::from(settings)).start()?);
         Ok(Visit { node, seeds, timeout, cluster })
     }
 
     pub(crate) fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
-        let mut rejections = None;
         let cause = loop {
-            if progress.elapsed() > SUSPICION_DELAY && self.node.stats().bytes_in == 0 {
-                let answer = rejections.get_or_insert_with(|| self.ask_seeds());
-                if answer.as_ref().is_ok_and(|answer| answer.try_recv() == Ok(true)) {
-                    break "its seeds reject this secret or this cluster name".to_owned();
-                }
+            if progress.elapsed() > SUSPICION_DELAY
+                && self.node.stats().bytes_in == 0
+                && self.node.is_rejected()
+            {
+                break "its seeds reject this secret or this cluster name".to_owned();
             }
             match self.node.wait_ready(progress.step()) {
                 Ok(true) => return Ok(()),
@@ -100,23 +100,6 @@ impl Visit {
         }
         details.retain(|detail| !cause.contains(detail));
         Err(Failure::new(Code::NoCluster, message).with_details(details))
-    }
-
-    /// Finds out in the background whether every seed closes the connection. A node would keep
-    /// trying, because its seeds may be restarting. A person wants to hear of a wrong secret now.
-    fn ask_seeds(&self) -> Result<Receiver<bool>> {
-        let (host, timeout) = (self.host().clone(), self.timeout);
-        parallel::run(vec![self.seeds.clone()], 1, move |seeds, answer| {
-            let address_rejects = |address| {
-                let connection = Connection::open(&host, address, Mode::Pull, timeout);
-                matches!(connection.and_then(|mut open| open.round()), Err(Fault::Rejected))
-            };
-            let seed_rejects = |seed: &String| {
-                let (addresses, _) = Node::look_up_seed(seed).unwrap_or_default();
-                !addresses.is_empty() && addresses.into_iter().all(address_rejects)
-            };
-            let _ = answer.send(!seeds.is_empty() && seeds.iter().all(seed_rejects));
-        })
     }
 
     /// Stops the visitor, in a process that continues.

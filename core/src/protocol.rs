@@ -156,7 +156,7 @@ impl View {
         if let Ok(Some(mut push)) = terms.push_in(message) {
             // A push is not answered. If it could not be applied, a round must repair that.
             push.asks_for_round |= applied.has_skipped;
-            push.slip = Slip::of(message, self);
+            push.slip = Slip::of(message, self).boxed();
             return Answer { push: Some(push), ..Answer::default() };
         }
         if *message.sender.id == *self.id() {

@@ -15,8 +15,14 @@ static plasmid_status status;
 static uv_poll_t watcher;
 
 static void on_news(uv_poll_t *handle, int error, int events) {
-  (void)handle, (void)error, (void)events;
+  (void)error, (void)events;
   plasmid_news_wait(news, 0);  // drains the descriptor
+  status = plasmid_node_wait_closed(node, 0);
+  if (status != PLASMID_TIMED_OUT) {
+    plasmid_perror("closing", node, status);
+    uv_close((uv_handle_t *)handle, NULL);
+    return;
+  }
   plasmid_change change;
   int has_changed = 0;
   while (plasmid_changes_next(changes, &change) == PLASMID_OK) has_changed = 1;
@@ -34,18 +40,9 @@ static void on_news(uv_poll_t *handle, int error, int events) {
   plasmid_values_free(routes);
 }
 
-// Closing waits for other nodes, so it runs in libuv's pool of threads.
-static void close_node(uv_work_t *work) {
-  (void)work;
-  status = plasmid_node_close(node);
-  plasmid_perror("closing", node, status);
-}
-
 static void on_sigterm(uv_signal_t *handle, int number) {
-  static uv_work_t work;
   (void)number;
-  uv_queue_work(handle->loop, &work, close_node, NULL);
-  uv_close((uv_handle_t *)&watcher, NULL);
+  plasmid_node_begin_close(node);
   uv_close((uv_handle_t *)handle, NULL);
 }
 

@@ -191,7 +191,7 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
 
 /// Shut down a node. The node first sends its state to three other nodes, or to all if there are
 /// fewer. This takes at most two seconds, or ten if a large state delays shared writes. Closing it
-/// again does nothing.
+/// again does nothing. An event loop calls `plasmid_node_begin_close` instead.
 ///
 /// A node with a file (`plasmid_config_set_path`) remains a member, and can be restarted from that
 /// file. A node without a file leaves the cluster, and its keys disappear.
@@ -203,6 +203,34 @@ pub unsafe extern "C" fn plasmid_node_close(node: *mut plasmid_node) -> plasmid_
     // SAFETY: the C program passes a valid handle, as the header requires.
     let node = unsafe { Ref::new(node) };
     node.call(|node| Ok(node.close()?))
+}
+
+/// Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_begin_close(node: *mut plasmid_node) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let node = unsafe { Ref::new(node) };
+    node.call(|node| {
+        node.begin_close();
+        Ok(())
+    })
+}
+
+/// Block until the node is closed, for at most `timeout_ms`. Freeing it does not block afterwards.
+/// An event loop can call this with a timeout of 0 whenever the host's `plasmid_news` is signalled.
+///
+/// Errors:
+/// - `PLASMID_TIMED_OUT`: the node still runs.
+/// - `PLASMID_STORE`: the file cannot be written. The node is closed even then.
+#[must_use]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_node_wait_closed(
+    node: *mut plasmid_node,
+    timeout_ms: u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes a valid handle, as the header requires.
+    let node = unsafe { Ref::new(node) };
+    node.call(|node| Ok(node.wait_closed(Duration::from_millis(timeout_ms))?))
 }
 
 /// Leave the cluster, and close the node. This blocks until three other nodes, or all if there are

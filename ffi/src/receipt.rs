@@ -21,9 +21,9 @@ fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
 ///
 /// If `version` is not 0, wait until the peers have the host's own map up to that version. If it is
 /// 0, wait until they have the host's entire state as of this call, including shared keys and
-/// copies of other maps. Only rounds on streams can confirm the entire state. If this host is the
-/// initiator, the stream must use `PLASMID_PUSH_PULL`, and a round counts once the next message
-/// arrives on that stream.
+/// copies of other maps. Without a node, only rounds on streams can confirm the entire state. If
+/// this host is the initiator, the stream must use `PLASMID_PUSH_PULL`. A round in which the peer
+/// lacked something counts after the next round on that stream.
 ///
 /// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
 /// but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
@@ -32,6 +32,8 @@ fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
 /// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
 ///   text names a host that has not confirmed the state. Signals do not affect a
 ///   `plasmid_receipt`.
+/// - `PLASMID_LIMIT`: peers refuse a write, and too few others are left. The error text names them
+///   and their limit.
 /// - `PLASMID_CLOSED`: the host was closed before or during the call.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_wait_seen(
@@ -62,7 +64,7 @@ impl_handle!(plasmid_receipt, Mutex<WaitSeen>);
 /// `plasmid_host_wait_seen`.
 ///
 /// Free `*receipt` with `plasmid_receipt_free` as soon as you have the result, because a node
-/// starts extra rounds while a receipt exists.
+/// keeps asking its peers while a receipt exists.
 ///
 /// Returns `PLASMID_CLOSED` if the host is closed.
 #[unsafe(no_mangle)]
@@ -86,6 +88,7 @@ pub unsafe extern "C" fn plasmid_receipt_new(
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired. The error text names a host that has not confirmed
 ///   the state. A later call continues the wait.
+/// - `PLASMID_LIMIT`: peers refuse a write, and too few others are left.
 /// - `PLASMID_CLOSED`: the host was closed before enough hosts had confirmed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_receipt_wait(

@@ -26,7 +26,8 @@ pub const PLASMID_INVALID_ARGUMENT: plasmid_status = 3;
 /// unchanged. If a stream or an exchange returns this status, close the connection.
 pub const PLASMID_MALFORMED: plasmid_status = 4;
 
-/// A limit would be exceeded. The error text names the limit. Nothing has changed.
+/// A limit would be exceeded. The error text names the limit. Nothing has changed, unless it is a
+/// peer that refuses a write.
 pub const PLASMID_LIMIT: plasmid_status = 5;
 
 /// Another thread is using this stream, exchange, batch, receipt or iterator. Nothing has changed.

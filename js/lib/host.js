@@ -307,7 +307,8 @@ class Host extends Maps {
 
   /**
    * Wait until peers have received this host's state, so that the state outlives this process. The
-   * host must keep gossiping during the wait.
+   * host must keep gossiping during the wait. It fails with `ERR_PLASMID_LIMIT` if peers refuse a
+   * write, and too few others are left.
    * @param {object} [options]
    * @param {number} [options.version] Wait only for the host's own map, up to this version.
    *   Default: wait for the host's full state at the time of the call.

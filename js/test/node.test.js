@@ -156,3 +156,16 @@ test('getFromAlive, stats and metrics tell a stopped member from one that is ali
   assert.match(a.metrics(), /^plasmid_members\{state="stopped"\} 1$/m)
   assert.equal(Object.keys(a.stats()).length, a.metrics().match(/^plasmid_/gm).length)
 })
+
+test('a write that the only peer refuses fails waitSeen', async (t) => {
+  const member = start(t, 'refuses', { id: 'member', valueBytes: 1000 })
+  await member.waitReady()
+  const writer = start(t, 'refuses')
+  await writer.waitReady()
+  writer.shared.set('my_rules', 'x'.repeat(5000))
+  await assert.rejects(writer.waitSeen(), {
+    code: 'ERR_PLASMID_LIMIT',
+    limit: 'valueBytes',
+    message: /'member' refuses 'my_rules', because its limit valueBytes is 1000/,
+  })
+})

@@ -52,6 +52,16 @@ pub enum Error {
     TimedOut(String),
     /// An option or an environment variable is invalid.
     Option(InvalidOption),
+    /// So many peers have refused a write that too few are left to confirm it. The write stays on
+    /// this host.
+    #[non_exhaustive]
+    Refused {
+        /// Names each of these peers, and the limit or the clock that is the cause.
+        text: String,
+        /// The name of the first such limit, the size that exceeds it, and the peer's maximum.
+        /// `None` if the peer does not publish its limits, or if none of them is clearly exceeded.
+        limit: Option<(&'static str, u64, u64)>,
+    },
 }
 
 /// The error for an unknown option name or an invalid value. Its message lists the valid choices.
@@ -217,7 +227,9 @@ impl fmt::Display for Error {
             Error::Threads => {
                 f.write_str("too many threads: stop some, or raise the limit (ulimit -u)")
             }
-            Error::Address(text) | Error::TimedOut(text) => f.write_str(text),
+            Error::Address(text) | Error::TimedOut(text) | Error::Refused { text, .. } => {
+                f.write_str(text)
+            }
             Error::Option(error) => error.fmt(f),
         }
     }

@@ -4,8 +4,8 @@ mod change;
 mod warnings;
 
 use std::fmt;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use plasmid_core::persist;
@@ -19,6 +19,7 @@ use crate::store::committer::Committer;
 use crate::store::durable_state::DurableState;
 use crate::store::open_store::Store;
 use crate::sys;
+use crate::wait::receipts::Receipts;
 use crate::wait::waiters::Waiters;
 
 /// One participant's map, and copies of the maps of all other participants.
@@ -46,6 +47,7 @@ struct Inner {
     /// Whether a node or a language binding takes the host's warnings.
     keeps_warnings: AtomicBool,
     waiters: Waiters,
+    receipts: Mutex<Receipts>,
     node_parts: NodeParts,
     /// The value of [`forks`] when the host was created. It differs in a forked child.
     forks: u64,
@@ -126,7 +128,8 @@ impl Host {
             is_closed: AtomicBool::new(false),
             refuses_writes: AtomicBool::new(false),
             keeps_warnings: AtomicBool::new(false),
-            waiters: Waiters::new(),
+            waiters: Waiters::default(),
+            receipts: Mutex::default(),
             node_parts: NodeParts::default(),
             forks: forks(),
         };
@@ -310,6 +313,11 @@ impl Host {
     /// The pending calls of [`wait_seen`](Host::wait_seen).
     pub(crate) fn waiters(&self) -> &Waiters {
         &self.inner.waiters
+    }
+
+    /// Locks the receipts. Lock the host first, if both are needed.
+    pub(crate) fn receipts(&self) -> MutexGuard<'_, Receipts> {
+        self.inner.receipts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn node_parts(&self) -> &NodeParts {

@@ -107,6 +107,8 @@ pub use crate::sys::exports::*;
 #[doc(hidden)]
 pub use crate::throttle::Throttle;
 pub use crate::wait::news::News;
+#[doc(hidden)]
+pub use crate::wait::seen::Answers;
 pub use crate::wait::seen::WaitSeen;
 pub use crate::watch::{Watch, WatchItem};
 

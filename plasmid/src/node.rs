@@ -2,29 +2,26 @@
 
 pub(crate) mod builder;
 mod card;
-mod control;
 mod default_id;
-mod deliveries;
 mod engine;
 mod events;
-mod hand_over;
 mod limits;
+mod mailbox;
 mod metrics;
 pub(crate) mod net;
 mod network;
 mod options;
-mod own_card;
 mod refusals;
 mod report;
 mod seeds;
 #[cfg(test)]
 mod simulation;
 mod stats;
+mod status;
 mod survey;
 
 use std::fmt;
 use std::net::SocketAddr;
-use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
@@ -34,11 +31,8 @@ use plasmid_core::{MemberState, Status};
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::Card;
-use crate::node::control::Control;
-use crate::node::hand_over::{Closing, HandOver};
+use crate::node::mailbox::Mailbox;
 use crate::node::network::parse_seeds;
-use crate::sys::wall_clock;
-use crate::wait::news::News;
 
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
@@ -69,11 +63,9 @@ pub use crate::node::stats::Stats;
 /// its statistics are zero.
 pub struct Node {
     host: Host,
-    control: Arc<Control>,
-    /// Wakes the event loop.
-    news: Arc<News>,
-    threads: Mutex<Vec<JoinHandle<()>>>,
-    has_file: bool,
+    mailbox: Arc<Mailbox>,
+    /// The thread that runs the engine. It ends the node's other threads.
+    thread: Mutex<Option<JoinHandle<()>>>,
     /// Whether seeds may be on other machines.
     allows_remote: bool,
 }
@@ -91,24 +83,6 @@ pub struct Member {
 }
 
 impl Node {
-    /// Runs `work` in a background thread. An error or a panic is recorded as the node's failure.
-    fn spawn(
-        &self,
-        name: &str,
-        work: impl FnOnce() -> Result<(), Error> + Send + 'static,
-    ) -> Result<(), Error> {
-        let control = self.control.clone();
-        let run = move || {
-            let result = catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked));
-            if let Err(error) = result {
-                control.fail(error, wall_clock());
-            }
-        };
-        let thread = crate::sys::spawn(name, run).map_err(|_| Error::Threads)?;
-        self.threads.lock().unwrap_or_else(PoisonError::into_inner).push(thread);
-        Ok(())
-    }
-
     /// The node's host, for reading and writing. All its methods can be called from any thread.
     pub const fn host(&self) -> &Host {
         &self.host
@@ -123,7 +97,7 @@ impl Node {
                 self.host.read(|host| host.view().participant(host.id())?.card().map(Card::parse));
             return card.ok().flatten().unwrap_or_default().addresses;
         }
-        self.control.own_card.addresses()
+        self.mailbox.status(|status| status.addresses.clone())
     }
 
     /// Returns all members that have not left or been evicted, including this node.
@@ -151,8 +125,7 @@ impl Node {
     /// [`Error::Address`] if any seed is invalid. None is added in that case.
     pub fn join(&self, addresses: &[impl AsRef<str>]) -> Result<(), Error> {
         self.host.check_open()?;
-        self.control.add_seeds(parse_seeds(addresses, self.allows_remote)?);
-        self.news.wake();
+        self.mailbox.join(parse_seeds(addresses, self.allows_remote)?);
         Ok(())
     }
 
@@ -166,7 +139,7 @@ impl Node {
     /// [`Error::Closed`] and [`Error::Forked`].
     pub fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
         self.host.check_open()?;
-        self.control.wait_joined(timeout)
+        self.mailbox.wait_joined(timeout)
     }
 
     /// Waits until this node has the state of its cluster, and returns `true`. Returns `false` as
@@ -179,17 +152,15 @@ impl Node {
     /// A node that was ready stays ready, and a default id does not change afterwards, unless a
     /// running member turns out to have the same one.
     ///
-    /// An event loop can call this with a timeout of zero whenever the host's [`News`] is
-    /// signalled.
+    /// An event loop can call this with a timeout of zero whenever the host's
+    /// [`News`](crate::News) is signalled.
     ///
     /// # Errors
     ///
     /// Same as [`wait_joined`](Node::wait_joined).
     pub fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
         self.host.check_open()?;
-        // Shared keys can also come from the file of a starting peer, or from a later member.
-        let keys = || self.host.shared().len().unwrap_or(0) as u64;
-        self.control.wait_ready(timeout, || keys() > self.host.shared_write_count())
+        self.mailbox.wait_ready(timeout)
     }
 
     /// Returns the recent events with a [`number`](Event::number) greater than `after`. If there
@@ -201,7 +172,7 @@ impl Node {
         if self.is_forked() {
             return Vec::new();
         }
-        self.control.wait_events(after, timeout)
+        self.mailbox.wait_events(after, timeout)
     }
 
     /// Returns the statistics of the network. [`counters`](Node::counters) has these and more.
@@ -210,12 +181,14 @@ impl Node {
             return Stats::default();
         }
         let refused = self.host.read(plasmid_core::Host::refused_messages).unwrap_or_default();
-        Stats { refused, ..self.control.stats() }
+        Stats { refused, ..self.mailbox.stats() }
     }
 
-    /// Closes the node. It first waits up to two seconds until three other hosts have received its
-    /// state, or all of them if there are fewer. If a large state delays its shared writes, it
-    /// waits up to ten seconds. Meanwhile, writes fail with [`Error::Closed`].
+    /// Closes the node. It first waits until three other hosts have received its state, or all of
+    /// them if there are fewer. Meanwhile, writes fail with [`Error::Closed`].
+    ///
+    /// If shared writes could be lost, it waits up to two seconds, or ten while a large state
+    /// delays them. It then logs a warning. Otherwise it waits at most a quarter of a second.
     ///
     /// A node with a file remains a member, and resumes when the file is reopened. A node without a
     /// file leaves the cluster permanently. A second call does nothing.
@@ -224,13 +197,37 @@ impl Node {
     ///
     /// [`Error::File`] if the file cannot be written. The node is closed anyway.
     pub fn close(&self) -> Result<(), Error> {
+        self.begin_close();
+        self.wait_closed(Duration::MAX)
+    }
+
+    /// Starts to [close](Node::close) the node, without blocking.
+    pub fn begin_close(&self) {
+        if !self.is_forked() {
+            self.mailbox.close(None);
+        }
+    }
+
+    /// Waits for the end of [`begin_close`](Node::begin_close). An event loop can call this with a
+    /// timeout of zero whenever the host's [`News`](crate::News) is signalled.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::TimedOut`] if the node still runs after `timeout`. Otherwise the same as
+    /// [`close`](Node::close).
+    pub fn wait_closed(&self, timeout: Duration) -> Result<(), Error> {
         if self.is_forked() {
             return Ok(());
         }
-        self.control.announce_close(&self.host, self.has_file);
-        // A visitor has no departure to announce, and waits for its writes by itself.
-        let is_member = !self.control.own_card.is_visitor;
-        self.stop(is_member.then(|| self.closing().hand_over_for_close()).flatten())
+        if !self.mailbox.wait_end(timeout) {
+            return Err(Error::TimedOut("the node is not closed yet".to_owned()));
+        }
+        if let Some(thread) = self.thread.lock().unwrap_or_else(PoisonError::into_inner).take() {
+            // `join` cannot fail, because the thread catches its panics.
+            let _ = thread.join();
+        }
+        // A thread that has failed has left the host open.
+        self.mailbox.take_file_error().map_or_else(|| self.host.close(), Err)
     }
 
     /// Leaves the cluster, and closes the node. Waits until three other hosts have learned of the
@@ -244,12 +241,9 @@ impl Node {
     /// Otherwise the same as [`Host::leave`].
     pub fn leave(&self, timeout: Duration) -> Result<(), Error> {
         self.host.leave()?;
-        let HandOver { result, lacking } = self.closing().hand_over(timeout);
-        self.stop(lacking).and(result)
-    }
-
-    fn closing(&self) -> Closing<'_> {
-        Closing { host: &self.host, control: &self.control, has_file: self.has_file }
+        self.mailbox.close(Some(timeout));
+        self.wait_closed(Duration::MAX)?;
+        self.mailbox.take_leave_error().map_or(Ok(()), Err)
     }
 
     /// Whether the node was inherited through a fork. If so, its threads do not exist in this
@@ -257,31 +251,13 @@ impl Node {
     fn is_forked(&self) -> bool {
         matches!(self.host.check_process(), Err(Error::Forked))
     }
-
-    /// Stops the background threads, and closes the host. `lacking` is from the [`HandOver`].
-    fn stop(&self, lacking: Option<String>) -> Result<(), Error> {
-        if !self.control.is_closing() {
-            self.closing().warn_of_losses(lacking);
-        }
-        self.control.close();
-        self.host.lock().wake();
-        let threads =
-            std::mem::take(&mut *self.threads.lock().unwrap_or_else(PoisonError::into_inner));
-        for thread in threads {
-            // `join` cannot fail, because the threads catch their panics.
-            let _ = thread.join();
-        }
-        self.host.close()
-    }
 }
 
 impl Drop for Node {
     fn drop(&mut self) {
         if self.is_forked() {
-            // The threads do not exist here. Dropping their handles would detach other threads.
-            std::mem::forget(std::mem::take(
-                self.threads.get_mut().unwrap_or_else(PoisonError::into_inner),
-            ));
+            // The thread does not exist here. Dropping its handle would detach another thread.
+            std::mem::forget(self.thread.get_mut().unwrap_or_else(PoisonError::into_inner).take());
         }
         // A destructor cannot return an error.
         let _ = self.close();

@@ -24,12 +24,6 @@ impl Host {
     pub const fn shared(&self) -> Shared<'_> {
         Shared { host: self }
     }
-
-    /// The number of shared sets and deletes that this host has made.
-    #[cfg(feature = "node")]
-    pub(crate) fn shared_write_count(&self) -> u64 {
-        self.read(plasmid_core::Host::shared_write_count).unwrap_or(0)
-    }
 }
 
 /// The map that all hosts of a cluster share. [`Host::shared`] returns it.

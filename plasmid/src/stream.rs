@@ -1,10 +1,11 @@
 //! The two ends of a byte stream, for the thread-safe host.
 
-use plasmid_core::{Answer, Mode, Rounds, StreamTerms};
+use plasmid_core::{Answer, Mode, Rounds, StreamTerms, Terms};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::wait::receipts::Receipts;
+use crate::wait::delivery::Delivery;
+use crate::wait::receipts::Position;
 
 impl Host {
     /// Creates the initiator's end of a byte stream, such as a TCP connection.
@@ -34,8 +35,8 @@ impl Host {
     pub fn create_stream(&self, rounds: Rounds, mode: Mode) -> Result<Stream, Error> {
         self.check_open()?;
         let stream = self.read(|host| host.create_stream(rounds, mode))?;
-        let receipts = Receipts::new(mode == Mode::PushPull);
-        Ok(Stream { host: self.clone(), stream, receipts })
+        let delivery = Delivery::new(mode == Mode::PushPull);
+        Ok(Stream { host: self.clone(), stream, delivery })
     }
 
     /// Creates the responder's end of a byte stream.
@@ -46,7 +47,7 @@ impl Host {
     pub fn exchange(&self, rounds: Rounds) -> Result<Exchange, Error> {
         self.check_open()?;
         let exchange = self.read(|host| host.exchange(rounds))?;
-        Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(true) })
+        Ok(Exchange { host: self.clone(), exchange, delivery: Delivery::new(true) })
     }
 
     /// Creates the responder's end of a byte stream to a *follower*: a peer that may read the whole
@@ -63,7 +64,7 @@ impl Host {
     pub fn read_only_exchange(&self, rounds: Rounds) -> Result<Exchange, Error> {
         self.check_open()?;
         let exchange = self.read(|host| host.read_only_exchange(rounds))?;
-        Ok(Exchange { host: self.clone(), exchange, receipts: Receipts::new(false) })
+        Ok(Exchange { host: self.clone(), exchange, delivery: Delivery::new(false) })
     }
 
     /// Runs `work` under the write lock, without waiting for the disk. It must change no map.
@@ -72,11 +73,18 @@ impl Host {
         self.lock().write(work)
     }
 
+    /// Returns the terms for the next message, and a position that is not later than its contents.
+    fn terms_and_position(&self, terms: StreamTerms) -> Result<(Terms, Position), Error> {
+        self.check_open()?;
+        let ticket = self.waiters().ticket();
+        self.read(|host| (host.view().stream_terms(terms), Position::of(host, ticket)))
+    }
+
     /// Runs `receive`, which feeds bytes to a core stream or exchange. Passes it a callback that
     /// handles each complete message with this host.
     fn receive_on_stream(
         &self,
-        receipts: &mut Receipts,
+        delivery: &mut Delivery,
         receive: impl FnOnce(
             &mut dyn FnMut(&[u8], StreamTerms) -> Result<Answer, plasmid_core::Error>,
         ) -> Result<(), plasmid_core::Error>,
@@ -85,14 +93,14 @@ impl Host {
         self.terms(|_| ())?;
         let mut failure = None;
         let mut respond = |message: &[u8], terms: StreamTerms| {
-            let waiters = self.waiters().started();
-            let answer = self.terms(|view| view.stream_terms(terms)).and_then(|terms| {
-                let answer = self.respond(message, terms, |message| receipts.set_peer(message))?;
-                receipts.arrivals.add(&answer);
+            let answer = self.terms_and_position(terms).and_then(|(terms, position)| {
+                let mut answer =
+                    self.respond(message, terms, |message| delivery.set_peer(message))?;
+                delivery.arrivals.add(&answer);
                 // A push confirms nothing, because the peer sends it without waiting for its turn.
                 if !answer.is_for_push() {
-                    receipts.start_round(waiters);
-                    receipts.on_message(self, &answer)?;
+                    delivery.start_round(position);
+                    delivery.on_message(self, &mut answer)?;
                 }
                 Ok(answer)
             });
@@ -119,7 +127,7 @@ impl Host {
 pub struct Stream {
     pub(crate) host: Host,
     pub(crate) stream: plasmid_core::Stream,
-    pub(crate) receipts: Receipts,
+    pub(crate) delivery: Delivery,
 }
 
 impl Stream {
@@ -172,8 +180,8 @@ impl Stream {
     /// the stream fails permanently: it transmits nothing more, and every further call returns the
     /// same error. Also [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        let Stream { host, stream, receipts } = self;
-        host.receive_on_stream(receipts, |respond| stream.receive_with(bytes, respond))
+        let Stream { host, stream, delivery } = self;
+        host.receive_on_stream(delivery, |respond| stream.receive_with(bytes, respond))
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are
@@ -191,11 +199,11 @@ impl Stream {
 
     /// Like [`transmit`](Stream::transmit), but builds no push.
     pub(crate) fn transmit_queued(&mut self, max: usize) -> Result<Vec<u8>, Error> {
-        let Stream { host, stream, receipts } = self;
+        let Stream { host, stream, delivery } = self;
         let host = &*host;
         stream.transmit_with(max, |terms| {
-            receipts.start_round(host.waiters().started());
-            let terms = host.terms(|view| view.stream_terms(terms))?;
+            let (terms, position) = host.terms_and_position(terms)?;
+            delivery.start_round(position);
             host.build_syn(&terms)
         })
     }
@@ -212,7 +220,7 @@ impl Stream {
 
     /// The peer's id, or `None` before its first message.
     pub fn peer(&self) -> Option<&[u8]> {
-        self.receipts.peer()
+        self.delivery.peer()
     }
 }
 
@@ -221,7 +229,7 @@ impl Stream {
 pub struct Exchange {
     pub(crate) host: Host,
     pub(crate) exchange: plasmid_core::Exchange,
-    pub(crate) receipts: Receipts,
+    pub(crate) delivery: Delivery,
 }
 
 impl Exchange {
@@ -241,8 +249,8 @@ impl Exchange {
     /// Same as [`Stream::receive`]. A message from another process with this host's id is also an
     /// error, and is counted in [`conflicts`](plasmid_core::Host::conflicts).
     pub fn receive(&mut self, bytes: &[u8]) -> Result<(), Error> {
-        let Exchange { host, exchange, receipts } = self;
-        host.receive_on_stream(receipts, |respond| exchange.receive_with(bytes, respond))
+        let Exchange { host, exchange, delivery } = self;
+        host.receive_on_stream(delivery, |respond| exchange.receive_with(bytes, respond))
     }
 
     /// Returns up to `max` bytes to write to the connection. The result is empty if none are
@@ -271,6 +279,6 @@ impl Exchange {
 
     /// The peer's id, or `None` before its first message.
     pub fn peer(&self) -> Option<&[u8]> {
-        self.receipts.peer()
+        self.delivery.peer()
     }
 }

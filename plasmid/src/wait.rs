@@ -3,10 +3,16 @@
 //! Every wait rests on a [`Waker`](waker::Waker), which is a descriptor that an event loop can
 //! poll. A [`News`](news::News) is signalled by everything that can end a wait, also by the
 //! readiness and the events of a node. So a binding needs one descriptor, and no timer.
+//!
+//! Each stream follows its [`delivery`], and enters the result into the host's table of
+//! [`receipts`]. A wait is a [`goal`], which is a query on that table.
 
+pub(crate) mod delivery;
 pub(crate) mod event_loop;
+pub(crate) mod goal;
 pub(crate) mod listeners;
 pub(crate) mod news;
+mod objection;
 pub(crate) mod receipts;
 pub(crate) mod seen;
 pub(crate) mod waiters;

@@ -64,6 +64,10 @@ impl From<CallError> for PyErr {
             (_, &Error::Host(core::Error::Limit { limit, value, max })) => {
                 LimitError::new_err((text, limit.name(), value, max))
             }
+            (_, Error::Refused { limit, .. }) => {
+                let (limit, value, max) = limit.unwrap_or_default();
+                LimitError::new_err((text, limit, value, max))
+            }
             (_, &Error::Host(core::Error::BudgetTooSmall { needed })) => {
                 BudgetError::new_err((text, needed))
             }

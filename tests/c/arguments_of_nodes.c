@@ -68,6 +68,8 @@ static void check_nodes(void) {
   INVALID(plasmid_node_wait_ready(NULL, 0, NULL));
   INVALID(plasmid_node_leave(NULL, 0));
   INVALID(plasmid_node_close(NULL));
+  INVALID(plasmid_node_begin_close(NULL));
+  INVALID(plasmid_node_wait_closed(NULL, 0));
   INVALID(plasmid_node_join(NULL, BYTES("127.0.0.1")));
   INVALID(plasmid_node_join(node, NULL, 1));
   INVALID(plasmid_node_join(node, "a", TOO_LONG));

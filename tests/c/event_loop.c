@@ -75,8 +75,12 @@ int main(void) {
   // Closing wakes the loop, and ends a pending receipt.
   plasmid_receipt *receipt = NULL;
   OK(plasmid_receipt_new(host, 0, 2, &receipt));
-  OK(plasmid_node_close(a));
-  OK(next_news());
+  CHECK_STATUS(PLASMID_TIMED_OUT, plasmid_node_wait_closed(a, 0));
+  OK(plasmid_node_begin_close(a));
+  CHECK_STATUS(PLASMID_CLOSED, plasmid_shared_set(host, BYTES("late"), BYTES("4"), NULL));
+  for (plasmid_status now; (now = plasmid_node_wait_closed(a, 0)) != PLASMID_OK; next_news())
+    CHECK_STATUS(PLASMID_TIMED_OUT, now);
+  plasmid_news_wait_uninterrupted(news, 0);
   CHECK_STATUS(PLASMID_CLOSED, plasmid_news_wait_uninterrupted(news, 0));
   CHECK_STATUS(PLASMID_CLOSED, plasmid_receipt_wait(receipt, 0));
 

@@ -92,7 +92,9 @@ void monitoring(const std::string& dir) {
     node->host().set("load", "17");
     node->wait_joined(1min);
   }
-  b.close();
+  CHECK(!b.wait_closed(0ms));
+  b.begin_close();
+  CHECK(b.wait_closed(1min));
   const auto news = a.host().news();
   auto changes = a.host().changes();
   for (bool has_stopped = false; !has_stopped;) {

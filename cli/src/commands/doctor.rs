@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
 
-use plasmid::{Member, MemberState, Node, Settings};
+use plasmid::{Member, MemberState, Node, NodeBuilder, Settings};
 
 use crate::commands::doctor::examine::{Examined, Examiner};
 use crate::commands::doctor::findings::{Findings, State};
@@ -35,7 +35,7 @@ pub(crate) fn run(
 ) -> Result {
     // The doctor must also see the members whose clock is years ahead.
     settings.set("generation_ahead_ms", 0)?;
-    let visit = Visit::start(settings, timeout)?;
+    let visit = Visit::start(settings, timeout, NodeBuilder::visitor)?;
     let look_up = |seed: String, found: &std::sync::mpsc::Sender<_>| {
         let _ = found.send((seed.clone(), Node::look_up_seed(&seed)));
     };

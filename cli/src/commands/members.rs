@@ -3,8 +3,7 @@
 use plasmid::{Member, MemberState};
 
 use crate::args::Quorum;
-use crate::confirm::confirm;
-use crate::connection::Subject;
+use crate::confirm::{Writes, confirm};
 use crate::entries;
 use crate::failure::{Failure, Result};
 use crate::output::Output;
@@ -38,5 +37,5 @@ pub(crate) fn evict(visit: &Visit, id: &[u8], quorum: Quorum) -> Result<usize> {
         return Err(Failure::usage(format!("{id} is alive, and would come back: stop it first")));
     }
     visit.host().change(|host| host.evict_as_visitor(id))?.map_err(Failure::usage)?;
-    confirm(visit, [(Subject::Member(id.to_vec()), 0)].into(), quorum)
+    confirm(visit, &Writes::new(), quorum)
 }

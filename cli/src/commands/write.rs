@@ -8,7 +8,6 @@ use serde_json::json;
 
 use crate::args::Quorum;
 use crate::confirm::{Writes, confirm};
-use crate::connection::Subject;
 use crate::document::MAX_BYTES;
 use crate::document::parse::{Document, Invalid, parse};
 use crate::entries::Entry;
@@ -39,7 +38,7 @@ pub(crate) fn set(
     let entries = [Entry { key: key.to_vec(), value, ttl_ms }];
     match visit.host().read(|host| bounds.first_excess(host.view(), &entries))? {
         Some((_, cause)) => Err(Failure::usage(cause)),
-        None => confirm(visit, write(visit, &entries)?, quorum),
+        None => confirm(visit, &write(visit, &entries)?, quorum),
     }
 }
 
@@ -51,8 +50,8 @@ pub(crate) fn delete(visit: &Visit, key: &[u8], quorum: Quorum) -> Result<usize>
     })?;
     let had_value = had_value.map_err(Failure::usage)?;
     // Confirm even without a value: a member may still hold one after an unconfirmed delete.
-    let writes = version.map(|version| (Subject::SharedKey(key.to_vec()), version));
-    let confirmed = confirm(visit, writes.into_iter().collect(), quorum)?;
+    let writes = version.map(|version| (key.to_vec(), version));
+    let confirmed = confirm(visit, &writes.into_iter().collect(), quorum)?;
     let missing = || Failure::new(Code::No, format!("there is no shared key {}", quoted(key)));
     had_value.then_some(confirmed).ok_or_else(missing)
 }
@@ -75,7 +74,7 @@ pub(crate) fn import(
     let bounds = Bounds::of(visit)?;
     match visit.host().read(|host| bounds.first_excess(host.view(), entries))? {
         Some((at, cause)) => Err(invalid(file, (lines[at], cause))),
-        None => confirm(visit, write(visit, entries)?, quorum),
+        None => confirm(visit, &write(visit, entries)?, quorum),
     }
 }
 
@@ -87,7 +86,7 @@ fn write(visit: &Visit, entries: &[Entry]) -> Result<Writes> {
     let writes = visit.host().change(|host| {
         let writes = entries.iter().map(|Entry { key, value, ttl_ms }| {
             let version = host.set_shared(key, value, ttl_ms.map(Duration::from_millis));
-            Ok((Subject::SharedKey(key.clone()), version.map_err(Failure::usage)?))
+            Ok((key.clone(), version.map_err(Failure::usage)?))
         });
         writes.collect()
     });

@@ -89,11 +89,26 @@ fn all_means_every_member_of_a_large_cluster() {
 }
 
 #[test]
-fn all_names_the_member_that_has_not_confirmed() {
+fn a_member_that_does_not_listen_confirms_too() {
     let mut cluster = Cluster::of(1);
     cluster.add("hidden", |node| node.listen(""));
+    assert_eq!(cluster.run("set sale on --all --json").ok(), "{\"confirmed\":2}\n");
+    assert!(cluster.nodes.iter().all(|node| shared(node.host(), "sale").is_some()));
+}
+
+#[test]
+fn all_names_the_member_that_has_not_confirmed() {
+    let cluster = Cluster::of(1);
+    // The member learns of a host that never gossips again.
+    let mute = Host::new("mute", cluster.config()).expect("a host");
+    mute.set("k", "v").expect("a write");
+    let mut message = Some(mute.initiate(1400).expect("a Syn"));
+    for host in [cluster.host(), &mute, cluster.host()] {
+        message = host.receive(&message.expect("a round"), 1400).expect("a message").message;
+    }
     cluster.run("set sale on").ok();
-    let ran = cluster.run("set sale off --all").fails(4, "'hidden' has not confirmed");
+    let arguments = ["set", "sale", "off", "--all", "--timeout", "2s", "--cluster", &cluster.name];
+    let ran = finish(&mut plasmid(&arguments), b"").fails(4, "'mute' has not confirmed");
     assert!(!ran.error.contains("m0"), "{ran:?}");
 }
 

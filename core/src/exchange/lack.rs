@@ -31,6 +31,12 @@ impl Lack {
 }
 
 impl View {
+    /// The generation and the visible version of the host's own map.
+    #[doc(hidden)]
+    pub fn reached(&self) -> (u64, u64) {
+        self.own().reached()
+    }
+
     /// Returns the short id of a participant.
     #[doc(hidden)]
     pub fn short_id(&self, id: &[u8]) -> ShortId {

@@ -210,8 +210,8 @@ impl Pusher {
         if let Some(relay) = push.relay {
             self.peer_relay = relay;
         }
-        if self.has_receipts() {
-            self.slips.1.update(push.slip);
+        if let Some(slip) = push.slip.filter(|_| self.has_receipts()) {
+            self.slips.1.update(*slip);
         }
     }
 
@@ -256,7 +256,7 @@ impl Pusher {
         let Slip { question, receipt } = &mut self.slips.0;
         let slip = Slip { question: question.take_if(|_| is_complete), receipt: receipt.take() };
         let push = Push {
-            slip,
+            slip: slip.boxed(),
             asks_for_round: is_responder && self.take_need_for_round(),
             is_ping: mem::take(&mut self.must_ping),
             relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
@@ -264,11 +264,11 @@ impl Pusher {
         if !has_updates && !must_answer && push == Push::default() {
             return None;
         }
-        if push.slip.receipt.is_some() {
+        if push.slip.as_ref().is_some_and(|slip| slip.receipt.is_some()) {
             put_acked(&mut out, stream.peer.and_then(|peer| view.at(peer)));
         }
         push.put(&mut out);
-        push.slip.put(&mut out, view);
+        push.slip.iter().for_each(|slip| slip.put(&mut out, view));
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());

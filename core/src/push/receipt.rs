@@ -7,6 +7,7 @@
 //!
 //! The core only carries them. A node decides when to ask and what to answer.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
@@ -95,6 +96,11 @@ impl Slip {
 
     pub(crate) const fn is_empty(&self) -> bool {
         self.question.is_none() && self.receipt.is_none()
+    }
+
+    /// Most pushes have neither section, and should stay small.
+    pub(crate) fn boxed(self) -> Option<Box<Self>> {
+        (!self.is_empty()).then(|| Box::new(self))
     }
 
     /// Keeps the question and the receipt that `later` lacks, and takes the others from it.

@@ -5,6 +5,7 @@
 //! push     := <flags (Byte)> <ShortId>*
 //! ```
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
@@ -49,7 +50,7 @@ pub(crate) struct Push {
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
     /// The sections `question` and `receipt`, which follow this one.
-    pub(crate) slip: Slip,
+    pub(crate) slip: Option<Box<Slip>>,
 }
 
 /// The section `features`: what one end of a stream announces about itself.
@@ -122,7 +123,7 @@ impl Push {
         };
         let has = |flag| flags & flag > 0;
         let (asks_for_round, is_ping) = (has(ASKS_FOR_ROUND), has(PING));
-        Ok(Some(Push { asks_for_round, is_ping, relay, slip: Slip::default() }))
+        Ok(Some(Push { asks_for_round, is_ping, relay, slip: None }))
     }
 
     /// Appends the section to a message.

@@ -14,7 +14,7 @@ pub enum ErrorKind {
     InvalidArgument,
     /// A secret is invalid, or the list of secrets is empty.
     InvalidSecret,
-    /// An argument, an option or a message violates a limit.
+    /// An argument, an option or a message violates a limit, of this host or of a peer.
     Limit,
     /// A budget is too small for any message.
     Budget,
@@ -100,6 +100,7 @@ impl Error {
             Error::Entropy | Error::Descriptors | Error::Threads => ErrorKind::System,
             Error::Address(_) => ErrorKind::Address,
             Error::TimedOut(_) => ErrorKind::TimedOut,
+            Error::Refused { .. } => ErrorKind::Limit,
             Error::Option(_) => ErrorKind::InvalidArgument,
         }
     }

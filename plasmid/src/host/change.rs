@@ -23,13 +23,12 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
-        self.change_while_closing(|host| self.accepts_writes().then(|| work(host)))?
-            .ok_or(Error::Closed)
+        self.change_and_save(|host| self.accepts_writes().then(|| work(host)))?.ok_or(Error::Closed)
     }
 
-    /// Like [`change`](Host::change), but a node can still do this while it closes.
+    /// Runs `work`, and stores its changes in the host's file and data directory.
     #[inline]
-    pub(crate) fn change_while_closing<R>(
+    fn change_and_save<R>(
         &self,
         work: impl FnOnce(&mut plasmid_core::Host) -> R,
     ) -> Result<R, Error> {
@@ -110,9 +109,6 @@ impl Host {
     #[cfg(feature = "node")]
     pub(crate) fn refuse_writes(&self) {
         self.inner.refuses_writes.store(true, Ordering::SeqCst);
-        // Store the pending writes, because peers cannot get them before that. If this fails, the
-        // calls that made these writes return the error.
-        let _ = self.change_while_closing(|_| ());
     }
 
     /// Whether the program may write. Call this under the lock, so that no write slips through.

@@ -9,11 +9,13 @@ use plasmid_core::Secret;
 
 use crate::error::{Error, InvalidOption};
 use crate::host::Host;
-use crate::node::control::Control;
-use crate::node::engine::io::Now;
-use crate::node::engine::{Engine, Setup};
+use crate::node::engine::io::{Note, Now};
+use crate::node::engine::storage::Storage;
+use crate::node::engine::{Engine, Purpose, Setup};
+use crate::node::mailbox::Mailbox;
 use crate::node::net::shared_loop::SharedLoop;
-use crate::node::net::{Driver, address_file, data_thread, disk_thread};
+use crate::node::net::workers::Workers;
+use crate::node::net::{Driver, address_file};
 use crate::node::network::Network;
 use crate::node::options::{NodeOptions, make_eviction_work};
 use crate::node::{Node, default_id};
@@ -25,7 +27,7 @@ use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
 use crate::sys::poll::CAN_LEND;
-use crate::sys::wall_clock;
+use crate::sys::{spawn, wall_clock};
 
 impl Node {
     /// Starts a node. Returns without waiting for other hosts.
@@ -75,12 +77,13 @@ impl Node {
 pub struct NodeBuilder {
     defaults: NodeOptions,
     settings: Result<Settings, InvalidOption>,
-    is_visitor: bool,
+    purpose: Purpose,
 }
 
 impl From<Settings> for NodeBuilder {
     fn from(settings: Settings) -> Self {
-        NodeBuilder { defaults: NodeOptions::default(), settings: Ok(settings), is_visitor: false }
+        let (defaults, purpose) = (NodeOptions::default(), Purpose::Member);
+        NodeBuilder { defaults, settings: Ok(settings), purpose }
     }
 }
 
@@ -142,7 +145,14 @@ impl NodeBuilder {
     /// for its peers, so call [`Host::wait_seen`] after a write.
     #[doc(hidden)]
     pub fn visitor(self) -> Self {
-        NodeBuilder { is_visitor: true, ..self }
+        NodeBuilder { purpose: Purpose::Visit, ..self }
+    }
+
+    /// Makes the node a [visitor](NodeBuilder::visitor) that can use [`Host::begin_wait_stored`]
+    /// with members of earlier releases too. It gets no pushes from those.
+    #[doc(hidden)]
+    pub fn courier(self) -> Self {
+        NodeBuilder { purpose: Purpose::Delivery, ..self }
     }
 
     /// Keeps the shared keys in a directory, which any number of processes on one machine can use
@@ -169,7 +179,7 @@ impl NodeBuilder {
             settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
         let (mut config, state) = (values.config(), values.state().or(state));
         let Values { id, seeds, listen, advertise, data_dir, .. } = values;
-        if !self.is_visitor {
+        if self.purpose == Purpose::Member {
             return Ok((NodeOptions { id, seeds, listen, advertise, state, config }, data_dir));
         }
         // An eviction is a change of the host's own map.
@@ -185,8 +195,7 @@ impl NodeBuilder {
     /// Same as [`Node::start`]. [`Error::Option`] for an invalid option or variable.
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
-        let mut control = Control::default();
-        control.own_card.is_visitor = self.is_visitor;
+        let purpose = self.purpose;
         let (NodeOptions { id, seeds, listen, advertise, state, mut config }, data_dir) =
             self.resolve()?;
         if config.cluster.is_empty() {
@@ -195,9 +204,7 @@ impl NodeBuilder {
                         a node that reads the environment";
             return Err(Error::Address(text.into()));
         }
-        if let Some(warning) = make_eviction_work(&mut config) {
-            control.add_event(warning, wall_clock());
-        }
+        let mut notes = Vec::from_iter(make_eviction_work(&mut config));
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
             network;
@@ -216,45 +223,43 @@ impl NodeBuilder {
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
         host.follow_clock(Arc::new(wall_clock))?;
+        let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {
             let (dir, findings) = DataDir::open(path, host.lock())?;
             host.node_parts().data_dir.get_or_init(|| dir);
-            data_thread::report(&control, findings);
+            notes.extend(findings.warnings.into_iter().chain(findings.problems.clone()));
+            data_problems = findings.problems;
         }
         let setup = Setup {
+            purpose,
             own_addresses,
             seeds,
             local_ports,
             former: path.as_deref().map(address_file::read).unwrap_or_default(),
-            has_file,
+            storage: Storage::new(has_file, data_dir.is_some()),
+            data_problems,
             generated_id,
             rng: Rng::with_seed(new_process()?.seed),
         };
-        let (control, news) = (Arc::new(control), Arc::new(host.own_news()?));
-        control.readers.get_or_init(|| host.clone());
+        let news = Arc::new(host.own_news()?);
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
-        warnings.into_iter().for_each(|text| control.add_event(text, now.wall));
-        let engine = Engine::new(host.clone(), control.clone(), setup, now)?;
-        let driver = Driver::new(engine, control.clone(), news.clone(), listener, allows_remote);
-        let shared = driver.and_then(|driver| SharedLoop::new(driver, news.clone()));
+        let engine = Engine::new(host.clone(), setup, now)?;
+        let mailbox = Arc::new(Mailbox::new(host.clone(), engine.reported().clone()));
+        let notes = notes.into_iter().chain(warnings).map(Note::from).collect();
+        for text in mailbox.publish(None, notes, now.wall) {
+            log::warn!(target: "plasmid", "{text}");
+        }
+        let workers = Workers::start(&host, news.clone(), has_file, path, allows_remote)?;
+        let driver = Driver::new(engine, mailbox.clone(), news.clone(), listener, workers);
+        let shared = driver.and_then(|driver| SharedLoop::new(driver, news));
         let (shared, background) = shared.map_err(|_| Error::Descriptors)?;
         let shared = Arc::new(shared);
         if CAN_LEND {
             host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
         }
-
-        let node = Node { host, control, news, threads: Mutex::default(), has_file, allows_remote };
-        let control = node.control.clone();
-        node.spawn("plasmid", move || shared.run(background, &control))?;
-        if has_file {
-            let (host, control) = (node.host.clone(), node.control.clone());
-            node.spawn("plasmid-disk", move || disk_thread::run(&host, &control, path.as_deref()))?;
-        }
-        if data_dir.is_some() {
-            let (host, control) = (node.host.clone(), node.control.clone());
-            let waker = host.waker_for_changes()?;
-            node.spawn("plasmid-data", move || data_thread::run(&host, &control, &waker))?;
-        }
-        Ok(node)
+        let parts = (host.clone(), mailbox.clone());
+        let thread = spawn("plasmid", move || shared.run(background, &parts.0, &parts.1));
+        let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
+        Ok(Node { host, mailbox, thread, allows_remote })
     }
 }

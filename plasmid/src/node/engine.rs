@@ -1,8 +1,8 @@
 //! The engine of a node, which decides what to connect and send, and owns the deadlines for that.
 //!
-//! The engine touches no socket, and reads no clock. Its driver passes it each [`Event`], and then
-//! performs each [`Action`] that it returns. The driver is either the [real network](super::net) or
-//! a simulation.
+//! The engine touches no socket, disk or logger, and reads no clock. Its driver passes it each
+//! [`Event`], and then performs each [`Action`] that it returns. The driver is either the
+//! [real network](super::net) or a simulation.
 //!
 //! ```text
 //! loop {
@@ -13,62 +13,82 @@
 //! ```
 
 mod address_book;
+mod answers;
+mod asking;
+mod closing;
 mod confirmations;
-mod conflict_timer;
 mod diagnose;
 mod failure_detector;
+mod hand_over;
+mod identity;
 pub(crate) mod io;
+mod lifecycle;
 mod link;
 mod links;
 mod lookups;
 mod member_states;
 mod overlay;
 pub(crate) mod own_addresses;
+mod own_card;
 mod pacer;
 mod peers;
 mod pushes;
 mod readiness;
 mod routes;
 mod search;
+pub(crate) mod storage;
 mod twins;
 mod upkeep;
 mod watch;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
-use std::sync::Arc;
 use std::time::Duration;
 
 use fastrand::Rng;
-use plasmid_core::Status;
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::{Card, Phase};
-use crate::node::control::{Control, Progress};
-use crate::node::engine::conflict_timer::{ConflictTimer, Twins};
-use crate::node::engine::io::{Action, Event, LinkId, Now};
+use crate::node::engine::asking::OpenQuestion;
+use crate::node::engine::identity::Identity;
+use crate::node::engine::io::{Action, Event, LinkId, Note, Now, Request};
+use crate::node::engine::lifecycle::Lifecycle;
 use crate::node::engine::link::{CloseReason, Link};
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
+use crate::node::engine::own_card::OwnCard;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::routes::Routes;
-use crate::node::engine::search::Search;
+use crate::node::engine::storage::Storage;
 use crate::node::seeds::Seed;
 use crate::node::stats::Stats;
+use crate::node::status::Status;
+
+/// Why a node joins its cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Member,
+    /// The node is a visitor, which publishes no card.
+    Visit,
+    /// The node is a visitor that has its writes stored.
+    Delivery,
+}
 
 /// The options of an engine.
 #[derive(Debug)]
 pub(crate) struct Setup {
+    pub(crate) purpose: Purpose,
     pub(crate) own_addresses: OwnAddresses,
     pub(crate) seeds: Vec<Seed>,
     /// The loopback addresses at which other nodes on this machine may listen.
     pub(crate) local_ports: Vec<SocketAddr>,
     /// The addresses of the members that an earlier process knew.
     pub(crate) former: Vec<SocketAddr>,
-    /// Whether the host has a file. If so, its ticks can block, and are left to the driver.
-    pub(crate) has_file: bool,
+    pub(crate) storage: Storage,
+    /// The problems that opening the data directory has found.
+    pub(crate) data_problems: Vec<String>,
     /// The node's default id, which it may change once after a conflict. `None` if the program
     /// chose the id.
     pub(crate) generated_id: Option<Vec<u8>>,
@@ -78,23 +98,28 @@ pub(crate) struct Setup {
 /// A node without its sockets and threads. Durations are the [uptime](Now::uptime) of the node.
 pub(crate) struct Engine {
     host: Host,
-    control: Arc<Control>,
+    purpose: Purpose,
+    lifecycle: Lifecycle,
+    identity: Identity,
+    storage: Storage,
+    own_card: OwnCard,
     peers: Peers,
     routes: Routes,
     lookups: Lookups,
-    search: Search,
-    /// What the program was last told about the search.
-    progress: Progress,
-    /// The number of calls of `join` whose seeds have arrived.
-    joins: u64,
+    /// The status, what the program was last told of it, and the notes that it has yet to get.
+    status: Status,
+    reported: Status,
+    notes: Vec<Note>,
     /// The time at which the node has last checked all its connections.
     swept_at: Option<Duration>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
     /// The connection attempts in progress, each with its address and its deadline.
     attempts: BTreeMap<LinkId, (SocketAddr, Duration)>,
-    /// The connections whose answers wait for the disk, each with the number of its request.
-    unstored: BTreeMap<LinkId, u64>,
+    /// The peers' questions that are not fully answered.
+    questions: BTreeMap<LinkId, OpenQuestion>,
+    /// For the ticket of each pending wait, the time at which the engine has first seen it.
+    waits: BTreeMap<u64, Duration>,
     last_id: LinkId,
     /// The actions that the driver has not taken yet.
     actions: VecDeque<Action>,
@@ -103,6 +128,8 @@ pub(crate) struct Engine {
     written: u64,
     /// Likewise, its count of changes that concern the failure detector.
     member_changes: u64,
+    /// Likewise, its counts of shared changes and of shared writes.
+    shared_counts: (u64, u64),
     /// The time at which [`plan`](Engine::plan) is next due.
     plan_at: Duration,
     /// Whether an event has made it due earlier.
@@ -111,23 +138,13 @@ pub(crate) struct Engine {
     tick_at: Duration,
     /// The wall-clock time minus the uptime. It changes when the system clock jumps.
     clock_offset: Duration,
-    has_file: bool,
-    generated_id: Option<Vec<u8>>,
-    conflict_timer: ConflictTimer,
-    twins: Twins,
     rng: Rng,
 }
 
 impl Engine {
     /// Creates the engine, and publishes the first card of its node. This can wait for the disk.
-    pub(crate) fn new(
-        host: Host,
-        control: Arc<Control>,
-        setup: Setup,
-        now: Now,
-    ) -> Result<Self, Error> {
-        let Setup { own_addresses, seeds, local_ports, former, has_file, generated_id, mut rng } =
-            setup;
+    pub(crate) fn new(host: Host, setup: Setup, now: Now) -> Result<Self, Error> {
+        let Setup { purpose, own_addresses, storage, generated_id, mut rng, .. } = setup;
         // Set the clock now. Without it, the first shared write would lose to older writes.
         host.tick_at(now.wall)?;
         let is_new =
@@ -135,51 +152,61 @@ impl Engine {
         // Rejoin if the file is from a node that left the cluster.
         let status =
             host.read(|host| host.view().participant(host.id()).map(|own| own.status()))?;
-        if status != Some(Status::Present) {
+        if status != Some(plasmid_core::Status::Present) {
             host.renew()?;
         }
         let (addresses, phase) = (own_addresses.addresses(), Phase::Starting);
         let card = Card { addresses, accepts_pushes: true, phase, ..Card::default() };
-        control.own_card.update(&host, card, true)?;
+        let mut own_card = OwnCard::default();
+        if purpose == Purpose::Member {
+            own_card.update(&host, card, true)?;
+        }
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         let mut peers = Peers::new(rng.fork());
-        if control.own_card.is_visitor {
+        if purpose != Purpose::Member {
             peers.focus = Focus::of_visitor();
         }
-        peers.book.local_ports = local_ports.into();
-        peers.book.add_former(former);
+        peers.book.local_ports = setup.local_ports.into();
+        peers.book.add_former(setup.former);
         let mut lookups = Lookups::default();
-        lookups.add(seeds);
+        lookups.add(setup.seeds);
         peers.book.seeds = lookups.addresses();
+        let lifecycle = Lifecycle::new(has_state);
+        let (progress, addresses) =
+            (lifecycle.progress().clone(), own_card.card().addresses.clone());
+        let mut status = Status { progress, addresses, ..Status::default() };
+        status.problems.data_dir = setup.data_problems;
         Ok(Engine {
+            identity: Identity::new(host.read(|host| host.id().to_vec())?, generated_id, is_new),
             host,
-            control,
+            purpose,
+            lifecycle,
+            storage,
+            own_card,
             peers,
             routes: Routes::default(),
             lookups,
-            search: Search::default(),
-            progress: Progress { has_state, ..Progress::default() },
-            joins: 0,
+            reported: status.clone(),
+            status,
+            notes: Vec::new(),
             swept_at: None,
             own_addresses,
             links: BTreeMap::new(),
             attempts: BTreeMap::new(),
-            unstored: BTreeMap::new(),
+            questions: BTreeMap::new(),
+            waits: BTreeMap::new(),
             last_id: 0,
             actions: VecDeque::new(),
             stats: Stats::default(),
             written: 0,
             member_changes: 0,
+            shared_counts: (0, 0),
             plan_at: now.uptime,
             must_plan: false,
             tick_at: now.uptime,
             clock_offset: Duration::MAX,
-            has_file,
-            generated_id,
-            conflict_timer: ConflictTimer::default(),
-            twins: Twins { is_new, ..Twins::default() },
             rng,
         })
     }
@@ -191,8 +218,9 @@ impl Engine {
     /// Fails if the host is closed or has panicked. The node then stops.
     pub(crate) fn handle(&mut self, event: Event<'_>, now: Now) -> Result<(), Error> {
         match event {
-            // A local write is pushed to all peers at once.
-            Event::Woken => self.on_woken(now)?,
+            _ if self.lifecycle.is_closed() => {}
+            // A local write is pushed to all peers at once, and a wait asks some for receipts.
+            Event::Woken => self.notice_writes(now).and_then(|()| self.seek_receipts(now))?,
             // Bytes go through the host. Its answer is sent back, and a relay pushes news on.
             Event::Received(id, bytes) => self.on_received(id, bytes, now)?,
             // While a socket is full, the changes for it wait in the host's state.
@@ -204,8 +232,11 @@ impl Engine {
             Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
             Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
             // Seeds lead to the first connections.
-            Event::Join(join) => self.on_join(join, now),
-            Event::LookedUp(seed, found) => self.on_looked_up(&seed, found, now),
+            Event::Requested(Request::Join(join)) => self.on_join(join, now),
+            Event::LookedUp(seed, found) => self.on_looked_up(&seed, found),
+            // Answers and closing can wait for the disk. The engine itself never does.
+            Event::Stored(job, result) => self.on_stored(&job, result, now)?,
+            Event::Requested(Request::Close(timeout)) => self.on_close(timeout, now)?,
         }
         Ok(())
     }
@@ -217,19 +248,29 @@ impl Engine {
     ///
     /// Same as [`handle`](Engine::handle).
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
-        self.push_next(now);
-        if self.actions.is_empty() && (self.must_plan || self.plan_at <= now.uptime) {
-            self.plan(now)?;
-        }
-        if self.actions.is_empty() {
-            self.control.set_stats(self.stats);
+        if !self.lifecycle.is_closed() {
+            self.push_next(now);
+            if self.actions.is_empty() && (self.must_plan || self.plan_at <= now.uptime) {
+                self.plan(now)?;
+            }
+            self.store(now);
         }
         Ok(self.actions.pop_front())
     }
 
     /// The uptime at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
-        if self.must_plan || self.routes.has_backlog() { Duration::ZERO } else { self.plan_at }
+        let plan_at = if self.must_plan { Duration::ZERO } else { self.plan_at };
+        plan_at.min(self.routes.backlog_at()).min(self.storage.next_at())
+    }
+
+    /// The status as of the last [`Action::Report`].
+    pub(crate) const fn reported(&self) -> &Status {
+        &self.reported
+    }
+
+    pub(crate) const fn stats(&self) -> Stats {
+        self.stats
     }
 
     /// Returns an id for a connection that the driver has accepted.
@@ -245,10 +286,32 @@ impl Engine {
         self.scan_members(now)?;
         self.tick(now)?;
         self.close_timed_out(now);
-        self.update_readiness(now)?;
+        // A node whose new id is not stored yet gets neither ready nor any connection.
+        let is_named = !self.identity.is_renaming();
+        if is_named {
+            self.update_readiness(now)?;
+        }
         self.release_answers(now);
         self.check_links(now);
+        self.begin_hand_over(now)?;
+        self.plan_at = Duration::MAX;
+        self.answer_questions(now)?;
+        self.seek_receipts(now)?;
         self.must_plan = false;
+        if is_named {
+            self.take_steps(now)?;
+        }
+        self.update_routes(now)?;
+        self.stats.peers = self.peers.count() as u64;
+        self.report();
+        let next = self.continue_hand_over(now)?.min(self.peers.scan_at()).min(self.tick_at);
+        let next = next.min(self.next_timeout()).min(self.sweep_at());
+        self.plan_at = self.plan_at.min(next).max(now.uptime);
+        Ok(())
+    }
+
+    /// Opens and closes connections, and starts rounds.
+    fn take_steps(&mut self, now: Now) -> Result<(), Error> {
         let changes = self.host.read(plasmid_core::Host::change_count)?;
         while let Some(step) = self.peers.next_step(now.uptime, changes) {
             match step {
@@ -258,30 +321,20 @@ impl Engine {
                 Step::Close(id) => drop(self.remove(id)),
             }
         }
-        self.update_routes(now)?;
         if self.lookups.pending().next().is_none() && self.peers.is_discovery_done() {
-            self.control.note_discovery_done();
+            self.lifecycle.on_tried_all();
         }
-        self.stats.peers = self.peers.count() as u64;
-        let next = self.peers.next_at().min(self.peers.scan_at()).min(self.tick_at);
-        self.plan_at = next.min(self.next_timeout()).min(self.sweep_at()).max(now.uptime);
+        self.plan_at = self.plan_at.min(self.peers.next_at());
         Ok(())
     }
 
-    /// Pushes local writes. Schedules rounds for the peers that accept no pushes, and for
-    /// `wait_seen`, which only rounds can satisfy.
-    fn on_woken(&mut self, now: Now) -> Result<(), Error> {
+    /// Pushes local writes, and schedules rounds for the peers that accept no pushes.
+    fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
         let written = self.host.read(|host| host.written_count())?;
         if std::mem::replace(&mut self.written, written) != written {
-            self.push_writes();
+            self.routes.on_write(now.uptime);
             self.must_plan |= self.peers.on_local_write();
             self.check_members(false, now)?;
-        }
-        self.release_stored_answers(now);
-        if self.host.has_waiters() {
-            self.peers.hand_over();
-            self.ask_for_confirmations(now);
-            self.must_plan = true;
         }
         Ok(())
     }

@@ -3,34 +3,33 @@
 
 pub(crate) mod address_file;
 pub(crate) mod close_on_fork;
-pub(crate) mod data_thread;
-pub(crate) mod disk_thread;
 pub(crate) mod listen;
 pub(crate) mod look_up;
 mod port;
 pub(crate) mod shared_loop;
 mod socket;
+pub(crate) mod storage;
+pub(crate) mod workers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use mio::net::{TcpListener, TcpStream};
 use mio::{Events, Interest, Token};
 
 use crate::error::Error;
-use crate::node::control::Control;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Event, Found, LinkId, Now};
+use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
+use crate::node::mailbox::Mailbox;
 use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::socket::Socket;
-use crate::node::seeds::Seed;
+use crate::node::net::workers::Workers;
 use crate::sys::net::REFUSES_SLOWLY;
 use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets};
-use crate::sys::{Causes, spawn, wall_clock};
+use crate::sys::{Causes, wall_clock};
 use crate::wait::news::News;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
@@ -41,8 +40,6 @@ const MAX_ACCEPTED: usize = 16;
 
 /// The only token that is not the id of a connection.
 const LISTENER: Token = Token(0);
-
-type Lookup = (Seed, Found);
 
 /// The buffers that each turn reuses.
 struct Scratch {
@@ -59,16 +56,16 @@ impl Default for Scratch {
 /// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
     engine: Engine,
-    control: Arc<Control>,
+    mailbox: Arc<Mailbox>,
     /// Wakes the loop after local writes, and when other threads have something for it.
     news: Arc<News>,
     poll: Sockets,
     listener: Option<CloseOnFork<TcpListener>>,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
-    lookups: (Sender<Lookup>, Receiver<Lookup>),
-    /// Whether seeds may be on other machines.
-    allows_remote: bool,
+    workers: Workers,
+    /// Set when the engine has finished.
+    ending: Option<Ending>,
     /// Whether the listener may have more connections to accept.
     has_backlog: bool,
     /// Whether the last `accept` failed, for example because too many files are open.
@@ -93,10 +90,10 @@ impl Driver {
     /// many open files.
     pub(crate) fn new(
         engine: Engine,
-        control: Arc<Control>,
+        mailbox: Arc<Mailbox>,
         news: Arc<News>,
         listener: Option<std::net::TcpListener>,
-        allows_remote: bool,
+        workers: Workers,
     ) -> io::Result<Self> {
         let mut listener = listener.map(TcpListener::from_std);
         let poll = Sockets::new()?;
@@ -105,14 +102,14 @@ impl Driver {
         }
         Ok(Driver {
             engine,
-            control,
+            mailbox,
             news,
             poll,
             listener: listener.map(CloseOnFork::new),
             started: Instant::now(),
             sockets: BTreeMap::new(),
-            lookups: channel(),
-            allows_remote,
+            workers,
+            ending: None,
             has_backlog: false,
             must_retry_accept: false,
             unread: BTreeSet::new(),
@@ -145,7 +142,13 @@ impl Driver {
         if self.engine.next_at() <= self.started.elapsed() {
             self.perform_actions(self.now())?;
         }
-        Ok(self.started + if self.is_busy() { Duration::ZERO } else { self.engine.next_at() })
+        let is_due = self.is_busy() || self.ending.is_some();
+        Ok(self.started + if is_due { Duration::ZERO } else { self.engine.next_at() })
+    }
+
+    /// Closes all sockets, and returns the threads that still run.
+    fn into_workers(self) -> Workers {
+        self.workers
     }
 
     /// Whether work is left over that no socket will report again.
@@ -186,6 +189,7 @@ impl Driver {
                 self.engine.handle(event, now)?;
             }
         }
+        self.mailbox.set_stats(self.engine.stats());
         Ok(())
     }
 
@@ -210,24 +214,20 @@ impl Driver {
                 self.refused.remove(&id);
                 None
             }
-            Action::Store => {
-                self.control.wake_disk_thread();
+            Action::Store(job) => {
+                self.workers.store(job);
                 None
             }
-            Action::LookUp(seed) => {
-                let (results, news) = (self.lookups.0.clone(), self.news.clone());
-                let (wanted, allows_remote) = (seed.clone(), self.allows_remote);
-                let started = spawn("plasmid-names", move || {
-                    let found = look_up::look_up(&wanted, allows_remote);
-                    // The receiver is gone if the node has been closed.
-                    let _ = results.send((wanted, found));
-                    news.wake();
-                });
-                let problems = vec![format!("{seed} cannot be looked up: {}", started.err()?)];
-                Some(Event::LookedUp(
-                    seed,
-                    Found { seeds: Vec::new(), problems, ..Found::default() },
-                ))
+            Action::LookUp(seed) => self.workers.look_up(seed),
+            Action::Report(status, notes) => {
+                let status = status.map(|status| (*status, self.engine.stats()));
+                let lines = self.mailbox.publish(status, notes, wall_clock());
+                lines.into_iter().for_each(|line| self.workers.log(line));
+                None
+            }
+            Action::Finish(ending) => {
+                self.ending = Some(ending);
+                None
             }
         }
     }
@@ -242,11 +242,11 @@ impl Driver {
     fn on_news(&mut self) -> Result<(), Error> {
         self.news.rearm()?;
         self.report(Event::Woken)?;
-        if let Some(join) = self.control.take_join() {
-            self.report(Event::Join(join))?;
+        for request in self.mailbox.take_requests() {
+            self.report(Event::Requested(request))?;
         }
-        while let Ok((seed, found)) = self.lookups.1.try_recv() {
-            self.report(Event::LookedUp(seed, found))?;
+        while let Some(event) = self.workers.next_event()? {
+            self.report(event)?;
         }
         Ok(())
     }

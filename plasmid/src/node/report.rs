@@ -18,7 +18,8 @@ impl Node {
             return Vec::new();
         }
         let limits = self.limit_disagreements();
-        self.host.file_problem().into_iter().chain(self.control.problems()).chain(limits).collect()
+        let published = self.mailbox.status(|status| status.problems.list());
+        self.host.file_problem().into_iter().chain(published).chain(limits).collect()
     }
 
     /// Returns a message for each limit on which the live members disagree.

@@ -6,7 +6,9 @@
 
 mod basic_tests;
 mod checks;
+mod closing_tests;
 mod cluster;
+mod confirm_tests;
 mod deployment;
 mod deployment_tests;
 mod disk;
@@ -17,6 +19,8 @@ mod layout_tests;
 mod member_tests;
 mod network;
 mod process;
+mod program;
 mod push_tests;
 mod ready_tests;
+mod scripts;
 mod tcp;

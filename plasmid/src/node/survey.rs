@@ -38,6 +38,13 @@ impl Node {
         Ok((addresses, problems))
     }
 
+    /// Whether every seed has closed the connection without an answer. A node keeps trying, because
+    /// its seeds may be restarting.
+    #[doc(hidden)]
+    pub fn is_rejected(&self) -> bool {
+        self.mailbox.status(|status| status.progress.is_rejected)
+    }
+
     /// The addresses at which nodes look for each other on one machine.
     #[doc(hidden)]
     pub fn local_ports() -> impl Iterator<Item = SocketAddr> {

@@ -56,12 +56,6 @@ impl Host {
         self.news_of(&self.lock().writes)
     }
 
-    /// Returns a waker for the first change after each `arm` of the host's listeners.
-    #[cfg(feature = "node")]
-    pub(crate) fn waker_for_changes(&self) -> Result<Arc<Waker>, Error> {
-        Ok(self.news()?.waker)
-    }
-
     fn news_of(&self, listeners: &Listeners) -> Result<News, Error> {
         self.check_process()?;
         // Fail early if the lock is poisoned.

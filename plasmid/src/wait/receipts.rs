@@ -1,112 +1,164 @@
-//! Tracks which rounds the peer of a stream has fully received, for [`Host::wait_seen`].
+//! The one record of who has this host's state: a receipt for each peer.
 //!
-//! After a complete round, the peer has the state that this host had when the round started. But if
-//! this host sent the round's last message, that message may still be lost. The peer's next message
-//! confirms its receipt, because the two hosts send in turns.
+//! Only what a peer has shown or said is entered here, never what was merely sent to it.
 
-use plasmid_core::Answer;
-use plasmid_core::wire::{Acked, Message};
+use std::collections::BTreeMap;
 
-use crate::error::Error;
-use crate::host::Host;
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Host, MemberState, Status};
 
-/// The delivery state of one stream.
-///
-/// A round can satisfy only the calls of [`Host::wait_seen`] that started before it. Each round is
-/// therefore recorded as the number of calls that had started by then.
+/// When the table has more peers than this, it drops those that are no members any more.
+const MAX_PEERS: usize = 1024;
+
+/// A moment in the life of a host. A peer that holds it has all that the host had then.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Position {
+    /// The number of waits that had begun.
+    pub(crate) ticket: u64,
+    /// The number of shared sets and deletes that the host had made.
+    pub(crate) writes: u64,
+    /// The number of those that it had made or received.
+    pub(crate) changes: u64,
+    /// The generation and version of its own map.
+    pub(crate) own: (u64, u64),
+}
+
+impl Position {
+    /// The position now. Read `ticket` before the host.
+    pub(crate) fn of(host: &Host, ticket: u64) -> Self {
+        let (writes, changes) = (host.shared_write_count(), host.shared_change_count());
+        Position { ticket, writes, changes, own: host.view().reached() }
+    }
+}
+
+/// An update that a peer does not accept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Refused {
+    pub(crate) writer: ShortId,
+    /// The shared key, or `writer` again for its own map.
+    pub(crate) subject: ShortId,
+}
+
+/// What one peer holds, has stored, and has refused.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Receipt {
+    /// The generation of the peer. A later one may have started without its state.
+    generation: u64,
+    /// The peer holds this position, except for what it `refuses`.
+    pub(crate) holds: Position,
+    /// For each writer, one shared key and the own map, if the peer refuses them.
+    pub(crate) refuses: Vec<Refused>,
+    /// The last ticket whose state the peer has stored, or for which it has no disk.
+    pub(crate) stored: u64,
+    /// The last ticket whose state it has failed to store.
+    pub(crate) unstored: u64,
+    /// The host's count of shared changes after the last one that came from this peer.
+    brought: u64,
+}
+
+impl Receipt {
+    /// Something of `writer` that the peer refuses.
+    pub(crate) fn refused(&self, writer: ShortId) -> Option<ShortId> {
+        self.refuses.iter().find(|one| one.writer == writer).map(|one| one.subject)
+    }
+}
+
+/// The receipts of a host's peers.
 #[derive(Debug, Default)]
 pub(crate) struct Receipts {
-    peer: Option<Vec<u8>>,
-    /// The peer's generation in its last message.
-    pub(crate) peer_generation: u64,
-    /// Whether the peer is another process with this host's id.
-    pub(crate) has_same_id: bool,
-    /// The generation in which the peer knew this host's id as present, when it first said so.
-    pub(crate) held_generation: Option<u64>,
-    /// The generation of this host's id in the peer's last digest or sketch. These do not tell
-    /// whether that generation has left.
-    pub(crate) shown_generation: Option<u64>,
-    /// Whether the peer has opened the stream only to pull.
-    pub(crate) is_pulled: bool,
-    /// Whether this host sends updates on the stream, as opposed to only pulling.
-    sends: bool,
-    /// The round in progress, as the number of `wait_seen` calls that started before it.
-    current: Option<u64>,
-    /// The complete round whose last message the peer has not confirmed yet.
-    unconfirmed: Option<u64>,
-    pub(crate) arrivals: Arrivals,
-}
-
-/// What the messages on a stream have brought since the node last looked.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Arrivals {
-    pub(crate) has_round_message: bool,
-    pub(crate) has_round_news: bool,
-    pub(crate) has_push_news: bool,
-    /// Whether a push has brought nothing new.
-    pub(crate) has_stale_push: bool,
-}
-
-impl Arrivals {
-    /// Whether any message has arrived.
-    #[cfg(feature = "node")]
-    pub(crate) const fn has_message(&self) -> bool {
-        self.has_round_message || self.has_push_news || self.has_stale_push
-    }
-
-    pub(crate) const fn add(&mut self, answer: &Answer) {
-        let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
-        self.has_round_message |= !is_push;
-        self.has_round_news |= !is_push && is_news;
-        self.has_push_news |= is_push && is_news;
-        self.has_stale_push |= is_push && !is_news;
-    }
+    peers: BTreeMap<Vec<u8>, Receipt>,
+    /// The highest `brought` among the dropped peers.
+    orphaned: u64,
 }
 
 impl Receipts {
-    pub(crate) fn new(sends: bool) -> Self {
-        Receipts { sends, ..Receipts::default() }
-    }
-
-    pub(crate) fn peer(&self) -> Option<&[u8]> {
-        self.peer.as_deref()
-    }
-
-    /// Records the peer's id, and what it knows of this host's id. Later messages change neither.
-    pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
-        if self.peer.is_none() {
-            (self.peer, self.is_pulled) = (Some(message.sender.id.to_vec()), message.pull);
+    /// Records that the peer, in this generation, holds a position except for what it `refuses`.
+    pub(crate) fn note_holds(
+        &mut self,
+        host: &Host,
+        (peer, generation): (&[u8], u64),
+        holds: Position,
+        refuses: Vec<Refused>,
+    ) {
+        let receipt = self.entry(host, peer);
+        if generation > receipt.generation {
+            *receipt = Receipt { generation, brought: receipt.brought, ..Receipt::default() };
         }
-        self.peer_generation = message.sender.generation;
-        let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
-        self.held_generation = self.held_generation.or(held);
-    }
-
-    /// Records the start of a round, unless one is in progress. `waiters` is the number of
-    /// `wait_seen` calls that had started before the host's state was read for the round.
-    pub(crate) fn start_round(&mut self, waiters: u64) {
-        self.current.get_or_insert(waiters);
-    }
-
-    /// Records a message from the peer, given this host's answer to it. If the message confirms a
-    /// round, notifies the pending calls of `wait_seen`.
-    pub(crate) fn on_message(&mut self, host: &Host, answer: &Answer) -> Result<(), Error> {
-        self.sends &= !answer.is_for_read_only_peer();
-        self.has_same_id |= answer.is_for_twin();
-        self.shown_generation = answer.shown_generation();
-        let complete = self.current.take_if(|_| !answer.asks());
-        let confirmed = match answer.message {
-            // The peer sent the round's last message, so nothing is in flight.
-            None => complete,
-            Some(_) => std::mem::replace(&mut self.unconfirmed, complete),
-        };
-        if let Some(started) = confirmed
-            && let Some(peer) = self.peer().filter(|_| self.sends && host.has_waiters())
-            && host.read(|host| host.id() != peer && !host.is_visitor(peer))?
-        {
-            host.waiters().add_holder(peer, started);
-            host.wake_waiters();
+        if generation == receipt.generation && holds >= receipt.holds {
+            (receipt.holds, receipt.refuses) = (holds, refuses);
         }
-        Ok(())
     }
+
+    /// Records whether the peer has stored the state of `ticket`, which it holds.
+    #[cfg(feature = "node")]
+    pub(crate) fn note_stored(&mut self, peer: &[u8], ticket: u64, is_stored: bool) {
+        if let Some(Receipt { stored, unstored, .. }) = self.peers.get_mut(peer) {
+            let last = if is_stored { stored } else { unstored };
+            *last = ticket.max(*last);
+        }
+    }
+
+    /// Records that the host's latest shared change has come from `peer`.
+    #[cfg(feature = "node")]
+    pub(crate) fn note_source(&mut self, host: &Host, peer: &[u8]) {
+        self.entry(host, peer).brought = host.shared_change_count();
+    }
+
+    fn entry(&mut self, host: &Host, peer: &[u8]) -> &mut Receipt {
+        if self.peers.len() >= MAX_PEERS + host.view().count() {
+            let Receipts { peers, orphaned } = self;
+            peers.retain(|id, receipt| {
+                let is_member =
+                    host.participant(id).is_some_and(|it| it.status() == Status::Present);
+                if !is_member {
+                    *orphaned = receipt.brought.max(*orphaned);
+                }
+                is_member
+            });
+        }
+        self.peers.entry(peer.to_vec()).or_default()
+    }
+
+    /// Returns the receipt of a peer, unless it has gone or restarted since.
+    pub(crate) fn get(&self, host: &Host, peer: &[u8]) -> Option<&Receipt> {
+        self.peers.get(peer).filter(|receipt| stays(host, peer, receipt.generation))
+    }
+
+    /// Iterates over the peers that have a receipt, whether it still counts or not.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&[u8], &Receipt)> {
+        self.peers.iter().map(|(peer, receipt)| (&peer[..], receipt))
+    }
+
+    /// The number of the host's shared writes that some peer has received, even if it has gone.
+    #[cfg(feature = "node")]
+    pub(crate) fn received_writes(&self, host: &Host) -> u64 {
+        let own = host.view().short_id(host.id());
+        let accepting = self.peers.values().filter(|receipt| receipt.refused(own).is_none());
+        accepting.map(|receipt| receipt.holds.writes).max().unwrap_or(0)
+    }
+
+    /// Whether the host may be the last one with some shared write. That is so for its own, and for
+    /// those from peers that have gone, until a peer that stays holds them.
+    #[cfg(feature = "node")]
+    pub(crate) fn is_last_holder(&self, host: &Host) -> bool {
+        let gone = self.iter().filter(|(peer, _)| !stays(host, peer, u64::MAX));
+        let changes = gone.map(|(_, receipt)| receipt.brought).fold(self.orphaned, u64::max);
+        let writes = host.shared_write_count();
+        let mut staying = self.iter().filter_map(|(peer, _)| self.get(host, peer));
+        (changes > 0 || writes > 0)
+            && !staying.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)
+    }
+}
+
+/// Whether the peer still runs in this generation, as far as the host knows. One that has left or
+/// stopped may not have passed the state on. A peer that has never written is no participant.
+pub(crate) fn stays(host: &Host, peer: &[u8], generation: u64) -> bool {
+    host.participant(peer).map_or_else(
+        || !host.is_visitor(peer),
+        |member| {
+            member.status() == Status::Present
+                && member.member_state() != MemberState::Stopped
+                && member.generation() <= generation
+        },
+    )
 }

@@ -3,14 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use plasmid_core::{MemberState, Participant, Status};
+use plasmid_core::Status;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::sys::Instant;
+use crate::wait::event_loop::Outcome;
+use crate::wait::goal::{Goal, Quorum, Tally};
+use crate::wait::objection::{exceeded, explain};
+use crate::wait::receipts::Receipts;
 use crate::wait::waiters::Waiter;
-
-/// The number of peers that [`Host::wait_seen`] waits for by default.
-const DEFAULT_PEERS: usize = 3;
 
 impl Host {
     /// Waits until other hosts have received this host's data, so that the data outlives this
@@ -20,11 +22,11 @@ impl Host {
     ///   that version.
     /// * The version of a shared write has the same effect as `None`.
     /// * With `None`, the data is the host's whole state at the time of the call, including shared
-    ///   keys and copies of other maps. Only rounds on streams can confirm this. A round that this
-    ///   host initiates must use [`PushPull`](crate::Mode::PushPull), and counts when the next
-    ///   message arrives on the same stream.
+    ///   keys and copies of other maps. Without a node, only rounds on streams can confirm
+    ///   this. A round that this host initiates must use [`PushPull`](crate::Mode::PushPull). If
+    ///   the peer lacked something in it, it counts after the next round on the same stream.
     ///
-    /// A peer counts even if it refused part of the data because of its limits.
+    /// A peer does not count if it refuses a write of this host.
     ///
     /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
     /// are fewer. The call always waits for at least one.
@@ -32,6 +34,7 @@ impl Host {
     /// # Errors
     ///
     /// [`Error::TimedOut`] after `timeout`, with the id of a host that has not confirmed the data.
+    /// [`Error::Refused`] as soon as refusals leave too few hosts.
     /// [`Error::Descriptors`] if the process has too many open files. [`Error::Closed`],
     /// [`Error::Forked`] and [`Error::Panicked`].
     pub fn wait_seen(
@@ -55,10 +58,41 @@ impl Host {
         self.check_open()?;
         // Peers do not acknowledge single shared writes. The whole state includes the write.
         let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
-        let waiter = self.waiters().register();
-        // Wake the thread that gossips for this host, so that it starts rounds now.
+        let count = |count| Quorum::Count(usize::try_from(count).unwrap_or(usize::MAX));
+        Ok(self.announce_wait(Goal { version, ..Goal::new(peers.map_or(Quorum::Some, count)) }))
+    }
+
+    /// Starts a wait for the whole state, in which members with a disk confirm only what they have
+    /// stored. It needs `all` live members, or as many as `wait_seen` does by default.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`] and [`Error::Forked`].
+    #[cfg(feature = "node")]
+    #[doc(hidden)]
+    pub fn begin_wait_stored(&self, all: bool) -> Result<WaitSeen, Error> {
+        self.check_open()?;
+        let quorum = if all { Quorum::All } else { Quorum::Some };
+        Ok(self.announce_wait(Goal { wants_store: true, ..Goal::new(quorum) }))
+    }
+
+    /// Starts a wait, and wakes the thread that gossips for this host, so that it asks the peers.
+    fn announce_wait(&self, goal: Goal) -> WaitSeen {
+        let waiting = self.begin_wait(goal);
         self.lock().wake();
-        Ok(WaitSeen { host: self.clone(), waiter, version, peers, skips_suspects: false })
+        waiting
+    }
+
+    pub(crate) fn begin_wait(&self, goal: Goal) -> WaitSeen {
+        WaitSeen { host: self.clone(), waiter: self.waiters().register(goal) }
+    }
+
+    /// Runs a query on the receipts.
+    pub(crate) fn query<R>(
+        &self,
+        query: impl FnOnce(&plasmid_core::Host, &Receipts) -> R,
+    ) -> Result<R, Error> {
+        self.read(|host| query(host, &self.receipts()))
     }
 
     /// Makes the pending calls of `wait_seen` check their conditions, also those of event loops.
@@ -68,11 +102,6 @@ impl Host {
             self.lock().changes.wake();
         }
     }
-
-    /// Whether a call of `wait_seen` is pending. If so, rounds should start without delay.
-    pub(crate) fn has_waiters(&self) -> bool {
-        self.waiters().is_any()
-    }
 }
 
 /// A pending call of [`Host::wait_seen`].
@@ -81,10 +110,21 @@ impl Host {
 pub struct WaitSeen {
     host: Host,
     waiter: Arc<Waiter>,
-    version: Option<u64>,
-    peers: Option<u64>,
-    /// Whether suspects do not count among the live hosts. A closing node does not wait for them.
-    pub(crate) skips_suspects: bool,
+}
+
+/// The answers to a [`WaitSeen`] so far.
+#[doc(hidden)]
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Answers {
+    /// The number of peers that have confirmed.
+    pub confirmed: usize,
+    /// A sentence about each peer that has refused a write, or cannot store it.
+    pub objections: Vec<String>,
+    /// Whether one of these has refused a write.
+    pub is_refused: bool,
+    /// The ids of the live members that have not answered.
+    pub unanswered: Vec<Vec<u8>>,
 }
 
 impl WaitSeen {
@@ -113,50 +153,61 @@ impl WaitSeen {
             return is_done();
         }
         let waker = self.waiter.waker()?;
-        waker.wait(timeout, until_signal, || {
+        let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+        while let Some(event_loop) = self.host.node_parts().event_loop() {
+            if is_done()? {
+                return Ok(true);
+            }
+            match event_loop.run_until(waker, end) {
+                Outcome::Interrupted if until_signal => return Ok(false),
+                Outcome::Woken | Outcome::Interrupted => {}
+                Outcome::Other => break,
+            }
+        }
+        let left = end.map(|end| end.saturating_duration_since(Instant::now()));
+        waker.wait(left, until_signal, || {
             self.host.check_process()?;
             waker.take();
             is_done()
         })
     }
 
+    pub(crate) fn goal(&self) -> &Goal {
+        &self.waiter.goal
+    }
+
+    pub(crate) fn tally(&self) -> Result<Tally, Error> {
+        self.host.query(|host, receipts| self.goal().tally(host, receipts))
+    }
+
     fn is_seen(&self) -> Result<bool, Error> {
-        let have = match self.version {
-            Some(version) => self.host.read(|host| host.acked_by(version))? as usize,
-            None => self.host.read(|host| self.remaining_holders(host))?,
-        };
-        Ok(have >= self.needed()?)
-    }
-
-    /// Counts the peers that have confirmed the whole state. Peers that have since left or stopped
-    /// are excluded, because they may not have forwarded it.
-    fn remaining_holders(&self, host: &plasmid_core::Host) -> usize {
-        let stays = |peer: Participant<'_>| {
-            let is_stopped = peer.member_state() == MemberState::Stopped;
-            peer.status() == Status::Present && !is_stopped
-        };
-        // A peer that has never written is not a known participant, but still counts.
-        let holders = self.waiter.holders();
-        holders.iter().filter(|id| host.participant(id).is_none_or(stays)).count()
-    }
-
-    /// Returns the number of peers that must confirm. It is at least 1, so a host that knows no
-    /// peers yet cannot succeed without replicating its data.
-    fn needed(&self) -> Result<usize, Error> {
-        let needed = match self.peers {
-            Some(peers) => usize::try_from(peers).unwrap_or(usize::MAX),
-            None => self.host.read(|host| self.live_peers(host))?.min(DEFAULT_PEERS),
-        };
-        Ok(needed.max(1))
-    }
-
-    fn live_peers(&self, host: &plasmid_core::Host) -> usize {
-        if !self.skips_suspects {
-            return host.others_alive();
+        let tally = self.tally()?;
+        if tally.has_failed {
+            let mut objections = tally.objections.iter();
+            let limit =
+                self.host.read(|host| objections.find_map(|(id, it)| exceeded(host, id, *it)))?;
+            return Err(Error::Refused { text: self.answers()?.objections.join("; "), limit });
         }
-        let others = host.view().participants().into_iter().filter(|peer| peer.id() != host.id());
-        let present = others.filter(|peer| peer.status() == Status::Present);
-        present.filter(|peer| peer.member_state() == MemberState::Alive).count()
+        Ok(tally.missing() == 0)
+    }
+
+    /// Returns the answers so far.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Panicked`].
+    pub fn answers(&self) -> Result<Answers, Error> {
+        self.host.query(|host, receipts| {
+            let tally = self.goal().tally(host, receipts);
+            let objections = tally.objections.iter().map(|(id, it)| explain(host, id, *it));
+            let unanswered = self.goal().unanswered(host, receipts).into_iter().map(Vec::from);
+            Answers {
+                confirmed: tally.holders,
+                objections: objections.collect(),
+                is_refused: tally.is_refused(),
+                unanswered: unanswered.collect(),
+            }
+        })
     }
 
     /// Builds the [`Error::TimedOut`] for this wait, which describes the missing confirmations.
@@ -165,22 +216,17 @@ impl WaitSeen {
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
-        let needed = self.needed()?;
-        let thing = match self.version {
+        let (goal, needed) = (self.goal(), self.tally()?.needed);
+        let thing = match goal.version {
             Some(version) => format!("version {version}"),
             None => "everything that this host held".to_owned(),
         };
-        let has = |host: &plasmid_core::Host, id: &[u8]| match self.version {
-            Some(version) => host.acked_version(id).is_some_and(|acked| acked >= version),
-            None => self.waiter.holders().contains(id),
-        };
-        let (known, missing) = self.host.read(|host| {
+        let (known, missing) = self.host.query(|host, receipts| {
             let all = host.view().participants().into_iter();
             let present = all.filter(|peer| peer.status() == Status::Present);
-            let ids = present.map(|peer| peer.id().to_vec()).filter(|id| id != host.id());
-            let ids: Vec<_> = ids.collect();
-            let missing: Vec<_> = ids.iter().filter(|id| !has(host, id)).cloned().collect();
-            (ids.len(), missing)
+            let ids: Vec<_> = present.map(|peer| peer.id()).filter(|id| *id != host.id()).collect();
+            let missing = ids.iter().filter(|id| goal.verdict(host, receipts, id).is_none());
+            (ids.len(), missing.map(|id| id.to_vec()).collect::<Vec<_>>())
         })?;
         let text = match &missing[..] {
             [] => format!(
@@ -194,7 +240,7 @@ impl WaitSeen {
                 others.len()
             ),
         };
-        Ok(Error::TimedOut(text))
+        Ok(Error::TimedOut([vec![text], self.answers()?.objections].concat().join("; ")))
     }
 }
 

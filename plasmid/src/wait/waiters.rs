@@ -1,79 +1,68 @@
-//! The registry of pending `Host::wait_seen` calls.
+//! The registry of pending waits for receipts.
 
-use std::collections::BTreeSet;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use crate::error::Error;
+use crate::wait::goal::Goal;
 use crate::wait::waker::Waker;
 
-/// The pending `wait_seen` calls of one host.
-#[derive(Debug)]
+/// The pending waits of one host.
+#[derive(Debug, Default)]
 pub(crate) struct Waiters {
-    /// The number of calls that have ever started. It equals `ended` if none is pending.
-    started: AtomicU64,
-    ended: AtomicU64,
+    /// The number of waits that have ever begun.
+    tickets: AtomicU64,
+    /// The length of `waiting`.
+    len: AtomicUsize,
     waiting: Mutex<Vec<Arc<Waiter>>>,
 }
 
-/// One pending `wait_seen` call.
+/// One pending wait.
 #[derive(Debug)]
 pub(crate) struct Waiter {
-    number: u64,
-    /// A waker costs descriptors, so a call gets one only when it first blocks.
+    pub(crate) goal: Goal,
+    /// A waker costs descriptors, so a wait gets one only when it first blocks.
     waker: OnceLock<Waker>,
-    /// The ids of the peers that have received the state that this host had when the call started.
-    holders: Mutex<BTreeSet<Vec<u8>>>,
 }
 
 impl Waiters {
-    pub(crate) const fn new() -> Self {
-        Waiters {
-            started: AtomicU64::new(0),
-            ended: AtomicU64::new(0),
-            waiting: Mutex::new(Vec::new()),
-        }
-    }
-
-    pub(crate) fn register(&self) -> Arc<Waiter> {
+    /// Adds a wait, and gives its goal the next ticket.
+    pub(crate) fn register(&self, goal: Goal) -> Arc<Waiter> {
         let mut waiting = self.waiting();
-        let number = self.started.fetch_add(1, Ordering::SeqCst) + 1;
-        let waiter = Arc::new(Waiter { number, waker: OnceLock::new(), holders: Mutex::default() });
+        let ticket = self.tickets.fetch_add(1, Ordering::SeqCst) + 1;
+        let waiter = Arc::new(Waiter { goal: Goal { ticket, ..goal }, waker: OnceLock::new() });
         waiting.push(waiter.clone());
+        self.len.store(waiting.len(), Ordering::SeqCst);
         waiter
     }
 
     pub(crate) fn unregister(&self, waiter: &Waiter) {
-        self.waiting().retain(|other| other.number != waiter.number);
-        self.ended.fetch_add(1, Ordering::SeqCst);
+        let mut waiting = self.waiting();
+        waiting.retain(|other| other.goal.ticket != waiter.goal.ticket);
+        self.len.store(waiting.len(), Ordering::SeqCst);
     }
 
-    /// Whether any call is pending. This runs for every message, so it takes no lock.
+    /// Whether any wait is pending. This runs for every message, so it takes no lock.
     pub(crate) fn is_any(&self) -> bool {
-        self.started.load(Ordering::SeqCst) != self.ended.load(Ordering::SeqCst)
+        self.len.load(Ordering::SeqCst) > 0
     }
 
-    /// The number of calls that have ever started. A round that starts now counts for all of them.
-    pub(crate) fn started(&self) -> u64 {
-        self.started.load(Ordering::SeqCst)
+    /// The last ticket. A round that starts now counts for all waits up to it.
+    pub(crate) fn ticket(&self) -> u64 {
+        self.tickets.load(Ordering::SeqCst)
     }
 
-    /// Records that `peer` has confirmed a round, for the calls that preceded that round: those
-    /// numbered up to `started`.
-    pub(crate) fn add_holder(&self, peer: &[u8], started: u64) {
-        if !self.is_any() {
-            return;
-        }
-        for waiter in self.waiting().iter().filter(|waiter| waiter.number <= started) {
-            waiter.holders().insert(peer.to_vec());
-            waiter.wake();
-        }
+    /// The pending waits, oldest first.
+    #[cfg(feature = "node")]
+    pub(crate) fn all(&self) -> Vec<Arc<Waiter>> {
+        self.waiting().clone()
     }
 
-    /// Wakes all pending calls, so that they recheck their conditions.
+    /// Wakes all pending waits, so that they recheck their goals.
     pub(crate) fn wake(&self) {
         if self.is_any() {
-            self.waiting().iter().for_each(|waiter| waiter.wake());
+            let waiting = self.waiting();
+            waiting.iter().filter_map(|waiter| waiter.waker.get()).for_each(Waker::wake);
         }
     }
 
@@ -90,13 +79,5 @@ impl Waiter {
         }
         let waker = Waker::new()?;
         Ok(self.waker.get_or_init(|| waker))
-    }
-
-    fn wake(&self) {
-        self.waker.get().inspect(|waker| waker.wake());
-    }
-
-    pub(crate) fn holders(&self) -> MutexGuard<'_, BTreeSet<Vec<u8>>> {
-        self.holders.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

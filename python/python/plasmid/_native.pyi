@@ -924,15 +924,15 @@ class Host(Generic[T]):
         version.
 
         Without one, it waits for everything that the host held at the start of the call, including
-        shared keys. Only rounds on streams can confirm that. If this host created the stream, the
-        mode must be `"push-pull"`, and a round is confirmed by the peer's next message.
+        shared keys. Without a node, only rounds on streams can confirm that. If this host created
+        the stream, the mode must be `"push-pull"`. It can take two rounds.
 
         `peers` is the number of peers to wait for. The default is three, or all live peers if there
         are fewer, but at least one.
 
         Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
-        names a peer that has not confirmed. Raises `ClosedError` if the host is closed before or
-        during the call.
+        names a peer that has not confirmed. Raises `LimitError` if peers refuse a write, and too
+        few others are left. Raises `ClosedError` if the host is closed before or during the call.
         """
     def acked_by(self, version: int) -> int:
         """Return the number of peers whose `acked_version` is at least `version`. Peers that have

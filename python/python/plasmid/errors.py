@@ -56,7 +56,10 @@ class UnknownSecretError(Error):
 
 
 class LimitError(Error, ValueError):
-    """A change, an option or a message violates a limit of this host."""
+    """A change, an option or a message violates a limit of this host.
+
+    `wait_seen` raises it if peers refuse a write. `limit` is then empty if the cause is unknown.
+    """
 
     code = 5
 

@@ -247,6 +247,12 @@ impl AddressBook {
         ports.map(SocketAddr::port).collect()
     }
 
+    /// Whether there are seeds, and each has closed the last connection without an answer.
+    pub(crate) fn do_seeds_reject(&self) -> bool {
+        let rejects = |one: &Attempts| one.outcome == Some(Outcome::Rejected);
+        !self.seeds.is_empty() && self.seeds.iter().all(|at| self.attempts(at).is_some_and(rejects))
+    }
+
     /// Whether a seed leads to the member `id`.
     pub(crate) fn is_seed(&self, id: &[u8]) -> bool {
         let addresses = self.member(id).map_or(&[][..], |member| &member.addresses);

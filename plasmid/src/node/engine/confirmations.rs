@@ -1,36 +1,234 @@
-//! Lets a node with a file or a data directory confirm a visitor's write only once it is stored.
+//! Gets the receipts that the pending waits need.
 //!
-//! A node stores received keys with a delay. The visitor has no disk, and tells its user that the
-//! write is done. So the answers to it wait for the thread that stores. If that fails, the
-//! connection times out.
+//! A wait first asks only as many peers as it needs. That number doubles while it stays open, so a
+//! frozen peer costs milliseconds. Members without a connection are reached through a witness, and
+//! are then called.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use crate::node::engine::Engine;
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Host, Objection, Receipt};
+
+use crate::error::Error;
+use crate::node::engine::asking::{Asked, Wish};
 use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::link::Link;
+use crate::node::engine::{Engine, Purpose};
+use crate::wait::goal::{Goal, Quorum};
+use crate::wait::receipts::{Position, Receipts, Refused, stays};
+
+/// The time after which a wait asks twice as many peers.
+const PATIENCE: Duration = Duration::from_millis(10);
+
+/// The time that witnesses get, before the node connects to the members themselves.
+const HEAD_START: Duration = Duration::from_millis(100);
+
+/// What the waits need now.
+#[derive(Default)]
+struct Plan {
+    wishes: BTreeMap<LinkId, Wish>,
+    /// The members to connect to, and to stay connected to.
+    wanted: BTreeSet<Vec<u8>>,
+}
 
 impl Engine {
-    /// Delays the next answer on a connection, if it would confirm a write.
-    pub(super) fn hold_answer_until_stored(&mut self, id: LinkId) {
-        let stores = self.has_file || self.host.node_parts().has_data_dir();
-        if let Some(link) = self.links.get_mut(&id).filter(|_| stores)
-            && link.is_for_confirmation()
-            && !link.is_blocked
-        {
-            link.is_blocked = true;
-            self.unstored.insert(id, self.control.request_store());
+    /// Asks for the receipts that are missing, and schedules the next look at them.
+    pub(super) fn seek_receipts(&mut self, now: Now) -> Result<(), Error> {
+        if !self.host.waiters().is_any() && self.waits.is_empty() {
+            return Ok(());
         }
+        let mut plan = Plan::default();
+        for (goal, age) in self.open_goals(now) {
+            let is_open = self
+                .host
+                .query(|host, receipts| self.plan_goal(host, receipts, (&goal, age), &mut plan))?;
+            if is_open {
+                self.plan_at = self.plan_at.min(now.uptime + age.clamp(PATIENCE, HEAD_START));
+            }
+        }
+        self.must_plan |= self.peers.set_wanted(plan.wanted);
+        plan.wishes.into_iter().try_for_each(|(id, wish)| self.ask(id, wish, now))
     }
 
-    /// Sends the delayed answers whose state is stored now.
-    pub(super) fn release_stored_answers(&mut self, now: Now) {
-        if self.unstored.is_empty() {
-            return;
+    /// Returns the newest goal of each kind, which covers the others, with the age of the oldest.
+    fn open_goals(&mut self, now: Now) -> Vec<(Goal, Duration)> {
+        let (before, mut goals) = (std::mem::take(&mut self.waits), Vec::<(Goal, _)>::new());
+        for waiter in self.host.waiters().all() {
+            let goal = &waiter.goal;
+            let since = before.get(&goal.ticket).copied().unwrap_or(now.uptime);
+            self.waits.insert(goal.ticket, since);
+            match goals.iter_mut().find(|(older, _)| older.is_like(goal)) {
+                Some((older, _)) => {
+                    (older.ticket, older.version) = (goal.ticket, older.version.max(goal.version));
+                }
+                None => goals.push((goal.clone(), now.uptime - since)),
+            }
         }
-        let stored = self.control.stored();
-        let (due, rest): (BTreeMap<_, _>, _) =
-            std::mem::take(&mut self.unstored).into_iter().partition(|it| it.1 <= stored);
-        self.unstored = rest;
-        due.into_keys().for_each(|id| self.on_unblocked(id, now));
+        goals
+    }
+
+    /// Adds to `plan` what one goal needs. Returns whether it is open.
+    fn plan_goal(
+        &self,
+        host: &Host,
+        receipts: &Receipts,
+        (goal, age): (&Goal, Duration),
+        plan: &mut Plan,
+    ) -> bool {
+        let missing = goal.tally(host, receipts).missing();
+        if missing == 0 {
+            return false;
+        }
+        let factor = 1 << (age.as_millis() / PATIENCE.as_millis()).min(16);
+        let width = missing.saturating_mul(factor);
+        let wish = |members| Wish {
+            ticket: goal.ticket,
+            wants_round: goal.version.is_none() || factor > 1,
+            wants_store: goal.wants_store,
+            members,
+        };
+        // First those that were asked for this goal, and last those that owe an older answer.
+        let mut links: Vec<_> = self.confirming_links().collect();
+        links.sort_by_key(|(_, link, _)| {
+            (link.asking.ticket() < goal.ticket, link.asking.is_busy())
+        });
+        let is_open = |peer: &[u8]| {
+            goal.concerns(host, peer)
+                && goal.verdict(host, receipts, peer).is_none()
+                && stays(host, peer, u64::MAX)
+        };
+        let open: Vec<_> = links.iter().filter(|(_, _, peer)| is_open(peer)).take(width).collect();
+        open.iter().for_each(|(id, ..)| plan.wishes.entry(*id).or_default().add(wish(Vec::new())));
+        if open.len() == width || matches!(goal.quorum, Quorum::Members(_)) {
+            return true;
+        }
+        let linked: BTreeSet<&[u8]> = links.iter().map(|(_, _, peer)| *peer).collect();
+        let unlinked =
+            goal.unanswered(host, receipts).into_iter().filter(|id| !linked.contains(id));
+        let unlinked: Vec<&[u8]> = unlinked.take(width - open.len()).collect();
+        let members: Vec<ShortId> = unlinked.iter().map(|id| host.view().short_id(id)).collect();
+        let witnesses = links.iter().filter(|(_, link, peer)| {
+            link.delivery().decided.ticket >= goal.ticket
+                && matches!(
+                    goal.verdict(host, receipts, peer),
+                    Some(Ok(()) | Err(Objection::CannotStore))
+                )
+        });
+        for (id, ..) in witnesses.take(factor).filter(|_| !members.is_empty()) {
+            plan.wishes.entry(*id).or_default().add(wish(members.clone()));
+        }
+        if age >= HEAD_START || !links.iter().any(|(_, link, _)| link.push_peer.is_some()) {
+            let peers =
+                open.iter().filter(|(_, link, _)| link.is_outbound()).map(|(.., peer)| *peer);
+            let peers = peers.chain(unlinked);
+            plan.wanted.extend(peers.map(Vec::from));
+        }
+        true
+    }
+
+    /// The connections on which this node can make a member answer, with that member.
+    fn confirming_links(&self) -> impl Iterator<Item = (LinkId, &Link, &[u8])> {
+        self.links.iter().filter_map(|(id, link)| {
+            let is_route = |peer| self.routes.links.get(&peer) == Some(id);
+            let can_ask = link.push_peer.map_or(link.is_outbound(), is_route);
+            let member =
+                link.member().filter(|_| can_ask && link.rounds() > 0 && link.delivery().sends);
+            Some((*id, link, member?))
+        })
+    }
+
+    fn ask(&mut self, id: LinkId, wish: Wish, now: Now) -> Result<(), Error> {
+        let Some(link) = self.links.get_mut(&id).filter(|link| !link.asking.is_busy()) else {
+            return Ok(());
+        };
+        let (held, ticket) = (link.delivery().decided, self.host.waiters().ticket());
+        if link.has_receipts() {
+            let position = self.host.read(|host| Position::of(host, ticket))?;
+            let Some(question) = link.asking.ask(wish, position, held) else { return Ok(()) };
+            link.pusher().into_iter().for_each(|pusher| pusher.ask(question.clone()));
+            self.routes.asked.extend(link.push_peer.filter(|it| !self.routes.asked.contains(it)));
+        } else if held.ticket < wish.ticket {
+            link.asking.on_round_requested();
+            if link.is_outbound() {
+                self.hurry_round(id);
+            } else {
+                link.ask_for_round();
+            }
+        }
+        self.push_on(id, now);
+        Ok(())
+    }
+
+    /// Starts a round as soon as the connection is free, if this node has opened it.
+    pub(super) fn hurry_round(&mut self, id: LinkId) {
+        self.must_plan |= self.peers.hurry_round(id);
+    }
+
+    /// Handles the question and the receipt that have arrived on a connection, if any.
+    pub(super) fn take_slip(&mut self, id: LinkId, now: Now) -> Result<(), Error> {
+        let pusher = self.links.get_mut(&id).and_then(Link::pusher);
+        let Some(slip) = pusher.map(|pusher| pusher.take_slip()) else { return Ok(()) };
+        if let Some(question) = slip.question {
+            self.on_question(id, question, now)?;
+        }
+        if let Some(receipt) = slip.receipt {
+            self.on_receipt(id, &receipt)?;
+            self.answer_questions(now)?;
+            self.seek_receipts(now)?;
+        }
+        Ok(())
+    }
+
+    fn on_receipt(&mut self, id: LinkId, receipt: &Receipt) -> Result<(), Error> {
+        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
+        let Some(asked) = link.asking.on_receipt(receipt.number, receipt.is_same) else {
+            return Ok(());
+        };
+        if receipt.is_same {
+            link.delivery_mut().decide(&self.host, asked.position, &[])?;
+        }
+        if let Some(peer) = link.member().filter(|_| asked.wish.wants_store) {
+            let held = if receipt.is_same { asked.position } else { asked.held };
+            self.host.receipts().note_stored(peer, held.ticket, !receipt.cannot_store);
+        }
+        if link.asking.awaits_round() {
+            self.hurry_round(id);
+        }
+        if !receipt.members.is_empty() {
+            self.host
+                .read(|host| note_witnessed(host, &mut self.host.receipts(), &asked, receipt))?;
+        }
+        self.host.wake_waiters();
+        Ok(())
+    }
+
+    /// Records that a member without receipts has stored what it holds, if its rounds show that.
+    pub(super) fn note_stored_by_round(&mut self, id: LinkId) {
+        let link = self.links.get_mut(&id).filter(|_| self.purpose == Purpose::Delivery);
+        if let Some(link) = link
+            && !link.has_receipts()
+            && let Some(peer) = link.member()
+        {
+            self.host.receipts().note_stored(peer, link.delivery().decided.ticket, true);
+            self.host.wake_waiters();
+        }
+    }
+}
+
+/// Enters the answers that a witness has got. They concern the state that the witness held.
+fn note_witnessed(host: &Host, receipts: &mut Receipts, asked: &Asked, receipt: &Receipt) {
+    let (view, writer) = (host.view(), host.view().short_id(host.id()));
+    for (short, objection) in &receipt.members {
+        let subject = view.subject(*short).filter(|_| asked.wish.members.contains(short));
+        let Some(member) = subject.and_then(|(id, _)| view.participant(id)) else { continue };
+        let refuses = match *objection {
+            Some(Objection::Refuses(subject)) => vec![Refused { writer, subject }],
+            _ => Vec::new(),
+        };
+        receipts.note_holds(host, (member.id(), member.generation()), asked.held, refuses);
+        if asked.wish.wants_store {
+            receipts.note_stored(member.id(), asked.held.ticket, objection.is_none());
+        }
     }
 }

@@ -1,16 +1,48 @@
-//! Explains failed and refused connections in the node's log.
+//! Tells the program the node's status, and explains failed and refused connections.
 
 use std::io::{self, ErrorKind};
 use std::net::{IpAddr, SocketAddr};
 
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Ends, Now};
+use crate::node::engine::io::{Action, Ends, Note, Now};
 use crate::node::engine::link::CloseReason;
 use crate::node::refusals;
 
 impl Engine {
+    pub(super) fn log(&mut self, note: impl Into<Note>) {
+        self.notes.push(note.into());
+        self.must_plan = true;
+    }
+
+    /// Sets and logs the problem of a seed.
+    pub(super) fn note_problem(&mut self, seed: String, text: String) {
+        self.status.problems.seeds.insert(seed, text.clone());
+        self.log(text);
+    }
+
+    /// Logs a refused connection or update, and lists it as a problem for a while.
+    fn note_incident(&mut self, subject: &str, text: String, now: Now) {
+        self.status.problems.incidents.insert(subject.to_owned(), (now.uptime, text.clone()));
+        self.log(Note { subject: subject.to_owned(), text });
+    }
+
+    /// Reports the status, if it has changed, and the new notes.
+    pub(super) fn report(&mut self) {
+        let (progress, addresses) = (self.lifecycle.progress(), &self.own_card.card().addresses);
+        if self.status.progress != *progress || self.status.addresses != *addresses {
+            (self.status.progress, self.status.addresses) = (progress.clone(), addresses.clone());
+        }
+        let status = (self.status != self.reported).then(|| Box::new(self.status.clone()));
+        if let Some(status) = &status {
+            self.reported.clone_from(status);
+        }
+        if status.is_some() || !self.notes.is_empty() {
+            self.actions.push_back(Action::Report(status, std::mem::take(&mut self.notes)));
+        }
+    }
+
     /// Logs why this node refused an inbound connection.
-    pub(super) fn report_refusal(&self, reason: plasmid_core::Error, ends: Ends, now: Now) {
+    pub(super) fn report_refusal(&mut self, reason: plasmid_core::Error, ends: Ends, now: Now) {
         let remote = ends.remote.ip();
         if reason == plasmid_core::Error::Conflict {
             self.report_duplicate_id(Some(remote), now);
@@ -19,15 +51,15 @@ impl Engine {
         }
     }
 
-    fn log_refusal(&self, reason: plasmid_core::Error, remote: IpAddr, now: Now) {
+    fn log_refusal(&mut self, reason: plasmid_core::Error, remote: IpAddr, now: Now) {
         if let Some(text) = refusals::explain(reason, remote) {
-            self.control.note_incident(&format!("{reason:?}"), &text, now);
+            self.note_incident(&format!("{reason:?}"), text, now);
         }
     }
 
     /// Logs that this node has refused `bytes` for their missing seal, if they come from a local
     /// node with the same cluster name. Such a node has certainly meant to join.
-    pub(super) fn report_unsealed(&self, bytes: &[u8], ends: Ends, now: Now) {
+    pub(super) fn report_unsealed(&mut self, bytes: &[u8], ends: Ends, now: Now) {
         let cluster = || self.host.read(|host| host.config().cluster.clone()).unwrap_or_default();
         let remote = ends.remote.ip();
         if refusals::is_scan(remote, ends.local) && refusals::is_from_cluster(bytes, &cluster()) {
@@ -36,28 +68,29 @@ impl Engine {
     }
 
     /// Tells a program that is alone about the local nodes that have refused it.
-    pub(super) fn report_neighbours(&self) {
-        let ports = if self.stats.rounds == 0 { self.peers.book.rejecting_ports() } else { vec![] };
+    pub(super) fn report_neighbours(&mut self) {
+        let ports =
+            if self.lifecycle.has_met_peer() { vec![] } else { self.peers.book.rejecting_ports() };
         let explain =
             |host: &plasmid_core::Host| refusals::explain_neighbours(&ports, host.config());
         let text = if ports.is_empty() { None } else { self.host.read(explain).ok() };
-        self.control.set_neighbours(text, self.peers.book.silent_port());
+        self.status.problems.neighbours = text;
     }
 
     /// Logs the limit that has last made the host skip an update.
-    pub(super) fn report_excess(&self, now: Now) {
+    pub(super) fn report_excess(&mut self, now: Now) {
         if let Ok(Some((limit, text))) = self.host.lock().write(plasmid_core::Host::take_excess) {
-            self.control.note_incident(limit.name(), &text, now);
+            self.note_incident(limit.name(), text, now);
         }
     }
 
     /// Logs that another process uses this node's id, unless this node can still change its id.
-    pub(super) fn report_duplicate_id(&self, other: Option<IpAddr>, now: Now) {
-        if self.generated_id.is_none()
+    pub(super) fn report_duplicate_id(&mut self, other: Option<IpAddr>, now: Now) {
+        if self.identity.default_id().is_none()
             && let Ok(text) =
                 self.host.read(|host| refusals::explain_duplicate_id(host.id(), other))
         {
-            self.control.note_incident("duplicate id", &text, now);
+            self.note_incident("duplicate id", text, now);
         }
     }
 
@@ -69,7 +102,7 @@ impl Engine {
     }
 
     /// Logs that a connection closed before completing a round, if `address` is a seed.
-    pub(super) fn report_failed_round(&self, address: SocketAddr, reason: CloseReason, now: Now) {
+    pub(super) fn report_failed_round(&mut self, address: SocketAddr, reason: CloseReason) {
         if !self.is_seed(address) {
             return self.report_neighbours();
         }
@@ -87,11 +120,11 @@ impl Engine {
             }
             CloseReason::Refused(error) => format!("{address} has answered, but {error}"),
         };
-        self.control.note_problem(&address.to_string(), text, now.wall);
+        self.note_problem(address.to_string(), text);
     }
 
     /// Logs a failed connection attempt, if `address` is a seed.
-    pub(super) fn report_unreachable(&self, address: SocketAddr, error: &io::Error, now: Now) {
+    pub(super) fn report_unreachable(&mut self, address: SocketAddr, error: &io::Error) {
         if !self.is_seed(address) {
             return;
         }
@@ -104,6 +137,6 @@ impl Engine {
             }
             _ => format!("{address} cannot be reached: {error}"),
         };
-        self.control.note_problem(&address.to_string(), text, now.wall);
+        self.note_problem(address.to_string(), text);
     }
 }

@@ -4,7 +4,9 @@ use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::error::Error;
 use crate::node::seeds::Seed;
+use crate::node::status::Status;
 
 /// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
 pub(crate) type LinkId = usize;
@@ -27,7 +29,15 @@ impl Found {
     }
 }
 
-/// The calls of `Node::join` that the engine has not seen yet.
+/// Something that the program asks of the engine.
+#[derive(Debug)]
+pub(crate) enum Request {
+    Join(Join),
+    /// Hand the state over, and finish. `Node::leave` sets the time for that.
+    Close(Option<Duration>),
+}
+
+/// A call of `Node::join`.
 #[derive(Debug)]
 pub(crate) struct Join {
     pub(crate) seeds: Vec<Seed>,
@@ -35,6 +45,55 @@ pub(crate) struct Join {
     pub(crate) number: u64,
     /// Whether `wait_ready` has ever returned.
     pub(crate) has_told_ready: bool,
+}
+
+/// Work for the node's disk. At most one job of each kind runs at a time.
+#[derive(Clone, Debug)]
+pub(crate) enum Job {
+    /// Write the new shared keys to the data directory, without waiting for the disk.
+    Append,
+    /// Tick a host that has a file, and make all its files survive a power cut.
+    Sync {
+        /// Whether the state file must get all that the host has received.
+        copies: bool,
+        /// The contents of the address file.
+        addresses: Vec<SocketAddr>,
+    },
+}
+
+/// The result of a [`Job`].
+#[derive(Debug, Default)]
+pub(crate) struct Stored {
+    /// Whether the data directory has taken the keys, or the state file the host's changes.
+    pub(crate) is_stored: bool,
+    /// Whether a sync would make the data directory smaller.
+    pub(crate) is_oversized: bool,
+    pub(crate) file_problem: Option<String>,
+    /// The problems of the data directory, if the job has found out.
+    pub(crate) data_problems: Option<Vec<String>>,
+    pub(crate) warnings: Vec<String>,
+}
+
+/// A line for the node's log. Lines about one subject are throttled together.
+#[derive(Debug)]
+pub(crate) struct Note {
+    pub(crate) subject: String,
+    pub(crate) text: String,
+}
+
+impl From<String> for Note {
+    fn from(text: String) -> Self {
+        Note { subject: text.clone(), text }
+    }
+}
+
+/// How closing has gone.
+#[derive(Debug, Default)]
+pub(crate) struct Ending {
+    /// The node's last words, about writes that may be lost.
+    pub(crate) warnings: Vec<String>,
+    /// Set if the time was over before enough peers had confirmed.
+    pub(crate) unconfirmed: Option<Error>,
 }
 
 /// The current time.
@@ -70,8 +129,9 @@ pub(crate) enum Event<'a> {
     Accepted(LinkId, Ends),
     /// The peer has closed the connection, or the network has failed.
     Closed(LinkId),
-    /// The program has added seeds.
-    Join(Join),
+    Requested(Request),
+    /// An [`Action::Store`] has finished.
+    Stored(Job, Stored),
     /// An [`Action::LookUp`] has finished.
     LookedUp(Seed, Found),
 }
@@ -84,8 +144,12 @@ pub(crate) enum Action {
     Connect(LinkId, SocketAddr),
     /// Close a connection, or abandon an attempt. The driver reports no more events about it.
     Close(LinkId),
-    /// Tick the host, which has a file, without blocking. This stores its new card.
-    Store,
+    /// Do this job, without blocking.
+    Store(Job),
     /// Resolve this name or read this file, without blocking.
     LookUp(Seed),
+    /// Show the program the status, if it has changed, and log the notes, without blocking.
+    Report(Option<Box<Status>>, Vec<Note>),
+    /// Close all connections and the host. This is the last action.
+    Finish(Ending),
 }

@@ -7,10 +7,10 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::deliveries::SharedCounts;
+use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
 use crate::stream::{Exchange, Stream};
-use crate::wait::receipts::Arrivals;
+use crate::wait::delivery::{Arrivals, Delivery};
 
 /// The protocol state of this node's end of a connection.
 #[derive(Debug)]
@@ -45,6 +45,23 @@ impl From<Error> for CloseReason {
     }
 }
 
+/// The reasons for which a connection sends nothing now.
+#[derive(Debug, Default)]
+pub(super) struct Holds {
+    /// The socket has yet to take some bytes.
+    pub(super) is_socket_full: bool,
+    /// The answer would replace an earlier process with this node's default id.
+    pub(super) is_id_in_doubt: bool,
+    /// The answer would confirm a write, which this request has yet to store.
+    pub(super) store: Option<u64>,
+}
+
+impl Holds {
+    pub(super) const fn is_any(&self) -> bool {
+        self.is_socket_full || self.is_id_in_doubt || self.store.is_some()
+    }
+}
+
 /// A connection to another host.
 #[derive(Debug)]
 pub(super) struct Link {
@@ -52,8 +69,7 @@ pub(super) struct Link {
     pub(super) ends: Ends,
     /// The time at which the connection times out unless data arrives.
     pub(super) deadline: Duration,
-    /// Whether the socket has yet to take some bytes.
-    pub(super) is_blocked: bool,
+    pub(super) holds: Holds,
     /// The time of the ping or the round for which no byte has arrived yet.
     pub(super) asked_at: Option<Duration>,
     /// The time at which the last byte has arrived.
@@ -66,39 +82,35 @@ pub(super) struct Link {
     pub(super) first_byte_at: Option<Duration>,
     /// The number of complete rounds since the peer is known to be settled.
     pub(super) settled_rounds: u8,
-    /// The host's counts of shared writes at the start of the current round.
-    pub(super) shared_counts: Option<SharedCounts>,
     /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
     pub(super) has_differed: bool,
     /// The peer's short id, once the connection is ready for pushes.
     pub(super) push_peer: Option<ShortId>,
     /// The peer's direct peers, if it has asked this node to be its relay.
     pub(super) client_peers: Option<Vec<ShortId>>,
-    /// The number of further rounds to ask of the peer while `wait_seen` waits.
-    pub(super) rounds_to_ask: u8,
+    pub(super) asking: Asking,
     /// Whether the peer is a visitor, such as the command `plasmid`.
     pub(super) is_visitor: bool,
 }
 
 impl Link {
-    pub(super) const fn new(endpoint: Endpoint, ends: Ends, deadline: Duration) -> Self {
-        let (is_blocked, has_differed, push_peer, client_peers) = (false, false, None, None);
+    pub(super) fn new(endpoint: Endpoint, ends: Ends, deadline: Duration) -> Self {
+        let (holds, has_differed, push_peer, client_peers) = Default::default();
         Link {
             endpoint,
             ends,
             deadline,
-            is_blocked,
+            holds,
             asked_at: None,
             heard_at: Duration::ZERO,
             sent_at: Duration::ZERO,
             drained_at: Duration::ZERO,
             first_byte_at: None,
             settled_rounds: 0,
-            shared_counts: None,
             has_differed,
             push_peer,
             client_peers,
-            rounds_to_ask: 0,
+            asking: Asking::default(),
             is_visitor: false,
         }
     }
@@ -108,12 +120,23 @@ impl Link {
         matches!(self.endpoint, Endpoint::Initiator(_))
     }
 
+    pub(super) const fn delivery(&self) -> &Delivery {
+        match &self.endpoint {
+            Endpoint::Initiator(stream) => &stream.delivery,
+            Endpoint::Responder(exchange) => &exchange.delivery,
+        }
+    }
+
+    pub(super) const fn delivery_mut(&mut self) -> &mut Delivery {
+        match &mut self.endpoint {
+            Endpoint::Initiator(stream) => &mut stream.delivery,
+            Endpoint::Responder(exchange) => &mut exchange.delivery,
+        }
+    }
+
     /// The peer's id, or `None` before its first message.
     pub(super) fn peer(&self) -> Option<&[u8]> {
-        match &self.endpoint {
-            Endpoint::Initiator(stream) => stream.peer(),
-            Endpoint::Responder(exchange) => exchange.peer(),
-        }
+        self.delivery().peer()
     }
 
     /// Like [`peer`](Link::peer), but `None` for a visitor.
@@ -125,7 +148,7 @@ impl Link {
     /// connections carry pushes, or only pull.
     pub(super) fn is_for_confirmation(&mut self) -> bool {
         self.is_visitor
-            && matches!(&self.endpoint, Endpoint::Responder(end) if !end.receipts.is_pulled)
+            && !self.delivery().is_pulled
             && !self.pusher().is_some_and(|pusher| pusher.is_agreed())
     }
 
@@ -148,7 +171,7 @@ impl Link {
         match &mut self.endpoint {
             Endpoint::Initiator(stream) => Ok(stream.receive(bytes)?),
             Endpoint::Responder(exchange) => match exchange.receive(bytes) {
-                Err(_) if exchange.receipts.has_same_id => {
+                Err(_) if exchange.delivery.has_same_id => {
                     Err(CloseReason::Refused(plasmid_core::Error::Conflict))
                 }
                 result => Ok(result?),
@@ -156,10 +179,10 @@ impl Link {
         }
     }
 
-    /// Takes the messages that wait to be sent, unless the socket is full.
+    /// Takes the messages that wait to be sent, unless something holds them.
     pub(super) fn transmit(&mut self) -> Result<Vec<u8>, CloseReason> {
         match &mut self.endpoint {
-            _ if self.is_blocked => Ok(Vec::new()),
+            _ if self.holds.is_any() => Ok(Vec::new()),
             Endpoint::Initiator(stream) => Ok(stream.transmit_queued(usize::MAX)?),
             Endpoint::Responder(exchange) => Ok(exchange.exchange.transmit(usize::MAX)),
         }
@@ -168,44 +191,31 @@ impl Link {
     /// Whether the peer is a later process than the member that `host` knows under its id. It may
     /// never replace that member, because a new node avoids a default id that is taken.
     pub(super) fn has_successor(&self, host: &Host) -> bool {
-        let generation = match &self.endpoint {
-            Endpoint::Initiator(stream) => stream.receipts.peer_generation,
-            Endpoint::Responder(exchange) => exchange.receipts.peer_generation,
-        };
+        let generation = self.delivery().peer_generation;
         let known = |peer| host.read(|host| Some(host.participant(peer)?.generation())).ok()?;
         self.peer().and_then(known).is_some_and(|known| known < generation)
     }
 
-    /// The generation in which the peer knew this node's id as present. The second message
-    /// of a round is the first that can say so.
-    pub(super) const fn held_generation(&self) -> Option<u64> {
-        match &self.endpoint {
-            Endpoint::Initiator(stream) => stream.receipts.held_generation,
-            Endpoint::Responder(exchange) => exchange.receipts.held_generation,
-        }
-    }
-
     /// The generation of this node's id in the Syn of a peer that has opened the connection.
     pub(super) const fn shown_generation(&self) -> Option<u64> {
-        match &self.endpoint {
-            Endpoint::Initiator(_) => None,
-            Endpoint::Responder(exchange) => exchange.receipts.shown_generation,
-        }
+        if self.is_outbound() { None } else { self.delivery().shown_generation }
     }
 
     /// Returns what the received messages have brought since the last call.
     pub(super) fn take_arrivals(&mut self) -> Arrivals {
-        std::mem::take(match &mut self.endpoint {
-            Endpoint::Initiator(stream) => &mut stream.receipts.arrivals,
-            Endpoint::Responder(exchange) => &mut exchange.receipts.arrivals,
-        })
+        std::mem::take(&mut self.delivery_mut().arrivals)
     }
 
-    fn pusher(&mut self) -> Option<&mut Pusher> {
+    pub(super) fn pusher(&mut self) -> Option<&mut Pusher> {
         match &mut self.endpoint {
             Endpoint::Initiator(stream) => stream.stream.pusher(),
             Endpoint::Responder(exchange) => exchange.exchange.pusher(),
         }
+    }
+
+    /// Whether the peer answers questions, which earlier releases do not.
+    pub(super) fn has_receipts(&mut self) -> bool {
+        self.pusher().is_some_and(|pusher| pusher.has_receipts())
     }
 
     /// Whether the peer accepts pushes, and a round is complete.

@@ -7,12 +7,12 @@ use std::time::Duration;
 use plasmid_core::{Mode, Rounds};
 
 use crate::error::Error;
-use crate::node::deliveries::SharedCounts;
-use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
-use crate::node::engine::link::{CloseReason, Endpoint, Link};
+use crate::node::engine::link::{CloseReason, Endpoint, Holds, Link};
+use crate::node::engine::storage::Storage;
+use crate::node::engine::{Engine, Purpose};
 use crate::sys::net::MAX_INBOUND;
-use crate::wait::receipts::Arrivals;
+use crate::wait::delivery::Arrivals;
 
 /// The time limit for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -64,13 +64,17 @@ impl Engine {
     pub(super) fn on_connect_failed(&mut self, id: LinkId, error: &io::Error, now: Now) {
         let Some((address, _)) = self.attempts.remove(&id) else { return };
         self.peers.on_connect_failed(address, error.kind(), now.uptime);
-        self.report_unreachable(address, error, now);
+        self.report_unreachable(address, error);
         self.must_plan = true;
     }
 
     /// Adds an inbound connection. At a limit, first closes the oldest one that has not completed a
     /// round, or else the oldest of all.
     pub(super) fn on_accepted(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
+        if self.identity.is_renaming() {
+            self.actions.push_back(Action::Close(id));
+            return Ok(());
+        }
         let inbound = || self.links.iter().filter(|(_, link)| !link.is_outbound());
         let unverified = || inbound().filter(|(_, link)| link.rounds() == 0);
         let is_full = unverified().count() >= MAX_UNVERIFIED || inbound().count() >= MAX_INBOUND;
@@ -84,7 +88,12 @@ impl Engine {
     }
 
     fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
-        self.links.insert(id, Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT));
+        let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
+        // An earlier release shows what it has stored only on a connection without pushes.
+        link.pusher()
+            .into_iter()
+            .for_each(|it| it.offer_receipts(self.purpose == Purpose::Delivery));
+        self.links.insert(id, link);
         self.must_plan = true;
     }
 
@@ -95,7 +104,6 @@ impl Engine {
         }
         (link.deadline, link.has_differed) = (now.uptime + ROUND_TIMEOUT, false);
         link.asked_at.get_or_insert(now.uptime);
-        link.shared_counts = Some(SharedCounts::of(&self.host));
         self.transmit_round(id, now);
     }
 
@@ -110,14 +118,16 @@ impl Engine {
     pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
-        let rounds = link.rounds();
+        let (rounds, ends) = (link.rounds(), link.ends);
         let received = link.receive(bytes);
         let arrivals = link.take_arrivals();
-        let held = link.held_generation().filter(|_| self.stats.rounds == 0);
+        let held = link.delivery().held_generation.filter(|_| !self.lifecycle.has_met_peer());
         link.is_visitor = link.is_visitor || rounds == 0 && link.has_visitor(&self.host);
+        if arrivals.has_round_news || arrivals.has_push_news {
+            self.notice_shared_changes(id)?;
+        }
         if let Err(reason) = received {
             if reason == CloseReason::Refused(plasmid_core::Error::Unsealed) {
-                let ends = link.ends;
                 self.report_unsealed(bytes, ends, now);
             }
             self.close(id, reason, now);
@@ -135,7 +145,8 @@ impl Engine {
             self.check_members(true, now)?;
         }
         self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);
-        Ok(())
+        self.must_plan |= !self.lifecycle.is_running();
+        self.take_slip(id, now)
     }
 
     /// Records that valid bytes have arrived, which end a message or not.
@@ -195,9 +206,6 @@ impl Engine {
     fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
         let has_answered = arrivals.has_round_message && self.transmit_round(id, now);
         let Some(link) = self.links.get_mut(&id) else { return };
-        if arrivals.has_round_message {
-            link.shared_counts.get_or_insert_with(|| SharedCounts::of(&self.host));
-        }
         link.has_differed |= arrivals.has_round_news || has_answered;
         self.routes.is_outdated |= link.update_client();
         let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
@@ -218,6 +226,7 @@ impl Engine {
     fn on_round_completed(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
         link.deadline = if link.is_outbound() { Duration::MAX } else { now.uptime + IDLE_TIMEOUT };
+        link.asking.on_round_completed();
         let can_push = link.can_push();
         // The routes also list the members that have a connection.
         self.routes.is_outdated |= link.rounds() == 1 || can_push && link.push_peer.is_none();
@@ -227,16 +236,12 @@ impl Engine {
             let first =
                 self.peers.on_round_completed(id, peer, !link.has_differed, can_push, now.uptime);
             if let Some(address) = first {
-                self.control.clear_problem(&address.to_string());
+                self.status.problems.seeds.remove(&address.to_string());
                 let is_remote = link.ends.local.ip() != link.ends.remote.ip();
                 self.peers.has_remote_seed |= is_remote && self.peers.book.seeds.contains(&address);
             }
         } else {
             self.peers.on_alive(peer, now.uptime);
-            if link.rounds_to_ask > 0 && self.host.has_waiters() {
-                link.rounds_to_ask -= 1;
-                link.ask_for_round();
-            }
             // Learn the local address only after a complete round, which proves that members can
             // reach it.
             if self.own_addresses.addresses().is_empty() {
@@ -247,13 +252,11 @@ impl Engine {
         self.stats.rounds += 1;
         self.end_download(id, now.uptime);
         self.note_sync(id);
-        if self.stats.rounds == 1 {
+        self.note_stored_by_round(id);
+        if self.lifecycle.on_met_peer() {
             self.report_neighbours();
         }
         self.must_plan = true;
-        if self.host.has_waiters() {
-            self.peers.hand_over();
-        }
     }
 
     /// Sends the next message of a round, and allows time for a slow link to carry it. Returns
@@ -286,14 +289,27 @@ impl Engine {
 
     pub(super) fn on_blocked(&mut self, id: LinkId) {
         if let Some(link) = self.links.get_mut(&id) {
-            link.is_blocked = true;
+            link.holds.is_socket_full = true;
         }
     }
 
     pub(super) fn on_unblocked(&mut self, id: LinkId, now: Now) {
+        self.links.entry(id).and_modify(|link| link.holds.is_socket_full = false);
+        self.resume(id, now);
+    }
+
+    /// Resumes the connections of which `lift` removes a hold.
+    pub(super) fn release(&mut self, now: Now, lift: impl Fn(&mut Holds, &Storage) -> bool) {
+        let links = self.links.iter_mut();
+        let lifted =
+            links.filter_map(|(id, link)| lift(&mut link.holds, &self.storage).then_some(*id));
+        Vec::from_iter(lifted).into_iter().for_each(|id| self.resume(id, now));
+    }
+
+    /// Sends what a hold has kept back.
+    fn resume(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
-        link.is_blocked = false;
-        // The peer reads, so the connection is only slow.
+        // The peer was not the cause, or it reads and is only slow.
         link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
         link.asked_at = link.asked_at.map(|_| now.uptime);
         let drained_at = link.drained_at;
@@ -361,7 +377,7 @@ impl Engine {
     /// Closes a connection without reporting it anywhere.
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
-        self.unstored.remove(&id);
+        self.questions.remove(&id);
         self.routes.is_outdated |= link.rounds() > 0;
         self.actions.push_back(Action::Close(id));
         Some(link)
@@ -385,7 +401,7 @@ impl Engine {
         if link.is_outbound() {
             let address = self.peers.on_closed(id, timed_out, has_answered, now.uptime);
             if let Some(address) = address.filter(|_| !has_answered) {
-                self.report_failed_round(address, reason, now);
+                self.report_failed_round(address, reason);
             }
         } else if let CloseReason::Refused(reason) = reason {
             // If the other end is an outbound connection, the node has connected to itself.

@@ -6,6 +6,7 @@
 mod choice;
 mod evidence;
 pub(crate) mod focus;
+mod rounds;
 pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +23,6 @@ use crate::node::engine::io::LinkId;
 use crate::node::engine::overlay::Overlay;
 use crate::node::engine::pacer::Pacer;
 use crate::node::engine::peers::focus::Focus;
-use crate::wait::receipts::Arrivals;
 
 /// The number of outbound connections that a node keeps open, unless the overlay needs more.
 pub(crate) const TARGET_CONNECTIONS: usize = 10;
@@ -33,9 +33,6 @@ const MAX_CONNECTING: usize = 64;
 /// The maximum number of those while the node scans the local ports. Each takes a descriptor that
 /// the program may need.
 const MAX_SCANNING: usize = 8;
-
-/// The periodic round goes to the watched member if it has had none for this long.
-const WATCH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The mean interval at which one connection is replaced. The topology keeps changing, so no group
 /// of nodes stays isolated.
@@ -85,6 +82,8 @@ struct OutboundState {
     is_busy: bool,
     /// Whether a round should start as soon as the rate limit allows, such as after a local write.
     needs_round: bool,
+    /// Whether a round should start regardless of that limit, because somebody waits for it.
+    is_hurried: bool,
     /// Whether to close the connection after its round, because it is a duplicate or there are too
     /// many.
     is_surplus: bool,
@@ -112,6 +111,8 @@ pub(crate) struct Peers {
     overlay: Overlay,
     /// The members to which the overlay needs a connection.
     kept: BTreeSet<Vec<u8>>,
+    /// The members to which a wait for receipts needs one.
+    wanted: BTreeSet<Vec<u8>>,
     /// The members with which the node has a connection that it can check, whoever opened it.
     pub(super) linked: BTreeSet<Vec<u8>>,
     /// The members whose connections the engine must check now.
@@ -157,6 +158,7 @@ impl Peers {
             probes: Vec::new(),
             overlay: Overlay::default(),
             kept: BTreeSet::new(),
+            wanted: BTreeSet::new(),
             linked: BTreeSet::new(),
             to_check: Vec::new(),
             watched: None,
@@ -224,77 +226,19 @@ impl Peers {
         self.connect_at = Duration::ZERO;
     }
 
-    /// Chooses the connection for the next round, if one is due.
-    fn start_round(&mut self, now: Duration) -> Option<Step> {
-        let (can_start, is_due) = (self.pacer.can_start(now), self.pacer.is_due(now));
-        let idle =
-            self.connections.iter_mut().filter(|(id, one)| one.is_idle(self.focus.allows(**id)));
-        let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
-        let (id, connection) = free.min_by_key(|(_, connection)| {
-            let is_watched = connection.peer == self.watched
-                && connection.last_round_at.is_some_and(|at| at + WATCH_INTERVAL <= now);
-            (!connection.needs_round, !is_watched, connection.last_round_at)
-        })?;
-        let is_ping = connection.can_push && !connection.needs_round && self.pacer.prefers_ping();
-        (connection.needs_round, connection.is_busy, connection.last_round_at) =
-            (false, !is_ping, Some(now));
-        self.pacer.on_round_started(is_ping, now, &mut self.rng);
-        Some(if is_ping { Step::Ping(*id) } else { Step::StartRound(*id) })
-    }
-
     pub(super) const fn overlay(&self) -> &Overlay {
         &self.overlay
     }
 
-    /// Schedules a round on every connection that carries no pushes. Returns whether any of them
-    /// had none scheduled.
-    pub(crate) fn on_local_write(&mut self) -> bool {
-        let mut is_new = false;
-        for connection in self.connections.values_mut().filter(|connection| !connection.can_push) {
-            is_new |= !std::mem::replace(&mut connection.needs_round, true);
+    /// Sets the members to which the pending waits need connections. Returns whether one is new.
+    pub(crate) fn set_wanted(&mut self, wanted: BTreeSet<Vec<u8>>) -> bool {
+        let is_new = !wanted.is_subset(&self.wanted);
+        if is_new {
+            self.focus = Focus::default();
+            self.reconsider();
         }
+        self.wanted = wanted;
         is_new
-    }
-
-    /// Schedules a round on one connection.
-    pub(crate) fn request_round(&mut self, id: LinkId) {
-        self.connections.entry(id).and_modify(|connection| connection.needs_round = true);
-    }
-
-    /// Speeds up replication for a pending `wait_seen`: schedules a round on every connection, and
-    /// connects to one more member. Repeated calls reach all members.
-    pub(crate) fn hand_over(&mut self) {
-        self.connections.values_mut().for_each(|connection| connection.needs_round = true);
-        (self.replace_at, self.focus) = (Duration::ZERO, Focus::default());
-        self.reconsider();
-    }
-
-    /// Schedules rounds that forward received changes, and returns whether it did. A small cluster
-    /// needs none, because the writer is connected to every member.
-    pub(crate) fn on_arrivals(&mut self, arrivals: Arrivals, now: Duration) -> bool {
-        if self.book.members().len() <= TARGET_CONNECTIONS {
-            return false;
-        }
-        if arrivals.has_stale_push {
-            // A round has only overtaken this push, so the pushes work.
-            self.pacer.stop_forwarding();
-        }
-        if arrivals.has_round_news {
-            // No push has brought this change, so other nodes probably lack it too.
-            self.pacer.on_remote_change(now, &mut self.rng);
-        }
-        arrivals.has_push_news && self.on_local_write() || arrivals.has_round_news
-    }
-
-    /// Schedules rounds that forward a change of the membership, and returns whether it did. Pushes
-    /// can miss it: a new member has no relay yet when it sends its card.
-    pub(crate) fn on_member_change(&mut self, now: Duration) -> bool {
-        let is_large = self.book.members().len() > TARGET_CONNECTIONS;
-        if is_large {
-            self.pacer.on_remote_change(now, &mut self.rng);
-            self.pacer.keep_forwarding();
-        }
-        is_large
     }
 
     /// Registers a newly established outbound connection.
@@ -307,6 +251,7 @@ impl Peers {
             last_round_at: None,
             is_busy: false,
             needs_round: true,
+            is_hurried: !self.wanted.is_empty(),
             is_surplus: false,
             can_push: false,
         };

@@ -5,26 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use plasmid_core::wire::{ShortId, cluster_hash, short_id};
 
 use crate::error::Error;
-use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::overlay::Role;
 use crate::node::engine::routes::Routes;
-
-/// The rounds that a confirmation can take: one that is already under way, one that delivers the
-/// state, and one that shows that the peer has it.
-const CONFIRMING_ROUNDS: u8 = 3;
+use crate::node::engine::{Engine, Purpose};
 
 impl Engine {
-    /// Schedules a push of the host's own and shared writes to all peers.
-    pub(super) fn push_writes(&mut self) {
-        self.routes.due.clear();
-        self.routes.due.extend(self.routes.links.keys());
-    }
-
     /// Pushes received changes on, if this node is a relay.
     pub(super) fn push_for_clients(&mut self) {
         if !self.routes.clients.is_empty() {
-            self.push_writes();
+            self.routes.due.clear();
+            self.routes.due.extend(self.routes.links.keys());
         }
     }
 
@@ -43,15 +34,19 @@ impl Engine {
         }
     }
 
-    /// Sends the next push on a connection, unless its socket is full. A connection that is not the
+    /// Sends the next push on a connection, unless something holds it. A connection that is not the
     /// route to its peer skips all changes, and carries only requests.
     pub(super) fn push_on(&mut self, id: LinkId, now: Now) {
-        let Some(link) = self.links.get_mut(&id).filter(|link| !link.is_blocked) else { return };
+        let Some(link) = self.links.get_mut(&id).filter(|link| !link.holds.is_any()) else {
+            return;
+        };
         let (Some(peer), routes) = (link.push_peer, &mut self.routes) else { return };
         let is_route = routes.links.get(&peer) == Some(&id);
         let has_more = link.push(|origin| is_route && routes.carries(origin, peer));
-        if has_more && is_route && !routes.backlog.0.contains(&peer) {
-            routes.backlog.0.push(peer);
+        if has_more && is_route {
+            if !routes.backlog.0.contains(&peer) {
+                routes.backlog.0.push(peer);
+            }
             routes.backlog.1 = now.uptime;
         }
         if link.take_need_for_round() {
@@ -59,21 +54,6 @@ impl Engine {
             self.must_plan = true;
         }
         self.transmit(id, now);
-    }
-
-    /// Asks for rounds from the peers to which this node has opened no connection, so that they
-    /// can confirm its state to `wait_seen`.
-    pub(super) fn ask_for_confirmations(&mut self, now: Now) {
-        let outbound = self.links.values().filter(|link| link.is_outbound());
-        let reached: BTreeSet<ShortId> = outbound.filter_map(|link| link.push_peer).collect();
-        let others = self.routes.links.iter().filter(|(peer, _)| !reached.contains(peer));
-        for id in others.map(|(_, id)| *id).collect::<Vec<_>>() {
-            if let Some(link) = self.links.get_mut(&id) {
-                link.rounds_to_ask = CONFIRMING_ROUNDS - 1;
-                link.ask_for_round();
-            }
-            self.push_on(id, now);
-        }
     }
 
     /// Recomputes the routes if they are outdated, and tells this node's relay what it needs.
@@ -105,7 +85,7 @@ impl Engine {
             mesh.iter().copied().filter(|peer| links.contains_key(peer)).collect();
         let needs_relay = match overlay.role {
             // Only a relay brings a visitor the writes of other visitors.
-            Role::Equal => direct.len() < mesh.len() || self.control.own_card.is_visitor,
+            Role::Equal => direct.len() < mesh.len() || self.purpose != Purpose::Member,
             Role::Hub => false,
             Role::Leaf => true,
         };
@@ -127,8 +107,11 @@ impl Engine {
         let is_relaying = !clients.is_empty();
         self.host.lock().write(|host| host.set_relaying(is_relaying))?;
         self.routes = Routes { own, links, mesh, clients, relay, ..Routes::default() };
-        let ids: Vec<LinkId> = self.links.keys().copied().collect();
-        ids.into_iter().for_each(|id| self.push_on(id, now));
+        self.push_to_all(now);
         Ok(())
+    }
+
+    pub(super) fn push_to_all(&mut self, now: Now) {
+        Vec::from_iter(self.links.keys().copied()).into_iter().for_each(|id| self.push_on(id, now));
     }
 }

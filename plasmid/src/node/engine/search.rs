@@ -25,6 +25,10 @@ pub(super) struct Facts<'a> {
     /// A seed behind which there may be a node that this one does not know.
     pub(super) pending_seed: Option<String>,
     pub(super) has_pending_port: bool,
+    /// Whether every seed has closed the connection without an answer.
+    pub(super) is_rejected: bool,
+    /// Whether a node on another machine has answered at the address of a seed.
+    pub(super) has_remote_seed: bool,
     /// Whether a seed has answered that is more than a sibling of this node.
     pub(super) has_answer_of_seed: bool,
     pub(super) has_shared_keys: bool,

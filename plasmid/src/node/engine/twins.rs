@@ -1,21 +1,14 @@
-//! Resolves conflicts between nodes with the same default id. Machines can have equal hostnames,
-//! and a new process can get the port of one that has stopped or crashed.
+//! Gathers the facts for the node's [identity](super::identity), and changes its id.
 
 use std::net::IpAddr;
-use std::time::Duration;
 
 use crate::error::Error;
 use crate::node::card::Phase;
-use crate::node::control::ignore_nonfatal;
 use crate::node::engine::Engine;
+use crate::node::engine::identity::Remedy;
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::link::{CloseReason, Link};
-
-/// The minimum interval between two calls back to a twin.
-const CALL_BACK_INTERVAL: Duration = Duration::from_secs(1);
-
-/// The uptime until which a new node keeps callers waiting that know its default id.
-const HOLD_ANSWERS_UNTIL: Duration = Duration::from_secs(1);
+use crate::node::engine::own_card::ignore_nonfatal;
 
 impl Engine {
     /// Handles a connection that was refused because its node at `ip` has this node's id.
@@ -23,13 +16,11 @@ impl Engine {
     /// That node learns no reason. If it is new, it should be the one that changes its id. So this
     /// node calls back, and is refused in turn. Equal default ids imply equal ports.
     pub(super) fn on_twin_refused(&mut self, ip: IpAddr, port: u16, now: Now) {
-        if self.generated_id.is_none() {
+        if self.identity.default_id().is_none() {
             return;
         }
-        self.twins.refusals += 1;
         self.tick_at = now.uptime;
-        if self.stats.rounds > 0 && self.twins.call_back_at <= now.uptime {
-            self.twins.call_back_at = now.uptime + CALL_BACK_INTERVAL;
+        if self.identity.on_refused(self.lifecycle.has_met_peer(), now.uptime) {
             self.peers.try_address((ip, port).into(), now.uptime);
         }
     }
@@ -37,23 +28,16 @@ impl Engine {
     /// Handles a conflict with another process that uses this node's id. A generated id gets a
     /// random suffix. For an id that the program chose, the conflict is only reported.
     pub(super) fn resolve_id_conflict(&mut self, now: Now) -> Result<(), Error> {
-        let (should_rename, conflicts) =
-            self.host.read(|host| (host.should_rename(), host.conflicts()))?;
-        // `should_rename` selects one of the two nodes, but that node may have a fixed id. So the
-        // other node also acts if the conflict persists.
-        let is_stuck = self.conflict_timer.update(conflicts + self.twins.refusals, now.uptime);
-        // No other node knows the id of a node that has had no round, so a new one costs nothing.
-        let is_new_twin = self.twins.refusals > 0 && self.stats.rounds == 0;
-        if !should_rename && !is_stuck && !is_new_twin {
-            return Ok(());
-        }
-        if self.generated_id.is_none() && is_stuck {
+        let conflicts = self.host.read(|host| (host.conflicts(), host.should_rename()))?;
+        let remedy = self.identity.remedy(conflicts, self.lifecycle.has_met_peer(), now.uptime);
+        if remedy == Some(Remedy::Report) {
             self.report_duplicate_id(None, now);
         }
-        if let Some([id, new]) = self.change_default_id(now)? {
+        if remedy == Some(Remedy::Rename)
+            && let Some([id, new]) = self.change_default_id(now)?
+        {
             let (id, new) = (id.escape_ascii(), new.escape_ascii());
-            let text = format!("another node has the id {id}: this one is {new} from now on");
-            self.control.add_event(text, now.wall);
+            self.log(format!("another node has the id {id}: this one is {new} from now on"));
         }
         Ok(())
     }
@@ -63,14 +47,14 @@ impl Engine {
     /// the keys and the failure of that process.
     pub(super) fn avoid_taken_id(&mut self, held: Option<u64>, now: Now) -> Result<bool, Error> {
         // The program can rely on the id of a node that is ready.
-        let is_free = self.generated_id.is_some() && !self.peers.phase.is_settled();
-        let Some(held) = held.filter(|_| is_free && self.twins.is_new) else { return Ok(false) };
+        let is_free = self.identity.gives_way() && !self.lifecycle.phase().is_settled();
+        let Some(held) = held.filter(|_| is_free) else { return Ok(false) };
         if held == self.host.read(|host| host.view().generation())? {
             return Ok(false);
         }
         // This is usual after a crash, so it is not logged.
         ignore_nonfatal(self.change_default_id(now).map(drop))?;
-        Ok(self.generated_id.is_none())
+        Ok(self.identity.default_id().is_none())
     }
 
     /// Delays the answer to a caller that knows an earlier process under this node's default id.
@@ -84,44 +68,52 @@ impl Engine {
         let own = self.host.read(|host| host.view().generation())?;
         let knows_other = |link: &&mut Link| link.shown_generation().is_some_and(|at| at != own);
         if let Some(link) = self.links.get_mut(&id).filter(knows_other) {
-            link.is_blocked = true;
-            self.twins.held.push(id);
+            link.holds.is_id_in_doubt = true;
         }
         Ok(())
     }
 
     /// Sends the delayed answers once the node will keep its id.
     pub(super) fn release_answers(&mut self, now: Now) {
-        if !self.twins.held.is_empty() && !self.may_avoid_id(now) {
-            std::mem::take(&mut self.twins.held)
-                .into_iter()
-                .for_each(|id| self.on_unblocked(id, now));
-        }
+        let is_free = !self.may_avoid_id(now);
+        self.release(now, |holds, _| is_free && std::mem::take(&mut holds.is_id_in_doubt));
     }
 
     /// Whether the node's own calls can still show that its default id is taken.
     fn may_avoid_id(&self, now: Now) -> bool {
-        self.stats.rounds == 0
-            && self.generated_id.is_some()
-            && self.twins.is_new
-            && self.peers.phase == Phase::Starting
-            && now.uptime < HOLD_ANSWERS_UNTIL
+        !self.lifecycle.has_met_peer()
+            && self.lifecycle.phase() == Phase::Starting
+            && self.identity.may_be_taken(now.uptime)
     }
 
-    /// Adds a random suffix to a default id. A node does so only once. Returns both ids.
+    /// Adds a random suffix to a default id. Returns both ids.
     fn change_default_id(&mut self, now: Now) -> Result<Option<[Vec<u8>; 2]>, Error> {
-        let Some(id) = self.generated_id.clone() else { return Ok(None) };
-        let number = self.rng.u16(..);
-        let new = [&id, format!("-{number:04x}").as_bytes()].concat();
+        let Some(id) = self.identity.default_id().map(Vec::from) else { return Ok(None) };
+        let new = [&id, format!("-{:04x}", self.rng.u16(..)).as_bytes()].concat();
         // After an error, the next tick tries again.
-        self.host.change_while_closing(|host| host.rename(&new))??;
-        self.generated_id = None;
-        // Each peer knows a connection by the id in its first message.
+        self.host.lock().write(|host| host.rename(&new))??;
+        self.identity.on_renamed(self.storage.request());
+        self.abandon_links(now);
+        self.follow_id(now)?;
+        Ok(Some([id, new]))
+    }
+
+    /// Starts afresh if the host shows a new id. One with a file does so when it has stored it.
+    pub(super) fn follow_id(&mut self, now: Now) -> Result<(), Error> {
+        let Engine { host, identity, storage, .. } = self;
+        let is_tried = |request| !storage.has_file() || storage.result(request).is_some();
+        if host.read(|host| identity.follow(host.id(), is_tried))? {
+            self.abandon_links(now);
+            self.peers.scan_now();
+        }
+        Ok(())
+    }
+
+    /// Closes all connections, because each peer knows one by the id in its first message.
+    fn abandon_links(&mut self, now: Now) {
         for link in Vec::from_iter(self.links.keys().copied()) {
             self.close(link, CloseReason::Abandoned, now);
         }
-        self.routes.is_outdated = true;
-        self.peers.scan_now();
-        Ok(Some([id, new]))
+        (self.routes.is_outdated, self.must_plan) = (true, true);
     }
 }

@@ -1,17 +1,22 @@
-//! The periodic tasks of the engine: seed lookups, member scans and ticks.
+//! The periodic tasks of the engine: seed lookups, member scans, ticks and storing.
 
 use std::borrow::Cow;
+use std::time::Duration;
 
 use plasmid_core::{Status, View};
 
 use crate::error::Error;
 use crate::node::card::Card;
-use crate::node::control::{TICK_INTERVAL, ignore_nonfatal};
-use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Found, Now};
+use crate::node::engine::io::{Action, Found, Job, LinkId, Now, Stored};
 use crate::node::engine::member_states::MemberInfo;
+use crate::node::engine::own_card::ignore_nonfatal;
 use crate::node::engine::peers::scan::ScanResult;
+use crate::node::engine::storage::Storage;
+use crate::node::engine::{Engine, Purpose};
 use crate::node::seeds::Seed;
+
+/// The interval between two ticks of a node's host.
+const TICK_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Engine {
     /// Starts the lookups that are due.
@@ -21,18 +26,19 @@ impl Engine {
         }
     }
 
-    pub(super) fn on_looked_up(&mut self, seed: &Seed, mut found: Found, now: Now) {
+    pub(super) fn on_looked_up(&mut self, seed: &Seed, mut found: Found) {
         let is_definite = found.is_definite();
         let has_seeds = self.lookups.finish(seed, found.seeds, is_definite);
         if !has_seeds && found.problems.is_empty() {
             found.problems.push(format!("{seed} has given no address: write one on each line"));
         }
         if found.problems.is_empty() {
-            self.control.clear_problem(&seed.to_string());
+            self.status.problems.seeds.remove(&seed.to_string());
         } else {
-            self.control.note_problem(&seed.to_string(), found.problems.join("; "), now.wall);
+            self.note_problem(seed.to_string(), found.problems.join("; "));
         }
-        self.control.retain_problems(&self.lookups.names());
+        let names = self.lookups.names();
+        self.status.problems.seeds.retain(|seed, _| names.contains(seed));
         self.use_seeds();
     }
 
@@ -65,14 +71,14 @@ impl Engine {
         if now.uptime < self.peers.scan_at() {
             return Ok(());
         }
-        let Engine { host, peers, control, .. } = self;
+        let Engine { host, peers, .. } = self;
         // Scan under the lock. While a view exists, a write would copy the host's whole map.
         let (result, count) = host.read(|host| {
             let result = peers.scan_members(member_infos(host.view()), host.id(), now.uptime);
             (result, host.member_change_count())
         })?;
         let ScanResult { states, lost, asked, phases, must_refute, has_new_overlay } = result;
-        self.search.on_scan(phases, count);
+        self.lifecycle.search.on_scan(phases, count);
         self.routes.is_outdated |= has_new_overlay;
         if !states.is_empty() {
             host.lock()
@@ -81,14 +87,70 @@ impl Engine {
         let addresses = self.own_addresses.addresses();
         let (phase, accepts_pushes) = (peers.phase, true);
         let card = Card { addresses, accepts_pushes, lost, asked, phase, ..Card::default() };
-        let is_written = control.own_card.update(host, card, must_refute);
-        if self.has_file {
-            control.set_member_addresses(peers.book.member_addresses());
-            // Peers see the new card only once it is stored.
-            self.actions.extend((is_written == Ok(true)).then_some(Action::Store));
-        }
+        let written = self.publish_card(card, must_refute);
         self.sync_with_settled(now);
-        ignore_nonfatal(is_written.map(drop))
+        ignore_nonfatal(written)
+    }
+
+    /// Publishes a card, unless it would make a visitor a member.
+    pub(super) fn publish_card(&mut self, card: Card, force: bool) -> Result<(), Error> {
+        if self.purpose == Purpose::Member && self.own_card.update(&self.host, card, force)? {
+            self.storage.on_own_change();
+        }
+        Ok(())
+    }
+
+    /// Records it if the news on a connection include a shared key.
+    pub(super) fn notice_shared_changes(&mut self, id: LinkId) -> Result<(), Error> {
+        let Some(peer) = self.links.get(&id).and_then(|link| link.peer()) else { return Ok(()) };
+        let received = self.host.read(|host| {
+            let counts = (host.shared_change_count(), host.shared_write_count());
+            // Each write of this node adds at most one change.
+            let is_received = counts.0 - self.shared_counts.0 > counts.1 - self.shared_counts.1;
+            if is_received {
+                self.host.receipts().note_source(host, peer);
+            }
+            self.shared_counts = counts;
+            is_received
+        })?;
+        if received {
+            self.storage.on_shared_change();
+            self.must_plan |= self.lifecycle.on_shared_key();
+        }
+        Ok(())
+    }
+
+    /// Starts the jobs for the disk that are due.
+    pub(super) fn store(&mut self, now: Now) {
+        while let Some(mut job) = self.storage.next_job(now.uptime) {
+            if let Job::Sync { addresses, .. } = &mut job
+                && self.storage.has_file()
+            {
+                *addresses = self.peers.book.member_addresses();
+            }
+            self.actions.push_back(Action::Store(job));
+        }
+    }
+
+    pub(super) fn on_stored(&mut self, job: &Job, result: Stored, now: Now) -> Result<(), Error> {
+        let mut lines = Vec::from_iter(self.storage.on_stored(job, &result, now.uptime));
+        lines.extend(result.warnings);
+        if let Some(problems) = result.data_problems {
+            if problems.is_empty() && !self.status.problems.data_dir.is_empty() {
+                lines.push("the data directory works again".to_owned());
+            }
+            lines.extend(problems.iter().cloned());
+            self.status.problems.data_dir = problems;
+        }
+        lines.into_iter().for_each(|line| self.log(line));
+        self.must_plan |= self.identity.is_renaming() || !self.lifecycle.is_running();
+        self.follow_id(now)?;
+        let is_stored =
+            |storage: &Storage, request: &mut u64| storage.result(*request) == Some(true);
+        self.release(now, |holds, storage| {
+            holds.store.take_if(|it| is_stored(storage, it)).is_some()
+        });
+        self.answer_questions(now)
     }
 
     /// Sets the host's clock once a second, and looks after id conflicts.
@@ -97,16 +159,14 @@ impl Engine {
             return Ok(());
         }
         self.tick_at = now.uptime + TICK_INTERVAL;
-        if !self.has_file {
+        if !self.storage.has_file() {
             self.host.tick_at(now.wall)?;
         }
         self.watch_successors(now)?;
-        self.control.expire_incidents(now);
+        self.status.problems.expire(now.uptime);
         self.report_neighbours();
         self.report_excess(now);
-        for text in self.host.take_warnings() {
-            self.control.add_event(text, now.wall);
-        }
+        self.host.take_warnings().into_iter().for_each(|text| self.log(text));
         ignore_nonfatal(self.resolve_id_conflict(now))
     }
 }

@@ -14,10 +14,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use crate::error::Error;
-use crate::node::control::Control;
+use crate::host::Host;
+use crate::node::engine::io::{Ending, Note};
+use crate::node::mailbox::Mailbox;
 use crate::node::net::Driver;
 use crate::sys::poll::{Background, Lender};
-use crate::sys::{Causes, Sleep};
+use crate::sys::{Causes, Sleep, show_warning, wall_clock};
 use crate::wait::event_loop::{EventLoop, Outcome};
 use crate::wait::news::News;
 use crate::wait::waker::Waker;
@@ -49,16 +51,36 @@ impl SharedLoop {
         Ok((SharedLoop { state, news, lender, has_reader: false.into() }, background))
     }
 
-    /// The background thread. It runs until the node is closed, and then closes all sockets.
+    /// The background thread. It runs until the engine has finished, and then closes the host.
+    pub(crate) fn run(&self, background: Background, host: &Host, mailbox: &Mailbox) {
+        let run = || self.drive(background).map(|ending| finish(ending, host, mailbox));
+        match catch_unwind(AssertUnwindSafe(run)).unwrap_or(Err(Error::Panicked)) {
+            Ok(errors) => mailbox.end(Error::Closed, errors),
+            Err(error) => {
+                let note = Note::from(format!("the node has stopped: {error}"));
+                let lines = mailbox.publish(None, vec![note], wall_clock());
+                mailbox.end(error.clone(), (None, Some(error)));
+                lines.iter().for_each(|line| log::warn!(target: "plasmid", "{line}"));
+            }
+        }
+    }
+
+    /// Runs the driver until the engine has finished. Then ends its sockets and workers.
     ///
     /// # Errors
     ///
     /// Fails if the host is closed, or if the host or the driver has panicked.
-    pub(crate) fn run(&self, mut background: Background, control: &Control) -> Result<(), Error> {
+    fn drive(&self, mut background: Background) -> Result<Ending, Error> {
         let mut causes = Causes::default();
-        while !control.is_closing() {
+        loop {
             let mut state = self.state();
             state.wakes_at = state.turn(causes)?;
+            if let Some(ending) = state.driver.as_mut().ok().and_then(|it| it.ending.take()) {
+                let driver = std::mem::replace(&mut state.driver, Err(Error::Closed))?;
+                drop(state);
+                driver.into_workers().finish();
+                return Ok(ending);
+            }
             let timeout = state.wakes_at.saturating_duration_since(Instant::now());
             drop(state);
             causes = background.wait(timeout).unwrap_or_else(|error| {
@@ -71,12 +93,6 @@ impl SharedLoop {
             // Check the sockets at each deadline too, in case the reader is not running.
             causes.sockets |= !causes.flag;
         }
-        // Push the last writes, such as the departure. A closing node waits only for members, so a
-        // visitor would otherwise miss them.
-        let mut state = self.state();
-        let last_turn = state.turn(Causes { flag: true, sockets: false });
-        state.driver = Err(Error::Closed);
-        last_turn.map(drop)
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -114,6 +130,19 @@ impl SharedLoop {
         }
         Outcome::Other
     }
+}
+
+/// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
+fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Option<Error>) {
+    let notes = ending.warnings.into_iter().map(Note::from).collect();
+    for line in mailbox.publish(None, notes, wall_clock()) {
+        if !mailbox.has_listener() && !log::log_enabled!(target: "plasmid", log::Level::Warn) {
+            // Nobody reads the events of this node, and this is the last chance to be heard.
+            show_warning(&line);
+        }
+        log::warn!(target: "plasmid", "{line}");
+    }
+    (host.close().err(), ending.unconfirmed)
 }
 
 impl State {

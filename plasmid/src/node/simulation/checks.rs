@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use plasmid_core::{MemberState, Status, View};
 
-use crate::node::control::Progress;
 use crate::node::simulation::cluster::{Record, Task};
 use crate::node::simulation::tcp::Cluster;
+use crate::node::status::Progress;
 use crate::skip::skip;
 
 pub(super) const SECOND: Duration = Duration::from_secs(1);
@@ -32,7 +32,11 @@ pub(super) fn is_deep(level: u32) -> bool {
 pub(super) fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
     let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
     let first: u64 = number("SEED");
-    (first..first + count * number("SIMULATION_SCALE")).map(test).for_each(drop);
+    (first..first + count * number("SIMULATION_SCALE")).for_each(|seed| {
+        // Only a failing test shows this.
+        println!("SEED={seed}");
+        test(seed);
+    });
 }
 
 pub(super) fn has_converged(cluster: &Cluster) -> bool {
@@ -64,13 +68,17 @@ impl Cluster {
 
     /// What `wait_ready` and `wait_joined` see on a running node.
     pub(super) fn progress(&self, at: usize) -> Progress {
-        self.nodes[at].process.as_ref().expect("a running node").control.progress()
+        self.nodes[at]
+            .process
+            .as_ref()
+            .expect("a running node")
+            .mailbox
+            .status(|it| it.progress.clone())
     }
 
     /// Writes a shared key on a running node.
     pub(super) fn set_flag(&mut self, at: usize, key: &str) {
-        let time = (self.now.as_nanos() as u64).to_be_bytes();
-        self.host(at).expect("a running node").shared().set(key, time).expect("an open host");
+        self.write_flag(at, key, 8);
         self.perform_actions(at);
     }
 
@@ -110,7 +118,7 @@ impl Cluster {
     /// The number of rounds that the running nodes have started. Each is counted at both ends.
     pub(super) fn rounds(&self) -> u64 {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
-        processes.map(|process| process.control.stats().rounds).sum::<u64>() / 2
+        processes.map(|process| process.mailbox.stats().rounds).sum::<u64>() / 2
     }
 
     /// Returns the state of `member` as seen by the node `at`.

@@ -7,7 +7,9 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::host::Host;
-use crate::node::engine::io::{Ends, LinkId};
+use crate::node::engine::Purpose;
+use crate::node::engine::io::{Ends, Job, LinkId};
+use crate::node::options::NodeOptions;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::network::Network;
@@ -19,13 +21,14 @@ pub(super) const SEEDS: usize = 3;
 /// The wall-clock time at which a simulation starts.
 const EPOCH: Duration = Duration::from_secs(1_800_000_000);
 
+/// The time that a healthy disk takes for a job.
+pub(super) const DISK_TIME: Duration = Duration::from_millis(5);
+
 /// Something that happens to a node.
 #[derive(Debug)]
 pub(super) enum Happening {
     /// A process starts or restarts.
     Start,
-    /// The process exits.
-    End,
     /// The sender of this socket tries to deliver its oldest segment.
     Deliver(Socket),
     /// Something happens within the process that has this number, unless it has ended.
@@ -37,10 +40,8 @@ pub(super) enum Happening {
 pub(super) enum Task {
     /// A deadline of the engine has come.
     Wake,
-    /// The disk thread ticks the host: once for a new card, or every second.
-    Tick {
-        repeats: bool,
-    },
+    /// The disk has done a job.
+    Store(Job),
     /// The program writes the current time to one of its own keys, or to a shared key.
     Write {
         is_shared: bool,
@@ -89,10 +90,16 @@ impl<C> World<C> {
         let node = |at: usize| Node {
             id: format!("node-{at}").into_bytes(),
             has_default_id: false,
+            purpose: Purpose::Member,
+            config: NodeOptions::default().config,
             machine: at / per_machine,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(MemoryDisk::default),
+            dir: None,
+            disk_time: DISK_TIME,
+            is_disk_full: false,
+            ending: None,
             former: Vec::new(),
             is_powered_off: false,
             process: None,

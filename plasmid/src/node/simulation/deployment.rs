@@ -7,31 +7,39 @@ use std::time::Duration;
 
 use plasmid_core::MemberState;
 
-use crate::node::engine::io::Event;
-use crate::node::seeds::FIRST_PORT;
+use crate::node::engine::Purpose;
+use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::cluster::DISK_TIME;
+use crate::node::simulation::disk::MemoryDir;
+use crate::node::simulation::process::Node;
 use crate::node::simulation::tcp::Cluster;
 
-const MACHINES: usize = 6;
+pub(super) const MACHINES: usize = 6;
 
 /// The places for processes on each machine. The workers leave room for a reload and a script.
-const SLOTS: usize = 4;
+pub(super) const SLOTS: usize = 4;
 
 /// The longest time in which the workers of a pod must become ready, despite all faults.
-const READY_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The limit `value_bytes` of the workers. A script can have a higher one.
+pub(super) const VALUE_BYTES: usize = 1000;
 
 type Step = fn(&mut Deployment);
 
 pub(super) struct Deployment {
-    cluster: Cluster,
+    pub(super) cluster: Cluster,
     /// The number of workers in each pod.
     workers: usize,
     /// The shared keys that were confirmed to their writers.
-    flags: Vec<String>,
+    pub(super) flags: Vec<String>,
     /// The former flags whose deletes were confirmed.
-    deleted: Vec<String>,
+    pub(super) deleted: Vec<String>,
+    /// Whether the current step has a fault. Without one, no node may warn when it closes.
+    pub(super) has_fault: bool,
     /// The steps so far, for the message of a failure.
-    steps: Vec<String>,
+    pub(super) steps: Vec<String>,
 }
 
 impl Deployment {
@@ -41,7 +49,8 @@ impl Deployment {
         let (workers, pods) = (cluster.rng.usize(1..SLOTS), cluster.rng.usize(1..=3));
         let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
         let (flags, deleted) = (Vec::new(), Vec::new());
-        let mut deployment = Deployment { cluster, workers, flags, deleted, steps };
+        let mut deployment =
+            Deployment { cluster, workers, flags, deleted, has_fault: false, steps };
         if deployment.cluster.rng.u8(..8) == 0 {
             // No other member can tell these processes of their conflict.
             deployment.run_twins();
@@ -54,13 +63,13 @@ impl Deployment {
         deployment
     }
 
-    fn check(&self, problem: Option<String>) {
+    pub(super) fn check(&self, problem: Option<String>) {
         assert!(problem.is_none(), "{}: {problem:?}", self.steps.join("; "));
     }
 
     /// Takes a random step, and checks that all nodes then agree and have all flags.
     pub(super) fn step(&mut self) {
-        let steps: [(&str, Step); 9] = [
+        let steps: [(&str, Step); 13] = [
             ("rolling update", Self::roll),
             ("reload", Self::reload),
             ("scale out", Self::scale_out),
@@ -70,6 +79,10 @@ impl Deployment {
             ("equal hostnames", Self::run_twins),
             ("set", Self::set_flag),
             ("delete", Self::delete_flag),
+            ("write and close", Self::write_and_close),
+            ("command", Self::run_command),
+            ("join", Self::join_silent_seed),
+            ("restart alone", Self::restart_alone),
         ];
         let (name, step) = steps[self.cluster.rng.usize(..steps.len())];
         self.steps.push(name.into());
@@ -77,8 +90,12 @@ impl Deployment {
         self.converge();
     }
 
-    fn converge(&mut self) {
+    pub(super) fn converge(&mut self) {
         self.cluster.network.heal();
+        for node in &mut self.cluster.nodes {
+            node.disk_time = DISK_TIME;
+            node.set_disk_full(false);
+        }
         self.cluster.run_until(120 * SECOND, has_converged);
         self.check(self.cluster.problem());
         self.cluster.running().into_iter().for_each(|at| self.check(self.missing_flag(at)));
@@ -88,6 +105,7 @@ impl Deployment {
         // Let the connections recover from the faults.
         self.cluster.advance(15 * SECOND);
         self.check(self.cluster.problem());
+        self.has_fault = false;
     }
 
     fn missing_flag(&self, at: usize) -> Option<String> {
@@ -96,22 +114,25 @@ impl Deployment {
     }
 
     /// Makes something slow or unreliable until the end of the step.
-    fn add_fault(&mut self) {
+    pub(super) fn add_fault(&mut self) {
         let running = self.cluster.running();
         let Cluster { network, rng, .. } = &mut self.cluster;
-        let (kind, time) = (rng.u8(..6), Duration::from_millis(rng.u64(100..8_000)));
+        let (kind, time) = (rng.u8(..9), Duration::from_millis(rng.u64(100..8_000)));
         match kind {
             0 => network.lookup_time = time,
             1 => network.loss = rng.u8(1..15),
             2 => network.machines[rng.usize(..MACHINES)].lag = time / 20,
             3 => network.bandwidth = rng.u32(8_000..100_000),
             4 => running.into_iter().for_each(|at| self.cluster.pause(at, time)),
+            5 => self.cluster.nodes.iter_mut().for_each(|node| node.disk_time = time),
+            6 => self.cluster.nodes.iter_mut().for_each(|node| node.set_disk_full(true)),
             _ => return,
         }
+        self.has_fault = true;
         self.steps.push(format!("fault {kind} {time:?}"));
     }
 
-    fn processes(&self, pod: usize) -> Vec<usize> {
+    pub(super) fn processes(&self, pod: usize) -> Vec<usize> {
         self.cluster.running().into_iter().filter(|at| at / SLOTS == pod).collect()
     }
 
@@ -119,25 +140,33 @@ impl Deployment {
         (0..MACHINES).filter(|pod| !self.processes(*pod).is_empty()).collect()
     }
 
-    fn random_pod(&mut self) -> usize {
+    pub(super) fn random_pod(&mut self) -> usize {
         let pods = self.pods();
         self.cluster.rng.choice(pods).expect("a pod always runs")
     }
 
     /// Starts a process with a new id.
-    fn start_process(&mut self, pod: usize, listens: bool) -> usize {
-        self.start_as(pod, listens, None)
+    pub(super) fn start_process(&mut self, pod: usize, listens: bool) -> usize {
+        let has_dir = self.cluster.rng.u8(..3) == 0;
+        self.start_as(pod, listens, |node| node.dir = has_dir.then(MemoryDir::default))
     }
 
     /// Starts a process on the first free port of a machine.
-    fn start_as(&mut self, pod: usize, listens: bool, default_id: Option<&str>) -> usize {
+    pub(super) fn start_as(
+        &mut self,
+        pod: usize,
+        listens: bool,
+        prepare: impl FnOnce(&mut Node),
+    ) -> usize {
         let is_free = |at: &usize| self.cluster.host(*at).is_none();
         let at = (pod * SLOTS..(pod + 1) * SLOTS).find(is_free).expect("a free slot");
-        let new_id = || format!("process-{}", self.cluster.rng.u32(..));
-        let id = default_id.map_or_else(new_id, str::to_owned);
+        let id = format!("process-{}", self.cluster.rng.u32(..));
         let node = &mut self.cluster.nodes[at];
-        (node.id, node.former, node.has_default_id) = (id.into(), Vec::new(), default_id.is_some());
+        (node.id, node.has_default_id, node.purpose) = (id.into(), false, Purpose::Member);
+        (node.dir, node.config.limits.value_bytes) = (None, VALUE_BYTES as u64);
+        node.seeds = vec![Seed::Name("seeds".into(), FIRST_PORT)];
         node.port = listens.then_some(FIRST_PORT + (at % SLOTS) as u16);
+        prepare(node);
         self.cluster.start(at);
         self.cluster.network.records = Some(self.pods());
         let pause = Duration::from_micros(self.cluster.rng.u64(..3_000));
@@ -150,7 +179,7 @@ impl Deployment {
         (0..self.workers).map(|_| self.start_process(pod, true)).collect()
     }
 
-    fn boot(&mut self, pod: usize) {
+    pub(super) fn boot(&mut self, pod: usize) {
         self.cluster.network.renumber(pod);
         self.cluster.nodes[pod * SLOTS..][..SLOTS]
             .iter_mut()
@@ -158,12 +187,12 @@ impl Deployment {
     }
 
     /// Waits until `wait_ready` would return on all of `nodes`. Each must have all flags then.
-    fn wait_ready(&mut self, nodes: &[usize]) {
+    pub(super) fn wait_ready(&mut self, nodes: &[usize]) {
         let (mut waiting, end) = (nodes.to_vec(), self.cluster.now + READY_TIMEOUT);
         let mut pause = Duration::from_micros(200);
         loop {
             waiting.retain(|at| {
-                let is_ready = self.cluster.progress(*at).is_settled;
+                let is_ready = self.cluster.answer(*at).is_some();
                 self.check(self.missing_flag(*at).filter(|_| is_ready));
                 !is_ready
             });
@@ -175,10 +204,14 @@ impl Deployment {
         }
     }
 
-    /// Closes the processes, and waits until they have exited.
-    fn stop(&mut self, nodes: &[usize]) {
+    /// Closes the processes, and waits until they have exited. Only a fault may cause a warning.
+    pub(super) fn stop(&mut self, nodes: &[usize]) {
+        let start = self.cluster.now;
         nodes.iter().for_each(|at| self.cluster.stop(*at));
-        self.cluster.advance(2 * SECOND);
+        for at in nodes {
+            let (_, mut warnings) = self.cluster.ending(*at, start);
+            self.check(warnings.pop().filter(|_| !self.has_fault));
+        }
         self.cluster.network.records = Some(self.pods());
     }
 
@@ -259,7 +292,9 @@ impl Deployment {
         let free: Vec<usize> = (0..MACHINES).filter(|at| self.processes(*at).is_empty()).collect();
         let start = |pod| {
             self.boot(pod);
-            self.start_as(pod, true, Some(&id))
+            self.start_as(pod, true, |node| {
+                (node.id, node.has_default_id) = (id.clone().into(), true)
+            })
         };
         let twins: Vec<usize> = free.into_iter().map(start).collect();
         self.cluster.advance(5 * SECOND);
@@ -284,39 +319,5 @@ impl Deployment {
         let state = self.cluster.member_state(witness, at);
         let is_hidden = state != Some(MemberState::Failed);
         self.check(is_hidden.then(|| format!("the killed {} is {state:?}", id.escape_ascii())));
-    }
-
-    fn set_flag(&mut self) {
-        let flag = format!("flag-{}", self.steps.len());
-        self.run_script(|cluster, at| cluster.set_flag(at, &flag));
-        self.flags.push(flag);
-    }
-
-    /// Deletes a flag from a script, which usually has not received it yet.
-    fn delete_flag(&mut self) {
-        self.set_flag();
-        self.converge();
-        let flag = self.flags.remove(0);
-        self.run_script(|cluster, at| {
-            let host = cluster.host(at).expect("a running script");
-            host.shared().delete(&flag).expect("an open host");
-        });
-        self.deleted.push(flag);
-    }
-
-    /// Runs a script that writes at once, and is killed as soon as a peer confirms the write.
-    fn run_script(&mut self, write: impl FnOnce(&mut Cluster, usize)) {
-        self.add_fault();
-        let (pod, listens) = (self.random_pod(), self.cluster.rng.bool());
-        let at = self.start_process(pod, listens);
-        write(&mut self.cluster, at);
-        let host = self.cluster.host(at).expect("a running script");
-        let seen = host.begin_wait_seen(None, Some(1)).expect("an open host");
-        self.cluster.handle(at, Event::Woken);
-        self.cluster.perform_actions(at);
-        let is_seen = |_: &Cluster| seen.wait(Some(Duration::ZERO), false).expect("an open host");
-        let is_seen = self.cluster.run_until(READY_TIMEOUT, is_seen);
-        self.check((!is_seen).then(|| "the write was not confirmed".into()));
-        self.cluster.exit(at);
     }
 }

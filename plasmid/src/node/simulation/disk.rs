@@ -1,9 +1,35 @@
-//! The disk of a simulated node. It never fails, and it keeps every written byte.
+//! The state file and the data directory of a simulated node. They keep every written byte.
 
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use plasmid_core::persist;
+
+use crate::host::Host;
 use crate::store::disk::Disk;
+
+/// The records of the shared keys in a data directory.
+#[derive(Clone, Debug, Default)]
+pub(super) struct MemoryDir(Vec<u8>);
+
+impl MemoryDir {
+    pub(super) fn load(&self, host: &Host) {
+        let loaded = host.lock().write(|host| persist::adopt_shared(host, &self.0));
+        loaded.expect("an open host").expect("valid records");
+    }
+
+    pub(super) fn save(&mut self, host: &Host) {
+        self.0 = persist::all_shared(&host.view().expect("an open host")).flatten().collect();
+    }
+
+    pub(super) fn contains(&self, key: &str) -> bool {
+        contains(&self.0, key)
+    }
+}
+
+fn contains(bytes: &[u8], key: &str) -> bool {
+    bytes.windows(key.len()).any(|part| part == key.as_bytes())
+}
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct MemoryDisk {
@@ -15,6 +41,9 @@ struct Files {
     current: Option<Vec<u8>>,
     /// The file that is being written, until it replaces the current one.
     new: Option<Vec<u8>>,
+    is_full: bool,
+    /// The number of calls that a real disk could have blocked.
+    syncs: u64,
 }
 
 impl MemoryDisk {
@@ -24,8 +53,20 @@ impl MemoryDisk {
 
     /// Returns a disk with the current file, which the process that uses this disk cannot change.
     pub(super) fn detach(&self) -> Self {
-        let files = Files { current: self.files().current.clone(), new: None };
+        let files = Files { current: self.files().current.clone(), ..Files::default() };
         MemoryDisk { files: Arc::new(Mutex::new(files)) }
+    }
+
+    pub(super) fn set_full(&self, is_full: bool) {
+        self.files().is_full = is_full;
+    }
+
+    pub(super) fn syncs(&self) -> u64 {
+        self.files().syncs
+    }
+
+    pub(super) fn contains(&self, key: &str) -> bool {
+        self.files().current.as_ref().is_some_and(|bytes| contains(bytes, key))
     }
 }
 
@@ -40,7 +81,9 @@ impl Disk for MemoryDisk {
     }
 
     fn write(&mut self, at: u64, bytes: &[u8]) -> io::Result<()> {
-        let Files { current, new } = &mut *self.files();
+        let Files { current, new, is_full: false, .. } = &mut *self.files() else {
+            return Err(io::ErrorKind::StorageFull.into());
+        };
         let file = new.as_mut().or(current.as_mut()).ok_or(io::ErrorKind::NotFound)?;
         let range = at as usize..at as usize + bytes.len();
         file.resize(file.len().max(range.end), 0);
@@ -49,6 +92,7 @@ impl Disk for MemoryDisk {
     }
 
     fn sync(&mut self) -> io::Result<()> {
+        self.files().syncs += 1;
         Ok(())
     }
 

@@ -8,10 +8,12 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Change, Filter};
 
-use crate::node::control::TICK_INTERVAL;
-use crate::node::engine::io::{Action, Event, Found, Now};
+use crate::node::engine::Engine;
+use crate::node::engine::io::{Action, Event, Found, Job, Now, Stored};
+use crate::node::net::storage::store_file;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
+use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::process::{Process, Socket};
 use crate::node::simulation::tcp::{Cluster, Segment};
 
@@ -20,9 +22,6 @@ const MARKER: &[u8] = b"written at ";
 
 /// The bytes in one packet.
 const PACKET: usize = 1_000;
-
-/// The time that a disk takes to store a change.
-const SYNC_TIME: Duration = Duration::from_millis(5);
 
 impl Cluster {
     /// Runs the simulation for `time`.
@@ -33,7 +32,6 @@ impl Cluster {
             self.now = now;
             match happening {
                 Happening::Start => self.start(at),
-                Happening::End => self.exit(at),
                 Happening::Deliver(socket) => self.receive(socket),
                 Happening::In(number, task) => match &self.nodes[at].process {
                     Some(process) if process.number != number => {}
@@ -65,9 +63,6 @@ impl Cluster {
         self.exit(at);
         let (number, wall) = (self.next_number(), self.wall_clock(at));
         self.nodes[at].start(number, self.now, wall, self.per_machine as u16);
-        if self.nodes[at].disk.is_some() {
-            self.schedule_task(TICK_INTERVAL, at, Task::Tick { repeats: true });
-        }
         self.perform_actions(at);
     }
 
@@ -97,11 +92,9 @@ impl Cluster {
         match task {
             Task::Wake if process.wakes_at > now => return,
             Task::Wake => process.wakes_at = Duration::MAX,
-            Task::Tick { repeats } => {
-                process.host.tick_at(wall).expect("a working disk");
-                if repeats {
-                    self.schedule_task(TICK_INTERVAL, at, task);
-                }
+            Task::Store(job) => {
+                let stored = self.store(at, &job, wall);
+                self.handle(at, Event::Stored(job, stored));
             }
             Task::Write { is_shared } => {
                 let nanos = (now.as_nanos() as u64).to_be_bytes();
@@ -134,6 +127,17 @@ impl Cluster {
             }
         }
         self.perform_actions(at);
+    }
+
+    fn store(&mut self, at: usize, job: &Job, wall: Duration) -> Stored {
+        let node = &mut self.nodes[at];
+        match (job, &node.process) {
+            (Job::Sync { copies, addresses }, Some(process)) if node.disk.is_some() => {
+                node.former.clone_from(addresses);
+                store_file(&process.host, *copies, wall).expect("an open host")
+            }
+            _ => Stored { is_stored: node.append(), ..Stored::default() },
+        }
     }
 
     fn seed_addresses(&self) -> Vec<SocketAddr> {
@@ -170,17 +174,34 @@ impl Cluster {
     }
 
     pub(super) fn handle(&mut self, at: usize, event: Event<'_>) {
-        let now = self.time(at);
-        self.process(at).engine.handle(event, now).expect("an open host");
+        self.call(at, |engine, now| engine.handle(event, now)).expect("an open host");
+    }
+
+    /// Calls the engine, which must never wait for the disk.
+    fn call<R>(&mut self, at: usize, work: impl FnOnce(&mut Engine, Now) -> R) -> R {
+        let (now, syncs) = (self.time(at), self.nodes[at].disk.as_ref().map(MemoryDisk::syncs));
+        let result = work(&mut self.process(at).engine, now);
+        assert_eq!(self.nodes[at].disk.as_ref().map(MemoryDisk::syncs), syncs, "the engine syncs");
+        result
+    }
+
+    /// Passes the program's requests to the engine.
+    pub(super) fn wake(&mut self, at: usize) {
+        self.handle(at, Event::Woken);
+        for request in self.process(at).mailbox.take_requests() {
+            self.handle(at, Event::Requested(request));
+        }
+        self.perform_actions(at);
     }
 
     /// Performs the engine's actions, wakes it after local writes, and schedules its next deadline.
     pub(super) fn perform_actions(&mut self, at: usize) {
-        let now = self.time(at);
         loop {
-            while let Some(action) = self.process(at).engine.next_action(now).expect("an open host")
-            {
+            while let Some(action) = self.call(at, Engine::next_action).expect("an open host") {
                 self.perform(at, action);
+                if self.nodes[at].process.is_none() {
+                    return;
+                }
             }
             let process = self.process(at);
             let counts = process.host.read(|host| (host.change_count(), host.written_count()));
@@ -194,7 +215,9 @@ impl Cluster {
             }
             self.handle(at, Event::Woken);
         }
+        self.check_wait(at);
         let (earliest, process) = (self.now + Duration::from_micros(1), self.process(at));
+        process.mailbox.set_stats(process.engine.stats());
         let next = (process.started_at + process.engine.next_at()).max(earliest);
         if next < process.wakes_at {
             process.wakes_at = next;
@@ -224,7 +247,24 @@ impl Cluster {
                     self.close(socket);
                 }
             }
-            Action::Store => self.schedule_task(SYNC_TIME, at, Task::Tick { repeats: false }),
+            Action::Store(job) => {
+                self.schedule_task(self.nodes[at].disk_time, at, Task::Store(job))
+            }
+            Action::Report(status, notes) => {
+                let (wall, process) = (self.wall_clock(at), self.process(at));
+                process.mailbox.publish(
+                    status.map(|it| (*it, process.engine.stats())),
+                    notes,
+                    wall,
+                );
+            }
+            Action::Finish(ending) => {
+                // A full disk fails here, as it does for the program.
+                let _ = self.process(at).host.close();
+                self.nodes[at].append();
+                self.nodes[at].ending = Some((ending, self.now));
+                self.exit(at);
+            }
             Action::LookUp(seed) => {
                 self.schedule_task(self.network.lookup_time, at, Task::LookedUp(seed));
             }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use crate::node::engine::io::Event;
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::network::PARTITIONS;
 use crate::node::simulation::tcp::Cluster;
@@ -11,19 +10,6 @@ use crate::node::simulation::tcp::Cluster;
 const PAUSE_MS: std::ops::Range<u64> = 1_000..12_000;
 
 impl Cluster {
-    /// Closes a node as `Node::close` does. It exits two seconds later.
-    pub(super) fn stop(&mut self, at: usize) {
-        let node = &mut self.nodes[at];
-        let Some(process) = &mut node.process else { return };
-        process.paused_until = Duration::ZERO;
-        process.control.announce_close(&process.host, node.disk.is_some());
-        process.host.refuse_writes();
-        process.hand_over = process.host.begin_wait_seen(None, None).ok();
-        self.handle(at, Event::Woken);
-        self.perform_actions(at);
-        self.schedule(Duration::from_secs(2), at, Happening::End);
-    }
-
     /// Suspends a node's process for `time`.
     pub(super) fn pause(&mut self, at: usize, time: Duration) {
         if let Some(process) = &mut self.nodes[at].process {

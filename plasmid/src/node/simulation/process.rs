@@ -6,15 +6,17 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::Config;
 
+use crate::error::Error;
 use crate::host::Host;
-use crate::node::control::Control;
-use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::io::{Ending, LinkId, Now};
 use crate::node::engine::own_addresses::OwnAddresses;
-use crate::node::engine::{Engine, Setup};
-use crate::node::options::NodeOptions;
+use crate::node::engine::storage::Storage;
+use crate::node::engine::{Engine, Purpose, Setup};
+use crate::node::mailbox::Mailbox;
 use crate::node::seeds::{FIRST_PORT, Seed};
-use crate::node::simulation::disk::MemoryDisk;
+use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::store::durable_state::DurableState;
 use crate::wait::seen::WaitSeen;
 
@@ -23,12 +25,20 @@ pub(super) struct Node {
     pub(super) id: Vec<u8>,
     /// Whether the id is a default one, which the node may change.
     pub(super) has_default_id: bool,
+    pub(super) purpose: Purpose,
+    pub(super) config: Config,
     pub(super) machine: usize,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
     pub(super) seeds: Vec<Seed>,
     /// The disk with the node's file, if it has one.
     pub(super) disk: Option<MemoryDisk>,
+    pub(super) dir: Option<MemoryDir>,
+    /// The time that each job for the disk takes.
+    pub(super) disk_time: Duration,
+    pub(super) is_disk_full: bool,
+    /// How the last process has closed its node, and when. `None` if it has not.
+    pub(super) ending: Option<(Ending, Duration)>,
     /// The contents of its address file.
     pub(super) former: Vec<SocketAddr>,
     /// Whether the node's machine is off, so that connections time out instead of being refused.
@@ -51,7 +61,7 @@ pub(super) struct Process {
     /// The time of the machine's clock, for the host. The driver sets it before the node runs.
     pub(super) clock: Arc<Mutex<Duration>>,
     pub(super) host: Host,
-    pub(super) control: Arc<Control>,
+    pub(super) mailbox: Mailbox,
     pub(super) engine: Engine,
     /// The open connections, and with `None` the attempts to open one.
     pub(super) sockets: BTreeMap<LinkId, Option<Socket>>,
@@ -59,8 +69,15 @@ pub(super) struct Process {
     pub(super) counts: (u64, u64),
     /// The cursor of the program that follows the host's changes.
     pub(super) cursor: Option<Vec<u8>>,
-    /// The wait of a closing node for its peers.
-    pub(super) hand_over: Option<WaitSeen>,
+    /// The program's wait for a shared key to be confirmed.
+    pub(super) wait: Option<Wait>,
+}
+
+pub(super) struct Wait {
+    pub(super) key: String,
+    pub(super) seen: WaitSeen,
+    /// The number of peers that have confirmed, and the time of the result.
+    pub(super) result: Option<(Result<usize, Error>, Duration)>,
 }
 
 impl Node {
@@ -69,7 +86,7 @@ impl Node {
         let mut rng = Rng::with_seed(number);
         let generation = (wall.as_millis() as u64) << 16 | u64::from(rng.u16(..));
         let process = plasmid_core::Process { generation, nonce: rng.u64(..), seed: rng.u64(..) };
-        let config = NodeOptions::default().config;
+        let config = self.config.clone();
         let host = match &self.disk {
             Some(disk) => {
                 let state = DurableState::on(disk.clone()).with_process(process);
@@ -81,6 +98,7 @@ impl Node {
         let shared = clock.clone();
         host.follow_clock(Arc::new(move || *shared.lock().expect("a clock")))
             .expect("an open host");
+        self.dir.iter().for_each(|dir| dir.load(&host));
         let others = (FIRST_PORT..FIRST_PORT + ports).filter(|port| Some(*port) != self.port);
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {
@@ -88,13 +106,16 @@ impl Node {
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),
-            has_file: self.disk.is_some(),
+            purpose: self.purpose,
+            storage: Storage::new(self.disk.is_some(), self.dir.is_some()),
+            data_problems: Vec::new(),
             generated_id: self.has_default_id.then(|| self.id.clone()),
             rng,
         };
-        let (control, now) = (Arc::new(Control::default()), Now { uptime: Duration::ZERO, wall });
-        let engine = Engine::new(host.clone(), control.clone(), setup, now).expect("an open host");
-        self.is_powered_off = false;
+        let now = Now { uptime: Duration::ZERO, wall };
+        let engine = Engine::new(host.clone(), setup, now).expect("an open host");
+        let mailbox = Mailbox::new(host.clone(), engine.reported().clone());
+        (self.is_powered_off, self.ending) = (false, None);
         self.process = Some(Process {
             number,
             started_at,
@@ -102,20 +123,32 @@ impl Node {
             wakes_at: Duration::MAX,
             clock,
             host,
-            control,
+            mailbox,
             engine,
             sockets: BTreeMap::new(),
             counts: (0, 0),
             cursor: None,
-            hand_over: None,
+            wait: None,
         });
+    }
+
+    /// Lets the disk take no more bytes, or take them again.
+    pub(super) fn set_disk_full(&mut self, is_full: bool) {
+        self.is_disk_full = is_full;
+        self.disk.iter().for_each(|disk| disk.set_full(is_full));
+    }
+
+    /// Writes the shared keys to the data directory. Returns whether that has worked.
+    pub(super) fn append(&mut self) -> bool {
+        let parts = self.dir.as_mut().zip(self.process.as_ref()).filter(|_| !self.is_disk_full);
+        parts.map(|(dir, process)| dir.save(&process.host)).is_some()
     }
 
     /// Kills the process, and returns it. It writes nothing more to its file.
     pub(super) fn kill(&mut self) -> Option<Process> {
         let process = self.process.take()?;
         self.disk = self.disk.as_ref().map(MemoryDisk::detach);
-        self.former = process.control.member_addresses();
+        self.is_disk_full = false;
         Some(process)
     }
 }

@@ -169,7 +169,7 @@ fn a_slow_link_gets_only_the_newest_values() {
     let mut cluster = new_cluster(2, |_| {});
     cluster.network.bandwidth = 1_000_000;
     let sent = |cluster: &Cluster| {
-        cluster.nodes[0].process.as_ref().expect("a running node").control.stats().bytes_out
+        cluster.nodes[0].process.as_ref().expect("a running node").mailbox.stats().bytes_out
     };
     let before = sent(&cluster);
     // The node writes ten times as much as the link carries.

@@ -2,8 +2,6 @@
 
 use std::time::Duration;
 
-use crate::node::control::Control;
-use crate::node::engine::io::Event;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
 use crate::node::simulation::disk::MemoryDisk;
@@ -130,24 +128,6 @@ fn only_a_node_with_shared_keys_stops_waiting_for_a_silent_seed() {
     assert!(cluster.progress(2).is_settled);
 }
 
-fn control(cluster: &Cluster, at: usize) -> &Control {
-    &cluster.nodes[at].process.as_ref().expect("a running node").control
-}
-
-/// What `wait_ready` returns now, if it does.
-fn answer(cluster: &Cluster, at: usize) -> Option<bool> {
-    control(cluster, at).wait_ready(Duration::ZERO, || false).ok()
-}
-
-/// Calls `join` with the first port of a machine.
-fn join(cluster: &mut Cluster, at: usize, machine: usize) {
-    let address = (cluster.network.machines[machine].ip, FIRST_PORT).into();
-    control(cluster, at).add_seeds(vec![Seed::Address(address)]);
-    let join = control(cluster, at).take_join().expect("a seed");
-    cluster.handle(at, Event::Join(join));
-    cluster.perform_actions(at);
-}
-
 /// Three machines that are all seeds. The last one is off.
 fn with_silent_seed() -> Cluster {
     let mut cluster = Cluster::switched_off(3, 2, 1);
@@ -161,12 +141,12 @@ fn a_silent_seed_delays_a_node_by_at_most_ten_seconds_if_another_has_answered() 
     let mut cluster = with_silent_seed();
     [0, 1, 2].into_iter().for_each(|at| cluster.start(at));
     cluster.advance(8 * SECOND);
-    assert_eq!(answer(&cluster, 0), None);
+    assert_eq!(cluster.answer(0), None);
     cluster.advance(2 * SECOND);
     for at in [0, 1, 2] {
-        assert!(answer(&cluster, at).is_some(), "{:?}", cluster.progress(at));
+        assert!(cluster.answer(at).is_some(), "{:?}", cluster.progress(at));
         let silent = cluster.network.machines[2].ip.to_string();
-        assert!(control(&cluster, at).problems().concat().contains(&silent));
+        assert!(cluster.mailbox(at).status(|it| it.problems.list()).concat().contains(&silent));
     }
 
     // The seed knows nobody. The others call a seed about every 30 seconds.
@@ -182,7 +162,7 @@ fn siblings_without_keys_are_no_answer_to_each_other() {
     cluster.power_off(2);
     [0, 1].into_iter().for_each(|at| cluster.start(at));
     cluster.advance(100 * SECOND);
-    assert_eq!([answer(&cluster, 0), answer(&cluster, 1)], [None, None]);
+    assert_eq!([cluster.answer(0), cluster.answer(1)], [None, None]);
 }
 
 #[test]
@@ -194,10 +174,10 @@ fn a_node_with_saved_keys_is_ready_within_ten_seconds_and_stays_so() {
     cluster.set_flag(0, "sale");
     cluster.start(0);
     cluster.advance(10 * SECOND);
-    assert_eq!(answer(&cluster, 0), Some(true));
+    assert_eq!(cluster.answer(0), Some(true));
     cluster.set_flag(0, "sale");
     cluster.advance(SECOND);
-    assert_eq!(answer(&cluster, 0), Some(true));
+    assert_eq!(cluster.answer(0), Some(true));
 }
 
 #[test]
@@ -209,15 +189,15 @@ fn a_silent_seed_from_join_makes_no_ready_node_unready() {
         cluster.start(0);
         cluster.advance(SECOND);
         if is_told {
-            assert_eq!(answer(&cluster, 0), Some(false));
+            assert_eq!(cluster.answer(0), Some(false));
         } else {
             cluster.start(1);
             cluster.advance(10 * SECOND);
         }
-        join(&mut cluster, 0, 2);
+        cluster.join(0, 2);
         cluster.start(2);
         cluster.advance(SECOND);
-        assert_eq!([answer(&cluster, 0), answer(&cluster, 2)], [Some(false), Some(true)]);
+        assert_eq!([cluster.answer(0), cluster.answer(2)], [Some(false), Some(true)]);
     }
 }
 
@@ -228,10 +208,10 @@ fn a_new_node_waits_for_the_seeds_of_join() {
     cluster.start(2);
     cluster.advance(60 * SECOND);
     cluster.pause(0, SECOND);
-    join(&mut cluster, 2, 0);
-    assert_eq!(answer(&cluster, 2), None);
+    cluster.join(2, 0);
+    assert_eq!(cluster.answer(2), None);
     cluster.advance(2 * SECOND);
-    assert!(answer(&cluster, 2) == Some(true) && cluster.has_flag(2, "sale"));
+    assert!(cluster.answer(2) == Some(true) && cluster.has_flag(2, "sale"));
 }
 
 #[test]
@@ -245,13 +225,13 @@ fn the_successor_of_a_killed_node_has_its_final_id_when_ready_and_logs_nothing()
     cluster.advance(SECOND);
     let first = id(&cluster);
     cluster.start(1);
-    while answer(&cluster, 1).is_none() {
+    while cluster.answer(1).is_none() {
         cluster.advance(SECOND / 10_000);
     }
     let second = id(&cluster);
     cluster.advance(20 * SECOND);
     assert!(second != first && second == id(&cluster));
-    assert_eq!(control(&cluster, 1).wait_events(0, Duration::ZERO), []);
+    assert_eq!(cluster.mailbox(1).wait_events(0, Duration::ZERO), []);
 }
 
 #[test]
@@ -269,7 +249,23 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     cluster.start(5);
     assert!(cluster.run_until(70 * SECOND, has_converged), "{:?}", cluster.problem());
     cluster.advance(5 * SECOND);
-    let stats = cluster.nodes[5].process.as_ref().expect("a node").control.stats();
+    let stats = cluster.nodes[5].process.as_ref().expect("a node").mailbox.stats();
     assert!((400_000..520_000).contains(&stats.bytes_in), "{} bytes", stats.bytes_in);
     assert!(cluster.progress(5).is_settled);
+}
+
+#[test]
+fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
+    let mut cluster = with_old_node();
+    cluster.nodes[1].has_default_id = true;
+    cluster.start(1);
+    cluster.advance(SECOND);
+    cluster.exit(1);
+    (cluster.nodes[1].disk, cluster.nodes[1].disk_time) = (Some(MemoryDisk::default()), 3 * SECOND);
+    cluster.start(1);
+    assert!(cluster.run_until(20 * SECOND, |cluster| cluster.answer(1).is_some()));
+    let id = cluster.host(1).expect("a node").read(|host| host.id().to_vec()).expect("a host");
+    assert!(id.starts_with(b"node-1-") && cluster.has_flag(1, "sale"));
+    cluster.advance(10 * SECOND);
+    assert_eq!(cluster.member_state(0, 1), Some(plasmid_core::MemberState::Failed));
 }

@@ -105,13 +105,14 @@ impl Peers {
     }
 
     /// Finds the members to which the overlay needs a connection: all hubs, or for a leaf the first
-    /// one that it has not failed to reach.
+    /// one that it has not failed to reach. Adds those that a wait needs.
     fn update_kept(&mut self) {
         let is_reachable = |id: &&Vec<u8>| {
             self.book.member(id).is_some_and(|hub| self.book.healthy_address(hub).is_some())
         };
         let count = if self.overlay.role == Role::Leaf { 1 } else { usize::MAX };
         self.kept = self.overlay.hubs.iter().filter(is_reachable).take(count).cloned().collect();
+        self.kept.extend(self.wanted.iter().cloned());
     }
 
     /// Chooses a surplus connection to close.

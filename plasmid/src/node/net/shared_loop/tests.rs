@@ -12,11 +12,13 @@ use plasmid_core::{Config, Filter, Mode, Rounds};
 use super::SharedLoop;
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::control::Control;
 use crate::node::engine::io::Now;
 use crate::node::engine::own_addresses::OwnAddresses;
-use crate::node::engine::{Engine, Setup};
+use crate::node::engine::storage::Storage;
+use crate::node::engine::{Engine, Purpose, Setup};
+use crate::node::mailbox::Mailbox;
 use crate::node::net::Driver;
+use crate::node::net::workers::Workers;
 use crate::skip::skip;
 use crate::sys::poll::{Background, CAN_LEND};
 use crate::sys::wall_clock;
@@ -47,16 +49,20 @@ impl Bed {
             seeds: Vec::new(),
             local_ports: Vec::new(),
             former: Vec::new(),
-            has_file: false,
+            purpose: Purpose::Member,
+            storage: Storage::new(false, false),
+            data_problems: Vec::new(),
             generated_id: None,
             rng: Rng::with_seed(1),
         };
         let host = Host::new("reader", Config::default()).expect("a valid id");
-        let (control, news) = (Arc::<Control>::default(), Arc::new(host.own_news().expect("news")));
+        let news = Arc::new(host.own_news().expect("news"));
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
-        let engine = Engine::new(host.clone(), control.clone(), setup, now).expect("an open host");
+        let engine = Engine::new(host.clone(), setup, now).expect("an open host");
+        let mailbox = Arc::new(Mailbox::new(host.clone(), engine.reported().clone()));
+        let workers = Workers::start(&host, news.clone(), false, None, false).expect("no threads");
         let driver =
-            Driver::new(engine, control, news.clone(), Some(listener), false).expect("a poll");
+            Driver::new(engine, mailbox, news.clone(), Some(listener), workers).expect("a poll");
         let (shared, background) = SharedLoop::new(driver, news).expect("a poll");
         let shared = Arc::new(shared);
         host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);

@@ -1,0 +1,132 @@
+//! The questions with which a node has its state confirmed on one connection.
+//!
+//! One question is open at a time. If the peer has another state, a round follows, and then the
+//! next question. A peer of an earlier release gets only the rounds.
+
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Question, Receipt};
+
+use crate::wait::receipts::Position;
+use crate::wait::seen::WaitSeen;
+
+/// What the pending waits need from one peer.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Wish {
+    pub(super) ticket: u64,
+    /// Whether the peer must hold the whole state, and not only a version of this node's map.
+    pub(super) wants_round: bool,
+    pub(super) wants_store: bool,
+    /// The members for which the peer should be the witness.
+    pub(super) members: Vec<ShortId>,
+}
+
+impl Wish {
+    pub(super) fn add(&mut self, other: Wish) {
+        self.ticket = self.ticket.max(other.ticket);
+        self.wants_round |= other.wants_round;
+        self.wants_store |= other.wants_store;
+        self.members.extend(other.members);
+    }
+
+    fn covers(&self, other: &Wish) -> bool {
+        self.ticket >= other.ticket
+            && self.wants_round >= other.wants_round
+            && self.wants_store >= other.wants_store
+            && other.members.iter().all(|member| self.members.contains(member))
+    }
+}
+
+/// The last question on a connection.
+#[derive(Clone, Debug)]
+pub(super) struct Asked {
+    number: u64,
+    pub(super) wish: Wish,
+    /// The position of the host before the question was sent.
+    pub(super) position: Position,
+    /// The position that the peer was known to hold then.
+    pub(super) held: Position,
+}
+
+/// A peer's question whose answer waits for the disk, or for other members.
+#[derive(Debug)]
+pub(super) struct OpenQuestion {
+    pub(super) receipt: Receipt,
+    pub(super) is_sent: bool,
+    /// The request that stores what the node held when the question arrived.
+    pub(super) store: Option<u64>,
+    /// The wait for the members whose witness the node is.
+    pub(super) witnessed: Option<WaitSeen>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum State {
+    #[default]
+    Idle,
+    AwaitsReceipt,
+    AwaitsRound,
+    /// The round is over, so the same question can get another answer.
+    HasCompared,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Asking {
+    last: Option<Asked>,
+    state: State,
+}
+
+impl Asking {
+    pub(super) const fn is_busy(&self) -> bool {
+        matches!(self.state, State::AwaitsReceipt | State::AwaitsRound)
+    }
+
+    /// The ticket of the last question.
+    pub(super) fn ticket(&self) -> u64 {
+        self.last.as_ref().map_or(0, |last| last.wish.ticket)
+    }
+
+    /// Returns the question for `wish`, unless it has been asked or another one is open.
+    pub(super) fn ask(
+        &mut self,
+        mut wish: Wish,
+        position: Position,
+        held: Position,
+    ) -> Option<Question> {
+        wish.wants_round &= held.ticket < wish.ticket;
+        let is_repeated = self.last.as_ref().is_some_and(|last| last.wish.covers(&wish));
+        if self.is_busy() || is_repeated && self.state == State::Idle {
+            return None;
+        }
+        let mut question = Question::default();
+        question.number = self.last.as_ref().map_or(1, |last| last.number + 1);
+        (question.wants_round, question.wants_store) = (wish.wants_round, wish.wants_store);
+        question.members.clone_from(&wish.members);
+        wish.ticket = position.ticket;
+        self.last = Some(Asked { number: question.number, wish, position, held });
+        self.state = State::AwaitsReceipt;
+        Some(question)
+    }
+
+    /// Records a receipt, and returns the question that it answers.
+    pub(super) fn on_receipt(&mut self, number: u64, is_same: bool) -> Option<Asked> {
+        let asked = self.last.clone().filter(|last| last.number == number)?;
+        if self.state == State::AwaitsReceipt {
+            let needs_round = asked.wish.wants_round && !is_same;
+            self.state = if needs_round { State::AwaitsRound } else { State::Idle };
+        }
+        Some(asked)
+    }
+
+    pub(super) fn awaits_round(&self) -> bool {
+        self.state == State::AwaitsRound
+    }
+
+    pub(super) const fn on_round_requested(&mut self) {
+        self.state = State::AwaitsRound;
+    }
+
+    pub(super) fn on_round_completed(&mut self) {
+        if self.awaits_round() {
+            self.state = State::HasCompared;
+        }
+    }
+}

@@ -1,0 +1,151 @@
+//! Decides when a node writes to its state file and to its data directory.
+//!
+//! Both are synced once a second. Received shared keys are appended to the data directory at once.
+//! Whoever must know that the state is stored makes a numbered request.
+
+use std::time::Duration;
+
+use crate::node::engine::io::{Job, Stored};
+
+/// The interval between two syncs, and between two attempts after a failure.
+const SYNC_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The minimum interval between two appends of received keys, so that a burst needs only a few.
+const APPEND_INTERVAL: Duration = Duration::from_millis(10);
+
+/// The jobs of one kind.
+#[derive(Debug, Default)]
+struct Lane {
+    /// The time of the next job. `None` if there is nothing to do.
+    due_at: Option<Duration>,
+    /// The last request before the job that is running, if one is.
+    running: Option<u64>,
+    started_at: Duration,
+    /// The last request that a job has fulfilled, and the last one that a job has tried.
+    stored: u64,
+    tried: u64,
+}
+
+impl Lane {
+    fn schedule(&mut self, at: Duration) {
+        self.due_at = Some(self.due_at.map_or(at, |due_at| due_at.min(at)));
+    }
+
+    fn next_at(&self) -> Duration {
+        self.due_at.filter(|_| self.running.is_none()).unwrap_or(Duration::MAX)
+    }
+
+    fn start(&mut self, request: u64, now: Duration) -> bool {
+        let is_due = self.next_at() <= now;
+        if is_due {
+            (self.due_at, self.running, self.started_at) = (None, Some(request), now);
+        }
+        is_due
+    }
+
+    fn finish(&mut self, is_stored: bool) {
+        self.tried = self.running.take().unwrap_or(self.tried);
+        if is_stored {
+            self.stored = self.tried;
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Storage {
+    has_file: bool,
+    has_dir: bool,
+    append: Lane,
+    sync: Lane,
+    /// The number of the last request.
+    requested: u64,
+    had_file_problem: bool,
+}
+
+impl Storage {
+    pub(crate) fn new(has_file: bool, has_dir: bool) -> Self {
+        let sync =
+            Lane { due_at: (has_file || has_dir).then_some(SYNC_INTERVAL), ..Lane::default() };
+        let append = Lane::default();
+        Storage { has_file, has_dir, append, sync, requested: 0, had_file_problem: false }
+    }
+
+    /// Whether the host has a state file. If so, its ticks can block, and are part of each sync.
+    pub(super) const fn has_file(&self) -> bool {
+        self.has_file
+    }
+
+    pub(super) const fn has_disk(&self) -> bool {
+        self.has_file || self.has_dir
+    }
+
+    /// Has the host's own changes stored, so that its peers can see them.
+    pub(super) fn on_own_change(&mut self) {
+        if self.has_file {
+            self.sync.schedule(Duration::ZERO);
+        }
+    }
+
+    pub(super) fn on_shared_change(&mut self) {
+        if self.has_dir {
+            self.append.schedule(self.append.started_at + APPEND_INTERVAL);
+        }
+    }
+
+    /// Has all that the host holds now stored. Returns the number of this request.
+    pub(super) fn request(&mut self) -> u64 {
+        self.on_own_change();
+        if self.has_dir {
+            self.append.schedule(Duration::ZERO);
+        }
+        self.requested += 1;
+        self.requested
+    }
+
+    /// Whether a request is fulfilled. `None` until it has been tried. It is tried again after a
+    /// failure.
+    pub(super) fn result(&self, request: u64) -> Option<bool> {
+        let lanes = [(self.has_file, &self.sync), (self.has_dir, &self.append)];
+        let mut used = lanes.into_iter().filter(|(is_used, _)| *is_used).map(|(_, lane)| lane);
+        let is_tried = used.clone().all(|lane| lane.tried >= request);
+        is_tried.then(|| used.all(|lane| lane.stored >= request))
+    }
+
+    pub(super) fn next_at(&self) -> Duration {
+        self.append.next_at().min(self.sync.next_at())
+    }
+
+    /// Starts the next job that is due. A sync gets no addresses.
+    pub(super) fn next_job(&mut self, now: Duration) -> Option<Job> {
+        if self.append.start(self.requested, now) {
+            return Some(Job::Append);
+        }
+        let copies = self.sync.stored < self.requested;
+        self.sync.start(self.requested, now).then(|| Job::Sync { copies, addresses: Vec::new() })
+    }
+
+    /// Records the result of a job. Returns a line for the log about the state file.
+    pub(super) fn on_stored(
+        &mut self,
+        job: &Job,
+        result: &Stored,
+        now: Duration,
+    ) -> Option<String> {
+        if matches!(job, Job::Append) {
+            self.append.finish(result.is_stored);
+            if result.is_oversized {
+                self.sync.schedule(Duration::ZERO);
+            }
+            return None;
+        }
+        self.sync.finish(result.is_stored);
+        self.sync.schedule(now + SYNC_INTERVAL);
+        if self.has_dir && self.append.stored < self.requested {
+            // The sync may have replaced a file that had failed.
+            self.append.schedule(now);
+        }
+        let was_broken =
+            std::mem::replace(&mut self.had_file_problem, result.file_problem.is_some());
+        result.file_problem.clone().or(was_broken.then(|| "the state file works again".to_owned()))
+    }
+}

@@ -1,0 +1,201 @@
+//! Where the program's threads leave their requests, and read what the engine has published.
+//!
+//! Only the driver stands on the other side. The engine never touches the mailbox.
+
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::engine::io::{Join, Note, Request};
+use crate::node::events::{Event, Events};
+use crate::node::seeds::Seed;
+use crate::node::stats::Stats;
+use crate::node::status::Status;
+
+#[derive(Debug)]
+pub(crate) struct Mailbox {
+    state: Mutex<State>,
+    changed: Condvar,
+    /// The host whose [`News`](crate::News) also signal the status and events, for event loops.
+    host: Host,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    requests: Vec<Request>,
+    /// The number of calls of `join`.
+    joins: u64,
+    /// Whether `wait_ready` has ever returned.
+    has_told_ready: bool,
+    /// Whether the program has ever asked for events.
+    has_listener: bool,
+    status: Status,
+    stats: Stats,
+    events: Events,
+    /// Why the node's thread has ended: [`Error::Closed`], or its failure.
+    end: Option<Error>,
+    /// The errors of closing the files and of leaving, until the program takes them.
+    errors: (Option<Error>, Option<Error>),
+}
+
+impl Mailbox {
+    pub(crate) fn new(host: Host, status: Status) -> Self {
+        let state = Mutex::new(State { status, ..State::default() });
+        Mailbox { state, changed: Condvar::new(), host }
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        // Poisoning is harmless, because no panic can leave the state partly updated.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Wakes all who wait for the status or for events.
+    fn notify(&self) {
+        self.changed.notify_all();
+        self.host.lock().changes.wake();
+    }
+
+    fn send(&self, mut state: MutexGuard<'_, State>, request: Request) {
+        if state.end.is_none() {
+            state.requests.push(request);
+        }
+        drop(state);
+        self.host.lock().writes.wake();
+    }
+
+    pub(crate) fn join(&self, seeds: Vec<Seed>) {
+        if !seeds.is_empty() {
+            let mut state = self.state();
+            state.joins += 1;
+            let join = Join { seeds, number: state.joins, has_told_ready: state.has_told_ready };
+            self.send(state, Request::Join(join));
+        }
+    }
+
+    /// Asks the node to close. It takes `timeout` for its hand-over, or decides that by itself.
+    pub(crate) fn close(&self, timeout: Option<Duration>) {
+        // The hand-over covers only the state at its start, so a later write could be lost.
+        self.host.refuse_writes();
+        self.send(self.state(), Request::Close(timeout));
+    }
+
+    pub(crate) fn take_requests(&self) -> Vec<Request> {
+        std::mem::take(&mut self.state().requests)
+    }
+
+    /// Publishes a new status together with its events. Returns the texts that are new enough to
+    /// be logged. `at` is the wall-clock time.
+    pub(crate) fn publish(
+        &self,
+        status: Option<(Status, Stats)>,
+        mut notes: Vec<Note>,
+        at: Duration,
+    ) -> Vec<String> {
+        let mut state = self.state();
+        notes.retain(|note| state.events.add(&note.subject, &note.text, at));
+        let is_news = status.is_some() || !notes.is_empty();
+        if let Some(status) = status {
+            (state.status, state.stats) = status;
+        }
+        drop(state);
+        if is_news {
+            self.notify();
+        }
+        notes.into_iter().map(|note| note.text).collect()
+    }
+
+    pub(crate) fn set_stats(&self, stats: Stats) {
+        self.state().stats = stats;
+    }
+
+    /// Records that the node's thread ends, with the errors of closing the files and of leaving.
+    pub(crate) fn end(&self, cause: Error, errors: (Option<Error>, Option<Error>)) {
+        let mut state = self.state();
+        (state.end, state.errors) = (Some(cause), errors);
+        drop(state);
+        self.notify();
+    }
+
+    pub(crate) fn status<R>(&self, read: impl FnOnce(&Status) -> R) -> R {
+        read(&self.state().status)
+    }
+
+    pub(crate) fn stats(&self) -> Stats {
+        self.state().stats
+    }
+
+    pub(crate) fn wait_joined(&self, timeout: Duration) -> Result<(), Error> {
+        self.wait_until(timeout, |state| state.status.progress.is_joined).map(drop)
+    }
+
+    /// Waits for the end of the search, with all seeds of the program. Returns whether the node has
+    /// found any state.
+    pub(crate) fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
+        let mut state =
+            self.wait_until(timeout, |State { status, joins, has_told_ready, .. }| {
+                *has_told_ready || status.progress.is_settled && status.progress.joins == *joins
+            })?;
+        state.has_told_ready = true;
+        Ok(state.status.progress.has_state)
+    }
+
+    /// Waits until the state `is_enough`, and returns it. A timeout says what is missing.
+    fn wait_until(
+        &self,
+        timeout: Duration,
+        is_enough: impl Fn(&State) -> bool,
+    ) -> Result<MutexGuard<'_, State>, Error> {
+        let state = self.wait(timeout, is_enough);
+        match (&state.0.end, state.1) {
+            (Some(error), _) => Err(error.clone()),
+            (None, true) => Ok(state.0),
+            (None, false) => Err(Error::TimedOut(state.0.status.explain())),
+        }
+    }
+
+    /// Waits until the node has ended, or the state `is_enough`. Also returns whether it is.
+    fn wait(
+        &self,
+        timeout: Duration,
+        is_enough: impl Fn(&State) -> bool,
+    ) -> (MutexGuard<'_, State>, bool) {
+        let deadline = Instant::now().checked_add(timeout);
+        let mut state = self.state();
+        loop {
+            let rest = deadline.map_or(Duration::MAX, |end| end - Instant::now().min(end));
+            let is_enough = is_enough(&state);
+            if is_enough || state.end.is_some() || rest.is_zero() {
+                return (state, is_enough);
+            }
+            let wait = self.changed.wait_timeout(state, rest.min(Duration::from_secs(3600)));
+            state = wait.unwrap_or_else(PoisonError::into_inner).0;
+        }
+    }
+
+    /// Waits until the node's thread ends, and returns whether it has.
+    pub(crate) fn wait_end(&self, timeout: Duration) -> bool {
+        self.wait(timeout, |state| state.end.is_some()).1
+    }
+
+    /// Takes the error of closing the files.
+    pub(crate) fn take_file_error(&self) -> Option<Error> {
+        self.state().errors.0.take()
+    }
+
+    /// Takes the reason why too few peers have confirmed the departure.
+    pub(crate) fn take_leave_error(&self) -> Option<Error> {
+        self.state().errors.1.take()
+    }
+
+    /// Returns the events numbered above `after`. If there are none, waits up to `timeout` for one.
+    pub(crate) fn wait_events(&self, after: u64, timeout: Duration) -> Vec<Event> {
+        self.state().has_listener = true;
+        self.wait(timeout, |state| !state.events.after(after).is_empty()).0.events.after(after)
+    }
+
+    /// Whether the program has ever asked for events.
+    pub(crate) fn has_listener(&self) -> bool {
+        self.state().has_listener
+    }
+}

@@ -1,0 +1,92 @@
+//! Does the engine's jobs on the state file, the address file and the data directory.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::engine::io::{Job, Stored};
+use crate::node::net::address_file;
+use crate::store::open_store::Store;
+use crate::sys::wall_clock;
+
+/// Writes the received shared keys to the data directory, without waiting for the disk.
+pub(super) fn append(host: &Host) -> Result<Stored, Error> {
+    let Some(dir) = host.node_parts().data_dir() else { return Ok(Stored::default()) };
+    Ok(match dir.append(host.lock()) {
+        Ok(is_stored) => {
+            Stored { is_stored, is_oversized: dir.is_oversized(), ..Stored::default() }
+        }
+        Err(error) => Stored { data_problems: Some(problem(host, error)?), ..Stored::default() },
+    })
+}
+
+/// Ticks a host that has a file, which stores its own changes. `copies` adds all others.
+pub(crate) fn store_file(host: &Host, copies: bool, wall: Duration) -> Result<Stored, Error> {
+    let result = host.tick_at(wall);
+    let result =
+        result.and_then(|()| if copies { host.with_store(Store::store_copies) } else { Ok(()) });
+    match result {
+        // A host whose file has failed can still gossip. After a shortage, each tick tries again.
+        Ok(()) | Err(Error::Host(_) | Error::File { .. }) => {
+            let file_problem = host.file_problem().or(result.as_ref().err().map(Error::to_string));
+            Ok(Stored { is_stored: result.is_ok(), file_problem, ..Stored::default() })
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Turns an error of the data directory into a problem, unless it ends the node.
+fn problem(host: &Host, error: Error) -> Result<Vec<String>, Error> {
+    if matches!(error, Error::Closed | Error::Panicked) {
+        return Err(error);
+    }
+    host.node_parts().count_error(&error);
+    Ok(vec![error.to_string()])
+}
+
+/// The files for which a thread waits.
+pub(super) struct Syncer {
+    host: Host,
+    has_file: bool,
+    /// The path of the address file, and its contents.
+    address_file: Option<(PathBuf, Vec<SocketAddr>)>,
+}
+
+impl Syncer {
+    pub(super) fn new(host: &Host, has_file: bool, address_file: Option<PathBuf>) -> Self {
+        let address_file = address_file.map(|path| (path.clone(), address_file::read(&path)));
+        Syncer { host: host.clone(), has_file, address_file }
+    }
+
+    pub(super) fn sync(&mut self, job: &Job) -> Result<Stored, Error> {
+        let (Job::Sync { copies, addresses }, host) = (job, &self.host) else {
+            return Ok(Stored::default());
+        };
+        let mut stored = match self.has_file {
+            true => store_file(host, *copies, wall_clock())?,
+            false => Stored::default(),
+        };
+        if let Some((path, written)) = &mut self.address_file
+            && addresses != written
+            && !addresses.is_empty()
+        {
+            match address_file::write(path, addresses) {
+                Ok(()) => written.clone_from(addresses),
+                Err(error) => {
+                    stored.warnings.push(format!("cannot write {}: {error}", path.display()))
+                }
+            }
+        }
+        match host.node_parts().data_dir().map(|dir| dir.maintain(host.lock())) {
+            Some(Ok(findings)) => {
+                stored.data_problems = Some(findings.problems);
+                stored.warnings.extend(findings.warnings);
+            }
+            Some(Err(error)) => stored.data_problems = Some(problem(host, error)?),
+            None => {}
+        }
+        Ok(stored)
+    }
+}

@@ -1,0 +1,142 @@
+//! The threads that wait for the disk, for name servers and for the program's logger, so that the
+//! event loop never does. They decide nothing.
+
+use std::panic::{AssertUnwindSafe, catch_unwind};
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::mpsc::{Receiver, Sender, SyncSender, channel, sync_channel};
+use std::thread::JoinHandle;
+
+use log::Level;
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::node::engine::io::{Event, Found, Job, Stored};
+use crate::node::net::look_up::look_up;
+use crate::node::net::storage::{self, Syncer};
+use crate::node::seeds::Seed;
+use crate::sys::spawn;
+use crate::wait::news::News;
+
+/// The number of lines that wait for a slow logger. The node's events have the others too.
+const MAX_WAITING: usize = 256;
+
+type Outcome = Result<Event<'static>, Error>;
+
+/// A thread that handles one item after the other.
+#[derive(Debug)]
+struct Worker<T> {
+    items: SyncSender<T>,
+    thread: JoinHandle<()>,
+}
+
+impl<T: Send + 'static> Worker<T> {
+    fn start(name: &str, work: impl FnMut(T) + Send + 'static) -> Result<Self, Error> {
+        let (items, queue) = sync_channel(MAX_WAITING);
+        let thread = spawn(name, move || queue.into_iter().for_each(work));
+        Ok(Worker { items, thread: thread.map_err(|_| Error::Threads)? })
+    }
+
+    fn send(&self, item: T) {
+        let _ = self.items.try_send(item);
+    }
+
+    /// Waits until the thread has handled all items.
+    fn finish(self) {
+        drop(self.items);
+        let _ = self.thread.join();
+    }
+}
+
+/// Passes outcomes to the event loop, unless the node has been closed.
+#[derive(Clone, Debug)]
+struct Reporter(Sender<Outcome>, Arc<News>);
+
+impl Reporter {
+    fn run(&self, work: impl FnOnce() -> Outcome) {
+        let _ = self.0.send(catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(Error::Panicked)));
+        self.1.wake();
+    }
+
+    /// Starts a thread that does jobs for the disk, and reports their results.
+    fn start(
+        &self,
+        name: &str,
+        mut store: impl FnMut(&Job) -> Result<Stored, Error> + Send + 'static,
+    ) -> Result<Worker<Job>, Error> {
+        let reporter = self.clone();
+        Worker::start(name, move |job| {
+            reporter.run(|| store(&job).map(|it| Event::Stored(job, it)))
+        })
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct Workers {
+    /// Appending has a thread of its own, so that it never waits behind a slow sync.
+    append: Option<Worker<Job>>,
+    sync: Option<Worker<Job>>,
+    /// Started for the first line that the program wants.
+    log: Option<Worker<String>>,
+    reporter: Reporter,
+    outcomes: Receiver<Outcome>,
+    /// Whether seeds may be on other machines.
+    allows_remote: bool,
+}
+
+impl Workers {
+    /// Starts the threads for the host's files. `news` wakes the event loop.
+    pub(crate) fn start(
+        host: &Host,
+        news: Arc<News>,
+        has_file: bool,
+        address_file: Option<PathBuf>,
+        allows_remote: bool,
+    ) -> Result<Self, Error> {
+        let (sender, outcomes) = channel();
+        let (reporter, has_dir) = (Reporter(sender, news), host.node_parts().has_data_dir());
+        let (appending, mut syncer) = (host.clone(), Syncer::new(host, has_file, address_file));
+        let append = || reporter.start("plasmid-data", move |_| storage::append(&appending));
+        let sync = || reporter.start("plasmid-disk", move |job| syncer.sync(job));
+        let append = has_dir.then(append).transpose()?;
+        let sync = (has_file || has_dir).then(sync).transpose()?;
+        Ok(Workers { append, sync, log: None, reporter, outcomes, allows_remote })
+    }
+
+    pub(super) fn store(&self, job: Job) {
+        let worker = if matches!(job, Job::Append) { &self.append } else { &self.sync };
+        worker.iter().for_each(|worker| worker.send(job.clone()));
+    }
+
+    pub(super) fn log(&mut self, text: String) {
+        if log::max_level() < Level::Warn {
+            return;
+        }
+        if self.log.is_none() {
+            let write = |text: String| log::warn!(target: "plasmid", "{text}");
+            self.log = Worker::start("plasmid-log", write).ok();
+        }
+        self.log.iter().for_each(|worker| worker.send(text.clone()));
+    }
+
+    /// Starts a lookup. Returns an event if that fails.
+    pub(super) fn look_up(&self, seed: Seed) -> Option<Event<'static>> {
+        let (reporter, allows_remote) = (self.reporter.clone(), self.allows_remote);
+        let wanted = seed.clone();
+        let work = move || Ok(Event::LookedUp(wanted.clone(), look_up(&wanted, allows_remote)));
+        let error = spawn("plasmid-names", move || reporter.run(work)).err()?;
+        let problems = vec![format!("{seed} cannot be looked up: {error}")];
+        Some(Event::LookedUp(seed, Found { problems, ..Found::default() }))
+    }
+
+    /// Takes the result of some finished work.
+    pub(super) fn next_event(&self) -> Result<Option<Event<'static>>, Error> {
+        self.outcomes.try_recv().ok().transpose()
+    }
+
+    /// Waits for the disk and for the logger. A lookup ends by itself.
+    pub(super) fn finish(self) {
+        [self.append, self.sync].into_iter().flatten().for_each(Worker::finish);
+        self.log.into_iter().for_each(Worker::finish);
+    }
+}

@@ -1,0 +1,176 @@
+//! A closing node hands its shared writes to a member that stays, or it gives a warning.
+
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::node::simulation::checks::{SECOND, with_seeds};
+use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
+use crate::node::simulation::tcp::Cluster;
+
+const MEMBER: usize = 0;
+const READER: usize = 1;
+const WRITER: usize = 2;
+
+/// One machine without seeds, on which `running` have met.
+fn machine(running: &[usize]) -> Cluster {
+    let mut cluster = Cluster::switched_off(1, 3, 1);
+    cluster.nodes.iter_mut().for_each(|node| node.seeds.clear());
+    running.iter().for_each(|at| cluster.start(*at));
+    cluster.settle()
+}
+
+/// Closes a node, and returns what its one warning says after "the node closes, but".
+fn loss(cluster: &mut Cluster, at: usize) -> Option<String> {
+    let (_, mut warnings) = cluster.close_node(at);
+    assert!(warnings.len() <= 1, "{warnings:?}");
+    warnings.pop().map(|text| text.replace("the node closes, but ", ""))
+}
+
+/// Starts a reader and a writer beside a member that is frozen for `time`, and writes.
+fn beside_frozen_member(time: Duration) -> Cluster {
+    let mut cluster = machine(&[MEMBER]);
+    cluster.pause(MEMBER, time);
+    [READER, WRITER].into_iter().for_each(|at| cluster.start(at));
+    cluster.advance(SECOND / 10);
+    cluster.set_flag(WRITER, "flag");
+    cluster
+}
+
+#[test]
+fn a_writer_that_has_met_only_a_new_node_waits_for_a_slow_member() {
+    let mut cluster = beside_frozen_member(SECOND);
+    assert_eq!(loss(&mut cluster, WRITER), None);
+    assert!(cluster.has_flag(MEMBER, "flag"));
+}
+
+#[test]
+fn a_writer_that_has_met_only_a_new_node_warns() {
+    let expected = "no other node is known to have received a shared write: a port of this machine \
+                    has not answered";
+    assert_eq!(loss(&mut beside_frozen_member(60 * SECOND), WRITER).as_deref(), Some(expected));
+}
+
+#[test]
+fn the_last_node_with_a_write_warns_if_a_member_has_never_answered() {
+    let mut cluster = beside_frozen_member(100 * SECOND);
+    cluster.advance(30 * SECOND);
+    assert_eq!(loss(&mut cluster, WRITER), None);
+    let text = loss(&mut cluster, READER).expect("a warning");
+    assert!(text.ends_with("shared writes: port 7527 of this machine does not answer"), "{text}");
+}
+
+#[test]
+fn the_last_node_with_a_write_warns_if_a_member_is_silent() {
+    let mut cluster = machine(&[MEMBER, READER, WRITER]);
+    cluster.pause(MEMBER, 60 * SECOND);
+    cluster.set_flag(WRITER, "flag");
+    assert_eq!(loss(&mut cluster, WRITER), None);
+    let expected =
+        "no member that stays is known to have the latest shared writes: 'node-0' does not answer";
+    assert_eq!(loss(&mut cluster, READER).as_deref(), Some(expected));
+}
+
+#[test]
+fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
+    // The frozen member has sent the key, or has confirmed it.
+    for (writer, has_file) in [(MEMBER, false), (READER, false), (MEMBER, true)] {
+        let mut cluster = machine(&[MEMBER]);
+        cluster.nodes[READER].disk = has_file.then(MemoryDisk::default);
+        cluster.start(READER);
+        cluster.advance(SECOND);
+        cluster.set_flag(writer, "flag");
+        cluster.advance(if writer == READER { 5 * SECOND } else { SECOND / 1000 });
+        cluster.pause(MEMBER, 3 * SECOND);
+        let (time, warnings) = cluster.close_node(READER);
+        assert!(time < SECOND / 3 && warnings.is_empty(), "{time:?} {warnings:?}");
+        cluster.advance(4 * SECOND);
+        let host = cluster.host(MEMBER).expect("a node");
+        assert_eq!(host.read(plasmid_core::Host::others_alive), Ok(0));
+        assert_ne!(cluster.member_state(MEMBER, READER), Some(plasmid_core::MemberState::Failed));
+    }
+}
+
+#[test]
+fn a_cluster_that_ends_gives_no_warning() {
+    with_seeds(30, |seed| {
+        let mut cluster = Cluster::switched_off(2, 3, seed);
+        (0..6).for_each(|at| cluster.start(at));
+        let mut cluster = cluster.settle();
+        (0..6).for_each(|at| cluster.set_flag(at, &format!("flag-{at}")));
+        cluster.advance(SECOND / 10);
+        cluster.exit(5);
+        let pause = cluster.rng.u64(..2_000_000);
+        cluster.advance(Duration::from_micros(pause));
+        for at in 0..5 {
+            cluster.stop(at);
+            let pause = cluster.rng.u64(..500);
+            cluster.advance(Duration::from_micros(pause));
+        }
+        for at in 0..5 {
+            assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");
+        }
+    });
+}
+
+#[test]
+fn a_refusal_is_a_warning_that_names_the_member_and_the_limit() {
+    let mut cluster = machine(&[MEMBER]);
+    cluster.nodes[MEMBER].config.limits.value_bytes = 1000;
+    [MEMBER, WRITER].into_iter().for_each(|at| cluster.start(at));
+    cluster.advance(SECOND);
+    cluster.write_flag(WRITER, "rules", 5000);
+    let (time, warnings) = cluster.close_node(WRITER);
+    let expected = "but 'node-0' refuses 'rules', because its limit value_bytes is 1000";
+    assert!(time < SECOND / 10 && warnings.concat().contains(expected), "{time:?} {warnings:?}");
+}
+
+#[test]
+fn a_writer_waits_while_a_large_state_arrives() {
+    let mut cluster = machine(&[MEMBER]);
+    cluster.write_flag(MEMBER, "large", 1_000_000);
+    cluster.network.bandwidth = 200_000;
+    cluster.start(WRITER);
+    cluster.set_flag(WRITER, "flag");
+    let (time, warnings) = cluster.close_node(WRITER);
+    assert!(time > 3 * SECOND && warnings.is_empty(), "{time:?} {warnings:?}");
+    assert!(cluster.has_flag(MEMBER, "flag"));
+}
+
+#[test]
+fn a_lone_writer_warns_unless_its_disk_has_the_write() {
+    for (has_dir, is_full) in [(false, false), (true, false), (true, true)] {
+        let mut cluster = machine(&[MEMBER]);
+        cluster.exit(MEMBER);
+        cluster.nodes[WRITER].dir = has_dir.then(MemoryDir::default);
+        cluster.start(WRITER);
+        cluster.nodes[WRITER].set_disk_full(is_full);
+        cluster.set_flag(WRITER, "flag");
+        assert_eq!(loss(&mut cluster, WRITER).is_none(), has_dir && !is_full);
+    }
+}
+
+#[test]
+fn a_script_beside_a_member_that_does_not_listen_delivers_or_warns() {
+    with_seeds(30, |seed| {
+        let mut cluster = machine(&[MEMBER]);
+        cluster.nodes[MEMBER].port = None;
+        cluster.start(MEMBER);
+        cluster.advance(Duration::from_millis(seed * 997));
+        cluster.start(WRITER);
+        cluster.advance(Duration::from_millis(seed * 100));
+        cluster.set_flag(WRITER, "flag");
+        assert_eq!(loss(&mut cluster, WRITER).is_none(), cluster.has_flag(MEMBER, "flag"));
+    });
+}
+
+#[test]
+fn leaving_takes_the_time_that_the_program_sets() {
+    let mut cluster = machine(&[MEMBER, WRITER]);
+    cluster.pause(MEMBER, 60 * SECOND);
+    let start = cluster.now;
+    cluster.mailbox(WRITER).close(Some(SECOND));
+    cluster.wake(WRITER);
+    assert_eq!(cluster.ending(WRITER, start), (SECOND, Vec::new()));
+    let error = cluster.nodes[WRITER].ending.take().and_then(|(ending, _)| ending.unconfirmed);
+    assert!(matches!(error, Some(Error::TimedOut(text)) if text.contains("'node-0'")));
+}

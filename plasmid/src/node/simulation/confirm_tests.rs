@@ -1,0 +1,181 @@
+//! Tests of `wait_seen`, and of the wait with which the command confirms its writes.
+
+use std::time::Duration;
+
+use plasmid_core::Host;
+
+use crate::error::Error;
+use crate::node::engine::Purpose;
+use crate::node::simulation::checks::SECOND;
+use crate::node::simulation::cluster::Task;
+use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
+use crate::node::simulation::tcp::Cluster;
+
+const ROUND_TRIP: Duration = Duration::from_micros(450);
+
+type Outcome = (Result<usize, Error>, Duration);
+
+/// Starts all nodes but the last, which is left for a visitor.
+fn cluster(members: usize, prepare: impl FnOnce(&mut Cluster)) -> Cluster {
+    let mut cluster = Cluster::switched_off(members + 1, 1, 1);
+    cluster.network.records = Some(vec![0]);
+    prepare(&mut cluster);
+    (0..members).for_each(|at| cluster.start(at));
+    cluster.settle()
+}
+
+fn confirm(cluster: &mut Cluster, at: usize, len: usize, peers: Option<u64>) -> Outcome {
+    cluster.write_flag(at, "rules", len);
+    let seen = cluster.host(at).expect("a node").begin_wait_seen(None, peers).expect("a host");
+    cluster.wait(at, ("rules", seen), 5 * SECOND)
+}
+
+/// Does what `plasmid set` does.
+fn command(cluster: &mut Cluster, key: &str, len: usize, all: bool) -> Outcome {
+    let at = cluster.nodes.len() - 1;
+    let node = &mut cluster.nodes[at];
+    node.id = [Host::VISITOR_PREFIX, key.as_bytes()].concat();
+    (node.purpose, node.port) = (Purpose::Delivery, None);
+    cluster.start(at);
+    cluster.advance(SECOND / 50);
+    assert_eq!(cluster.answer(at), Some(true));
+    cluster.write_flag(at, key, len);
+    let seen = cluster.host(at).expect("a node").begin_wait_stored(all).expect("a host");
+    let outcome = cluster.wait(at, (key, seen), 10 * SECOND);
+    cluster.exit(at);
+    outcome
+}
+
+fn refusal((result, _): Outcome) -> String {
+    match result {
+        Err(Error::Refused { text, .. }) => text,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn a_confirmation_takes_one_round_trip_however_often_it_is_needed() {
+    for members in [3, 20] {
+        let mut cluster = cluster(members, |_| {});
+        let rounds = cluster.rounds();
+        for count in 0..200 {
+            let (result, time) = confirm(&mut cluster, count % 3, 8, None);
+            assert!(result == Ok(3.min(members - 1)) && time <= ROUND_TRIP, "{result:?} {time:?}");
+        }
+        assert!(cluster.rounds() - rounds < 10);
+    }
+}
+
+#[test]
+fn the_other_members_get_a_confirmed_write_a_millisecond_later() {
+    let mut cluster = cluster(20, |_| {});
+    confirm(&mut cluster, 0, 8, None).0.expect("three peers");
+    let holders = |it: &Cluster| (1..20).filter(|at| it.has_flag(*at, "next")).count();
+    cluster.set_flag(0, "next");
+    cluster.advance(ROUND_TRIP);
+    assert_eq!(holders(&cluster), 3);
+    cluster.advance(Duration::from_millis(1));
+    assert_eq!(holders(&cluster), 19);
+    cluster.set_flag(0, "unconfirmed");
+    cluster.advance(ROUND_TRIP);
+    assert!(cluster.has_flag(19, "unconfirmed"));
+}
+
+#[test]
+fn confirmations_stay_fast_while_all_others_write() {
+    let mut cluster = cluster(8, |_| {});
+    for count in 0..5_000 {
+        let time = Duration::from_micros(100 * count as u64);
+        cluster.schedule_task(time, 1 + count % 7, Task::Write { is_shared: count % 2 == 0 });
+    }
+    for _ in 0..50 {
+        let (result, time) = confirm(&mut cluster, 0, 8, None);
+        assert!(result.is_ok() && time <= 8 * ROUND_TRIP, "{result:?} {time:?}");
+        let host = cluster.host(0).expect("a node");
+        let version = host.set("load", "1").expect("a host");
+        let seen = host.begin_wait_seen(Some(version), None).expect("a host");
+        let (result, time) = cluster.wait(0, ("rules", seen), SECOND);
+        assert!(result.is_ok() && time <= ROUND_TRIP, "{result:?} {time:?}");
+    }
+}
+
+#[test]
+fn a_frozen_peer_delays_one_confirmation_by_milliseconds() {
+    for frozen in 1..6 {
+        let mut cluster = cluster(6, |_| {});
+        cluster.pause(frozen, 10 * SECOND);
+        assert!(confirm(&mut cluster, 0, 8, None).1 <= SECOND / 50);
+        assert!(confirm(&mut cluster, 0, 8, None).1 <= ROUND_TRIP);
+    }
+}
+
+#[test]
+fn a_refusal_fails_the_wait_at_once_if_too_few_peers_are_left() {
+    for writer in [0, 2] {
+        let mut cluster = cluster(3, |it| it.nodes[1].config.limits.value_bytes = 1000);
+        let outcome = confirm(&mut cluster, writer, 5000, None);
+        assert!(outcome.1 < SECOND / 50);
+        let text = refusal(outcome);
+        assert!(
+            text.starts_with("'node-1' refuses 'rules', because its limit value_bytes is 1000")
+        );
+        assert_eq!(confirm(&mut cluster, writer, 5000, Some(1)).0, Ok(1));
+        // Another host is not to blame for the key, and a smaller value ends the refusal.
+        let seen = cluster.host(2 - writer).expect("a node").begin_wait_seen(None, None);
+        cluster.set_flag(2 - writer, "other");
+        assert_eq!(cluster.wait(2 - writer, ("other", seen.expect("a host")), SECOND).0, Ok(2));
+        assert_eq!(confirm(&mut cluster, writer, 8, None).0, Ok(2));
+    }
+}
+
+#[test]
+fn a_refused_own_key_fails_the_wait_for_its_version() {
+    let mut cluster = cluster(2, |it| it.nodes[1].config.limits.value_bytes = 1000);
+    let host = cluster.host(0).expect("a node");
+    let version = host.set("large", [7; 5000]).expect("a host");
+    let seen = host.begin_wait_seen(Some(version), None).expect("a host");
+    let text = refusal(cluster.wait(0, ("none", seen), SECOND));
+    assert!(text.contains("the keys of 'node-0', because its limit value_bytes is 1000"), "{text}");
+}
+
+#[test]
+fn members_that_do_not_listen_confirm_to_each_other_and_to_the_command() {
+    let mut cluster = cluster(5, |cluster| {
+        cluster.nodes[1..].iter_mut().for_each(|node| node.port = None);
+        cluster.nodes[3].dir = Some(MemoryDir::default());
+        cluster.nodes[4].config.limits.value_bytes = 1000;
+    });
+    let (result, time) = confirm(&mut cluster, 1, 8, Some(4));
+    assert!(result == Ok(4) && time <= 4 * ROUND_TRIP, "{result:?} {time:?}");
+    assert_eq!(command(&mut cluster, "small", 8, true).0, Ok(5));
+    let text = refusal(command(&mut cluster, "large", 5000, true));
+    assert!(text.starts_with("'node-4' refuses 'large'") && !text.contains("node-3"), "{text}");
+}
+
+#[test]
+fn the_command_waits_for_a_slow_disk_and_hears_of_a_full_one() {
+    for has_file in [true, false] {
+        let mut cluster = cluster(2, |cluster| match has_file {
+            true => cluster.nodes[1].disk = Some(MemoryDisk::default()),
+            false => cluster.nodes[1].dir = Some(MemoryDir::default()),
+        });
+        cluster.nodes[1].disk_time = 3 * SECOND;
+        let (result, time) = command(&mut cluster, "slow", 8, true);
+        assert!(result == Ok(2) && time >= 3 * SECOND, "{result:?} {time:?}");
+        // A member needs no disk for its own waits.
+        assert!(confirm(&mut cluster, 0, 8, None).1 <= ROUND_TRIP);
+
+        cluster.nodes[1].set_disk_full(true);
+        let text = refusal(command(&mut cluster, "full", 8, true));
+        assert!(text.starts_with("'node-1' cannot store"), "{text}");
+        cluster.nodes[1].set_disk_full(false);
+        assert_eq!(command(&mut cluster, "free", 8, true).0, Ok(2));
+    }
+}
+
+#[test]
+fn all_members_of_a_large_cluster_confirm_to_the_command() {
+    let mut cluster = cluster(80, |it| it.nodes[70..].iter_mut().for_each(|node| node.port = None));
+    let (result, time) = command(&mut cluster, "sale", 8, true);
+    assert!(result == Ok(80) && time < SECOND, "{result:?} {time:?}");
+}

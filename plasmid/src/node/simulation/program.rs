@@ -1,0 +1,120 @@
+//! The calls that a simulated program makes on its node. Each result is checked as it arrives.
+
+use std::time::Duration;
+
+use crate::error::Error;
+use crate::node::mailbox::Mailbox;
+use crate::node::seeds::{FIRST_PORT, Seed};
+use crate::node::simulation::checks::SECOND;
+use crate::node::simulation::process::Wait;
+use crate::node::simulation::tcp::Cluster;
+use crate::wait::seen::WaitSeen;
+
+impl Cluster {
+    pub(super) fn mailbox(&self, at: usize) -> &Mailbox {
+        &self.nodes[at].process.as_ref().expect("a running node").mailbox
+    }
+
+    /// What `wait_ready` returns now, if it does.
+    pub(super) fn answer(&self, at: usize) -> Option<bool> {
+        self.mailbox(at).wait_ready(Duration::ZERO).ok()
+    }
+
+    /// Calls `join` with the first port of a machine.
+    pub(super) fn join(&mut self, at: usize, machine: usize) {
+        let address = (self.network.machines[machine].ip, FIRST_PORT).into();
+        self.mailbox(at).join(vec![Seed::Address(address)]);
+        self.wake(at);
+    }
+
+    /// Starts to close a node. Its process exits when that is done.
+    pub(super) fn stop(&mut self, at: usize) {
+        let Some(process) = &mut self.nodes[at].process else { return };
+        process.paused_until = Duration::ZERO;
+        process.mailbox.close(None);
+        self.wake(at);
+    }
+
+    /// Closes a node. Returns the time that this has taken, and its warnings.
+    pub(super) fn close_node(&mut self, at: usize) -> (Duration, Vec<String>) {
+        let start = self.now;
+        self.stop(at);
+        self.ending(at, start)
+    }
+
+    /// Waits for a node that has started to close at the time `start`.
+    pub(super) fn ending(&mut self, at: usize, start: Duration) -> (Duration, Vec<String>) {
+        self.run_until(60 * SECOND, |cluster| cluster.host(at).is_none());
+        let (ending, time) = self.nodes[at].ending.as_ref().expect("closing ends");
+        (*time - start, ending.warnings.clone())
+    }
+
+    /// Writes a shared key with a value of `len` bytes, without waking the node.
+    pub(super) fn write_flag(&mut self, at: usize, key: &str, len: usize) {
+        let mut value = (self.now.as_nanos() as u64).to_be_bytes().to_vec();
+        value.resize_with(len, || self.rng.u8(..));
+        self.host(at).expect("a running node").shared().set(key, value).expect("an open host");
+        self.nodes[at].append();
+    }
+
+    /// Waits up to `limit` for `seen`, which covers a write of `key`. Returns the number of peers
+    /// that have confirmed, and the time that this has taken.
+    pub(super) fn wait(
+        &mut self,
+        at: usize,
+        (key, seen): (&str, WaitSeen),
+        limit: Duration,
+    ) -> (Result<usize, Error>, Duration) {
+        let (start, key) = (self.now, key.to_owned());
+        *self.wait_of(at) = Some(Wait { key, seen, result: None });
+        self.wake(at);
+        let mut pause = Duration::from_micros(200);
+        while self.wait_of(at).as_ref().is_some_and(|it| it.result.is_none())
+            && self.now < start + limit
+        {
+            self.advance(pause);
+            pause = (2 * pause).min(SECOND / 10);
+        }
+        let Wait { seen, result, .. } = self.wait_of(at).take().expect("a wait");
+        let (result, time) = result.unwrap_or_else(|| (seen.timed_out().and_then(Err), self.now));
+        drop(seen);
+        self.wake(at);
+        (result, time - start)
+    }
+
+    fn wait_of(&mut self, at: usize) -> &mut Option<Wait> {
+        &mut self.nodes[at].process.as_mut().expect("a running node").wait
+    }
+
+    /// Records the result of a wait in the moment in which it ends. A success must be true then.
+    pub(super) fn check_wait(&mut self, at: usize) {
+        let wait = self.nodes[at].process.as_ref().and_then(|process| process.wait.as_ref());
+        let Some(Wait { key, seen, result: None }) = wait else { return };
+        let result = match seen.wait(Some(Duration::ZERO), false) {
+            Ok(false) => return,
+            Ok(true) => Ok(seen.tally().expect("a host").holders),
+            Err(error) => Err(error),
+        };
+        let write = |at: usize| {
+            let view = self.host(at)?.view().expect("a host");
+            view.shared_write(key.as_bytes()).map(|write| write.version)
+        };
+        let has_stored = |at: usize| {
+            let node = &self.nodes[at];
+            node.disk.iter().all(|it| it.contains(key))
+                && node.dir.iter().all(|it| it.contains(key))
+        };
+        let holds = |other: &usize| {
+            *other != at
+                && write(*other) >= write(at)
+                && (!seen.goal().wants_store || has_stored(*other))
+        };
+        let holders = self.running().into_iter().filter(holds).count();
+        assert!(
+            result.iter().all(|said| *said <= holders),
+            "{key}: {result:?}, but {holders} hold it"
+        );
+        let now = self.now;
+        self.wait_of(at).iter_mut().for_each(|wait| wait.result = Some((result.clone(), now)));
+    }
+}

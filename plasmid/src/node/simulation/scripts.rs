@@ -1,0 +1,167 @@
+//! The steps of a [deployment](super::deployment) in which short programs write, wait and close.
+//!
+//! Each confirmation is [checked](super::program) in the moment in which it arrives.
+
+use std::time::Duration;
+
+use plasmid_core::Host;
+
+use crate::error::Error;
+use crate::node::engine::Purpose;
+use crate::node::simulation::checks::SECOND;
+use crate::node::simulation::deployment::{
+    Deployment, MACHINES, READY_TIMEOUT, SLOTS, VALUE_BYTES,
+};
+use crate::node::simulation::disk::MemoryDir;
+
+impl Deployment {
+    fn new_flag(&self) -> String {
+        format!("flag-{}.", self.steps.len())
+    }
+
+    /// Boots a machine that has no processes.
+    fn free_machine(&mut self) -> usize {
+        let machine = (0..MACHINES).find(|pod| self.processes(*pod).is_empty());
+        let machine = machine.expect("scaling leaves one machine free");
+        self.boot(machine);
+        machine
+    }
+
+    fn cut_off(&mut self, machine: usize) {
+        let network = &mut self.cluster.network;
+        network.machines.iter_mut().for_each(|machine| machine.partition = 0);
+        network.machines[machine].partition = 1;
+        (network.is_blocked[0][1], network.is_blocked[1][0], self.has_fault) = (true, true, true);
+    }
+
+    /// Starts a script, whose limit is higher than that of the workers.
+    fn start_script(&mut self, machine: usize) -> usize {
+        self.add_fault();
+        let listens = self.cluster.rng.bool();
+        self.start_as(machine, listens, |node| node.config.limits.value_bytes *= 10)
+    }
+
+    /// The size of a value, which the workers sometimes refuse.
+    fn random_len(&mut self) -> usize {
+        if self.cluster.rng.u8(..4) == 0 { 2 * VALUE_BYTES } else { 8 }
+    }
+
+    pub(super) fn set_flag(&mut self) {
+        let (flag, pod) = (self.new_flag(), self.random_pod());
+        let at = self.start_script(pod);
+        self.cluster.write_flag(at, &flag, 8);
+        self.confirm_and_exit(at, &flag);
+        self.flags.push(flag);
+    }
+
+    /// Deletes a flag from a script, which usually has not received it yet.
+    pub(super) fn delete_flag(&mut self) {
+        self.set_flag();
+        self.converge();
+        let (flag, pod) = (self.flags.remove(0), self.random_pod());
+        let at = self.start_script(pod);
+        self.cluster.host(at).expect("a script").shared().delete(&flag).expect("an open host");
+        self.confirm_and_exit(at, &flag);
+        self.deleted.push(flag);
+    }
+
+    /// Kills a script as soon as some peers confirm its write.
+    fn confirm_and_exit(&mut self, at: usize, flag: &str) {
+        let peers = self.cluster.rng.u64(1..self.cluster.running().len() as u64);
+        let host = self.cluster.host(at).expect("a running script");
+        let seen = host.begin_wait_seen(None, Some(peers)).expect("an open host");
+        let (result, _) = self.cluster.wait(at, (flag, seen), READY_TIMEOUT);
+        self.check(result.err().map(|error| format!("the write was not confirmed: {error}")));
+        self.cluster.exit(at);
+    }
+
+    /// Runs a script that writes and closes. Its machine can lose the network at any moment.
+    pub(super) fn write_and_close(&mut self) {
+        let (flag, len, machine) = (self.new_flag(), self.random_len(), self.free_machine());
+        let at = self.start_script(machine);
+        if self.cluster.rng.bool() {
+            self.wait_ready(&[at]);
+        }
+        self.has_fault |= len > VALUE_BYTES;
+        self.cluster.write_flag(at, &flag, len);
+        let start = self.cluster.now;
+        self.cluster.stop(at);
+        if self.cluster.rng.bool() {
+            let time = Duration::from_micros(self.cluster.rng.u64(..2_000));
+            self.cluster.advance(time);
+            self.cut_off(machine);
+        }
+        let (time, mut warnings) = self.cluster.ending(at, start);
+        self.check((time > 10 * SECOND).then(|| format!("closing has taken {time:?}")));
+        self.check(warnings.last().filter(|_| !self.has_fault).cloned());
+        // The machine is gone with the script, so nothing that it has sent arrives later.
+        self.cluster.power_off(at);
+        let is_held = self.cluster.running().into_iter().any(|at| self.cluster.has_flag(at, &flag));
+        if warnings.pop().is_none() {
+            self.check((!is_held).then(|| "a write is lost without a warning".into()));
+            self.flags.push(flag);
+        }
+    }
+
+    /// Does what `plasmid set` does, beside a member that does not listen.
+    pub(super) fn run_command(&mut self) {
+        let (flag, len, pod) = (self.new_flag(), self.random_len(), self.random_pod());
+        let hidden = self.start_process(pod, false);
+        self.wait_ready(&[hidden]);
+        self.converge();
+        self.add_fault();
+        let (machine, all) = (self.free_machine(), self.cluster.rng.bool());
+        let at = self.start_as(machine, false, |node| {
+            node.id = [Host::VISITOR_PREFIX, &node.id].concat();
+            (node.purpose, node.config.limits.value_bytes) = (Purpose::Delivery, 1 << 20);
+        });
+        self.wait_ready(&[at]);
+        self.cluster.write_flag(at, &flag, len);
+        let seen = self.cluster.host(at).expect("a visitor").begin_wait_stored(all);
+        let (result, _) = self.cluster.wait(at, (&flag, seen.expect("a host")), READY_TIMEOUT);
+        self.cluster.exit(at);
+        let members = self.cluster.running().len();
+        let is_right = match &result {
+            Ok(count) => self.has_fault || *count >= if all { members } else { members.min(3) },
+            Err(Error::Refused { text, .. }) => {
+                len > VALUE_BYTES || self.has_fault && text.contains("cannot store")
+            }
+            Err(_) => false,
+        };
+        self.check((!is_right).then(|| format!("the command ends with {result:?}")));
+        self.flags.extend(result.is_ok().then_some(flag));
+        self.stop(&[hidden]);
+    }
+
+    /// Gives a worker a seed that never answers. It stays ready, also for a newcomer.
+    pub(super) fn join_silent_seed(&mut self) {
+        let (machine, pod) = (self.free_machine(), self.random_pod());
+        (machine * SLOTS..(machine + 1) * SLOTS).for_each(|at| self.cluster.power_off(at));
+        let at = self.processes(pod)[0];
+        self.cluster.join(at, machine);
+        self.cluster.advance(SECOND);
+        let is_settled = self.cluster.progress(at).is_settled;
+        self.check((!is_settled).then(|| format!("node {at} is no longer ready")));
+    }
+
+    /// Restarts a member from its data directory while it is cut off. It is ready within ten
+    /// seconds, and stays so when it overwrites its keys.
+    pub(super) fn restart_alone(&mut self) {
+        let machine = self.free_machine();
+        let at = self.start_as(machine, true, |node| node.dir = Some(MemoryDir::default()));
+        self.wait_ready(&[at]);
+        self.stop(&[at]);
+        self.cut_off(machine);
+        self.cluster.start(at);
+        self.cluster.advance(10 * SECOND);
+        let before = self.cluster.answer(at);
+        for flag in self.flags.clone() {
+            self.cluster.set_flag(at, &flag);
+        }
+        self.cluster.advance(SECOND);
+        let answers = [before, self.cluster.answer(at)];
+        self.check((answers != [Some(true); 2]).then(|| format!("wait_ready gives {answers:?}")));
+        self.converge();
+        self.stop(&[at]);
+    }
+}

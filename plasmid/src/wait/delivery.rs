@@ -1,0 +1,160 @@
+//! Finds out from the rounds of one stream what its peer holds, and what it refuses.
+//!
+//! A complete round has offered the peer all that this host had at its start. If the peer lacked
+//! nothing, it holds that. Otherwise the next round decides: the peer has refused what it lacks
+//! again, and holds the rest.
+
+use std::collections::BTreeMap;
+
+use plasmid_core::wire::{Acked, Message, ShortId};
+use plasmid_core::{Answer, Lack};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::wait::receipts::{Position, Refused};
+
+/// What one end of a stream knows about its peer.
+#[derive(Debug, Default)]
+pub(crate) struct Delivery {
+    peer: Option<Vec<u8>>,
+    /// The peer's generation in its last message.
+    pub(crate) peer_generation: u64,
+    /// Whether the peer is another process with this host's id.
+    pub(crate) has_same_id: bool,
+    /// The generation in which the peer knew this host's id as present, when it first said so.
+    pub(crate) held_generation: Option<u64>,
+    /// The generation of this host's id in the peer's last digest or sketch. These do not tell
+    /// whether that generation has left.
+    pub(crate) shown_generation: Option<u64>,
+    /// Whether the peer has opened the stream only to pull.
+    pub(crate) is_pulled: bool,
+    /// Whether this host sends updates on the stream, as opposed to only pulling.
+    pub(crate) sends: bool,
+    current: Option<Round>,
+    /// The last complete round, if the peer lacked something in it.
+    undecided: Option<Round>,
+    /// The last position that this stream has entered into the peer's receipt.
+    pub(crate) decided: Position,
+    pub(crate) arrivals: Arrivals,
+}
+
+#[derive(Debug)]
+struct Round {
+    start: Position,
+    lacks: Vec<Lack>,
+}
+
+/// What the messages on a stream have brought since the node last looked.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Arrivals {
+    pub(crate) has_round_message: bool,
+    pub(crate) has_round_news: bool,
+    pub(crate) has_push_news: bool,
+    /// Whether a push has brought nothing new.
+    pub(crate) has_stale_push: bool,
+}
+
+impl Arrivals {
+    /// Whether any message has arrived.
+    #[cfg(feature = "node")]
+    pub(crate) const fn has_message(&self) -> bool {
+        self.has_round_message || self.has_push_news || self.has_stale_push
+    }
+
+    pub(crate) const fn add(&mut self, answer: &Answer) {
+        let (is_push, is_news) = (answer.is_for_push(), answer.is_for_news());
+        self.has_round_message |= !is_push;
+        self.has_round_news |= !is_push && is_news;
+        self.has_push_news |= is_push && is_news;
+        self.has_stale_push |= is_push && !is_news;
+    }
+}
+
+impl Delivery {
+    pub(crate) fn new(sends: bool) -> Self {
+        Delivery { sends, ..Delivery::default() }
+    }
+
+    pub(crate) fn peer(&self) -> Option<&[u8]> {
+        self.peer.as_deref()
+    }
+
+    /// Records the peer's id, and what it knows of this host's id. Later messages change neither.
+    pub(crate) fn set_peer(&mut self, message: &Message<'_>) {
+        if self.peer.is_none() {
+            (self.peer, self.is_pulled) = (Some(message.sender.id.to_vec()), message.pull);
+        }
+        self.peer_generation = message.sender.generation;
+        let held = message.acked.filter(Acked::is_present).map(|copy| copy.generation);
+        self.held_generation = self.held_generation.or(held);
+    }
+
+    /// Records the start of a round, unless one is in progress. `start` is from before the host's
+    /// state was read for the round.
+    pub(crate) fn start_round(&mut self, start: Position) {
+        self.current.get_or_insert(Round { start, lacks: Vec::new() });
+    }
+
+    /// Records a message of a round, given this host's answer to it.
+    pub(crate) fn on_message(&mut self, host: &Host, answer: &mut Answer) -> Result<(), Error> {
+        self.sends &= !answer.is_for_read_only_peer();
+        self.has_same_id |= answer.is_for_twin();
+        self.shown_generation = answer.shown_generation();
+        if let Some(round) = self.current.as_mut().filter(|_| self.sends) {
+            round.lacks.append(&mut answer.take_lacks());
+        }
+        let Some(round) = self.current.take_if(|_| !answer.asks()) else { return Ok(()) };
+        if round.lacks.is_empty() {
+            self.undecided = None;
+            return self.decide(host, round.start, &[]);
+        }
+        let decided = self.undecided.take().map(|last| (last.start, refused(&last, &round)));
+        self.undecided = Some(round);
+        decided.map_or(Ok(()), |(start, refused)| self.decide(host, start, &refused))
+    }
+
+    /// Enters into the peer's receipt that it holds `position`, except for the `refused` subjects.
+    pub(crate) fn decide(
+        &mut self,
+        host: &Host,
+        position: Position,
+        refused: &[ShortId],
+    ) -> Result<(), Error> {
+        self.decided = self.decided.max(position);
+        let Some(peer) = self.peer().filter(|_| self.sends) else { return Ok(()) };
+        host.read(|core| {
+            if core.id() != peer && !core.is_visitor(peer) {
+                let (peer, refuses) = ((peer, self.peer_generation), by_writer(core, refused));
+                host.receipts().note_holds(core, peer, position, refuses);
+            }
+        })?;
+        host.wake_waiters();
+        Ok(())
+    }
+}
+
+/// Returns the subjects of which the peer lacks in `next` what `last` has offered it.
+fn refused(last: &Round, next: &Round) -> Vec<ShortId> {
+    // A round offers at least what the host had when it first found the subject lacking.
+    let mut lacked: BTreeMap<_, (u64, Option<u64>)> = BTreeMap::new();
+    for lack in &next.lacks {
+        lacked.entry(lack.subject).or_insert((lack.from, None));
+    }
+    for lack in &last.lacks {
+        if let Some((_, offered)) = lacked.get_mut(&lack.subject) {
+            offered.get_or_insert(lack.to);
+        }
+    }
+    let refused = lacked.into_iter().filter(|(_, (held, offered))| Some(*held) < *offered);
+    refused.map(|((short, _), _)| short).collect()
+}
+
+/// Keeps one shared key of each writer, and its own map.
+fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
+    let view = host.view();
+    let all = subjects.iter().filter_map(|&subject| {
+        let writer = view.subject(subject)?.1.map_or(subject, |writer| view.short_id(writer));
+        Some(((writer, writer == subject), Refused { writer, subject }))
+    });
+    all.collect::<BTreeMap<_, _>>().into_values().collect()
+}

@@ -1,0 +1,163 @@
+//! What a wait needs, and how far the receipts are from that.
+
+use plasmid_core::wire::ShortId;
+use plasmid_core::{Host, MemberState, Objection, Participant, Status};
+
+use crate::wait::receipts::Receipts;
+
+/// The number of peers that a wait needs by default.
+const DEFAULT_PEERS: usize = 3;
+
+/// The peers that must confirm. At least one always must.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(not(feature = "node"), expect(dead_code, reason = "only nodes use some of these"))]
+pub(crate) enum Quorum {
+    /// Three, or all live members if there are fewer.
+    Some,
+    /// Likewise, but a suspect does not count as live.
+    Unsuspected,
+    Count(usize),
+    /// All live members.
+    All,
+    /// These members, for which a node is the witness.
+    Members(Vec<ShortId>),
+}
+
+/// The query of one wait.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Goal {
+    /// The number of the wait. It needs the state that the host had when it began.
+    pub(crate) ticket: u64,
+    /// If set, the wait needs only the host's own map up to this version.
+    pub(crate) version: Option<u64>,
+    pub(crate) quorum: Quorum,
+    /// Whether a peer with a disk must have stored the state.
+    pub(crate) wants_store: bool,
+    /// The host whose refused updates count, unless it is this one. Those of others do not.
+    pub(crate) writer: Option<ShortId>,
+}
+
+/// The answer of one peer. `None` until it has given one.
+pub(crate) type Verdict = Option<Result<(), Objection>>;
+
+/// The answers to a goal so far.
+#[derive(Debug, Default)]
+pub(crate) struct Tally {
+    /// The number of peers that have confirmed.
+    pub(crate) holders: usize,
+    /// The number that must do so.
+    pub(crate) needed: usize,
+    pub(crate) objections: Vec<(Vec<u8>, Objection)>,
+    /// Whether the objections leave too few live members.
+    pub(crate) has_failed: bool,
+}
+
+impl Tally {
+    /// The number of further confirmations that the wait needs.
+    pub(crate) const fn missing(&self) -> usize {
+        self.needed.saturating_sub(self.holders)
+    }
+
+    pub(crate) fn is_refused(&self) -> bool {
+        self.objections.iter().any(|(_, objection)| matches!(objection, Objection::Refuses(_)))
+    }
+}
+
+impl Goal {
+    /// A goal for the host's whole state. It gets its ticket when the wait begins.
+    pub(crate) const fn new(quorum: Quorum) -> Self {
+        Goal { ticket: 0, version: None, quorum, wants_store: false, writer: None }
+    }
+
+    /// Whether the two goals differ at most in how new a state they need.
+    #[cfg(feature = "node")]
+    pub(crate) fn is_like(&self, other: &Goal) -> bool {
+        let kind = |goal: &Goal| (goal.version.is_some(), goal.wants_store, goal.writer);
+        kind(self) == kind(other) && self.quorum == other.quorum
+    }
+
+    pub(crate) fn verdict(&self, host: &Host, receipts: &Receipts, peer: &[u8]) -> Verdict {
+        if self.is_acked(host, peer) {
+            return Some(Ok(()));
+        }
+        let receipt = receipts.get(host, peer)?;
+        let writer = self.writer.unwrap_or_else(|| host.view().short_id(host.id()));
+        let is_current = receipt.holds.ticket >= self.ticket;
+        if let Some(version) = self.version {
+            let (generation, held) = receipt.holds.own;
+            return match receipt.refuses.iter().any(|one| one.subject == writer) {
+                true => is_current.then_some(Err(Objection::Refuses(writer))),
+                false => (generation == host.generation() && held >= version).then_some(Ok(())),
+            };
+        }
+        match receipt.refused(writer) {
+            _ if !is_current => None,
+            Some(subject) => Some(Err(Objection::Refuses(subject))),
+            None if !self.wants_store || receipt.stored >= self.ticket => Some(Ok(())),
+            None => (receipt.unstored >= self.ticket).then_some(Err(Objection::CannotStore)),
+        }
+    }
+
+    /// Whether the peer has named the version in a message. This needs no stream.
+    fn is_acked(&self, host: &Host, peer: &[u8]) -> bool {
+        self.version.is_some_and(|version| host.acked_version(peer) >= Some(version))
+    }
+
+    /// Whether the answer of this peer counts.
+    pub(crate) fn concerns(&self, host: &Host, peer: &[u8]) -> bool {
+        match &self.quorum {
+            Quorum::Members(members) => members.contains(&host.view().short_id(peer)),
+            _ => true,
+        }
+    }
+
+    pub(crate) fn tally(&self, host: &Host, receipts: &Receipts) -> Tally {
+        let holders = self.version.map_or(0, |version| host.acked_by(version) as usize);
+        let mut tally = Tally { holders, ..Tally::default() };
+        let peers = receipts.iter().map(|(peer, _)| peer);
+        for peer in peers.filter(|peer| self.concerns(host, peer) && !self.is_acked(host, peer)) {
+            match self.verdict(host, receipts, peer) {
+                Some(Ok(())) => tally.holders += 1,
+                Some(Err(objection)) => tally.objections.push((peer.to_vec(), objection)),
+                None => {}
+            }
+        }
+        let unanswered = || self.unanswered(host, receipts).len();
+        let needed = match self.quorum {
+            Quorum::Count(count) => count,
+            Quorum::Some => host.others_alive().min(DEFAULT_PEERS),
+            Quorum::Unsuspected => self.live_members(host).len().min(DEFAULT_PEERS),
+            Quorum::All | Quorum::Members(_) => {
+                tally.holders + tally.objections.len() + unanswered()
+            }
+        };
+        tally.needed = needed.max(1);
+        // A full disk does not keep the others from storing, so their answers still matter.
+        tally.has_failed = match tally.is_refused() {
+            _ if tally.objections.is_empty() || tally.missing() == 0 => false,
+            true => unanswered() < tally.missing(),
+            false => unanswered() == 0,
+        };
+        tally
+    }
+
+    /// The live members whose answers count and are still open, sorted by id.
+    pub(crate) fn unanswered<'a>(&self, host: &'a Host, receipts: &Receipts) -> Vec<&'a [u8]> {
+        let members = self.live_members(host).into_iter().map(|member| member.id());
+        let members = members.filter(|id| self.concerns(host, id));
+        members.filter(|id| self.verdict(host, receipts, id).is_none()).collect()
+    }
+
+    fn live_members<'a>(&self, host: &'a Host) -> Vec<Participant<'a>> {
+        let mut members = host.view().participants();
+        members.retain(|member| {
+            let is_live = match member.member_state() {
+                MemberState::Alive => true,
+                MemberState::Suspect => self.quorum != Quorum::Unsuspected,
+                MemberState::Failed | MemberState::Stopped => false,
+            };
+            is_live && member.status() == Status::Present && member.id() != host.id()
+        });
+        members
+    }
+}
