@@ -539,10 +539,8 @@ plasmid_status plasmid_shared_set_expiring(plasmid_host *host,
  * the key has no value here, because the value may not have arrived yet. Another host then changes
  * nothing.
  *
- * Every host remembers the latest 65,536 deletions. A deleted key can reappear only if a host that
- * missed the deletion reconnects after that many newer deletions. Keys with a TTL are counted
- * separately: the deletion of such a key is forgotten after 65,536 other keys have been written
- * with a TTL.
+ * A host that returns with a value whose deletion it has missed hides that value. See "Old state"
+ * in docs/keys.md.
  *
  * `version` may be NULL. It receives the version of the deletion, or 0 if the key had no value.
  *

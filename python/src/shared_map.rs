@@ -33,8 +33,8 @@ use crate::value::Pair;
 /// A host that starts without a file has no shared keys until it has gossiped. So do not write
 /// defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
 ///
-/// A deleted key can come back only if a host that missed the delete returns after 65,536 newer
-/// deletes.
+/// A host that returns with a value whose delete it has missed hides that value. See "Old state" in
+/// docs/keys.md.
 #[pyclass(frozen, generic, mapping, module = "plasmid._native")]
 pub(crate) struct SharedMap {
     host: HostHandle,

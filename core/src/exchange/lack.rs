@@ -15,15 +15,17 @@ pub struct Lack {
     pub from: u64,
     /// The version that this host has.
     pub to: u64,
+    /// Whether the subject is a shared key.
+    pub is_shared: bool,
 }
 
 impl Lack {
     pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
-        let to = copy.max_version;
+        let (to, is_shared) = (copy.max_version, copy.is_shared);
         match *payload {
-            _ if copy.is_shared => Some(Lack { subject: (*short, to), from: 0, to }),
+            _ if is_shared => Some(Lack { subject: (*short, to), from: 0, to, is_shared }),
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
-                Some(Lack { subject: (*short, copy.generation), from, to })
+                Some(Lack { subject: (*short, copy.generation), from, to, is_shared })
             }
             Payload::HeaderOnly(_) => None,
         }

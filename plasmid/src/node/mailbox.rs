@@ -2,6 +2,7 @@
 //!
 //! Only the driver stands on the other side. The engine never touches the mailbox.
 
+use std::collections::BTreeSet;
 use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -24,8 +25,8 @@ pub(crate) struct Mailbox {
 #[derive(Debug, Default)]
 struct State {
     requests: Vec<Request>,
-    /// The number of calls of `join`.
-    joins: u64,
+    /// The different seeds that the program has passed to `join`.
+    joined: BTreeSet<String>,
     /// Whether `wait_ready` has ever returned.
     has_told_ready: bool,
     /// Whether the program has ever asked for events.
@@ -67,8 +68,9 @@ impl Mailbox {
     pub(crate) fn join(&self, seeds: Vec<Seed>) {
         if !seeds.is_empty() {
             let mut state = self.state();
-            state.joins += 1;
-            let join = Join { seeds, number: state.joins, has_told_ready: state.has_told_ready };
+            state.joined.extend(seeds.iter().map(ToString::to_string));
+            let (joined, has_told_ready) = (state.joined.len(), state.has_told_ready);
+            let join = Join { seeds, joined, has_told_ready };
             self.send(state, Request::Join(join));
         }
     }
@@ -133,8 +135,9 @@ impl Mailbox {
     /// found any state.
     pub(crate) fn wait_ready(&self, timeout: Duration) -> Result<bool, Error> {
         let mut state =
-            self.wait_until(timeout, |State { status, joins, has_told_ready, .. }| {
-                *has_told_ready || status.progress.is_settled && status.progress.joins == *joins
+            self.wait_until(timeout, |State { status, joined, has_told_ready, .. }| {
+                *has_told_ready
+                    || status.progress.is_settled && status.progress.joined == joined.len()
             })?;
         state.has_told_ready = true;
         Ok(state.status.progress.has_state)

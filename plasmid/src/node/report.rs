@@ -12,14 +12,17 @@ use crate::node::{Node, limits};
 
 impl Node {
     /// Returns a message for each current problem: a seed that fails, a file that cannot be
-    /// written, or a mismatch of the cluster name, the secrets or the limits.
+    /// written, keys that are set aside, or a mismatch of the cluster name, the secrets or the
+    /// limits.
     pub fn problems(&self) -> Vec<String> {
         if self.is_forked() {
             return Vec::new();
         }
         let limits = self.limit_disagreements();
         let published = self.mailbox.status(|status| status.problems.list());
-        self.host.file_problem().into_iter().chain(published).chain(limits).collect()
+        let set_aside = self.host.read(plasmid_core::Host::set_aside_problem).ok().flatten();
+        let own = self.host.file_problem().into_iter().chain(set_aside);
+        own.chain(published).chain(limits).collect()
     }
 
     /// Returns a message for each limit on which the live members disagree.

@@ -33,8 +33,8 @@ pub(crate) struct Progress {
     pub(crate) has_state: bool,
     /// Whether every seed has closed the connection without an answer.
     pub(crate) is_rejected: bool,
-    /// The number of calls of `join` that this result takes into account.
-    pub(crate) joins: u64,
+    /// The number of seeds from `join` that this result takes into account.
+    pub(crate) joined: usize,
     /// What the search is waiting for.
     pub(crate) waits_for: String,
 }

@@ -109,8 +109,13 @@ impl Delivery {
             return self.decide(host, round.start, &[]);
         }
         let decided = self.undecided.take().map(|last| (last.start, refused(&last, &round)));
+        decided.map_or(Ok(()), |(start, refused)| self.decide(host, start, &refused))?;
+        if let Some(peer) = self.peer().filter(|_| !round.lacks.iter().any(|it| it.is_shared)) {
+            let peer = (peer, self.peer_generation);
+            host.read(|core| host.receipts().note_shared(core, peer, round.start))?;
+        }
         self.undecided = Some(round);
-        decided.map_or(Ok(()), |(start, refused)| self.decide(host, start, &refused))
+        Ok(())
     }
 
     /// Enters into the peer's receipt that it holds `position`, except for the `refused` subjects.
@@ -122,11 +127,9 @@ impl Delivery {
     ) -> Result<(), Error> {
         self.decided = self.decided.max(position);
         let Some(peer) = self.peer().filter(|_| self.sends) else { return Ok(()) };
+        let peer = (peer, self.peer_generation);
         host.read(|core| {
-            if core.id() != peer && !core.is_visitor(peer) {
-                let (peer, refuses) = ((peer, self.peer_generation), by_writer(core, refused));
-                host.receipts().note_holds(core, peer, position, refuses);
-            }
+            host.receipts().note_holds(core, peer, position, by_writer(core, refused))
         })?;
         host.wake_waiters();
         Ok(())

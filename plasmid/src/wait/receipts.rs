@@ -76,17 +76,37 @@ impl Receipts {
     pub(crate) fn note_holds(
         &mut self,
         host: &Host,
-        (peer, generation): (&[u8], u64),
+        peer: (&[u8], u64),
         holds: Position,
         refuses: Vec<Refused>,
     ) {
+        if let Some(receipt) = self.of_process(host, peer).filter(|it| holds >= it.holds) {
+            (receipt.holds, receipt.refuses) = (holds, refuses);
+        }
+    }
+
+    /// Records that the peer, in this generation, holds the shared keys of a position.
+    pub(crate) fn note_shared(&mut self, host: &Host, peer: (&[u8], u64), position: Position) {
+        if let Some(Receipt { holds, .. }) = self.of_process(host, peer) {
+            holds.writes = holds.writes.max(position.writes);
+            holds.changes = holds.changes.max(position.changes);
+        }
+    }
+
+    /// Returns the receipt of a member in this generation, unless a later one has replaced it.
+    fn of_process(
+        &mut self,
+        host: &Host,
+        (peer, generation): (&[u8], u64),
+    ) -> Option<&mut Receipt> {
+        if host.id() == peer || host.is_visitor(peer) {
+            return None;
+        }
         let receipt = self.entry(host, peer);
         if generation > receipt.generation {
             *receipt = Receipt { generation, brought: receipt.brought, ..Receipt::default() };
         }
-        if generation == receipt.generation && holds >= receipt.holds {
-            (receipt.holds, receipt.refuses) = (holds, refuses);
-        }
+        (generation == receipt.generation).then_some(receipt)
     }
 
     /// Records whether the peer has stored the state of `ticket`, which it holds.

@@ -165,11 +165,21 @@ impl Engine {
         self.must_plan |= self.peers.hurry_round(id);
     }
 
-    /// Handles the question and the receipt that have arrived on a connection, if any.
-    pub(super) fn take_slip(&mut self, id: LinkId, now: Now) -> Result<(), Error> {
-        let pusher = self.links.get_mut(&id).and_then(Link::pusher);
-        let Some(slip) = pusher.map(|pusher| pusher.take_slip()) else { return Ok(()) };
+    /// Handles the question and the receipt that have arrived on a connection, if any. The host
+    /// was at the position `before` when they arrived.
+    pub(super) fn take_slip(
+        &mut self,
+        id: LinkId,
+        before: Position,
+        now: Now,
+    ) -> Result<(), Error> {
+        let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
+        let Some(slip) = link.pusher().map(|pusher| pusher.take_slip()) else { return Ok(()) };
         if let Some(question) = slip.question {
+            if question.is_same {
+                // Equal states are a receipt for both ends.
+                link.delivery_mut().decide(&self.host, before, &[])?;
+            }
             self.on_question(id, question, now)?;
         }
         if let Some(receipt) = slip.receipt {

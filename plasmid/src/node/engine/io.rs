@@ -41,8 +41,8 @@ pub(crate) enum Request {
 #[derive(Debug)]
 pub(crate) struct Join {
     pub(crate) seeds: Vec<Seed>,
-    /// The number of all calls so far.
-    pub(crate) number: u64,
+    /// The number of different seeds in all calls so far.
+    pub(crate) joined: usize,
     /// Whether `wait_ready` has ever returned.
     pub(crate) has_told_ready: bool,
 }

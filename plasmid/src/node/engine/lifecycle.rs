@@ -75,7 +75,11 @@ impl Lifecycle {
 
     /// Records a call of `join`. Returns whether the search starts again.
     pub(super) fn on_join(&mut self, join: &Join, now: Duration) -> bool {
-        (self.progress.joins, self.has_tried_all) = (join.number, false);
+        // A program that repeats its seeds must not keep the search from ending.
+        if std::mem::replace(&mut self.progress.joined, join.joined) == join.joined {
+            return false;
+        }
+        self.has_tried_all = false;
         let restarts = self.search.restart(join.has_told_ready, self.has_met_peer(), now);
         if restarts {
             self.phase = Phase::Starting;
@@ -89,14 +93,14 @@ impl Lifecycle {
             facts.map_or((self.phase, String::new()), |facts| self.search.decide(facts, now));
         let has_tried_enough =
             facts.is_none_or(|it| it.pending_seed.is_none() || it.has_remote_seed);
-        let Progress { has_met_peer, is_joined, has_state, joins, .. } = self.progress;
+        let Progress { has_met_peer, is_joined, has_state, joined, .. } = self.progress;
         let progress = Progress {
             has_met_peer,
             is_joined: is_joined || has_met_peer && (phase.is_settled() || has_tried_enough),
             is_settled: phase.is_settled(),
             has_state: has_state || self.search.has_synced(),
             is_rejected: facts.is_some_and(|facts| facts.is_rejected),
-            joins,
+            joined,
             waits_for,
         };
         (phase, progress)

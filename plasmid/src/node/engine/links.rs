@@ -13,6 +13,7 @@ use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose};
 use crate::sys::net::MAX_INBOUND;
 use crate::wait::delivery::Arrivals;
+use crate::wait::receipts::Position;
 
 /// The time limit for establishing a TCP connection.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -118,7 +119,8 @@ impl Engine {
     pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
-        let (rounds, ends) = (link.rounds(), link.ends);
+        let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());
+        let before = self.host.read(|host| Position::of(host, ticket))?;
         let received = link.receive(bytes);
         let arrivals = link.take_arrivals();
         let held = link.delivery().held_generation.filter(|_| !self.lifecycle.has_met_peer());
@@ -146,7 +148,7 @@ impl Engine {
         }
         self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);
         self.must_plan |= !self.lifecycle.is_running();
-        self.take_slip(id, now)
+        self.take_slip(id, before, now)
     }
 
     /// Records that valid bytes have arrived, which end a message or not.

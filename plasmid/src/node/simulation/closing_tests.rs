@@ -113,6 +113,23 @@ fn a_cluster_that_ends_gives_no_warning() {
 }
 
 #[test]
+fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
+    with_seeds(60, |seed| {
+        let mut cluster = machine(&[MEMBER, WRITER]);
+        cluster.set_flag(WRITER, "flag");
+        cluster.advance(SECOND / 500);
+        cluster.stop(MEMBER);
+        // A write that the member has yet to receive makes the two states differ.
+        cluster.advance(Duration::from_micros(seed * 20));
+        if seed % 2 == 0 {
+            cluster.host(WRITER).expect("a node").set("load", "1").expect("an open host");
+        }
+        assert_eq!(cluster.ending(MEMBER, Duration::ZERO).1, [""; 0]);
+        assert_eq!(loss(&mut cluster, WRITER), None, "SEED={seed}");
+    });
+}
+
+#[test]
 fn a_refusal_is_a_warning_that_names_the_member_and_the_limit() {
     let mut cluster = machine(&[MEMBER]);
     cluster.nodes[MEMBER].config.limits.value_bytes = 1000;

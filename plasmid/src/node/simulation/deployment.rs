@@ -26,6 +26,9 @@ pub(super) const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The limit `value_bytes` of the workers. A script can have a higher one.
 pub(super) const VALUE_BYTES: usize = 1000;
 
+/// The number of deletes that the nodes remember.
+pub(super) const REMEMBERED: usize = 8;
+
 type Step = fn(&mut Deployment);
 
 pub(super) struct Deployment {
@@ -46,6 +49,7 @@ impl Deployment {
     /// Starts up to three pods at once.
     pub(super) fn new(seed: u64) -> Self {
         let mut cluster = Cluster::switched_off(MACHINES, SLOTS, seed);
+        cluster.nodes.iter_mut().for_each(|node| node.config.remembered = REMEMBERED);
         let (workers, pods) = (cluster.rng.usize(1..SLOTS), cluster.rng.usize(1..=3));
         let steps = vec![format!("SEED={seed}, {pods} pods with {workers} workers")];
         let (flags, deleted) = (Vec::new(), Vec::new());
@@ -69,7 +73,7 @@ impl Deployment {
 
     /// Takes a random step, and checks that all nodes then agree and have all flags.
     pub(super) fn step(&mut self) {
-        let steps: [(&str, Step); 13] = [
+        let steps: [(&str, Step); 14] = [
             ("rolling update", Self::roll),
             ("reload", Self::reload),
             ("scale out", Self::scale_out),
@@ -83,6 +87,7 @@ impl Deployment {
             ("command", Self::run_command),
             ("join", Self::join_silent_seed),
             ("restart alone", Self::restart_alone),
+            ("old state returns", Self::return_old_state),
         ];
         let (name, step) = steps[self.cluster.rng.usize(..steps.len())];
         self.steps.push(name.into());
@@ -99,8 +104,9 @@ impl Deployment {
         self.cluster.run_until(120 * SECOND, has_converged);
         self.check(self.cluster.problem());
         self.cluster.running().into_iter().for_each(|at| self.check(self.missing_flag(at)));
-        let witness = self.cluster.running()[0];
-        let undead = self.deleted.iter().find(|flag| self.cluster.has_flag(witness, flag));
+        let running = self.cluster.running();
+        let exists = |flag: &&String| running.iter().any(|at| self.cluster.has_flag(*at, flag));
+        let undead = self.deleted.iter().find(exists);
         self.check(undead.map(|flag| format!("{flag} exists after its delete")));
         // Let the connections recover from the faults.
         self.cluster.advance(15 * SECOND);

@@ -269,3 +269,21 @@ fn a_node_with_a_slow_disk_stores_its_new_id_before_it_is_ready() {
     cluster.advance(10 * SECOND);
     assert_eq!(cluster.member_state(0, 1), Some(plasmid_core::MemberState::Failed));
 }
+
+#[test]
+fn a_program_that_repeats_join_gets_ready() {
+    let mut cluster = with_old_node();
+    cluster.power_off(0);
+    cluster.power_off(1);
+    cluster.start(2);
+    cluster.set_flag(2, "saved");
+    for _ in 0..10 {
+        cluster.join(2, 0);
+        cluster.advance(SECOND);
+    }
+    // The engine has yet to see this call.
+    cluster
+        .mailbox(2)
+        .join(vec![Seed::Address((cluster.network.machines[0].ip, FIRST_PORT).into())]);
+    assert!(cluster.answer(2).is_some(), "{:?}", cluster.progress(2));
+}

@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::node::engine::Purpose;
 use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::deployment::{
-    Deployment, MACHINES, READY_TIMEOUT, SLOTS, VALUE_BYTES,
+    Deployment, MACHINES, READY_TIMEOUT, REMEMBERED, SLOTS, VALUE_BYTES,
 };
 use crate::node::simulation::disk::MemoryDir;
 
@@ -142,6 +142,46 @@ impl Deployment {
         self.cluster.advance(SECOND);
         let is_settled = self.cluster.progress(at).is_settled;
         self.check((!is_settled).then(|| format!("node {at} is no longer ready")));
+    }
+
+    /// Cuts a member off, or stops it. It returns with a flag whose delete all have forgotten, and
+    /// with a write that only it has.
+    pub(super) fn return_old_state(&mut self) {
+        let (dead, machine) = (self.new_flag(), self.free_machine());
+        let (worker, offline) = (self.cluster.running()[0], format!("offline-{dead}"));
+        self.cluster.set_flag(worker, &dead);
+        self.converge();
+        let at = self.start_as(machine, true, |node| node.dir = Some(MemoryDir::default()));
+        self.wait_ready(&[at]);
+        self.cut_off(machine);
+        self.cluster.set_flag(at, &offline);
+        if self.cluster.rng.bool() {
+            self.cluster.close_node(at);
+        }
+        let others: Vec<usize> =
+            self.cluster.running().into_iter().filter(|it| *it != at).collect();
+        let deleter = self.cluster.rng.choice(others).expect("a worker");
+        for key in [dead.clone()].into_iter().chain((0..=REMEMBERED).map(|n| format!("{dead}{n}")))
+        {
+            self.cluster.host(deleter).expect("a worker").shared().delete(key).expect("a host");
+            self.cluster.wake(deleter);
+            self.cluster.advance(SECOND / 100);
+        }
+        self.cluster.advance(20 * SECOND);
+        self.cluster.network.heal();
+        if self.cluster.host(at).is_none() {
+            self.add_fault();
+            self.cluster.start(at);
+        }
+        self.deleted.push(dead.clone());
+        self.converge();
+        self.check((!self.cluster.has_flag(worker, &offline)).then(|| "a write is lost".into()));
+        let host = self.cluster.host(at).expect("a member");
+        let problem = host.read(Host::set_aside_problem).expect("an open host");
+        let is_set_aside = problem.is_some_and(|text| text.contains(&dead));
+        self.check((!is_set_aside).then(|| format!("{dead} is not set aside")));
+        self.flags.push(offline);
+        self.stop(&[at]);
     }
 
     /// Restarts a member from its data directory while it is cut off. It is ready within ten
