@@ -1107,8 +1107,8 @@ class SharedMap(MutableMapping[T, T]):
     A host that starts without a file has no shared keys until it has gossiped. So do not write
     defaults at startup: they would replace the cluster's values. Use `get(key, default)` instead.
 
-    A deleted key can come back only if a host that missed the delete returns after 65,536 newer
-    deletes.
+    A host that returns with a value whose delete it has missed hides that value. See "Old state" in
+    docs/keys.md.
     """
 
     @property
