@@ -1,7 +1,7 @@
 //! Notifications that a host has unread changes.
 
 use std::future::poll_fn;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::task::{self, Poll};
 use std::time::Duration;
 
@@ -64,7 +64,7 @@ impl Host {
         listeners.add(Arc::downgrade(&waker));
         // Start signalled, so that the caller reads the existing state.
         waker.wake();
-        Ok(News { host: self.clone(), waker })
+        Ok(News { host: self.clone(), waker, end: OnceLock::new() })
     }
 }
 
@@ -84,6 +84,8 @@ impl Host {
 pub struct News {
     host: Host,
     waker: Arc<Waker>,
+    /// The error that a wait has returned. It stays, although a closing node signals its end later.
+    end: OnceLock<Error>,
 }
 
 impl News {
@@ -153,9 +155,11 @@ impl News {
         self.waker.wait(left, until_signal, || {
             // A forked child shares the pipe, and must not consume its parent's wakeups.
             self.host.check_process()?;
-            let is_news = self.waker.take();
+            // In this order, so that the last changes are signalled before the end.
+            let (open, is_news) = (self.host.check_open(), self.waker.take());
+            self.end.get().cloned().map_or(Ok(()), Err)?;
             if !is_news {
-                self.host.check_open()?;
+                open.map_err(|error| self.end.get_or_init(|| error).clone())?;
             }
             Ok(is_news)
         })
@@ -194,5 +198,21 @@ impl std::os::fd::AsFd for News {
 impl std::os::fd::AsRawFd for News {
     fn as_raw_fd(&self) -> std::os::fd::RawFd {
         self.waker.flag.descriptor().as_raw_fd()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_handle_that_has_reported_the_end_stays_closed() {
+        let host = Host::new("a", crate::Config::default()).unwrap();
+        let news = host.news().unwrap();
+        host.close().unwrap();
+        assert_eq!(news.wait(None), Ok(true));
+        assert_eq!(news.wait(None), Err(Error::Closed));
+        host.lock().changes.wake();
+        assert_eq!(news.wait(None), Err(Error::Closed));
     }
 }
