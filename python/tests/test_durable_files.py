@@ -122,7 +122,12 @@ time.sleep(1)  # for the node to connect to its peer
 resource.setrlimit(resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
 peer.kill()
 wait_for("failed")
-print(any("cannot write" in problem for problem in node.report()["problems"]), flush=True)
+# Another thread writes the card with that verdict.
+has_problem = lambda: any("cannot write" in problem for problem in node.report()["problems"])
+end = time.monotonic() + 20
+while not has_problem() and time.monotonic() < end:
+    time.sleep(0.02)
+print(has_problem(), flush=True)
 os._exit(0)
 """
     assert run(code, tmp_path) == "True\n"

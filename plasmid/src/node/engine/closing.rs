@@ -55,9 +55,19 @@ impl Engine {
             return Ok(Duration::MAX);
         };
         let Answers { confirmed, objections, unanswered, .. } = waiting.answers()?;
-        let is_answered = confirmed >= waiting.tally()?.needed
+        let is_confirmed = confirmed >= waiting.tally()?.needed;
+        if is_confirmed && self.host.query(|host, receipts| receipts.is_last_holder(host))? {
+            // A peer that has gone has brought a write after the question.
+            if let Some(hand_over) = self.lifecycle.hand_over() {
+                hand_over.waiting = Some(self.host.begin_wait(Goal::new(Quorum::Unsuspected)));
+            }
+            self.seek_receipts(now)?;
+            return self.continue_hand_over(now);
+        }
+        let is_answered = is_confirmed
             || unanswered.is_empty() && !objections.is_empty()
-            || self.host.read(plasmid_core::Host::others_alive)? == 0;
+            || self.host.read(plasmid_core::Host::others_alive)? == 0
+            || self.silent_member()?.is_none();
         let facts = self.closing_facts(is_answered)?;
         let Some(hand_over) = self.lifecycle.hand_over() else { return Ok(Duration::MAX) };
         let deadline = hand_over.deadline(&facts, now.uptime);
@@ -136,7 +146,7 @@ impl Engine {
                 one.id() != host.id()
                     && one.status() == Status::Present
                     && one.member_state() != MemberState::Stopped
-                    && !book.refuses(one.id())
+                    && (!book.refuses(one.id()) || self.peers.linked.contains(one.id()))
             });
             member.map(|member| format!("'{}'", member.id().escape_ascii()))
         })?;

@@ -130,6 +130,25 @@ fn the_last_node_does_not_warn_of_a_write_that_a_peer_had_when_it_left() {
 }
 
 #[test]
+fn writers_that_close_together_hand_all_writes_to_the_member_that_stays() {
+    with_seeds(100, |seed| {
+        let mut cluster = Cluster::switched_off(2, 2, seed);
+        (0..4).for_each(|at| cluster.start(at));
+        let mut cluster = cluster.settle();
+        for at in 1..4 {
+            cluster.set_flag(at, &format!("done-{at}"));
+            cluster.stop(at);
+            let pause = cluster.rng.u64(..400);
+            cluster.advance(Duration::from_micros(pause));
+        }
+        for at in 1..4 {
+            assert_eq!(cluster.ending(at, Duration::ZERO).1, [""; 0], "SEED={seed}");
+        }
+        assert!((1..4).all(|at| cluster.has_flag(MEMBER, &format!("done-{at}"))), "SEED={seed}");
+    });
+}
+
+#[test]
 fn a_refusal_is_a_warning_that_names_the_member_and_the_limit() {
     let mut cluster = machine(&[MEMBER]);
     cluster.nodes[MEMBER].config.limits.value_bytes = 1000;
