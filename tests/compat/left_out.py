@@ -50,6 +50,13 @@ JAVASCRIPT = {
     ),
 }
 
+# In the Rust crates, by the name that Cargo prints.
+RUST = {
+    "keys::all_names_the_member_that_has_not_confirmed": (
+        "pins a wrong result: that a member which does not listen never confirms a write"
+    ),
+}
+
 # In go/.
 GO = {
     "TestRecordings": BYTES,

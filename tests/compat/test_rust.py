@@ -3,6 +3,7 @@
 import re
 import shutil
 
+import left_out
 import pytest
 import rust_api
 from commands import ROOT, TODAYS_COMMAND, run
@@ -23,9 +24,11 @@ def test_examples_and_tests_pass(release):
     workspace = release.mixed / "rust"
     # Cargo would set this variable only if the package of the command still had its own program.
     settings = CARGO_SETTINGS | {"CARGO_BIN_EXE_plasmid": str(TODAYS_COMMAND)}
-    printed = run("cargo", "test", "--no-fail-fast", cwd=workspace, env=settings)
+    skipped = ["--exact", *(f"--skip={name}" for name in left_out.RUST)]
+    printed = run("cargo", "test", "--no-fail-fast", "--", *skipped, cwd=workspace, env=settings)
     sources = "".join(source.read_text() for source in workspace.glob("**/*.rs"))
     expected = sources.count("#[test]") - sources.count("#[cfg(windows)]\n#[test]")
+    expected -= sum(f"fn {name.split('::')[-1]}(" in sources for name in left_out.RUST)
     assert sum(map(int, re.findall(r"(\d+) passed", printed))) == expected > 0
 
 

@@ -9,7 +9,7 @@ enum Stage {
     Decoded,
     /// The answer will be created from this view.
     Applied(Applied, Box<View>),
-    Answered(Answer),
+    Answered(Box<Answer>),
 }
 
 impl World {
@@ -36,7 +36,7 @@ impl World {
                         proceed(Stage::Applied(host.apply(&message), host.view().clone().into()));
                     }
                     Stage::Applied(applied, view) => {
-                        proceed(Stage::Answered(view.answer(&message, applied, &terms)));
+                        proceed(Stage::Answered(view.answer(&message, applied, &terms).into()));
                     }
                     Stage::Answered(answer) => {
                         host.learn(&message, &answer);

@@ -63,20 +63,21 @@ enum State {
     #[default]
     Idle,
     AwaitsReceipt,
-    AwaitsRound,
-    /// The round is over, so the same question can get another answer.
-    HasCompared,
+    /// The states differ. After a round, the same question can get another answer.
+    Differs,
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Asking {
     last: Option<Asked>,
     state: State,
+    /// Whether a round has ended since the question. It can end before the receipt is read.
+    has_compared: bool,
 }
 
 impl Asking {
-    pub(super) const fn is_busy(&self) -> bool {
-        matches!(self.state, State::AwaitsReceipt | State::AwaitsRound)
+    pub(super) fn is_busy(&self) -> bool {
+        self.state == State::AwaitsReceipt || self.awaits_round()
     }
 
     /// The ticket of the last question.
@@ -102,7 +103,7 @@ impl Asking {
         question.members.clone_from(&wish.members);
         wish.ticket = position.ticket;
         self.last = Some(Asked { number: question.number, wish, position, held });
-        self.state = State::AwaitsReceipt;
+        (self.state, self.has_compared) = (State::AwaitsReceipt, false);
         Some(question)
     }
 
@@ -111,22 +112,47 @@ impl Asking {
         let asked = self.last.clone().filter(|last| last.number == number)?;
         if self.state == State::AwaitsReceipt {
             let needs_round = asked.wish.wants_round && !is_same;
-            self.state = if needs_round { State::AwaitsRound } else { State::Idle };
+            self.state = if needs_round { State::Differs } else { State::Idle };
         }
         Some(asked)
     }
 
     pub(super) fn awaits_round(&self) -> bool {
-        self.state == State::AwaitsRound
+        self.state == State::Differs && !self.has_compared
     }
 
     pub(super) const fn on_round_requested(&mut self) {
-        self.state = State::AwaitsRound;
+        (self.state, self.has_compared) = (State::Differs, false);
     }
 
-    pub(super) fn on_round_completed(&mut self) {
-        if self.awaits_round() {
-            self.state = State::HasCompared;
+    pub(super) const fn on_round_completed(&mut self) {
+        self.has_compared = true;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ask(asking: &mut Asking) -> Option<Question> {
+        let wish = Wish { ticket: 1, wants_round: true, ..Wish::default() };
+        asking.ask(wish, Position { ticket: 1, ..Position::default() }, Position::default())
+    }
+
+    #[test]
+    fn a_question_is_repeated_after_its_receipt_and_a_round_in_either_order() {
+        for is_round_first in [false, true] {
+            let mut asking = Asking::default();
+            let number = ask(&mut asking).expect("the first question").number;
+            for is_round in [is_round_first, !is_round_first] {
+                assert!(ask(&mut asking).is_none());
+                if is_round {
+                    asking.on_round_completed();
+                } else {
+                    asking.on_receipt(number, false);
+                }
+            }
+            assert!(ask(&mut asking).is_some(), "round first: {is_round_first}");
         }
     }
 }
