@@ -207,9 +207,9 @@ mod tests {
 
     #[test]
     fn a_handle_that_has_reported_the_end_stays_closed() {
-        let host = Host::new("a", crate::Config::default()).unwrap();
-        let news = host.news().unwrap();
-        host.close().unwrap();
+        let host = Host::new("a", crate::Config::default()).expect("a host");
+        let news = host.news().expect("a notifier");
+        host.close().expect("a host without a file");
         assert_eq!(news.wait(None), Ok(true));
         assert_eq!(news.wait(None), Err(Error::Closed));
         host.lock().changes.wake();
