@@ -1,12 +1,14 @@
 //! Decides what a message says about the [ledger](crate::replica::ledger).
 //!
 //! A host may take spans only if it lacks none of the sender's permanent values. The responder's
-//! comparison shows that for both directions.
+//! comparison shows that for both directions, and so does a question that finds equal states.
 
 use alloc::vec::Vec;
+use core::iter;
 
 use crate::exchange::compare::{Comparison, Coverage};
 use crate::exchange::terms::Terms;
+use crate::replica::state::State;
 use crate::replica::view::View;
 use crate::wire::ledger::{MAX_LINE_LEN, Objection, Outline, Page, put_ledger, put_objections};
 use crate::wire::message::{Kind, Message, Writer};
@@ -95,6 +97,18 @@ impl View {
         message.kind == Kind::SynAck
             && self.ledger.heard.is_none()
             && message.ledger().is_some_and(|(theirs, _)| theirs != self.ledger.spans.outline())
+    }
+}
+
+impl State {
+    /// Appends the newest span of this process to a push with a question. A peer with the same state
+    /// takes it, so a confirmed delete does not depend on a later round.
+    pub(crate) fn put_own_span(&self, out: &mut Writer) {
+        let is_sure = self.remembered.ahead_len() == 0 && !self.id().starts_with(VISITOR_PREFIX);
+        if let Some(own) = self.ledger.own.filter(|_| is_sure && self.shares_ledger()) {
+            let page = Page { forgotten: self.ledger.forgotten, nonce: 0, spans: iter::once(own) };
+            put_ledger(out, PAGE_LEN, self.ledger.spans.outline(), Some(page));
+        }
     }
 }
 

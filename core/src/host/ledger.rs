@@ -4,6 +4,7 @@ use alloc::string::String;
 
 use crate::exchange::answer::Answer;
 use crate::host::Host;
+use crate::push::section::Push;
 use crate::wire::ledger::{Objection, Span};
 use crate::wire::message::{Kind, Message};
 
@@ -53,10 +54,13 @@ impl Host {
         let may_take = match message.kind {
             Kind::Syn => answer.learned.lacks_no_shared_key,
             Kind::SynAck => page.nonce == self.state.nonce,
-            Kind::Ack => false,
+            Kind::Ack => answer.push.as_ref().is_some_and(Push::has_found_same_state),
         };
         if may_take {
             self.state.inherit_ledger(page.forgotten, Span::all(page.spans));
+        }
+        // A push must stay cheap. The next tick or round settles its one span.
+        if may_take && message.kind != Kind::Ack {
             self.state.settle_ledger();
         }
     }

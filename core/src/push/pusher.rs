@@ -269,6 +269,9 @@ impl Pusher {
         }
         push.put(&mut out);
         push.slip.iter().for_each(|slip| slip.put(&mut out, view));
+        if push.slip.as_ref().is_some_and(|slip| slip.question.is_some()) {
+            host.state.put_own_span(&mut out);
+        }
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());

@@ -97,6 +97,11 @@ impl Features {
 }
 
 impl Push {
+    /// Whether this received push has a question, and the two hosts had the same state.
+    pub(crate) fn has_found_same_state(&self) -> bool {
+        self.slip.as_ref().and_then(|slip| slip.question.as_ref()).is_some_and(|it| it.is_same)
+    }
+
     /// Reads the section of a message. Returns `None` if the message is not a push.
     pub(crate) fn of(message: &Message<'_>) -> Result<Option<Self>, Error> {
         let Some(body) = body(message, tag::PUSH) else {

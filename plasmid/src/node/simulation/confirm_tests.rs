@@ -179,3 +179,54 @@ fn all_members_of_a_large_cluster_confirm_to_the_command() {
     let (result, time) = command(&mut cluster, "sale", 8, true);
     assert!(result == Ok(80) && time < SECOND, "{result:?} {time:?}");
 }
+
+#[test]
+fn a_confirmed_delete_outlives_its_writer_although_the_ledgers_overflow() {
+    let keys = || (0..8400).map(|n| format!("key-{n}"));
+    let mut cluster = cluster(3, |cluster| {
+        cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 8300);
+        cluster.nodes[2].dir = Some(MemoryDir::default());
+    });
+    cluster.set_flag(0, "revoked");
+    cluster.advance(SECOND);
+    cluster.close_node(2);
+    let host = cluster.host(0).expect("a node").clone();
+    keys().try_for_each(|key| host.shared().set(key, "").map(drop)).expect("small writes");
+    assert_eq!(confirm(&mut cluster, 0, 8, Some(1)).0, Ok(1));
+    for key in ["revoked".to_owned()].into_iter().chain(keys()) {
+        host.shared().delete(&key).expect("a write");
+        if key == "revoked" || key == "key-4000" {
+            cluster.wake(0);
+            cluster.advance(SECOND / 200);
+        }
+    }
+    assert_eq!(confirm(&mut cluster, 0, 8, Some(1)).0, Ok(1));
+    cluster.exit(0);
+    cluster.network.records = Some(vec![1]);
+    cluster.start(2);
+    cluster.advance(10 * SECOND);
+    assert!(cluster.has_flag(2, "rules"));
+    assert!(!cluster.has_flag(1, "revoked") && !cluster.has_flag(2, "revoked"));
+}
+
+#[test]
+fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
+    let mut cluster = cluster(3, |cluster| {
+        cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 2);
+        cluster.nodes[1].config.limits.value_bytes = 100;
+        cluster.nodes[1].dir = Some(MemoryDir::default());
+    });
+    cluster.write_flag(0, "large", 5000);
+    let host = cluster.host(0).expect("a node").clone();
+    for key in (0..8).map(|n| format!("key-{n}")) {
+        cluster.set_flag(0, &key);
+        cluster.advance(SECOND / 100);
+        host.shared().delete(&key).expect("a write");
+    }
+    assert!(refusal(confirm(&mut cluster, 0, 8, Some(2))).contains("refuses 'large'"));
+    cluster.close_node(1);
+    cluster.nodes[1].config.limits.value_bytes = 10_000;
+    cluster.start(1);
+    cluster.advance(10 * SECOND);
+    assert!((0..3).all(|at| cluster.has_flag(at, "large")));
+}
