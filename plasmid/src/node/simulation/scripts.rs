@@ -133,15 +133,16 @@ impl Deployment {
         self.stop(&[hidden]);
     }
 
-    /// Gives a worker a seed that never answers. It stays ready, also for a newcomer.
+    /// Gives the workers a seed that never answers. They stay ready, also for a newcomer.
     pub(super) fn join_silent_seed(&mut self) {
-        let (machine, pod) = (self.free_machine(), self.random_pod());
+        let (machine, workers) = (self.free_machine(), self.cluster.running());
         (machine * SLOTS..(machine + 1) * SLOTS).for_each(|at| self.cluster.power_off(at));
-        let at = self.processes(pod)[0];
-        self.cluster.join(at, machine);
-        self.cluster.advance(SECOND);
-        let is_settled = self.cluster.progress(at).is_settled;
-        self.check((!is_settled).then(|| format!("node {at} is no longer ready")));
+        workers.iter().for_each(|at| self.cluster.join(*at, machine));
+        for pause in [SECOND / 10_000, SECOND] {
+            self.cluster.advance(pause);
+            let unready = workers.iter().find(|at| !self.cluster.progress(**at).is_settled);
+            self.check(unready.map(|at| format!("node {at} is no longer ready")));
+        }
     }
 
     /// Cuts a member off, or stops it. It returns with a flag whose delete all have forgotten, and
