@@ -104,7 +104,7 @@ impl State {
     /// Appends the newest span of this process to a push with a question. A peer with the same
     /// state takes it, so a confirmed delete does not depend on a later round.
     pub(crate) fn put_own_span(&self, out: &mut Writer) {
-        let is_sure = self.remembered.ahead_len() == 0 && !self.id().starts_with(VISITOR_PREFIX);
+        let is_sure = self.remembered.ahead_len() == 0;
         if let Some(own) = self.ledger.own.filter(|_| is_sure && self.shares_ledger()) {
             let page = Page { forgotten: self.ledger.forgotten, nonce: 0, spans: iter::once(own) };
             put_ledger(out, PAGE_LEN, self.ledger.spans.outline(), Some(page));

@@ -130,4 +130,6 @@ pub(crate) struct OwnWrites {
     /// knows all its writes in between, and no further one will be there.
     pub(crate) steady: (u64, u64),
     pub(crate) writer: ShortId,
+    /// An upper bound on the number of its values that are newer than its span.
+    pub(crate) uncovered: u32,
 }

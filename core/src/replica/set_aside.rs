@@ -17,6 +17,10 @@ use crate::wire::short::{ShortId, short_id};
 /// A step of the clock by more than an hour can be a jump over the writes of an earlier process.
 const JUMP: u64 = 3_600_000 << HASH_BITS;
 
+/// A process covers its values with a span when it has this many without one. After its end, each
+/// would need a span of its own, and a large import would not fit into the ledger.
+const MAX_UNCOVERED: u32 = 64;
+
 impl View {
     /// Whether the ledger belongs in messages and files. A node shares it from the start, because
     /// all members can be replaced between a delete and the time when it is forgotten.
@@ -73,19 +77,41 @@ impl State {
         &mut self.own_writes
     }
 
-    /// Records that a newer write has replaced the permanent value of `key` with this version.
-    pub(super) fn note_replaced(&mut self, key: ShortId, writer: ShortId, version: u64) {
-        let (own, ledger) = (self.own_writes, &mut self.view_mut().ledger);
-        let span = Span { key, writer, from: version, to: version };
-        if writer != own.writer || !(own.steady.0..own.steady.1).contains(&version) {
-            return ledger.add(span);
+    /// Records what the stored write with this version means for the ledger.
+    #[inline]
+    pub(super) fn note_succession(&mut self, key: ShortId, version: u64, found: Succession) {
+        if let Some((writer, version)) = found.replaced {
+            self.note_replaced(key, writer, version);
         }
-        let span = Span { key: 0, from: own.steady.0, ..span };
+        let own = &mut self.own_writes;
+        own.uncovered = own.uncovered.saturating_add(found.adds_uncovered.into());
+        if found.adds_uncovered && own.uncovered >= MAX_UNCOVERED && own.steady.0 < own.steady.1 {
+            let newest = version.min(own.steady.1 - 1);
+            own.uncovered = 0;
+            self.cover_own(newest);
+        }
+    }
+
+    /// Records that a newer write has replaced the permanent value of `key` with this version.
+    fn note_replaced(&mut self, key: ShortId, writer: ShortId, version: u64) {
+        let own = self.own_writes;
+        if writer == own.writer && (own.steady.0..own.steady.1).contains(&version) {
+            self.cover_own(version);
+        } else {
+            self.view_mut().ledger.add(Span { key, writer, from: version, to: version });
+        }
+    }
+
+    /// Extends the span of this process to a version in its steady time.
+    fn cover_own(&mut self, to: u64) {
+        let OwnWrites { writer, steady: (from, _), .. } = self.own_writes;
+        let ledger = &mut self.view_mut().ledger;
         match &mut ledger.own {
-            Some(held) if (held.writer, held.from) == (writer, span.from) => {
-                held.to = held.to.max(version);
+            Some(held) if (held.writer, held.from) == (writer, from) => held.to = held.to.max(to),
+            held => {
+                let earlier = held.replace(Span { key: 0, writer, from, to });
+                earlier.into_iter().for_each(|earlier| ledger.add(earlier));
             }
-            held => held.replace(span).into_iter().for_each(|earlier| ledger.add(earlier)),
         }
     }
 
@@ -120,6 +146,15 @@ impl State {
     }
 }
 
+/// What a write means for the ledger.
+#[derive(Clone, Copy)]
+pub(super) struct Succession {
+    /// The writer and the version of a value whose replacement the ledger must record.
+    replaced: Option<(ShortId, u64)>,
+    /// Whether this process now has one more value that its span does not cover.
+    adds_uncovered: bool,
+}
+
 /// A write that is about to be stored.
 #[derive(Clone, Copy)]
 pub(super) struct Successor<'a> {
@@ -127,6 +162,8 @@ pub(super) struct Successor<'a> {
     write: &'a SharedValue<'a>,
     /// If this host is the writer: its short id, and since when its clock has run steadily.
     own: Option<(ShortId, u64)>,
+    /// The end of this process's span.
+    covered: u64,
     cluster: u64,
 }
 
@@ -135,25 +172,27 @@ impl<'a> Successor<'a> {
     pub(super) fn new(state: &State, version: u64, write: &'a SharedValue<'a>) -> Self {
         let is_own = write.writer == state.id();
         let own = is_own.then(|| (state.own_short(), state.own_writes.steady.0));
-        Successor { version, write, own, cluster: state.cluster }
+        let covered = state.ledger.own.map_or(0, |span| span.to);
+        Successor { version, write, own, covered, cluster: state.cluster }
     }
 
-    /// Returns the writer and the version of `held`, if the ledger must record its replacement.
+    /// Compares the write with `held`, which it replaces.
     ///
-    /// It need not if a process overwrites its own value. The span that will cover the new value
-    /// covers the old one too.
+    /// The ledger need not record that a process overwrites its own value. The span that will cover
+    /// the new value covers the old one too.
     #[inline]
-    pub(super) fn replaces(&self, held: &Replica) -> Option<(ShortId, u64)> {
-        let version = held.max_version;
-        let old = held.shared().filter(|old| old.is_permanent() && held.withheld.is_none())?;
-        let is_same_writer = old.writer == self.write.writer;
-        let is_renewal = is_same_writer
-            && self.write.is_permanent()
-            && self.own.is_none_or(|(_, since)| since <= version);
-        if is_renewal || self.version <= version {
-            return None;
-        }
-        let own = self.own.filter(|_| is_same_writer);
-        Some((own.map_or_else(|| short_id(self.cluster, old.writer), |own| own.0), version))
+    pub(super) fn follows(&self, held: &Replica) -> Succession {
+        let (version, is_permanent) = (held.max_version, self.write.is_permanent());
+        let old = held.shared().filter(|old| old.is_permanent() && held.withheld.is_none());
+        let is_same_writer = old.as_ref().is_some_and(|old| old.writer == self.write.writer);
+        let is_renewal =
+            is_same_writer && is_permanent && self.own.is_none_or(|(_, since)| since <= version);
+        let replaced = old.filter(|_| !is_renewal && self.version > version).map(|old| {
+            let own = self.own.filter(|_| is_same_writer);
+            (own.map_or_else(|| short_id(self.cluster, old.writer), |own| own.0), version)
+        });
+        let is_new = self.own.is_some_and(|(_, since)| (1..=self.version).contains(&since));
+        let was_uncovered = is_renewal && version > self.covered;
+        Succession { replaced, adds_uncovered: is_new && is_permanent && !was_uncovered }
     }
 }

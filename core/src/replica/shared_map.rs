@@ -130,19 +130,16 @@ impl State {
     ) {
         let successor = Successor::new(self, entry.version, write);
         let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
-            let replaced = successor.replaces(copy);
+            let found = successor.follows(copy);
             copy.set_shared_entry(entry, settings.hasher);
             copy.withheld = withheld;
-            replaced
+            found
         };
-        match self.change(short, hold) {
-            Some(Some((writer, version))) => self.note_replaced(short, writer, version),
-            Some(None) => {}
-            None => {
-                self.insert(short, Replica::new_shared(key));
-                self.change(short, hold);
-            }
-        }
+        let found = self.change(short, hold).or_else(|| {
+            self.insert(short, Replica::new_shared(key));
+            self.change(short, hold)
+        });
+        found.into_iter().for_each(|found| self.note_succession(short, entry.version, found));
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if self.clock.is_none() {
             self.note_expiries();

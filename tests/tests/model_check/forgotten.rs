@@ -34,7 +34,7 @@ fn counterexample(model: Forgotten, rule: Rule) -> String {
 fn no_deleted_key_returns_and_no_live_key_is_set_aside() {
     let deep = DEEP.into_iter().filter(|_| depth() >= 1);
     let states = explore_all([TWO, THREE].into_iter().chain(deep), trace);
-    assert!(states >= 80_000, "only {states} states");
+    assert!(states >= 170_000, "only {states} states");
 }
 
 #[test]

@@ -210,6 +210,33 @@ fn a_confirmed_delete_outlives_its_writer_although_the_ledgers_overflow() {
 }
 
 #[test]
+fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
+    let keys = || (0..8400).map(|n| format!("key-{n}"));
+    let mut cluster = cluster(2, |cluster| {
+        cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 100);
+        cluster.nodes[1].dir = Some(MemoryDir::default());
+    });
+    let node = &mut cluster.nodes[2];
+    node.id = [Host::VISITOR_PREFIX, b"import"].concat();
+    (node.purpose, node.port) = (Purpose::Delivery, None);
+    cluster.start(2);
+    cluster.advance(SECOND / 50);
+    for key in keys() {
+        cluster.set_flag(2, &key);
+        cluster.advance(SECOND / 100_000);
+    }
+    assert_eq!(confirm(&mut cluster, 2, 8, None).0, Ok(2));
+    cluster.exit(2);
+    cluster.close_node(1);
+    let host = cluster.host(0).expect("a node").clone();
+    keys().try_for_each(|key| host.shared().delete(key).map(drop)).expect("small writes");
+    cluster.start(1);
+    cluster.advance(10 * SECOND);
+    assert!(cluster.has_flag(0, "rules") && cluster.has_flag(1, "rules"));
+    assert_eq!(keys().find(|key| cluster.has_flag(0, key) || cluster.has_flag(1, key)), None);
+}
+
+#[test]
 fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
     let mut cluster = cluster(3, |cluster| {
         cluster.nodes.iter_mut().for_each(|node| node.config.remembered = 2);

@@ -27,6 +27,7 @@ pub(crate) enum Rule {
 pub(crate) enum Action {
     Write(Write),
     Forget { at: u8, key: u8 },
+    Cover { at: u8 },
     Send { from: u8, to: u8, key: u8 },
     Vouch { from: u8, to: u8 },
 }
@@ -47,6 +48,7 @@ impl fmt::Display for Action {
                 write!(f, "{} {verb} {}", host_name(writer), key_name(key))
             }
             Action::Forget { at, key } => write!(f, "{} forgets {}", host_name(at), key_name(key)),
+            Action::Cover { at } => write!(f, "{} covers its own values", host_name(at)),
             Action::Send { from, to, key } => {
                 write!(f, "{} sends {} to {}", host_name(from), key_name(key), host_name(to))
             }
@@ -160,6 +162,7 @@ impl Model for Forgotten {
             into.extend((0..KEYS as u8).map(|key| Action::Send { from, to, key }));
             into.push(Action::Vouch { from, to });
         }
+        into.extend((0..self.writers).map(|at| Action::Cover { at }));
     }
 
     fn step(&self, state: &mut State, action: Action) -> Result<(), String> {
@@ -172,6 +175,9 @@ impl Model for Forgotten {
             Action::Forget { at, key } => {
                 let host = &mut state.hosts[at as usize];
                 host.forgotten = host.forgotten.max(std::mem::take(&mut host.held[key as usize]));
+            }
+            Action::Cover { at } => {
+                state.hosts[at as usize].covered |= state.values(|_, write| write.writer == at);
             }
             Action::Send { from, to, key } => self.send(state, from, to, key)?,
             Action::Vouch { from, to } => self.vouch(state, from, to),
