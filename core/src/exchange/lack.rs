@@ -3,9 +3,10 @@
 use crate::exchange::compare::Missing;
 use crate::exchange::decide::Payload;
 use crate::replica::view::View;
+use crate::wire::bounds::EVICTED;
 use crate::wire::short::ShortId;
 
-/// Some updates of one participant, or one write of a shared key.
+/// Some updates or the eviction of one participant, or one write of a shared key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Lack {
@@ -26,6 +27,9 @@ impl Lack {
             _ if is_shared => Some(Lack { subject: (*short, to), from: 0, to, is_shared }),
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
                 Some(Lack { subject: (*short, copy.generation), from, to, is_shared })
+            }
+            Payload::HeaderOnly(EVICTED) => {
+                Some(Lack { subject: (*short, copy.generation), from: 0, to: EVICTED, is_shared })
             }
             Payload::HeaderOnly(_) => None,
         }

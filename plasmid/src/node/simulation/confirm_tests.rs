@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use plasmid_core::Host;
+use plasmid_core::{Host, Status};
 
 use crate::error::Error;
 use crate::node::engine::Purpose;
@@ -234,6 +234,28 @@ fn the_keys_of_a_large_import_stay_deleted_after_the_importer_has_ended() {
     cluster.advance(10 * SECOND);
     assert!(cluster.has_flag(0, "rules") && cluster.has_flag(1, "rules"));
     assert_eq!(keys().find(|key| cluster.has_flag(0, key) || cluster.has_flag(1, key)), None);
+}
+
+#[test]
+fn an_eviction_is_confirmed_only_when_the_peer_has_it() {
+    let mut cluster = cluster(2, |cluster| cluster.nodes[1].disk = Some(MemoryDisk::default()));
+    cluster.close_node(1);
+    let node = &mut cluster.nodes[2];
+    node.id = [Host::VISITOR_PREFIX, b"evict"].concat();
+    (node.purpose, node.port) = (Purpose::Visit, None);
+    cluster.start(2);
+    cluster.advance(SECOND / 10);
+    let host = cluster.host(2).expect("a node").clone();
+    host.change(|host| host.evict_as_visitor(b"node-1")).expect("a host").expect("a member");
+    let seen = host.begin_wait_seen(None, None).expect("a host");
+    cluster.wake(2);
+    let end = cluster.now + SECOND;
+    while !seen.wait(Some(Duration::ZERO), false).expect("no refusal") {
+        assert!(cluster.now < end, "nobody has confirmed");
+        cluster.advance(SECOND / 20_000);
+    }
+    let view = cluster.host(0).expect("a node").view().expect("a host");
+    assert_eq!(view.participant(b"node-1").map(|gone| gone.status()), Some(Status::Evicted));
 }
 
 #[test]
