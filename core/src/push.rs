@@ -6,7 +6,9 @@
 //! 2. [`pusher`] tracks how far one stream has got, and builds its next push.
 //! 3. [`section`] encodes the sections that announce the feature and mark a push.
 //! 4. [`receipt`] encodes those with which a node has its state confirmed without a round.
+//! 5. [`doubts`] encodes the one that tells a new node which members have failed.
 
+pub(crate) mod doubts;
 pub(crate) mod outbox;
 pub(crate) mod pusher;
 pub(crate) mod receipt;

@@ -30,13 +30,13 @@ pub enum Change<'a> {
     /// changes. This happens when the participant restarts without its earlier state, or when the
     /// reader has fallen too far behind.
     Replace(Origin<'a>),
-    /// Another host cannot reach this participant ([`Host::mark`](crate::Host::mark)).
+    /// A program has marked the participant as doubtful ([`Host::mark`](crate::Host::mark)).
     ///
     /// Only the latest member state is reported. After [`Join`](Change::Join) and
     /// [`Replace`](Change::Replace), a participant is alive unless the next change reports another
     /// state.
     Suspect(Origin<'a>),
-    /// Several hosts cannot reach this participant. Its process has probably ended.
+    /// The participant does not answer. Its process has probably ended.
     Fail(Origin<'a>),
     /// The participant was stopped on purpose. It can come back.
     Stop(Origin<'a>),

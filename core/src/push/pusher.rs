@@ -14,6 +14,7 @@ use crate::exchange::put::Fit;
 use crate::exchange::terms::StreamTerms;
 use crate::host::Host;
 use crate::log::scan::Quota;
+use crate::push::doubts;
 use crate::push::outbox::{Item, Outbox};
 use crate::push::receipt::{Question, Receipt, Slip};
 use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
@@ -69,6 +70,8 @@ pub struct Pusher {
     must_ping: bool,
     /// Whether this end has yet to answer a ping.
     must_answer: bool,
+    /// Whether the answer to a ping has arrived.
+    has_answer: bool,
     /// This end's request to relay changes, and whether it has yet to be sent.
     relay: (Relay, bool),
     /// The peer's request to relay changes.
@@ -90,6 +93,7 @@ impl Pusher {
             needs_round: false,
             must_ping: false,
             must_answer: false,
+            has_answer: false,
             relay: (None, false),
             peer_relay: None,
             slips: Default::default(),
@@ -122,6 +126,11 @@ impl Pusher {
         self.slips.0.receipt = Some(receipt);
     }
 
+    /// Sends these [doubts](Slip::doubts) as the next push, which has nothing else.
+    pub fn hand_over(&mut self, doubts: Vec<(u64, u64)>) {
+        self.slips.0.doubts = doubts;
+    }
+
     /// Takes the latest question and the latest receipt that have arrived.
     pub fn take_slip(&mut self) -> Slip {
         mem::take(&mut self.slips.1)
@@ -152,6 +161,12 @@ impl Pusher {
     /// Whether the peer waits for a push as a sign of life.
     pub const fn is_pinged(&self) -> bool {
         self.must_answer
+    }
+
+    /// Returns whether the answer to a ping has arrived since the last call. Only a peer that
+    /// [gives receipts](Pusher::has_receipts) marks its answers.
+    pub fn take_answer(&mut self) -> bool {
+        mem::take(&mut self.has_answer)
     }
 
     /// Whether some changes of the host have been neither pushed nor skipped.
@@ -207,6 +222,7 @@ impl Pusher {
     pub(crate) fn on_push(&mut self, push: Push) {
         self.needs_round |= push.asks_for_round;
         self.must_answer |= push.is_ping;
+        self.has_answer |= push.is_answer;
         if let Some(relay) = push.relay {
             self.peer_relay = relay;
         }
@@ -227,8 +243,8 @@ impl Pusher {
         let has_changes = self.has_changes(host) && !stream.is_pull;
         let has_requests = self.relay.1 || self.must_ping || self.needs_round && is_responder;
         let has_requests = has_requests || !self.slips.0.is_empty();
-        let must_answer = mem::take(&mut self.must_answer);
-        if !self.is_agreed() || !has_changes && !has_requests && !must_answer {
+        if !self.is_agreed() || !has_changes && !has_requests && !self.must_answer {
+            self.must_answer = false;
             return None;
         }
         if self.slips.0.question.is_some() {
@@ -239,7 +255,12 @@ impl Pusher {
         // A peer that does not seal may have no secret. Its answers are not sealed either.
         terms.is_sealed &= self.is_peer_sealing || !terms.config.accept_unsealed;
         let mut out = Writer::new(Kind::Ack, view.cluster, view.sender(), terms.budget);
-        let start = out.len();
+        if !self.slips.0.doubts.is_empty() {
+            Push::default().put(&mut out);
+            doubts::put(&mut out, &mem::take(&mut self.slips.0.doubts));
+            return Some(terms.pack(out.finish(), false, host.rng.u64(..)));
+        }
+        let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
                 if wants(view.own_short()) {
@@ -253,12 +274,13 @@ impl Pusher {
         }
         let has_updates = out.len() > start;
         let is_complete = !self.has_changes(host);
-        let Slip { question, receipt } = &mut self.slips.0;
-        let slip = Slip { question: question.take_if(|_| is_complete), receipt: receipt.take() };
+        let question = self.slips.0.question.take_if(|_| is_complete);
+        let slip = Slip { question, receipt: self.slips.0.receipt.take(), doubts: Vec::new() };
         let push = Push {
             slip: slip.boxed(),
             asks_for_round: is_responder && self.take_need_for_round(),
             is_ping: mem::take(&mut self.must_ping),
+            is_answer: must_answer && self.has_receipts(),
             relay: mem::take(&mut self.relay.1).then(|| self.relay.0.clone()),
         };
         if !has_updates && !must_answer && push == Push::default() {

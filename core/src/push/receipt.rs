@@ -11,6 +11,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
+use crate::push::doubts;
 use crate::replica::view::View;
 use crate::wire::message::{Message, Writer, tag};
 use crate::wire::reader::Reader;
@@ -69,7 +70,7 @@ pub enum Objection {
     CannotStore,
 }
 
-/// The latest question and the latest receipt in one direction of a stream.
+/// The latest question, receipt and doubts in one direction of a stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Slip {
@@ -77,6 +78,8 @@ pub struct Slip {
     pub question: Option<Question>,
     /// The receipt, if there is one.
     pub receipt: Option<Receipt>,
+    /// The lives of members that have failed or are in doubt, with their remaining milliseconds.
+    pub doubts: Vec<(u64, u64)>,
 }
 
 impl Slip {
@@ -91,11 +94,12 @@ impl Slip {
         Slip {
             question: reader(tag::QUESTION).and_then(|body| read_question(body, view).ok()),
             receipt: reader(tag::RECEIPT).and_then(|body| read_receipt(body).ok()),
+            doubts: doubts::read(message),
         }
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
-        self.question.is_none() && self.receipt.is_none()
+        self.question.is_none() && self.receipt.is_none() && self.doubts.is_empty()
     }
 
     /// Most pushes have neither section, and should stay small.
@@ -107,6 +111,9 @@ impl Slip {
     pub(crate) fn update(&mut self, later: Slip) {
         self.question = later.question.or(self.question.take());
         self.receipt = later.receipt.or(self.receipt.take());
+        if !later.doubts.is_empty() {
+            self.doubts = later.doubts;
+        }
     }
 
     /// Appends the sections to a push. `view` must have its full sketch.
@@ -214,7 +221,7 @@ mod tests {
         let members = Vec::from([16, 32]);
         let question =
             Question { number: 7, wants_round: false, wants_store: true, members, is_same: true };
-        let slip = Slip { question: Some(question), receipt: Some(receipt) };
+        let slip = Slip { question: Some(question), receipt: Some(receipt), doubts: Vec::new() };
         assert_eq!(carry(&slip, &a, &b), slip);
         a.set_shared(b"flag", b"on", None).expect("a small write");
         assert_eq!(carry(&slip, &a, &b).question.map(|question| question.is_same), Some(false));

@@ -32,6 +32,7 @@ const ASKS_FOR_ROUND: u8 = 1;
 const STARTS_RELAY: u8 = 2;
 const ENDS_RELAY: u8 = 4;
 const PING: u8 = 8;
+const ANSWER: u8 = 16;
 
 /// The maximum number of short ids in the section `push`.
 pub(crate) const MAX_DIRECT: usize = 1024;
@@ -47,6 +48,8 @@ pub(crate) struct Push {
     pub(crate) asks_for_round: bool,
     /// Whether the sender asks for any message, as a sign of life.
     pub(crate) is_ping: bool,
+    /// Whether the push is such a sign, and so shows that its sender receives.
+    pub(crate) is_answer: bool,
     /// The sender's new request to relay changes, if it has changed.
     pub(crate) relay: Option<Relay>,
     /// The sections `question` and `receipt`, which follow this one.
@@ -127,8 +130,8 @@ impl Push {
             _ => return Err(Error::Malformed("a push has a contradictory request to relay")),
         };
         let has = |flag| flags & flag > 0;
-        let (asks_for_round, is_ping) = (has(ASKS_FOR_ROUND), has(PING));
-        Ok(Some(Push { asks_for_round, is_ping, relay, slip: None }))
+        let (asks_for_round, is_ping, is_answer) = (has(ASKS_FOR_ROUND), has(PING), has(ANSWER));
+        Ok(Some(Push { asks_for_round, is_ping, is_answer, relay, slip: None }))
     }
 
     /// Appends the section to a message.
@@ -139,9 +142,8 @@ impl Push {
             Some(Some(direct)) => (STARTS_RELAY, &direct[..]),
         };
         out.section(tag::PUSH, usize::MAX, 1 + 8 * direct.len(), |out, _| {
-            out.push(
-                relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | flag(self.is_ping, PING),
-            );
+            let signs = flag(self.is_ping, PING) | flag(self.is_answer, ANSWER);
+            out.push(relay_flag | flag(self.asks_for_round, ASKS_FOR_ROUND) | signs);
             out.extend(direct.iter().flat_map(|short| short.to_be_bytes()));
         });
     }

@@ -7,9 +7,9 @@ pub enum MemberState {
     /// No failure of the participant has been reported.
     #[default]
     Alive,
-    /// Another host cannot reach the participant.
+    /// A program has marked the participant as doubtful. A node never does.
     Suspect,
-    /// Several hosts cannot reach the participant. Its process has probably ended.
+    /// The participant does not answer. Its process has probably ended.
     Failed,
     /// The participant was stopped on purpose. It keeps its state in a file, so it can come back.
     Stopped,
