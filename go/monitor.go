@@ -16,7 +16,7 @@ type State int
 const (
 	// StateAlive means that the member is reachable, as far as this node knows.
 	StateAlive State = C.PLASMID_MEMBER_ALIVE
-	// StateSuspect means that one node has reported the member as unreachable.
+	// StateSuspect means that a program has marked the member as doubtful. A node never does.
 	StateSuspect State = C.PLASMID_MEMBER_SUSPECT
 	// StateFailed means that the member's process has probably exited.
 	StateFailed State = C.PLASMID_MEMBER_FAILED

@@ -41,6 +41,9 @@ type Options struct {
 	// Relaxed lets writes return before they are in the file at Path.
 	Relaxed bool
 
+	// FailureTimeout is how long this node can be frozen or unreachable before the others count it
+	// as failed. The default is 10 s, and the range is from 2 s to 10 minutes.
+	FailureTimeout time.Duration
 	// EvictAfter is how long a member can be silent before it is evicted. A negative time means
 	// never. The default is an hour for a node, and never for a host without a node.
 	EvictAfter time.Duration
@@ -70,6 +73,9 @@ func (o *Options) byName() map[string]string {
 	if o.Compression {
 		all["compression"] = "on"
 	}
+	if o.FailureTimeout != 0 {
+		all["failure_timeout_ms"] = strconv.FormatUint(uint64(millis(o.FailureTimeout)), 10)
+	}
 	if o.EvictAfter != 0 {
 		all["evict_after_ms"] = strconv.FormatUint(uint64(millis(o.EvictAfter)), 10)
 	}
@@ -80,7 +86,7 @@ func (o *Options) byName() map[string]string {
 // checkForHost refuses addresses. The C library accepts them for hosts, where they have no effect.
 func (o *Options) checkForHost() error {
 	named := o.byName()
-	for _, name := range []string{"listen", "advertise", "seeds"} {
+	for _, name := range []string{"listen", "advertise", "seeds", "failure_timeout_ms"} {
 		if _, isSet := named[name]; isSet || name == "seeds" && len(o.Seeds) > 0 {
 			return invalid("the option %s is only for nodes: call NewNode", name)
 		}

@@ -729,7 +729,7 @@ typedef struct {
 #define PLASMID_CHANGE_RESET 8
 
 /**
- * The participant may have failed: one host has reported it unreachable.
+ * A program has marked the participant as doubtful. A node never does.
  *
  * A reader reports only the current liveness of a participant, not every transition. After
  * `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless
@@ -737,10 +737,7 @@ typedef struct {
  */
 #define PLASMID_CHANGE_SUSPECT 9
 
-/**
- * The participant's process has probably exited: two nodes (or the only other one) have reported
- * it unreachable, or it has been silent for over a minute.
- */
+/** The participant does not answer. Its process has probably ended. */
 #define PLASMID_CHANGE_FAIL 10
 
 /** The participant was shut down deliberately, and may restart later. */
@@ -859,13 +856,10 @@ typedef struct {
 /** The member is running and reachable, as far as this node knows. */
 #define PLASMID_MEMBER_ALIVE 1
 
-/** The member may have failed: one node has reported it unreachable. */
+/** A program has marked the member as doubtful. A node never does. */
 #define PLASMID_MEMBER_SUSPECT 2
 
-/**
- * The member's process has probably exited: two nodes (or the only other one) have reported it
- * unreachable, or it has been silent for over a minute.
- */
+/** The member does not answer. Its process has probably ended. */
 #define PLASMID_MEMBER_FAILED 3
 
 /** The member was closed, but may restart from its file. */
@@ -2301,6 +2295,8 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  *   without a node.
  * - `ordering` (depth or breadth): The order in which this host sends updates that need several
  *   messages. Default: depth.
+ * - `failure_timeout_ms` (number, only for nodes): How long this node can be frozen or unreachable
+ *   before the others count it as failed, from 2s to 10m. Default: 10s.
  * - `evict_after_ms` (number): Evict members that have been silent for this long, on a node at
  *   least 5s. 0 means never. Default: 1h for a node, 0 for a host without a node.
  * - `auto_compact` (flag): Remove replaced values and old records of deleted keys automatically.

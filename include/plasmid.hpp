@@ -251,11 +251,10 @@ enum class ChangeKind : std::uint32_t {
   /// This happens when the reader is so far behind that the host cannot determine which changes it
   /// missed.
   reset = PLASMID_CHANGE_RESET,
-  /// The participant may have failed: one host has reported it unreachable. After `join` or
+  /// A program has marked the participant as doubtful. A node never does. After `join` or
   /// `replace`, assume that a participant is alive unless the next change reports otherwise.
   suspect = PLASMID_CHANGE_SUSPECT,
-  /// The participant's process has probably exited: two nodes (or the only other one) have reported
-  /// it unreachable, or it has been silent for over a minute.
+  /// The participant does not answer. Its process has probably ended.
   fail = PLASMID_CHANGE_FAIL,
   /// The participant was shut down deliberately, and may restart later.
   stop = PLASMID_CHANGE_STOP,
@@ -313,10 +312,9 @@ struct Change {
 enum class MemberState : std::uint32_t {
   /// The member is running and reachable, as far as this node knows.
   alive = PLASMID_MEMBER_ALIVE,
-  /// The member may have failed: one node has reported it unreachable.
+  /// A program has marked the member as doubtful. A node never does.
   suspect = PLASMID_MEMBER_SUSPECT,
-  /// The member's process has probably exited: two nodes (or the only other one) have reported it
-  /// unreachable, or it has been silent for over a minute.
+  /// The member does not answer. Its process has probably ended.
   failed = PLASMID_MEMBER_FAILED,
   /// The member was closed, but may restart from its file.
   stopped = PLASMID_MEMBER_STOPPED

@@ -57,7 +57,9 @@ fn flag(option: &'static OptionInfo) -> Arg {
             flag.value_name("LIST").action(ArgAction::Append).visible_alias(singular)
         }
         OptionType::Path => flag.value_name("PATH").value_hint(ValueHint::AnyPath),
-        OptionType::Number if name.ends_with("_ms") => flag.value_name("TIME"),
+        OptionType::Number if name.ends_with("_ms") => {
+            flag.value_name("TIME").alias(long_name(option).trim_end_matches("-ms").to_owned())
+        }
         OptionType::Number if name.ends_with("_bytes") => flag.value_name("SIZE"),
         OptionType::Number => flag.value_name("COUNT"),
         OptionType::Text => flag.value_name("ADDRESS"),

@@ -41,15 +41,14 @@ pub const PLASMID_CHANGE_CONFLICT: u32 = 7;
 /// determine which changes it missed, or when the reader was given a cursor from another host.
 pub const PLASMID_CHANGE_RESET: u32 = 8;
 
-/// The participant may have failed: one host has reported it unreachable.
+/// A program has marked the participant as doubtful. A node never does.
 ///
 /// A reader reports only the current liveness of a participant, not every transition. After
 /// `PLASMID_CHANGE_JOIN` or `PLASMID_CHANGE_REPLACE`, assume that the participant is alive unless
 /// the next change reports otherwise.
 pub const PLASMID_CHANGE_SUSPECT: u32 = 9;
 
-/// The participant's process has probably exited: two nodes (or the only other one) have reported
-/// it unreachable, or it has been silent for over a minute.
+/// The participant does not answer. Its process has probably ended.
 pub const PLASMID_CHANGE_FAIL: u32 = 10;
 
 /// The participant was shut down deliberately, and may restart later.

@@ -19,11 +19,10 @@ use crate::status::{Outcome, plasmid_status};
 /// The member is running and reachable, as far as this node knows.
 pub const PLASMID_MEMBER_ALIVE: u32 = 1;
 
-/// The member may have failed: one node has reported it unreachable.
+/// A program has marked the member as doubtful. A node never does.
 pub const PLASMID_MEMBER_SUSPECT: u32 = 2;
 
-/// The member's process has probably exited: two nodes (or the only other one) have reported it
-/// unreachable, or it has been silent for over a minute.
+/// The member does not answer. Its process has probably ended.
 pub const PLASMID_MEMBER_FAILED: u32 = 3;
 
 /// The member was closed, but may restart from its file.

@@ -32,8 +32,8 @@ const PAGE_SIZE = 64
  * - `join`: the participant is new to this host, or has rejoined.
  * - `leave`, `evict`: the participant has left or was evicted. All its keys are removed.
  * - `replace`: discard all keys of the participant. Its current keys follow as `set` changes.
- * - `suspect`: another host cannot reach the participant.
- * - `fail`: several hosts cannot reach the participant. Its process has probably ended.
+ * - `suspect`: a program has marked the participant as doubtful. A node never does.
+ * - `fail`: the participant does not answer. Its process has probably ended.
  * - `stop`: the participant was stopped on purpose. It can come back.
  * - `recover`: a suspect, failed or stopped participant is known to be alive again.
  * - `conflict`: another process writes, or wrote, under the id of this host.

@@ -77,6 +77,8 @@
  * @property {string} [advertise] The address that peers connect to, if the node cannot detect it.
  * @property {string} [dataDir] A directory that keeps the shared keys. All processes of a machine
  *   can use the same one.
+ * @property {number} [failureTimeout] How long this node can be frozen or unreachable before the
+ *   others count it as failed, from 2s to 10m. In milliseconds. Default: 10s.
  */
 
 /**
@@ -85,6 +87,10 @@
  * @property {number} membersSuspect
  * @property {number} membersFailed
  * @property {number} membersStopped
+ * @property {number} verdicts
+ * @property {number} refutedReports
+ * @property {number} behindSeconds
+ * @property {number} behindMembers
  * @property {number} ownKeys
  * @property {number} memberKeys
  * @property {number} sharedKeys

@@ -54,7 +54,7 @@ tests = $(isolated) $(cargo-test)
 
 # The long suites run the tests with these names.
 large-simulations := hundred_nodes a_thousand_nodes
-slow-simulations := thirty_nodes pauses_and_latency faults_without_pushes
+slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_without_pushes
 long-rust-tests := $(large-simulations) $(slow-simulations) when_the_power_fails \
 	network_faults:: overload:: restart::
 not-long := $(addprefix --skip=,$(long-rust-tests))
@@ -208,7 +208,7 @@ test-fleets: test-programs
 test-simulations: test-programs
 	DEEP=1 $(tests) --lib -- $(large-simulations) --skip=a_thousand_nodes_survive
 	SIMULATION_SCALE=$(call share,3) $(tests) --lib -- $(slow-simulations)
-	SIMULATION_SCALE=$(call share,15) $(tests) --lib deployment_tests
+	SIMULATION_SCALE=$(call share,15) $(tests) --lib -- deployment_tests fleets_keep_all_rules
 
 # Real processes, with network faults and pauses.
 test-real-nodes: test-programs

@@ -17,7 +17,7 @@ use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::workers::Workers;
 use crate::node::net::{Driver, address_file};
 use crate::node::network::Network;
-use crate::node::options::{NodeOptions, make_eviction_work};
+use crate::node::options::{LaterOptions, NodeOptions, check_failure_timeout, make_eviction_work};
 use crate::node::{Node, default_id};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
@@ -166,8 +166,14 @@ impl NodeBuilder {
         self.option("data_dir", path.into())
     }
 
-    /// Combines the settings with the defaults. Returns the data directory separately.
-    fn resolve(self) -> Result<(NodeOptions, Option<PathBuf>), Error> {
+    /// Sets how long this node can be frozen or unreachable before the others count it as failed.
+    /// The default is 10 s, and the range is from 2 s to 10 minutes.
+    pub fn failure_timeout(self, time: Duration) -> Self {
+        self.option("failure_timeout_ms", u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
+    }
+
+    /// Combines the settings with the defaults.
+    fn resolve(self) -> Result<(NodeOptions, LaterOptions), Error> {
         let settings = self.settings?;
         if let Some(name) = settings.misplaced(OptionInfo::is_for_node) {
             let text = format!("a node has no option {name}, because it generates the value");
@@ -178,14 +184,17 @@ impl NodeBuilder {
         let values =
             settings.apply(Values { host, id, seeds, listen, advertise, ..Values::default() });
         let (mut config, state) = (values.config(), values.state().or(state));
-        let Values { id, seeds, listen, advertise, data_dir, .. } = values;
+        let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
+        check_failure_timeout(failure_timeout)?;
         if self.purpose == Purpose::Member {
-            return Ok((NodeOptions { id, seeds, listen, advertise, state, config }, data_dir));
+            let options = NodeOptions { id, seeds, listen, advertise, state, config };
+            return Ok((options, LaterOptions { data_dir, failure_timeout }));
         }
         // An eviction is a change of the host's own map.
         config.evict_after = None;
         let (id, listen) = (Some(default_id::visitor_id()?), Some(String::new()));
-        Ok((NodeOptions { id, seeds, listen, advertise: None, state: None, config }, None))
+        let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
+        Ok((options, LaterOptions::default()))
     }
 
     /// Starts the node. Returns without waiting for other hosts.
@@ -196,8 +205,8 @@ impl NodeBuilder {
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
         let purpose = self.purpose;
-        let (NodeOptions { id, seeds, listen, advertise, state, mut config }, data_dir) =
-            self.resolve()?;
+        let (options, LaterOptions { data_dir, failure_timeout }) = self.resolve()?;
+        let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
             let text = "a node needs the name of its cluster: pass one, or set PLASMID_CLUSTER for \
@@ -239,6 +248,7 @@ impl NodeBuilder {
             storage: Storage::new(has_file, data_dir.is_some()),
             data_problems,
             generated_id,
+            failure_timeout,
             rng: Rng::with_seed(new_process()?.seed),
         };
         let news = Arc::new(host.own_news()?);

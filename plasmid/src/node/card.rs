@@ -9,13 +9,17 @@
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
-//! lost 7765622d31 1766558400 17  the node cannot reach the member `web-1`, whose last known update
-//!                                has this generation and version
-//! ask 7765622d31 1766558400 17   the node asks `web-1` for a newer update, as a sign of life
 //! ```
+//!
+//! The [lines about liveness](lines) follow.
+
+pub(crate) mod lines;
+pub(crate) mod tag;
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
+
+pub(crate) use crate::node::card::lines::{Cause, Lines, LostMember, MAX_HEARD};
 
 /// The maximum number of addresses on a card. Any further ones are ignored.
 pub(crate) const MAX_ADDRESSES: usize = 4;
@@ -62,22 +66,10 @@ pub(crate) struct Card {
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
-    /// The members that the node cannot reach.
-    pub(crate) lost: Vec<LostMember>,
-    /// The members from which the node wants a sign of life. This does not make them suspect.
-    pub(crate) asked: Vec<LostMember>,
+    pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     /// The names and values of the node's limits that differ from the defaults.
     pub(crate) limits: Vec<(String, u64)>,
-}
-
-/// A report that a member is unreachable.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct LostMember {
-    pub(crate) id: Vec<u8>,
-    /// The generation and version of the member's latest update that the reporting node has. Any
-    /// newer update proves that the member was alive afterwards, and invalidates the report.
-    pub(crate) last: (u64, u64),
 }
 
 impl Card {
@@ -98,15 +90,17 @@ impl Card {
                 ["starting"] => card.phase = Phase::Starting,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
-                [kind @ ("lost" | "ask"), id, generation, version] => {
-                    let last = generation.parse().ok().zip(version.parse().ok());
-                    let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
-                    if kind == "lost" { &mut card.lost } else { &mut card.asked }.extend(lost);
-                }
-                _ => {}
+                _ => card.liveness.parse(&words),
             }
         }
         card
+    }
+
+    /// Whether this card says more than the one `before`, from which it may only drop members.
+    pub(crate) fn adds_to(&self, mut before: Card) -> bool {
+        before.liveness.hears.retain(|tag| self.liveness.hears.contains(tag));
+        before.liveness.reports.retain(|report| self.liveness.reports.contains(report));
+        before != *self
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -125,29 +119,16 @@ impl Card {
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
-        let lost = self.lost.iter().map(|member| ("lost", member));
-        let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));
-        for (kind, LostMember { id, last: (generation, version) }) in all {
-            let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
-            let line = format!("{kind} {id} {generation} {version}\n");
-            // After a large outage, not all reports fit. Other nodes report the remaining members.
-            if text.len() + line.len() <= MAX_BYTES {
-                text.push_str(&line);
-            }
-        }
+        self.liveness.encode(&mut text, MAX_BYTES);
         text.into_bytes()
     }
 }
 
-fn parse_hex(text: &str) -> Option<Vec<u8>> {
-    let digits: Option<Vec<u8>> =
-        text.chars().map(|digit| digit.to_digit(16).map(|digit| digit as u8)).collect();
-    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
-    Some(digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect())
-}
-
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
+    use super::tag::Tag;
     use super::*;
 
     #[test]
@@ -155,9 +136,12 @@ mod tests {
         let addresses = ["10.0.0.7:7527", "[fd00::7]:80"].map(|text| text.parse().expect(text));
         let lost = vec![LostMember { id: b"web-1".to_vec(), last: (u64::MAX >> 1, 17) }];
         let asked = vec![LostMember { id: b"web-2".to_vec(), last: (1, 2) }];
+        let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
+        let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
+        let (life, timeout, reports) = (Some(9), Some(Duration::from_secs(30)), reports.into());
+        let liveness = Lines { life, timeout, hears, reports, lost, asked };
         let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
-        let mut card =
-            Card { addresses, accepts_pushes, is_stopped, lost, asked, ..Card::default() };
+        let mut card = Card { addresses, accepts_pushes, is_stopped, liveness, ..Card::default() };
         card.limits = vec![("value_bytes".to_owned(), 100)];
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
             card.phase = phase;
@@ -169,10 +153,17 @@ mod tests {
     #[test]
     fn a_card_omits_reports_beyond_its_size_limit() {
         let lost = (0..99).map(|id| LostMember { id: vec![id; 128], last: (1, 1) });
-        let card = Card { lost: lost.collect(), ..Card::default() };
-        let text = card.encode();
-        assert!((MAX_BYTES - 300..=MAX_BYTES).contains(&text.len()), "{}", text.len());
-        assert_eq!(Card::parse(&text).lost[..], card.lost[..15]);
+        let hears = (0..MAX_HEARD as u64).map(Tag).collect();
+        let mut liveness = Lines { hears, lost: lost.collect(), ..Lines::default() };
+        for (reports, fitting) in [(0, (0, 4)), (1000, (183, 0))] {
+            liveness.reports = (0..reports).map(|life| (Cause::Closed, Tag(life))).collect();
+            let text = Card { liveness: liveness.clone(), ..Card::default() }.encode();
+            assert!((MAX_BYTES - 300..=MAX_BYTES).contains(&text.len()), "{}", text.len());
+            let read = Card::parse(&text).liveness;
+            assert_eq!(read.hears, liveness.hears);
+            assert_eq!(read.reports[..], liveness.reports[..fitting.0]);
+            assert_eq!(read.lost[..], liveness.lost[..fitting.1]);
+        }
     }
 
     #[test]
@@ -181,5 +172,6 @@ mod tests {
             b"at nowhere\nat 10.0.0.7:7527\nzone a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
         let addresses = vec!["10.0.0.7:7527".parse().expect("an address")];
         assert_eq!(Card::parse(text), Card { addresses, ..Card::default() });
+        assert_eq!(Card::parse(b"hears 12~4567000000100\n").liveness.hears, [Tag(1)]);
     }
 }

@@ -13,20 +13,23 @@
 //! ```
 
 mod address_book;
+mod addresses;
 mod answers;
 mod asking;
+mod checks;
 mod closing;
 mod confirmations;
+mod deadlines;
 mod diagnose;
-mod failure_detector;
 mod hand_over;
 mod identity;
 pub(crate) mod io;
 mod lifecycle;
 mod link;
 mod links;
+mod liveness;
 mod lookups;
-mod member_states;
+mod members;
 mod overlay;
 pub(crate) mod own_addresses;
 mod own_card;
@@ -34,12 +37,12 @@ mod pacer;
 mod peers;
 mod pushes;
 mod readiness;
+mod roster;
 mod routes;
 mod search;
 pub(crate) mod storage;
 mod twins;
 mod upkeep;
-mod watch;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -54,16 +57,18 @@ use crate::node::engine::asking::OpenQuestion;
 use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Action, Event, LinkId, Note, Now, Request};
 use crate::node::engine::lifecycle::Lifecycle;
-use crate::node::engine::link::{CloseReason, Link};
+use crate::node::engine::link::{CONNECT_TIMEOUT, CloseReason, Link};
+use crate::node::engine::liveness::Liveness;
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::own_card::OwnCard;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
+use crate::node::engine::roster::Roster;
 use crate::node::engine::routes::Routes;
 use crate::node::engine::storage::Storage;
 use crate::node::seeds::Seed;
-use crate::node::stats::Stats;
+use crate::node::stats::{Counts, Stats};
 use crate::node::status::Status;
 
 /// Why a node joins its cluster.
@@ -92,6 +97,8 @@ pub(crate) struct Setup {
     /// The node's default id, which it may change once after a conflict. `None` if the program
     /// chose the id.
     pub(crate) generated_id: Option<Vec<u8>>,
+    /// The option `failure_timeout`, if it is not the default.
+    pub(crate) failure_timeout: Option<Duration>,
     pub(crate) rng: Rng,
 }
 
@@ -103,6 +110,8 @@ pub(crate) struct Engine {
     identity: Identity,
     storage: Storage,
     own_card: OwnCard,
+    roster: Roster,
+    liveness: Liveness,
     peers: Peers,
     routes: Routes,
     lookups: Lookups,
@@ -110,8 +119,6 @@ pub(crate) struct Engine {
     status: Status,
     reported: Status,
     notes: Vec<Note>,
-    /// The time at which the node has last checked all its connections.
-    swept_at: Option<Duration>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
     /// The connection attempts in progress, each with its address and its deadline.
@@ -124,10 +131,10 @@ pub(crate) struct Engine {
     /// The actions that the driver has not taken yet.
     actions: VecDeque<Action>,
     stats: Stats,
+    /// The value of [`Counts::behind`] at the last tick.
+    behind: Duration,
     /// The host's count of local writes when it was last checked.
     written: u64,
-    /// Likewise, its count of changes that concern the failure detector.
-    member_changes: u64,
     /// Likewise, its counts of shared changes and of shared writes.
     shared_counts: (u64, u64),
     /// The time at which [`plan`](Engine::plan) is next due.
@@ -156,10 +163,14 @@ impl Engine {
             host.renew()?;
         }
         let (addresses, phase) = (own_addresses.addresses(), Phase::Starting);
-        let card = Card { addresses, accepts_pushes: true, phase, ..Card::default() };
+        let (roster, liveness) =
+            (Roster::default(), Liveness::new(setup.failure_timeout, rng.fork()));
+        let lines = liveness.lines(&roster);
+        let card =
+            Card { addresses, accepts_pushes: true, phase, liveness: lines, ..Card::default() };
         let mut own_card = OwnCard::default();
         if purpose == Purpose::Member {
-            own_card.update(&host, card, true)?;
+            own_card.update(&host, card)?;
         }
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
@@ -185,13 +196,14 @@ impl Engine {
             lifecycle,
             storage,
             own_card,
+            roster,
+            liveness,
             peers,
             routes: Routes::default(),
             lookups,
             reported: status.clone(),
             status,
             notes: Vec::new(),
-            swept_at: None,
             own_addresses,
             links: BTreeMap::new(),
             attempts: BTreeMap::new(),
@@ -200,8 +212,8 @@ impl Engine {
             last_id: 0,
             actions: VecDeque::new(),
             stats: Stats::default(),
+            behind: Duration::ZERO,
             written: 0,
-            member_changes: 0,
             shared_counts: (0, 0),
             plan_at: now.uptime,
             must_plan: false,
@@ -217,6 +229,7 @@ impl Engine {
     ///
     /// Fails if the host is closed or has panicked. The node then stops.
     pub(crate) fn handle(&mut self, event: Event<'_>, now: Now) -> Result<(), Error> {
+        self.compensate_for_pause(now);
         match event {
             _ if self.lifecycle.is_closed() => {}
             // A local write is pushed to all peers at once, and a wait asks some for receipts.
@@ -226,11 +239,12 @@ impl Engine {
             // While a socket is full, the changes for it wait in the host's state.
             Event::Blocked(id) => self.on_blocked(id),
             Event::Unblocked(id) => self.on_unblocked(id, now),
-            // Connections open and close. The failure detector learns from those that fail.
+            // Connections open and close. Those that fail are a reason to check their members.
             Event::Connected(id, ends) => self.on_connected(id, ends, now)?,
             Event::Accepted(id, ends) => self.on_accepted(id, ends, now)?,
             Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
             Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
+            Event::AddressGone(ip) => self.on_address_gone(ip, now),
             // Seeds lead to the first connections.
             Event::Requested(Request::Join(join)) => self.on_join(join, now),
             Event::LookedUp(seed, found) => self.on_looked_up(&seed, found),
@@ -250,7 +264,7 @@ impl Engine {
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
         if !self.lifecycle.is_closed() {
             self.push_next(now);
-            if self.actions.is_empty() && (self.must_plan || self.plan_at <= now.uptime) {
+            if self.actions.is_empty() && (self.must_plan || self.plan_at() <= now.uptime) {
                 self.plan(now)?;
             }
             self.store(now);
@@ -260,8 +274,12 @@ impl Engine {
 
     /// The uptime at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
-        let plan_at = if self.must_plan { Duration::ZERO } else { self.plan_at };
+        let plan_at = if self.must_plan { Duration::ZERO } else { self.plan_at() };
         plan_at.min(self.routes.backlog_at()).min(self.storage.next_at())
+    }
+
+    fn plan_at(&self) -> Duration {
+        self.plan_at.min(self.liveness.next_at())
     }
 
     /// The status as of the last [`Action::Report`].
@@ -269,8 +287,8 @@ impl Engine {
         &self.reported
     }
 
-    pub(crate) const fn stats(&self) -> Stats {
-        self.stats
+    pub(crate) const fn stats(&self) -> Counts {
+        Counts { network: self.stats, judgements: self.liveness.counts(), behind: self.behind }
     }
 
     /// Returns an id for a connection that the driver has accepted.
@@ -283,29 +301,29 @@ impl Engine {
     fn plan(&mut self, now: Now) -> Result<(), Error> {
         self.compensate_for_pause(now);
         self.look_up_seeds(now);
-        self.scan_members(now)?;
-        self.tick(now)?;
         self.close_timed_out(now);
+        self.follow_members(now)?;
+        self.tick(now)?;
         // A node whose new id is not stored yet gets neither ready nor any connection.
         let is_named = !self.identity.is_renaming();
         if is_named {
             self.update_readiness(now)?;
         }
         self.release_answers(now);
-        self.check_links(now);
         self.begin_hand_over(now)?;
         self.plan_at = Duration::MAX;
         self.answer_questions(now)?;
         self.seek_receipts(now)?;
         self.must_plan = false;
         if is_named {
+            self.carry_out_checks(now);
             self.take_steps(now)?;
         }
         self.update_routes(now)?;
         self.stats.peers = self.peers.count() as u64;
         self.report();
-        let next = self.continue_hand_over(now)?.min(self.peers.scan_at()).min(self.tick_at);
-        let next = next.min(self.next_timeout()).min(self.sweep_at());
+        let next = self.continue_hand_over(now)?.min(self.roster.scan_at()).min(self.tick_at);
+        let next = next.min(self.next_timeout());
         self.plan_at = self.plan_at.min(next).max(now.uptime);
         Ok(())
     }
@@ -315,7 +333,7 @@ impl Engine {
         let changes = self.host.read(plasmid_core::Host::change_count)?;
         while let Some(step) = self.peers.next_step(now.uptime, changes) {
             match step {
-                Step::Connect(address) => self.connect(address, now),
+                Step::Connect(address) => self.connect(address, CONNECT_TIMEOUT, now),
                 Step::StartRound(id) => self.start_round(id, now),
                 Step::Ping(id) => self.ping(id, now),
                 Step::Close(id) => drop(self.remove(id)),
@@ -334,7 +352,7 @@ impl Engine {
         if std::mem::replace(&mut self.written, written) != written {
             self.routes.on_write(now.uptime);
             self.must_plan |= self.peers.on_local_write();
-            self.check_members(false, now)?;
+            self.check_members(now)?;
         }
         Ok(())
     }

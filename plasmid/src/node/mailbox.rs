@@ -11,7 +11,7 @@ use crate::host::Host;
 use crate::node::engine::io::{Join, Note, Request};
 use crate::node::events::{Event, Events};
 use crate::node::seeds::Seed;
-use crate::node::stats::Stats;
+use crate::node::stats::Counts;
 use crate::node::status::Status;
 
 #[derive(Debug)]
@@ -32,7 +32,7 @@ struct State {
     /// Whether the program has ever asked for events.
     has_listener: bool,
     status: Status,
-    stats: Stats,
+    stats: Counts,
     events: Events,
     /// Why the node's thread has ended: [`Error::Closed`], or its failure.
     end: Option<Error>,
@@ -90,7 +90,7 @@ impl Mailbox {
     /// be logged. `at` is the wall-clock time.
     pub(crate) fn publish(
         &self,
-        status: Option<(Status, Stats)>,
+        status: Option<(Status, Counts)>,
         mut notes: Vec<Note>,
         at: Duration,
     ) -> Vec<String> {
@@ -107,7 +107,7 @@ impl Mailbox {
         notes.into_iter().map(|note| note.text).collect()
     }
 
-    pub(crate) fn set_stats(&self, stats: Stats) {
+    pub(crate) fn set_stats(&self, stats: Counts) {
         self.state().stats = stats;
     }
 
@@ -123,7 +123,7 @@ impl Mailbox {
         read(&self.state().status)
     }
 
-    pub(crate) fn stats(&self) -> Stats {
+    pub(crate) fn stats(&self) -> Counts {
         self.state().stats
     }
 

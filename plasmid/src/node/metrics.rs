@@ -5,12 +5,15 @@ use std::fmt::Write as _;
 use plasmid_core::{MemberState, Status};
 
 use crate::node::Node;
-use crate::node::stats::Stats;
+use crate::node::stats::{Counts, Stats};
 
 /// The state of a node at one moment.
 #[derive(Default)]
 struct Sample {
     network: Stats,
+    engine: Counts,
+    /// The number of members of which this node lacks updates that it knows to exist.
+    incomplete: u64,
     /// The number of members, indexed by their state.
     members: [u64; 4],
     own_keys: u64,
@@ -48,6 +51,30 @@ const METRICS: &[Metric] = &[
             ("members_failed", "failed", |s| s.members[MemberState::Failed as usize]),
             ("members_stopped", "stopped", |s| s.members[MemberState::Stopped as usize]),
         ],
+    },
+    Metric {
+        name: "verdicts_total",
+        help: "The times that this node has found a member to have failed.",
+        label: "",
+        series: &[("verdicts", "", |s| s.engine.judgements.verdicts)],
+    },
+    Metric {
+        name: "refuted_reports_total",
+        help: "The reports that this node has seen their member refute, or has refuted itself.",
+        label: "",
+        series: &[("refuted_reports", "", |s| s.engine.judgements.refuted)],
+    },
+    Metric {
+        name: "behind_seconds",
+        help: "The time since this node has last completed a round. It is 0 for the only member.",
+        label: "",
+        series: &[("behind_seconds", "", |s| s.engine.behind.as_secs())],
+    },
+    Metric {
+        name: "behind_members",
+        help: "The members of which this node lacks updates that it knows to exist.",
+        label: "",
+        series: &[("behind_members", "", |s| s.incomplete)],
     },
     Metric {
         name: "keys",
@@ -167,6 +194,7 @@ impl Node {
         }
         Sample {
             network: self.stats(),
+            engine: self.mailbox.stats(),
             problems: self.problems().len() as u64,
             storage_errors: self.host.node_parts().storage_errors(),
             ..self.host.read(sample_host).unwrap_or_default()
@@ -185,6 +213,7 @@ fn sample_host(host: &plasmid_core::Host) -> Sample {
     };
     for member in host.view().participants().iter().filter(|one| one.status() == Status::Present) {
         sample.members[member.member_state() as usize] += 1;
+        sample.incomplete += u64::from(!member.is_complete());
         let is_own = member.id() == host.id();
         let keys = if is_own { &mut sample.own_keys } else { &mut sample.member_keys };
         *keys += member.len() as u64;

@@ -214,6 +214,7 @@ impl Driver {
                 self.refused.remove(&id);
                 None
             }
+            Action::Verify(ip) => port::is_foreign(ip).then_some(Event::AddressGone(ip)),
             Action::Store(job) => {
                 self.workers.store(job);
                 None

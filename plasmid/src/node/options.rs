@@ -1,9 +1,11 @@
 //! The options of a node.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use plasmid_core::Config;
 
+use crate::error::InvalidOption;
 use crate::store::durable_state::DurableState;
 
 /// The default time after which a silent member is evicted. A member that was only partitioned
@@ -64,4 +66,29 @@ pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
     config.evict_after = Some(MIN_EVICT_AFTER);
     let (given, least) = (given.as_millis(), MIN_EVICT_AFTER.as_millis());
     Some(format!("evict_after_ms is {given}, but a node needs at least {least}, and uses that"))
+}
+
+/// The options that only the builder has. Programs build [`NodeOptions`], so it cannot get fields.
+#[derive(Debug, Default)]
+pub(super) struct LaterOptions {
+    pub(super) data_dir: Option<PathBuf>,
+    pub(super) failure_timeout: Option<Duration>,
+}
+
+/// The range of the option `failure_timeout_ms`.
+pub(crate) const MIN_FAILURE_TIMEOUT: Duration = Duration::from_secs(2);
+pub(crate) const MAX_FAILURE_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Refuses a value outside of the range.
+pub(super) fn check_failure_timeout(time: Option<Duration>) -> Result<(), InvalidOption> {
+    match time {
+        Some(time) if !(MIN_FAILURE_TIMEOUT..=MAX_FAILURE_TIMEOUT).contains(&time) => {
+            let (ms, least) = (time.as_millis(), MIN_FAILURE_TIMEOUT.as_millis());
+            let most = MAX_FAILURE_TIMEOUT.as_millis();
+            Err(InvalidOption(format!(
+                "failure_timeout_ms is {ms}, but must be from {least} (2 s) to {most} (10 minutes)"
+            )))
+        }
+        _ => Ok(()),
+    }
 }

@@ -74,6 +74,16 @@ fn location(ip: IpAddr) -> String {
     if ip.is_loopback() { "on this machine".to_owned() } else { format!("at {ip}") }
 }
 
+/// Explains why members have failed although connections with them open.
+pub(crate) fn explain_stalled(ids: &[&[u8]]) -> String {
+    let names = ids.iter().take(3).map(|id| format!("'{}'", id.escape_ascii()));
+    let more = (ids.len() > 3).then(|| format!("{} more", ids.len() - 3));
+    format!(
+        "connections with {} open, but then carry nothing: either the process is frozen, or the \
+         network drops large packets, so check the MTU on both machines",
+        Vec::from_iter(names.chain(more)).join(", ")
+    )
+}
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,6 +4,7 @@
 //! exchange real bytes. The simulation replaces only the driver: sockets, DNS, disks and clocks.
 //! The same random seed always gives the same run.
 
+mod address_tests;
 mod basic_tests;
 mod checks;
 mod closing_tests;
@@ -15,7 +16,9 @@ mod disk;
 mod driver;
 mod fault_tests;
 mod faults;
+mod fleet;
 mod layout_tests;
+mod liveness_tests;
 mod member_tests;
 mod network;
 mod process;
@@ -24,3 +27,4 @@ mod push_tests;
 mod ready_tests;
 mod scripts;
 mod tcp;
+mod truth;

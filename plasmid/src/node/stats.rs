@@ -1,5 +1,7 @@
 //! Statistics for monitoring a node.
 
+use std::time::Duration;
+
 use plasmid_core::RefusedMessages;
 
 /// The statistics of a node. All fields except `peers` are cumulative counters.
@@ -15,4 +17,22 @@ pub struct Stats {
     pub bytes_out: u64,
     /// The messages that the host has refused, by reason.
     pub refused: RefusedMessages,
+}
+
+/// What a node has found out about the liveness of members.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Judgements {
+    /// The times that this node has found a member to have failed.
+    pub(crate) verdicts: u64,
+    /// The reports that their members have answered, including this node.
+    pub(crate) refuted: u64,
+}
+
+/// All that the engine counts. Programs build [`Stats`] themselves, so it cannot get fields.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Counts {
+    pub(crate) network: Stats,
+    pub(crate) judgements: Judgements,
+    /// The time since the last complete round with a member, if there is any.
+    pub(crate) behind: Duration,
 }

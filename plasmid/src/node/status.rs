@@ -48,6 +48,8 @@ pub(crate) struct Problems {
     /// strangers with many addresses fill no memory.
     pub(crate) incidents: BTreeMap<String, (Duration, String)>,
     pub(crate) data_dir: Vec<String>,
+    /// The message about failed members whose connections open, and then carry nothing.
+    pub(crate) stalled: Option<String>,
     /// The message about the local nodes that have refused this node, while it is alone.
     pub(crate) neighbours: Option<String>,
 }
@@ -65,7 +67,8 @@ impl Problems {
 
     fn certain(&self) -> Vec<String> {
         let incidents = self.incidents.values().map(|(_, text)| text);
-        self.seeds.values().chain(incidents).chain(&self.data_dir).cloned().collect()
+        let all = self.seeds.values().chain(incidents).chain(&self.data_dir);
+        all.chain(&self.stalled).cloned().collect()
     }
 }
 

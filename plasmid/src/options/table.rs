@@ -9,6 +9,7 @@ use crate::options::info::Scope::{Both, HostTests, Limit, Node, Tests};
 use crate::options::info::Setter::{
     Bytes, Choice, Flag, List, Number, Path, Secrets, SecretsFile, Text,
 };
+use crate::options::values::FAILURE_TIMEOUT;
 use crate::sys::COMPRESSION;
 
 /// Converts milliseconds to a duration, or 0 to `None`.
@@ -118,6 +119,16 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
             v.host.config.ordering = [Ordering::Depth, Ordering::Breadth][at];
         }),
         text: "The order in which this host sends updates that need several messages.",
+    },
+    OptionInfo {
+        name: "failure_timeout_ms",
+        scope: Node,
+        defaults: ("", "10s"),
+        setter: Number(|v, ms| {
+            v.failure_timeout = Some(Duration::from_millis(ms)).filter(|it| *it != FAILURE_TIMEOUT);
+        }),
+        text: "How long this node can be frozen or unreachable before the others count it as \
+               failed, from 2s to 10m.",
     },
     OptionInfo {
         name: "evict_after_ms",

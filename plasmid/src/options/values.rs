@@ -1,6 +1,7 @@
 //! The structs that hold the values of the options.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use plasmid_core::{Config, Process, Secret};
 
@@ -50,6 +51,9 @@ impl Options {
     }
 }
 
+/// The default of the option `failure_timeout_ms`.
+pub(crate) const FAILURE_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// The values of all options of a host or a node.
 #[derive(Debug, Default)]
 pub(crate) struct Values {
@@ -62,6 +66,8 @@ pub(crate) struct Values {
     pub(crate) seeds: Vec<String>,
     pub(crate) listen: Option<String>,
     pub(crate) advertise: Option<String>,
+    /// `None` for the default.
+    pub(crate) failure_timeout: Option<Duration>,
 }
 
 impl Values {

@@ -89,6 +89,12 @@ impl Delivery {
         self.held_generation = self.held_generation.or(held);
     }
 
+    /// Whether the latest round has shown that the peer lacks something.
+    #[cfg(feature = "node")]
+    pub(crate) fn is_lacking(&self) -> bool {
+        self.current.as_ref().or(self.undecided.as_ref()).is_some_and(|it| !it.lacks.is_empty())
+    }
+
     /// Records the start of a round, unless one is in progress. `start` is from before the host's
     /// state was read for the round.
     pub(crate) fn start_round(&mut self, start: Position) {

@@ -1,6 +1,7 @@
 //! Metrics, problems and the log.
 
 use std::sync::Mutex;
+use std::time::Duration;
 
 use plasmid::{Error, ErrorKind, MemberState, Secret, new_secret};
 
@@ -38,6 +39,8 @@ fn metrics_and_counters_describe_the_cluster() -> Result<(), Error> {
         "plasmid_keys{map=\"members\"} 2",
         "# TYPE plasmid_storage_errors_total counter",
         "plasmid_storage_errors_total 0",
+        "plasmid_verdicts_total 0",
+        "plasmid_behind_members 0",
     ] {
         assert!(metrics.lines().any(|known| known == line), "{line} is not in {metrics}");
     }
@@ -126,4 +129,16 @@ fn the_builder_returns_its_first_error() {
     assert!(error.to_string().starts_with("there is no option \"keybytes\""), "{error}");
     let error = builder("errors").option("nonce", 1).start().expect_err("not for nodes");
     assert!(error.to_string().starts_with("a node has no option nonce"), "{error}");
+}
+
+#[test]
+fn a_failure_timeout_outside_of_its_range_is_refused() {
+    let start =
+        |ms| builder("timeout").failure_timeout(Duration::from_millis(ms)).start().map(drop);
+    assert_eq!((start(2_000), start(600_000)), (Ok(()), Ok(())));
+    for ms in [0, 1_999, 600_001] {
+        let error = start(ms).expect_err("a time outside of the range").to_string();
+        let range = "must be from 2000 (2 s) to 600000 (10 minutes)";
+        assert_eq!(error, format!("failure_timeout_ms is {ms}, but {range}"));
+    }
 }

@@ -52,8 +52,8 @@ class ParticipantChange(NamedTuple, Generic[T]):
     - `"join"`: the host has learnt about the participant, or the participant has come back.
     - `"leave"`, `"evict"`: the participant is gone, and so are all its keys.
     - `"replace"`: forget all keys of the participant. Its current keys follow as `"set"`.
-    - `"suspect"`: another host cannot reach the participant.
-    - `"fail"`: several hosts cannot reach the participant. Its process has probably ended.
+    - `"suspect"`: a program has marked the participant as doubtful. A node never does.
+    - `"fail"`: the participant does not answer. Its process has probably ended.
     - `"stop"`: the participant was stopped on purpose. It can come back.
     - `"recover"`: the participant is alive again, or was wrongly suspected.
     - `"conflict"`: another process writes, or wrote, under this host's own id (see `Host.renew`).

@@ -10,9 +10,9 @@ class Member(NamedTuple, Generic[T]):
 
     `state` is one of:
 
-    - `"alive"`: no node reports a problem with it.
-    - `"suspect"`: another node cannot reach it.
-    - `"failed"`: several nodes cannot reach it. Its process has probably ended.
+    - `"alive"`: it answers, as far as this node knows.
+    - `"suspect"`: a program has marked it as doubtful. A node never does.
+    - `"failed"`: it does not answer. Its process has probably ended.
     - `"stopped"`: it was closed. It keeps its state in a file, so it can come back.
 
     `address` is the address that peers connect to, as in `"10.0.0.7:7527"`. It is None if the

@@ -84,6 +84,7 @@ class _NodeOptions(TypedDict, total=False):
     accept_unsealed: bool
     relaxed: bool
     ordering: Literal["depth", "breadth"]
+    failure_timeout_ms: int | None
     evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
@@ -162,6 +163,8 @@ class Node(Generic[T]):
     - `path`: A file that keeps the whole state of one process.
     - `relaxed`: Let writes return before they are in the file at `path`. Default: False.
     - `history`: Keep and send replaced values too. Default: False.
+    - `failure_timeout_ms`: How long this node can be frozen or unreachable before the others count
+      it as failed, from 2s to 10m. Default: 10000 (10s).
     """
 
     @overload

@@ -2,6 +2,7 @@
 //!
 //! An address is never dropped for being unreachable. It is retried with exponential backoff.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -19,6 +20,9 @@ const MAX_SEED_BACKOFF: Duration = Duration::from_secs(4);
 /// A local port whose program stays silent this many times has no node behind it.
 const MAX_SILENT_ATTEMPTS: u32 = 2;
 
+/// The number of nodes that keep calling one failed member.
+const CALLERS: usize = 4;
+
 /// The maximum number of former member addresses that are remembered.
 const MAX_FORMER: usize = 1_000;
 
@@ -29,6 +33,16 @@ pub(crate) struct Contact {
     pub(crate) generation: u64,
     /// The addresses that the member has published, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
+    pub(crate) standing: Standing,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Standing {
+    Up,
+    /// The member has failed at this time.
+    Failed(Duration),
+    /// The member calls by itself when it returns. Until then, a stranger can get its address.
+    Stopped,
 }
 
 /// The known addresses of seeds and members, with the connection history of each.
@@ -47,7 +61,10 @@ pub(crate) struct AddressBook {
     members: Vec<Contact>,
     /// Maps a member's id to its index in `members`.
     indices: BTreeMap<Vec<u8>, usize>,
-    /// Addresses that once belonged to members, most recent first.
+    /// The number of members that are up, and the indices of the failed ones, most recent first.
+    up: usize,
+    failed: Vec<usize>,
+    /// The addresses of evicted members, most recent first.
     former: Vec<SocketAddr>,
     attempts: BTreeMap<SocketAddr, Attempts>,
 }
@@ -103,12 +120,25 @@ impl AddressBook {
         self.members.get(*self.indices.get(id)?)
     }
 
-    /// Replaces the list of members. The addresses of removed members are kept, because a live
-    /// member can be evicted during a network partition.
-    pub(crate) fn set_members(&mut self, members: Vec<Contact>) {
+    pub(crate) const fn up(&self) -> usize {
+        self.up
+    }
+
+    pub(crate) const fn has_failed(&self) -> bool {
+        !self.failed.is_empty()
+    }
+
+    /// Whether members have failed, and no seed is among the live ones.
+    pub(crate) fn has_lost_seeds(&self) -> bool {
+        self.has_failed() && !self.seeds.iter().any(|seed| self.known.contains(seed))
+    }
+
+    /// Replaces the list of members. The addresses of the `evicted` ones are kept, because a live
+    /// member can be evicted during a network partition. Those of members that have left are not.
+    pub(crate) fn set_members(&mut self, members: Vec<Contact>, evicted: &BTreeSet<Vec<u8>>) {
         // Reset the history of newly published addresses. It may describe a previous owner of the
         // address, which could even be this node.
-        for member in &members {
+        for member in members.iter().filter(|member| member.standing == Standing::Up) {
             if self.member(&member.id) == Some(member) {
                 continue;
             }
@@ -122,8 +152,15 @@ impl AddressBook {
         let indices = members.iter().enumerate().map(|(index, member)| (member.id.clone(), index));
         self.indices = indices.collect();
         let before = std::mem::replace(&mut self.members, members);
-        let before = before.into_iter().flat_map(|member| member.addresses);
-        self.add_former(before.collect());
+        let is_kept = |it: &Contact| it.standing != Standing::Stopped && evicted.contains(&it.id);
+        self.add_former(before.into_iter().filter(is_kept).flat_map(|it| it.addresses).collect());
+        let standings = || self.members.iter().map(|member| member.standing);
+        self.up = standings().filter(|standing| *standing == Standing::Up).count();
+        let failed = standings().enumerate().filter_map(|(index, standing)| match standing {
+            Standing::Failed(at) => Some((Reverse(at), index)),
+            Standing::Up | Standing::Stopped => None,
+        });
+        self.failed = BTreeSet::from_iter(failed).into_iter().map(|(_, index)| index).collect();
         let members = self.members.iter().flat_map(|member| &member.addresses);
         let all = self.seeds.iter().chain(members).chain(&self.former).chain(&self.local_ports);
         let known: BTreeSet<SocketAddr> = all.copied().collect();
@@ -136,6 +173,11 @@ impl AddressBook {
             self.members.iter().flat_map(|member| &member.addresses).copied().collect();
         let all = addresses.into_iter().chain(std::mem::take(&mut self.former));
         self.former = all.filter(|address| known.insert(*address)).take(MAX_FORMER).collect();
+    }
+
+    /// Forgets the addresses of an earlier process. Their members may have left meanwhile.
+    pub(crate) fn forget_stored(&mut self) {
+        self.former.clear();
     }
 
     /// Returns up to `MAX_FORMER` addresses: those of current members, then those of former
@@ -188,6 +230,11 @@ impl AddressBook {
         };
         let all = member.addresses.iter().copied();
         all.filter(|at| self.attempts(at).is_none_or(is_viable)).collect()
+    }
+
+    /// The start of the last attempt to reach `address`.
+    pub(crate) fn tried_at(&self, address: SocketAddr) -> Duration {
+        self.attempts(&address).map_or(Duration::ZERO, |attempts| attempts.last_at)
     }
 
     /// The number of consecutive failed attempts to reach `address`.
@@ -289,10 +336,22 @@ impl AddressBook {
         should_retry
     }
 
-    /// Returns all addresses that are not in backoff, in this order: seeds, members, former members
-    /// (most recent first), local ports.
-    pub(crate) fn due_addresses(&self, now: Duration) -> impl Iterator<Item = SocketAddr> {
-        let members = self.members.iter().flat_map(|member| &member.addresses);
+    /// Returns all addresses that are not in backoff, in this order: seeds, live members, failed
+    /// ones and evicted ones (most recent first), local ports. A node that `is_starting` also gets
+    /// those of stopped members, which may have returned since it stored their cards.
+    pub(crate) fn due_addresses(
+        &self,
+        is_starting: bool,
+        now: Duration,
+    ) -> impl Iterator<Item = SocketAddr> {
+        let is_tried = move |member: &&Contact| match member.standing {
+            Standing::Up => true,
+            Standing::Failed(_) => false,
+            Standing::Stopped => is_starting,
+        };
+        let failed = self.failed.iter().map(|index| &self.members[*index]);
+        let members = self.members.iter().filter(is_tried).chain(failed);
+        let members = members.flat_map(|member| &member.addresses);
         let all = self.seeds.iter().chain(members).chain(&self.former).chain(&self.local_ports);
         all.copied().filter(move |at| {
             self.attempts(at).is_none_or(|attempts| attempts.is_due(self.first_backoff, now))
@@ -314,13 +373,23 @@ impl AddressBook {
         is_free: impl Fn(&Contact) -> bool,
         rng: &mut Rng,
     ) -> Option<SocketAddr> {
-        let all = self.members.iter().filter(|member| is_free(member));
+        let all = self.members.iter().filter(|it| it.standing == Standing::Up && is_free(it));
         let all = all.filter_map(|member| self.healthy_address(member));
         let tried_at = |at: &SocketAddr| self.attempts(at).map(|attempts| attempts.last_at);
         let mut all: Vec<&SocketAddr> = all.collect();
         let longest_ago = all.iter().map(|at| tried_at(at)).min()?;
         all.retain(|at| tried_at(at) == longest_ago);
         rng.choice(all).copied()
+    }
+
+    /// Returns an address of a failed member, or `None` to leave the attempt to other nodes. Recent
+    /// failures get most attempts, so old ones do not keep a partition from healing.
+    pub(crate) fn next_failed(&self, rng: &mut Rng) -> Option<SocketAddr> {
+        let among = 2 << rng.u32(..=self.failed.len().checked_ilog2()?);
+        let rank = rng.usize(..self.failed.len().min(among));
+        let is_turn = rng.usize(..=self.up) < CALLERS * self.failed.len();
+        let member = &self.members[self.failed[rank]];
+        rng.choice(&member.addresses).copied().filter(|_| is_turn)
     }
 
     /// Returns the least recently tried address of either the unreachable members or the former
@@ -330,7 +399,7 @@ impl AddressBook {
         is_free: impl Fn(&Contact) -> bool,
         rng: &mut Rng,
     ) -> Option<SocketAddr> {
-        let all = self.members.iter().filter(|member| is_free(member));
+        let all = self.members.iter().filter(|it| it.standing == Standing::Up && is_free(it));
         let all = all.filter(|member| self.viable_addresses(member).is_empty());
         let lost = self.least_recently_tried(all.flat_map(|member| &member.addresses));
         let former = self.least_recently_tried(&self.former);

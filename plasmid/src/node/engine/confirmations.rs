@@ -187,6 +187,7 @@ impl Engine {
             self.answer_questions(now)?;
             self.seek_receipts(now)?;
         }
+        self.inherit_doubts(slip.doubts, now);
         Ok(())
     }
 

@@ -77,6 +77,17 @@ impl Engine {
         self.status.problems.neighbours = text;
     }
 
+    /// Lists the failed members whose machines still accept connections as a problem.
+    pub(super) fn report_stalled(&mut self, now: Now) {
+        let members = self.liveness.stalled(now.uptime).filter_map(|tag| self.roster.get(tag));
+        let ids = Vec::from_iter(members.map(|member| &*member.id));
+        let text = (!ids.is_empty()).then(|| refusals::explain_stalled(&ids));
+        if text != self.status.problems.stalled {
+            self.status.problems.stalled.clone_from(&text);
+            text.into_iter().for_each(|text| self.log(Note { subject: "stalled".into(), text }));
+        }
+    }
+
     /// Logs the limit that has last made the host skip an update.
     pub(super) fn report_excess(&mut self, now: Now) {
         if let Ok(Some((limit, text))) = self.host.lock().write(plasmid_core::Host::take_excess) {

@@ -1,7 +1,7 @@
 //! The interface between the engine and its driver: the time, events and actions.
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use crate::error::Error;
@@ -10,6 +10,10 @@ use crate::node::status::Status;
 
 /// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
 pub(crate) type LinkId = usize;
+
+/// The operating system probes a connection that is idle for this long. Some firewalls
+/// forget one after 30 s.
+pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
 
 /// The result of looking up one name or one file.
 #[derive(Debug, Default)]
@@ -129,6 +133,8 @@ pub(crate) enum Event<'a> {
     Accepted(LinkId, Ends),
     /// The peer has closed the connection, or the network has failed.
     Closed(LinkId),
+    /// The answer to [`Action::Verify`], if the machine no longer has this address.
+    AddressGone(IpAddr),
     Requested(Request),
     /// An [`Action::Store`] has finished.
     Stored(Job, Stored),
@@ -144,6 +150,8 @@ pub(crate) enum Action {
     Connect(LinkId, SocketAddr),
     /// Close a connection, or abandon an attempt. The driver reports no more events about it.
     Close(LinkId),
+    /// Find out whether the machine still has this address.
+    Verify(IpAddr),
     /// Do this job, without blocking.
     Store(Job),
     /// Resolve this name or read this file, without blocking.

@@ -7,10 +7,17 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::tag::Tag;
 use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
+
+/// The time limit for establishing a TCP connection.
+pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// A connection whose answer takes longer than this may be dead. A check then opens a new one.
+const OVERDUE: Duration = Duration::from_millis(400);
 
 /// The protocol state of this node's end of a connection.
 #[derive(Debug)]
@@ -72,8 +79,10 @@ pub(super) struct Link {
     pub(super) holds: Holds,
     /// The time of the ping or the round for which no byte has arrived yet.
     pub(super) asked_at: Option<Duration>,
-    /// The time at which the last byte has arrived.
-    pub(super) heard_at: Duration,
+    /// Whether the peer has shown on this connection that it receives.
+    pub(super) is_proven: bool,
+    /// The bytes that have arrived since this node has last sent something.
+    pub(super) unanswered_bytes: usize,
     /// The time at which this node has last sent something.
     pub(super) sent_at: Duration,
     /// The time by which even a slow link has carried this node's last message of a round.
@@ -91,6 +100,8 @@ pub(super) struct Link {
     pub(super) asking: Asking,
     /// Whether the peer is a visitor, such as the command `plasmid`.
     pub(super) is_visitor: bool,
+    /// The peer's generation, and its tag in that generation.
+    tag: Option<(u64, Tag)>,
 }
 
 impl Link {
@@ -102,7 +113,9 @@ impl Link {
             deadline,
             holds,
             asked_at: None,
-            heard_at: Duration::ZERO,
+            is_proven: false,
+            unanswered_bytes: 0,
+            tag: None,
             sent_at: Duration::ZERO,
             drained_at: Duration::ZERO,
             first_byte_at: None,
@@ -144,6 +157,11 @@ impl Link {
         self.peer().filter(|_| !self.is_visitor)
     }
 
+    /// The tag of the process at the other end, unless that is a visitor.
+    pub(super) fn tag(&self) -> Option<Tag> {
+        self.tag.filter(|_| !self.is_visitor).map(|(_, tag)| tag)
+    }
+
     /// Whether a visitor has opened this connection to have its writes confirmed. Its other
     /// connections carry pushes, or only pull.
     pub(super) fn is_for_confirmation(&mut self) -> bool {
@@ -168,6 +186,16 @@ impl Link {
 
     /// Passes received bytes to the host.
     pub(super) fn receive(&mut self, bytes: &[u8]) -> Result<(), CloseReason> {
+        self.unanswered_bytes += bytes.len();
+        self.pass_on(bytes)?;
+        let generation = self.delivery().peer_generation;
+        if self.tag.is_none_or(|(known, _)| known != generation) {
+            self.tag = self.peer().map(|peer| (generation, Tag::of(peer, generation)));
+        }
+        Ok(())
+    }
+
+    fn pass_on(&mut self, bytes: &[u8]) -> Result<(), CloseReason> {
         match &mut self.endpoint {
             Endpoint::Initiator(stream) => Ok(stream.receive(bytes)?),
             Endpoint::Responder(exchange) => match exchange.receive(bytes) {
@@ -186,14 +214,6 @@ impl Link {
             Endpoint::Initiator(stream) => Ok(stream.transmit_queued(usize::MAX)?),
             Endpoint::Responder(exchange) => Ok(exchange.exchange.transmit(usize::MAX)),
         }
-    }
-
-    /// Whether the peer is a later process than the member that `host` knows under its id. It may
-    /// never replace that member, because a new node avoids a default id that is taken.
-    pub(super) fn has_successor(&self, host: &Host) -> bool {
-        let generation = self.delivery().peer_generation;
-        let known = |peer| host.read(|host| Some(host.participant(peer)?.generation())).ok()?;
-        self.peer().and_then(known).is_some_and(|known| known < generation)
     }
 
     /// The generation of this node's id in the Syn of a peer that has opened the connection.
@@ -261,6 +281,15 @@ impl Link {
     /// Whether this node can make the peer send something, and so would notice its silence.
     pub(super) const fn can_check(&self) -> bool {
         self.is_outbound() || self.push_peer.is_some()
+    }
+
+    pub(super) fn is_overdue(&self, now: Duration) -> bool {
+        self.asked_at.is_some_and(|at| at + OVERDUE <= now)
+    }
+
+    /// Whether the answer to a ping has arrived since the last call. Earlier releases mark none.
+    pub(super) fn take_answer(&mut self) -> bool {
+        self.pusher().is_none_or(|pusher| pusher.take_answer() || !pusher.has_receipts())
     }
 
     /// Whether the peer waits for a sign of life.

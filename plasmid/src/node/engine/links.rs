@@ -1,7 +1,7 @@
-//! The life of the engine's connections: opening, rounds, deadlines and closing.
+//! The life of the engine's connections: opening, rounds and closing.
 
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use plasmid_core::{Mode, Rounds};
@@ -15,11 +15,8 @@ use crate::sys::net::MAX_INBOUND;
 use crate::wait::delivery::Arrivals;
 use crate::wait::receipts::Position;
 
-/// The time limit for establishing a TCP connection.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-
 /// A round or a ping fails if no data arrives for this long.
-const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
+pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The speed of the slowest link that a node waits for, in bytes per second. The sender of a long
 /// message cannot see how much of it has arrived.
@@ -35,36 +32,34 @@ const DOWNLOAD_AFTER: Duration = Duration::from_millis(200);
 /// connection has a round about every two minutes.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// The process is assumed to have been paused if the engine runs later than planned by this much.
-const MAX_DELAY: Duration = Duration::from_millis(250);
-
-/// The system clock is assumed to have been set if it gains more than this on the monotonic clock.
-const MAX_CLOCK_JUMP: Duration = Duration::from_secs(1);
-
 /// The maximum number of inbound connections that have not completed a round, and so may come from
 /// strangers.
 const MAX_UNVERIFIED: usize = 64;
 
 impl Engine {
-    pub(super) fn connect(&mut self, address: SocketAddr, now: Now) {
+    pub(super) fn connect(&mut self, address: SocketAddr, timeout: Duration, now: Now) {
         let id = self.new_id();
-        self.attempts.insert(id, (address, now.uptime + CONNECT_TIMEOUT));
+        self.attempts.insert(id, (address, now.uptime + timeout));
         self.actions.push_back(Action::Connect(id, address));
     }
 
     pub(super) fn on_connected(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
         let Some((address, _)) = self.attempts.remove(&id) else { return Ok(()) };
-        self.learn_address(ends.local.ip(), now);
+        self.learn_address(ends.local.ip());
         let mut stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
         stream.enable_push()?;
         self.add(id, Endpoint::Initiator(stream), ends, now);
         self.peers.on_connected(id, address, now.uptime);
+        self.note_accepted(address);
         Ok(())
     }
 
     pub(super) fn on_connect_failed(&mut self, id: LinkId, error: &io::Error, now: Now) {
         let Some((address, _)) = self.attempts.remove(&id) else { return };
-        self.peers.on_connect_failed(address, error.kind(), now.uptime);
+        self.peers.on_connect_failed(address, error.kind());
+        if error.kind() == ErrorKind::ConnectionRefused {
+            self.note_refused(address, None, now);
+        }
         self.report_unreachable(address, error);
         self.must_plan = true;
     }
@@ -120,6 +115,7 @@ impl Engine {
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
         let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());
+        let is_first = link.peer().is_none();
         let before = self.host.read(|host| Position::of(host, ticket))?;
         let received = link.receive(bytes);
         let arrivals = link.take_arrivals();
@@ -134,49 +130,63 @@ impl Engine {
             }
             self.close(id, reason, now);
         } else if !self.avoid_taken_id(held, now)? {
-            self.on_progress(id, arrivals.has_message(), now);
+            self.on_progress(id, rounds, arrivals, now);
             self.hold_answer_if_id_is_taken(id, now)?;
             if arrivals.has_round_message {
                 self.hold_answer_until_stored(id);
             }
             self.after_messages(id, rounds, arrivals, now);
+            if is_first {
+                self.hand_over_doubts(id, now);
+            }
         }
         self.update_routes(now)?;
         if arrivals.has_round_news || arrivals.has_push_news {
             self.push_for_clients();
-            self.check_members(true, now)?;
+            self.check_members(now)?;
         }
         self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);
         self.must_plan |= !self.lifecycle.is_running();
         self.take_slip(id, before, now)
     }
 
-    /// Records that valid bytes have arrived, which end a message or not.
-    fn on_progress(&mut self, id: LinkId, has_message: bool, now: Now) {
+    /// Records that valid bytes have arrived after `rounds` rounds.
+    fn on_progress(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
         // A stranger must not hold an inbound connection open by trickling bytes.
         if link.peer().is_none() && !link.is_outbound() {
             return;
         }
         link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        link.heard_at = now.uptime;
         let was_asked = link.asked_at.take().is_some();
         self.must_plan |= was_asked;
-        if let Some(peer) = link.member() {
-            if self.peers.doubts(peer) && !link.has_successor(&self.host) {
-                self.must_plan |= self.peers.on_heard(peer, link.can_check(), now.uptime);
-            }
-            if was_asked && link.rounds() > 0 {
-                self.peers.on_alive(peer, now.uptime);
-            }
+        if let Some(peer) = link.member().filter(|_| was_asked && link.rounds() > 0) {
+            self.peers.on_alive(peer, now.uptime);
         }
         let first_byte_at = *link.first_byte_at.get_or_insert(now.uptime);
+        // The first messages are small, and get through where the state does not.
+        link.is_proven |= rounds > 0 || first_byte_at + PROGRESS_INTERVAL <= now.uptime;
+        let is_busy = !arrivals.has_message() || link.unanswered_bytes > MIN_SPEED as usize;
+        // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
+        let is_current =
+            arrivals.has_round_message && (rounds == 0 || !link.delivery().is_lacking());
+        let is_answer = link.take_answer() || is_current || is_busy;
+        match link.tag().filter(|_| link.is_proven) {
+            Some(tag) if is_answer => self.liveness.on_heard(tag, now.uptime),
+            Some(tag) if arrivals.has_round_message => self.liveness.on_lacking(tag),
+            Some(tag) if link.is_pinged() => self.liveness.on_pinged(tag, now.uptime),
+            _ => {}
+        }
         let is_first_round = link.is_outbound() && link.rounds() == 0;
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = link.peer().is_some() || !link.ends.remote.ip().is_loopback();
-        if !has_message && link.sent_at + PROGRESS_INTERVAL <= now.uptime {
-            // The peer's pings may wait behind this message.
+        if is_busy && link.sent_at + PROGRESS_INTERVAL <= now.uptime {
+            // The peer's pings may wait behind these bytes.
             link.show_life();
+            if link.push_peer.is_none() && link.rounds() == 0 && !link.holds.is_any() {
+                link.push(|_| false);
+                self.transmit(id, now);
+            }
             self.push_on(id, now);
         }
         if is_first_round && is_node && first_byte_at + DOWNLOAD_AFTER <= now.uptime {
@@ -200,7 +210,7 @@ impl Engine {
     fn end_download(&mut self, id: LinkId, now: Duration) {
         if self.peers.download.take_if(|download| *download == id).is_some() {
             self.peers.reconsider();
-            self.peers.schedule_scan(now);
+            self.roster.schedule_scan(now);
         }
     }
 
@@ -214,6 +224,9 @@ impl Engine {
         let is_pinged = link.is_pinged();
         if is_complete {
             self.on_round_completed(id, now);
+            if rounds == 0 {
+                self.note_linked(id, now);
+            }
         } else if is_pinged && link.rounds() > 0 {
             if !link.is_outbound() {
                 link.deadline = now.uptime + IDLE_TIMEOUT;
@@ -248,10 +261,11 @@ impl Engine {
             // reach it.
             if self.own_addresses.addresses().is_empty() {
                 let ip = link.ends.local.ip();
-                self.learn_address(ip, now);
+                self.learn_address(ip);
             }
         }
         self.stats.rounds += 1;
+        self.peers.on_synced(now.uptime);
         self.end_download(id, now.uptime);
         self.note_sync(id);
         self.note_stored_by_round(id);
@@ -278,9 +292,12 @@ impl Engine {
         let Some(link) = self.links.get_mut(&id) else { return false };
         match link.transmit() {
             Ok(bytes) if !bytes.is_empty() => {
-                link.sent_at = now.uptime;
+                (link.sent_at, link.unanswered_bytes) = (now.uptime, 0);
                 self.stats.bytes_out += bytes.len() as u64;
-                self.actions.push_back(Action::Send(id, bytes));
+                match self.actions.back_mut() {
+                    Some(Action::Send(last, earlier)) if *last == id => earlier.extend(bytes),
+                    _ => self.actions.push_back(Action::Send(id, bytes)),
+                }
                 return true;
             }
             Err(reason) => self.close(id, reason, now),
@@ -320,67 +337,15 @@ impl Engine {
         self.push_on(id, now);
     }
 
-    /// Records the local IP address of a connection as an address of this node.
-    fn learn_address(&mut self, ip: IpAddr, now: Now) {
-        if self.own_addresses.learn(ip) {
-            // The scan publishes a card with the new address.
-            self.peers.schedule_scan(now.uptime);
-        }
-    }
-
-    /// Detects that the process was paused, and extends all deadlines by the pause. Otherwise peers
-    /// would time out although their answers are waiting in the sockets.
-    pub(super) fn compensate_for_pause(&mut self, now: Now) {
-        let pause = now.uptime.saturating_sub(self.plan_at);
-        // Treat a forward jump of the system clock as a pause: it makes all members look silent.
-        let offset = now.wall.saturating_sub(now.uptime);
-        let before = std::mem::replace(&mut self.clock_offset, offset);
-        if pause > ROUND_TIMEOUT || offset > before.saturating_add(MAX_CLOCK_JUMP) {
-            self.peers.on_resumed(now.uptime);
-        }
-        if pause > MAX_DELAY {
-            let attempts = self.attempts.values_mut().map(|(_, deadline)| deadline);
-            for deadline in attempts.chain(self.links.values_mut().map(|link| &mut link.deadline)) {
-                *deadline = deadline.saturating_add(pause);
-            }
-            for link in self.links.values_mut() {
-                link.asked_at = link.asked_at.map(|at| now.uptime.min(at + pause));
-            }
-            self.peers.on_paused(pause, now.uptime);
-        }
-    }
-
-    fn deadlines(&self) -> impl Iterator<Item = (LinkId, Duration)> {
-        let attempts = self.attempts.iter().map(|(id, (_, deadline))| (*id, *deadline));
-        attempts.chain(self.links.iter().map(|(id, link)| {
-            let deadline =
-                link.asked_at.map_or(link.deadline, |at| link.deadline.min(at + ROUND_TIMEOUT));
-            (*id, deadline.max(link.drained_at + ROUND_TIMEOUT))
-        }))
-    }
-
-    /// The earliest deadline of any connection or attempt.
-    pub(super) fn next_timeout(&self) -> Duration {
-        self.deadlines().map(|(_, deadline)| deadline).min().unwrap_or(Duration::MAX)
-    }
-
-    pub(super) fn close_timed_out(&mut self, now: Now) {
-        let late = self.deadlines().filter(|(_, deadline)| *deadline <= now.uptime);
-        for (id, _) in late.collect::<Vec<_>>() {
-            if self.attempts.contains_key(&id) {
-                self.actions.push_back(Action::Close(id));
-                self.on_connect_failed(id, &ErrorKind::TimedOut.into(), now);
-            } else {
-                self.close(id, CloseReason::TimedOut, now);
-            }
-        }
-    }
-
     /// Closes a connection without reporting it anywhere.
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
         self.questions.remove(&id);
         self.routes.is_outdated |= link.rounds() > 0;
+        let is_other = |other: &Link| other.peer() == link.peer() && other.can_check();
+        if let Some(peer) = link.member().filter(|_| !self.links.values().any(is_other)) {
+            self.peers.linked.remove(peer);
+        }
         self.actions.push_back(Action::Close(id));
         Some(link)
     }
@@ -394,12 +359,7 @@ impl Engine {
             return self.peers.on_abandoned(id);
         }
         let (timed_out, has_answered) = (reason == CloseReason::TimedOut, link.rounds() > 0);
-        if let Some(peer) = link.member().filter(|_| has_answered) {
-            if self.links.values().all(|other| other.peer() != Some(peer) || !other.can_check()) {
-                self.peers.linked.remove(peer);
-            }
-            self.peers.on_broken(peer, timed_out, now.uptime);
-        }
+        self.note_closed(&link, reason, now);
         if link.is_outbound() {
             let address = self.peers.on_closed(id, timed_out, has_answered, now.uptime);
             if let Some(address) = address.filter(|_| !has_answered) {
@@ -411,7 +371,8 @@ impl Engine {
             let own = self.links.iter().find(|(_, own)| own.is_outbound() && own.ends == mirrored);
             if let Some((&own, _)) = own {
                 self.remove(own);
-                self.peers.on_self_connection(own, now.uptime);
+                self.peers.on_self_connection(own);
+                self.note_refused(mirrored.remote, None, now);
             } else {
                 if reason == plasmid_core::Error::Conflict {
                     self.on_twin_refused(link.ends.remote.ip(), link.ends.local.port(), now);

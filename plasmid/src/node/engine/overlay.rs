@@ -5,12 +5,11 @@
 //! about once. Nodes can disagree about the layout for a moment. Rounds then deliver what pushes
 //! miss.
 
-use plasmid_core::MemberState;
 use plasmid_core::wire::{cluster_hash, short_id};
 
-use crate::node::engine::member_states::MemberInfo;
+use crate::node::engine::roster::{Member, Roster};
 
-/// The largest cluster that is a full mesh. There, every node notices the end of every process.
+/// The largest cluster that is a full mesh.
 const MAX_MESH: usize = 64;
 
 /// The number of hubs in a larger cluster.
@@ -44,16 +43,14 @@ impl Overlay {
         self.role == Role::Equal && self.mesh.binary_search_by(|other| (**other).cmp(id)).is_ok()
     }
 
-    /// Computes the layout for the node `own`. `states` has the state of each of the `members`.
-    pub(super) fn new(members: &[MemberInfo<'_>], states: &[MemberState], own: &[u8]) -> Self {
-        let takes_part = |(member, state): &(&MemberInfo<'_>, &MemberState)| {
-            member.card.accepts_pushes && matches!(state, MemberState::Alive | MemberState::Suspect)
-        };
-        let all = members.iter().zip(states).filter(takes_part).map(|(member, _)| member);
-        let all: Vec<&MemberInfo<'_>> = all.collect();
+    /// Computes the layout for the node `own`.
+    pub(super) fn new(roster: &Roster, own: &[u8]) -> Self {
+        let all = roster.members().iter().filter(|member| member.is_up());
+        let all = all.chain(roster.own().filter(|own| !own.card.is_stopped));
+        let all: Vec<&Member> = all.filter(|member| member.card.accepts_pushes).collect();
         // The oldest members are the hubs, so a process that comes and goes changes nothing.
         let listeners = all.iter().filter(|member| !member.card.addresses.is_empty());
-        let mut hubs: Vec<_> = listeners.map(|member| (member.last.0, member.id)).collect();
+        let mut hubs: Vec<_> = listeners.map(|member| (member.generation, &*member.id)).collect();
         if all.len() > MAX_MESH && hubs.len() > HUBS {
             hubs.select_nth_unstable(HUBS);
             hubs.truncate(HUBS);
@@ -64,7 +61,7 @@ impl Overlay {
         // Rendezvous hashing spreads the nodes evenly, and moves only those whose hub is gone.
         let key = cluster_hash(own);
         hubs.sort_by_cached_key(|id| short_id(key, id));
-        let others = all.iter().filter(|member| member.id != own).map(|member| member.id.to_vec());
+        let others = all.iter().filter(|member| member.id != own).map(|member| member.id.clone());
         let (role, mesh) = match is_hub {
             _ if all.len() <= MAX_MESH => (Role::Equal, others.collect()),
             true => (Role::Hub, hubs.clone()),

@@ -53,6 +53,17 @@ impl OwnAddresses {
         true
     }
 
+    /// The IP addresses that the node has learned. The machine can lose them.
+    pub(crate) fn learned(&self) -> &[IpAddr] {
+        if let OwnAddresses::Learned { ips, .. } = self { ips } else { &[] }
+    }
+
+    pub(crate) fn forget(&mut self, ip: IpAddr) {
+        if let OwnAddresses::Learned { ips, .. } = self {
+            ips.retain(|known| *known != ip);
+        }
+    }
+
     /// The addresses, in order of preference.
     pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
         match self {

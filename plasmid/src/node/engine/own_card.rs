@@ -18,8 +18,6 @@ pub(super) fn ignore_nonfatal(result: Result<(), Error>) -> Result<(), Error> {
 #[derive(Debug, Default)]
 pub(super) struct OwnCard {
     card: Card,
-    /// The version with which the card was last written.
-    version: u64,
 }
 
 impl OwnCard {
@@ -27,24 +25,16 @@ impl OwnCard {
         &self.card
     }
 
-    /// Publishes `new`, if it differs from the current card or `force` is set. Returns whether it
-    /// did. A card that says `stopped` keeps saying so.
-    pub(super) fn update(&mut self, host: &Host, new: Card, force: bool) -> Result<bool, Error> {
+    /// Publishes `new`, if it differs from the current card. Returns whether it did. A card that
+    /// says `stopped` keeps saying so.
+    pub(super) fn update(&mut self, host: &Host, new: Card) -> Result<bool, Error> {
         let limits = host.read(|host| limits::changed(&host.config().limits))?;
         let new = Card { is_stopped: self.card.is_stopped, limits, ..new };
-        // A card that waits for the disk refutes all reports once it is stored. Further copies
-        // would only pile up in memory while the disk is full.
-        let is_due = new != self.card || force && !self.is_waiting(host)?;
+        let is_due = new != self.card;
         if is_due {
             self.write(host, new)?;
         }
         Ok(is_due)
-    }
-
-    /// Whether the last card is not visible yet.
-    fn is_waiting(&self, host: &Host) -> Result<bool, Error> {
-        let visible = host.read(|host| host.participant(host.id()).map(|own| own.max_version()))?;
-        Ok(visible.is_some_and(|visible| visible < self.version))
     }
 
     /// Publishes that the node has stopped and may resume later.
@@ -55,7 +45,7 @@ impl OwnCard {
     /// Bypasses `Host::change`, which would wait for the disk.
     fn write(&mut self, host: &Host, card: Card) -> Result<(), Error> {
         host.check_open()?;
-        self.version = host.lock().write(|host| host.set_card(&card.encode()))??;
+        host.lock().write(|host| host.set_card(&card.encode()))??;
         self.card = card;
         Ok(())
     }

@@ -37,6 +37,10 @@ const FLOOD_CHANGES: u64 = 2_500;
 /// In a flood, this many periodic rounds in a row are replaced by pings.
 const MAX_PINGS: u32 = 9;
 
+/// Each periodic round lets this many later ones go to watched members, where they save a ping. The
+/// others must still reach every connection before it counts as idle.
+const LENT_ROUNDS: u32 = 2;
+
 /// The schedule and rate limit of a node's rounds. Times are relative to the start of the node.
 #[derive(Debug)]
 pub(crate) struct Pacer {
@@ -54,6 +58,8 @@ pub(crate) struct Pacer {
     changes: (u64, u64),
     /// The number of pings since the last round.
     pings: u32,
+    /// The number of periodic rounds that can be lent.
+    lendable: u32,
 }
 
 impl Pacer {
@@ -66,6 +72,7 @@ impl Pacer {
             must_forward: false,
             changes: (0, 0),
             pings: 0,
+            lendable: 0,
         }
     }
 
@@ -117,10 +124,22 @@ impl Pacer {
         is_flood && self.pings < MAX_PINGS && self.forward_at.is_none()
     }
 
+    /// Skips a periodic round in favour of one that starts now. Returns `false` if it cannot.
+    pub(crate) fn lend_round(&mut self) -> bool {
+        let can_lend = self.lendable > 0 && !self.prefers_ping();
+        if can_lend {
+            (self.lendable, self.regular_at) = (self.lendable - 1, self.regular_at + IDLE_INTERVAL);
+        }
+        can_lend
+    }
+
     /// Charges a round or a ping to the token bucket, and schedules the next rounds.
     pub(crate) fn on_round_started(&mut self, is_ping: bool, now: Duration, rng: &mut Rng) {
         (self.changes.1, self.pings) = (self.changes.0, if is_ping { self.pings + 1 } else { 0 });
         self.full_at = self.full_at.max(now) + ROUND_COST;
+        if self.regular_at <= now {
+            self.lendable = (self.lendable + LENT_ROUNDS).min(2 * LENT_ROUNDS);
+        }
         // Add jitter, so that nodes that start together do not stay in lockstep.
         self.regular_at = now + IDLE_INTERVAL.mul_f64(0.75 + rng.f64() / 2.0);
         if let Some(at) = self.forward_at.as_mut().filter(|at| **at <= now) {

@@ -1,13 +1,11 @@
 //! Peer selection: decides which connections a node keeps, and on which it starts rounds.
 //!
-//! The engine takes each [`Step`], and reports the result to an `on_*` method. The results also
-//! feed the failure detector.
+//! The engine takes each [`Step`], and reports the result to an `on_*` method.
 
 mod choice;
-mod evidence;
 pub(crate) mod focus;
+mod members;
 mod rounds;
-pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -16,9 +14,8 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::card::{LostMember, Phase};
+use crate::node::card::Phase;
 use crate::node::engine::address_book::{AddressBook, Outcome};
-use crate::node::engine::failure_detector::FailureDetector;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::overlay::Overlay;
 use crate::node::engine::pacer::Pacer;
@@ -38,8 +35,11 @@ const MAX_SCANNING: usize = 8;
 /// of nodes stays isolated.
 const REPLACE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// The mean interval between attempts to reach a lost or former member, even in a healthy cluster.
+/// The mean interval between attempts to reach an evicted member, or one that has never answered.
 const LOST_INTERVAL: Duration = Duration::from_secs(10);
+
+/// The mean interval between attempts to reach a failed member, so that partitions heal.
+const FAILED_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The mean interval between connections to a seed, even in a healthy cluster. After a partition,
 /// each half can look complete, and only a seed can reunite them.
@@ -52,10 +52,10 @@ const ALONE_AFTER: Duration = Duration::from_secs(5);
 /// the cost of a peer that keeps closing connections.
 const RECONNECT_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The number of retries, `RETRY_DELAY` apart, if a member closes new connections without
-/// answering.
+/// The number of retries if a member closes new connections without answering. The first follows
+/// after `RETRY_DELAY`, and each further one takes four times as long.
 const MAX_RETRIES: u32 = 3;
-const RETRY_DELAY: Duration = Duration::from_millis(100);
+const RETRY_DELAY: Duration = Duration::from_millis(10);
 
 /// The next thing to do about a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,8 +105,7 @@ pub(crate) struct Peers {
     pub(crate) book: AddressBook,
     connections: BTreeMap<LinkId, OutboundState>,
     connecting: BTreeSet<SocketAddr>,
-    /// Scheduled connection attempts that test whether a member is alive, each with its earliest
-    /// time.
+    /// Scheduled connection attempts, each with its earliest time.
     probes: Vec<(Duration, SocketAddr)>,
     overlay: Overlay,
     /// The members to which the overlay needs a connection.
@@ -115,10 +114,10 @@ pub(crate) struct Peers {
     wanted: BTreeSet<Vec<u8>>,
     /// The members with which the node has a connection that it can check, whoever opened it.
     pub(super) linked: BTreeSet<Vec<u8>>,
-    /// The members whose connections the engine must check now.
-    pub(super) to_check: Vec<Vec<u8>>,
-    /// The member that gets more rounds than the others, so that its silence is soon noticed.
-    pub(super) watched: Option<Vec<u8>>,
+    /// The members that this node would watch, if it had a connection with them.
+    successors: Vec<Vec<u8>>,
+    /// The members that this node watches, or that watch it.
+    watched: BTreeSet<Vec<u8>>,
     /// The phase of this node.
     pub(super) phase: Phase,
     /// Whether a node on another machine has answered at the address of a seed.
@@ -127,24 +126,16 @@ pub(crate) struct Peers {
     /// connection is opened meanwhile, because it would bring the same state again.
     pub(super) download: Option<LinkId>,
     pub(super) focus: Focus,
-    /// The value of [`awaits_updates`](Peers::awaits_updates).
-    awaits_updates: bool,
     pacer: Pacer,
-    detector: FailureDetector,
-    /// The members that this node currently reports as unreachable.
-    lost: Vec<LostMember>,
-    /// The time of the next scan of all members' cards.
-    scan_at: Duration,
-    /// For each member without a last-heard time, the time at which this node first saw it.
-    unheard: BTreeMap<Vec<u8>, Duration>,
-    /// The time at which the process last resumed from a pause.
-    awake_since: Duration,
-    /// The time of the last completed round, inbound or outbound.
+    /// The time of the last complete round with a member.
+    synced_at: Duration,
+    /// Likewise, but an answered ping counts too.
     last_contact_at: Option<Duration>,
     /// The next time to consider opening a connection.
     connect_at: Duration,
     replace_at: Duration,
     try_lost_at: Duration,
+    try_failed_at: Duration,
     try_seed_at: Duration,
     rng: Rng,
 }
@@ -160,23 +151,19 @@ impl Peers {
             kept: BTreeSet::new(),
             wanted: BTreeSet::new(),
             linked: BTreeSet::new(),
-            to_check: Vec::new(),
-            watched: None,
+            successors: Vec::new(),
+            watched: BTreeSet::new(),
             phase: Phase::Starting,
             has_remote_seed: false,
             download: None,
             focus: Focus::default(),
-            awaits_updates: false,
             pacer: Pacer::new(),
-            detector: FailureDetector::default(),
-            lost: Vec::new(),
-            scan_at: Duration::ZERO,
-            unheard: BTreeMap::new(),
-            awake_since: Duration::ZERO,
+            synced_at: Duration::ZERO,
             last_contact_at: None,
             connect_at: Duration::ZERO,
             replace_at: REPLACE_INTERVAL,
             try_lost_at: LOST_INTERVAL,
+            try_failed_at: FAILED_INTERVAL,
             try_seed_at: SEED_INTERVAL,
             rng,
         }
@@ -211,7 +198,10 @@ impl Peers {
 
     /// Whether the node retries its seeds often, because they may lead to more than it knows.
     pub(crate) fn is_seeking(&self, now: Duration) -> bool {
-        !self.phase.is_settled() || !self.has_remote_seed || self.is_alone(now)
+        !self.phase.is_settled()
+            || !self.has_remote_seed
+            || self.is_alone(now)
+            || self.book.has_lost_seeds()
     }
 
     fn can_connect(&self) -> bool {
@@ -259,27 +249,10 @@ impl Peers {
     }
 
     /// Records a failed connection attempt.
-    pub(crate) fn on_connect_failed(
-        &mut self,
-        address: SocketAddr,
-        error: ErrorKind,
-        now: Duration,
-    ) {
+    pub(crate) fn on_connect_failed(&mut self, address: SocketAddr, error: ErrorKind) {
         self.connecting.remove(&address);
         let is_refused = error == ErrorKind::ConnectionRefused;
         self.book.on_failed(address, if is_refused { Outcome::Refused } else { Outcome::Silent });
-        // Only these errors count against the member. Others may be local, such as too many open
-        // files.
-        let is_missing = matches!(
-            error,
-            ErrorKind::ConnectionRefused
-                | ErrorKind::TimedOut
-                | ErrorKind::HostUnreachable
-                | ErrorKind::NetworkUnreachable
-        );
-        if is_missing {
-            self.on_missed(address, is_refused, now);
-        }
         self.reconsider();
     }
 
@@ -295,21 +268,49 @@ impl Peers {
     ) -> Option<SocketAddr> {
         self.on_alive(peer, now);
         self.pacer.on_round_completed(was_in_sync);
-        let mut others = self
-            .connections
-            .iter()
-            .filter(|(other, connection)| **other != id && !connection.is_surplus);
-        let is_duplicate = others.any(|(_, connection)| connection.peer.as_deref() == Some(peer));
         let connection = self.connections.get_mut(&id)?;
         (connection.is_busy, connection.can_push) = (false, can_push);
-        connection.is_surplus |= is_duplicate;
         if connection.peer.is_some() {
             return None;
         }
+        let address = connection.address;
         connection.peer = Some(peer.to_vec());
-        self.book.on_answered(connection.address, peer);
+        // The newest connection is the least likely to be dead.
+        let older = self.connections.iter_mut().filter(|(other, _)| **other != id);
+        older.for_each(|(_, other)| other.is_surplus |= other.peer.as_deref() == Some(peer));
+        self.book.on_answered(address, peer);
         self.connect_at = Duration::ZERO;
-        Some(connection.address)
+        Some(address)
+    }
+
+    /// Records a complete round with a member, whoever has started it.
+    pub(crate) const fn on_synced(&mut self, now: Duration) {
+        self.synced_at = now;
+    }
+
+    /// The time since the last complete round. It is zero for the only member.
+    pub(crate) fn time_without_round(&self, now: Duration) -> Duration {
+        if self.book.members().is_empty() { Duration::ZERO } else { now - self.synced_at }
+    }
+
+    /// Schedules one connection attempt.
+    pub(crate) fn try_address(&mut self, address: SocketAddr, at: Duration) {
+        self.probes.push((at, address));
+        self.reconsider();
+    }
+
+    /// Whether a connection to this address is open, and has not completed a round.
+    pub(crate) fn awaits_answer(&self, address: SocketAddr) -> bool {
+        self.connections.values().any(|one| one.address == address && one.peer.is_none())
+    }
+
+    /// Registers an attempt that the engine makes now. Returns `false` if one is in progress.
+    pub(crate) fn begin_call(&mut self, address: SocketAddr, now: Duration) -> bool {
+        let is_free = !self.awaits_answer(address) && self.connecting.insert(address);
+        if is_free {
+            self.book.on_attempt(address, now);
+        }
+        is_free
     }
 
     /// Records that `peer` has completed a round, or has sent or answered a ping.
@@ -341,12 +342,8 @@ impl Peers {
             && self.book.member_at(connection.address).is_some()
         {
             // Retry shortly: an exiting process can still accept connections without answering.
-            self.probes.push((now + RETRY_DELAY, connection.address));
-        }
-        // If all retries go unanswered, another program has probably taken over the port.
-        let is_other = !has_answered && self.book.failures(connection.address) > MAX_RETRIES;
-        if timed_out || is_other {
-            self.on_missed(connection.address, false, now);
+            let factor = 4_u32.pow(self.book.failures(connection.address) - 1);
+            self.probes.push((now + RETRY_DELAY * factor, connection.address));
         }
         self.reconsider();
         Some(connection.address)
@@ -360,12 +357,11 @@ impl Peers {
         self.reconsider();
     }
 
-    /// Records that a connection led back to this node. This counts as a failed attempt for any
-    /// member that publishes the address, since some networks give every machine the same one.
-    pub(crate) fn on_self_connection(&mut self, id: LinkId, now: Duration) {
+    /// Records that a connection led back to this node. Some networks give every machine the same
+    /// address.
+    pub(crate) fn on_self_connection(&mut self, id: LinkId) {
         if let Some(connection) = self.connections.remove(&id) {
             self.book.mark_own(connection.address);
-            self.on_missed(connection.address, false, now);
             self.reconsider();
         }
     }

@@ -18,7 +18,7 @@ impl Engine {
         if self.lifecycle.on_join(&join, now.uptime) {
             self.peers.phase = self.lifecycle.phase();
             self.links.values_mut().for_each(|link| link.settled_rounds = 0);
-            self.peers.scan_now();
+            self.roster.scan_now();
         }
         self.lookups.add(join.seeds);
         self.use_seeds();
@@ -70,17 +70,17 @@ impl Engine {
     pub(super) fn update_readiness(&mut self, now: Now) -> Result<(), Error> {
         let (mut next, before) = (self.assess(now)?, self.lifecycle.phase());
         let is_step = next.0 != before || next.1.is_joined != self.lifecycle.progress().is_joined;
-        let member_changes = || self.host.read(plasmid_core::Host::member_change_count);
-        if is_step && !self.lifecycle.search.has_scanned(member_changes()?) {
+        if is_step && !self.has_scanned()? {
             // The decision, and the program that hears of it, need the current states of members.
-            self.peers.scan_now();
             self.scan_members(now)?;
             next = self.assess(now)?;
         }
         self.lifecycle.advance(next);
         if self.lifecycle.phase() != before {
             self.peers.phase = self.lifecycle.phase();
-            self.peers.scan_now();
+            if self.lifecycle.search.has_synced() {
+                self.peers.book.forget_stored();
+            }
             self.scan_members(now)?;
         }
         Ok(())

@@ -50,8 +50,6 @@ pub(super) struct Search {
     synced: BTreeMap<Vec<u8>, Phase>,
     /// The phase of each live member, as of the last scan.
     phases: BTreeMap<Vec<u8>, Phase>,
-    /// The host's count of changes of members at the last scan.
-    scanned: u64,
 }
 
 impl Search {
@@ -71,13 +69,8 @@ impl Search {
         self.synced.insert(member, phase);
     }
 
-    pub(super) fn on_scan(&mut self, phases: BTreeMap<Vec<u8>, Phase>, member_changes: u64) {
-        (self.phases, self.scanned) = (phases, member_changes);
-    }
-
-    /// Whether the last scan has seen this many changes of members.
-    pub(super) const fn has_scanned(&self, member_changes: u64) -> bool {
-        self.scanned == member_changes
+    pub(super) fn on_scan(&mut self, phases: BTreeMap<Vec<u8>, Phase>) {
+        self.phases = phases;
     }
 
     pub(super) fn has_synced(&self) -> bool {

@@ -104,7 +104,7 @@ impl Engine {
         let is_tried = |request| !storage.has_file() || storage.result(request).is_some();
         if host.read(|host| identity.follow(host.id(), is_tried))? {
             self.abandon_links(now);
-            self.peers.scan_now();
+            self.roster.scan_now();
         }
         Ok(())
     }

@@ -1,22 +1,19 @@
-//! The periodic tasks of the engine: seed lookups, member scans, ticks and storing.
+//! The periodic tasks of the engine: seed lookups, ticks and storing.
 
-use std::borrow::Cow;
 use std::time::Duration;
 
-use plasmid_core::{Status, View};
-
 use crate::error::Error;
-use crate::node::card::Card;
+use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Found, Job, LinkId, Now, Stored};
-use crate::node::engine::member_states::MemberInfo;
 use crate::node::engine::own_card::ignore_nonfatal;
-use crate::node::engine::peers::scan::ScanResult;
 use crate::node::engine::storage::Storage;
-use crate::node::engine::{Engine, Purpose};
 use crate::node::seeds::Seed;
 
 /// The interval between two ticks of a node's host.
 const TICK_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The interval at which a node makes sure that it still has its addresses.
+const VERIFY_SECONDS: u64 = 4;
 
 impl Engine {
     /// Starts the lookups that are due.
@@ -50,54 +47,6 @@ impl Engine {
             self.peers.reconsider();
         }
         self.must_plan = true;
-    }
-
-    /// Schedules a scan if a change of the host concerns the failure detector. Most writes do not.
-    pub(super) fn check_members(&mut self, is_remote: bool, now: Now) -> Result<(), Error> {
-        let count = self.host.read(plasmid_core::Host::member_change_count)?;
-        let has_changed = std::mem::replace(&mut self.member_changes, count) != count;
-        if has_changed && is_remote {
-            self.must_plan |= self.peers.on_member_change(now.uptime);
-        }
-        if has_changed || is_remote && self.peers.awaits_updates() {
-            self.must_plan |= self.peers.schedule_scan(now.uptime);
-        }
-        Ok(())
-    }
-
-    /// Runs the failure detector on the cards of all members, if that is due. Records their new
-    /// states in the host, and updates this node's card.
-    pub(super) fn scan_members(&mut self, now: Now) -> Result<(), Error> {
-        if now.uptime < self.peers.scan_at() {
-            return Ok(());
-        }
-        let Engine { host, peers, .. } = self;
-        // Scan under the lock. While a view exists, a write would copy the host's whole map.
-        let (result, count) = host.read(|host| {
-            let result = peers.scan_members(member_infos(host.view()), host.id(), now.uptime);
-            (result, host.member_change_count())
-        })?;
-        let ScanResult { states, lost, asked, phases, must_refute, has_new_overlay } = result;
-        self.lifecycle.search.on_scan(phases, count);
-        self.routes.is_outdated |= has_new_overlay;
-        if !states.is_empty() {
-            host.lock()
-                .write(|host| states.iter().for_each(|(id, state)| host.mark(id, *state)))?;
-        }
-        let addresses = self.own_addresses.addresses();
-        let (phase, accepts_pushes) = (peers.phase, true);
-        let card = Card { addresses, accepts_pushes, lost, asked, phase, ..Card::default() };
-        let written = self.publish_card(card, must_refute);
-        self.sync_with_settled(now);
-        ignore_nonfatal(written)
-    }
-
-    /// Publishes a card, unless it would make a visitor a member.
-    pub(super) fn publish_card(&mut self, card: Card, force: bool) -> Result<(), Error> {
-        if self.purpose == Purpose::Member && self.own_card.update(&self.host, card, force)? {
-            self.storage.on_own_change();
-        }
-        Ok(())
     }
 
     /// Records it if the news on a connection include a shared key.
@@ -162,25 +111,15 @@ impl Engine {
         if !self.storage.has_file() {
             self.host.tick_at(now.wall)?;
         }
-        self.watch_successors(now)?;
+        self.behind = self.peers.time_without_round(now.uptime);
+        self.report_stalled(now);
+        if now.uptime.as_secs().is_multiple_of(VERIFY_SECONDS) {
+            self.verify_addresses();
+        }
         self.status.problems.expire(now.uptime);
         self.report_neighbours();
         self.report_excess(now);
         self.host.take_warnings().into_iter().for_each(|text| self.log(text));
         ignore_nonfatal(self.resolve_id_conflict(now))
     }
-}
-
-/// Collects the failure detector's input for each member that has not left or been evicted.
-fn member_infos(view: &View) -> Vec<MemberInfo<'_>> {
-    let all = view.participants().into_iter();
-    let present = all.filter(|one| one.status() == Status::Present);
-    let infos = present.map(|one| MemberInfo {
-        id: one.id(),
-        card: Cow::Owned(Card::parse(one.card().unwrap_or_default())),
-        last: (one.generation(), one.max_version()),
-        silent_for: one.last_heard(),
-        state: one.member_state(),
-    });
-    infos.collect()
 }

@@ -1,7 +1,7 @@
 //! Binds ports, and tests by binding whether a port of this machine is in use.
 
 use std::io::{self, ErrorKind};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
 use socket2::{Domain, Socket, Type};
 
@@ -38,6 +38,11 @@ pub(super) fn is_closed(address: SocketAddr) -> bool {
     let is_scanned = address.ip() == Ipv4Addr::LOCALHOST && ports().contains(&address.port());
     // Try twice, because another node may be testing the same port.
     is_scanned && (0..2).any(|_| !is_in_use(address))
+}
+
+/// Whether this machine does not have the address.
+pub(super) fn is_foreign(ip: IpAddr) -> bool {
+    UdpSocket::bind((ip, 0)).is_err_and(|error| error.kind() == ErrorKind::AddrNotAvailable)
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
-use socket2::SockRef;
+use socket2::{SockRef, TcpKeepalive};
 
-use crate::node::engine::io::Ends;
+use crate::node::engine::io::{Ends, KEEP_ALIVE};
 use crate::node::net::close_on_fork::CloseOnFork;
 
 /// The size of the kernel's buffers for each direction, in bytes. Changes in a buffer only grow
@@ -51,6 +51,11 @@ impl Socket {
     fn set_options(&self) {
         // Disable Nagle's algorithm, which would delay small messages.
         let _ = self.tcp.set_nodelay(true);
+        // No firewall stands between the nodes of one machine.
+        if ends(&self.tcp).is_ok_and(|ends| ends.local.ip() != ends.remote.ip()) {
+            let _ = SockRef::from(&*self.tcp)
+                .set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEP_ALIVE));
+        }
         let _ = SockRef::from(&*self.tcp).set_send_buffer_size(BUFFER_BYTES);
         let _ = SockRef::from(&*self.tcp).set_recv_buffer_size(BUFFER_BYTES);
     }

@@ -101,7 +101,8 @@ fn all_sent_bytes_are_counted() {
         cluster.write(0);
         cluster.advance(SECOND / 10);
     }
-    let stats = |at: usize| cluster.nodes[at].process.as_ref().expect("running").mailbox.stats();
+    let stats =
+        |at: usize| cluster.nodes[at].process.as_ref().expect("running").mailbox.stats().network;
     let [sent, received] =
         [stats(0).bytes_out + stats(1).bytes_out, stats(0).bytes_in + stats(1).bytes_in];
     assert!(sent > 0 && sent == received, "{sent} bytes were sent, and {received} received");

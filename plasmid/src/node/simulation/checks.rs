@@ -118,7 +118,7 @@ impl Cluster {
     /// The number of rounds that the running nodes have started. Each is counted at both ends.
     pub(super) fn rounds(&self) -> u64 {
         let processes = self.nodes.iter().filter_map(|node| node.process.as_ref());
-        processes.map(|process| process.mailbox.stats().rounds).sum::<u64>() / 2
+        processes.map(|process| process.mailbox.stats().network.rounds).sum::<u64>() / 2
     }
 
     /// Returns the state of `member` as seen by the node `at`.

@@ -56,10 +56,12 @@ pub(super) enum Task {
 /// The observations that tests check.
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    /// Whether programs follow the changes of their nodes. Only they fill the next two fields.
+    /// Whether programs follow the changes of their nodes. Only they fill the next three fields.
     pub(super) is_following: bool,
-    /// The ids of the members that any node has marked as failed.
+    /// The ids of the members that any node has marked as suspect or failed.
     pub(super) failed: BTreeSet<Vec<u8>>,
+    /// Each time that a node has shown a member as suspect or failed: when, who, and about whom.
+    pub(super) accusations: Vec<(Duration, usize, Vec<u8>)>,
     /// The time from each write until each other node had it.
     pub(super) latencies: Vec<Duration>,
     /// The number of times that any written value was sent.
@@ -92,6 +94,7 @@ impl<C> World<C> {
             has_default_id: false,
             purpose: Purpose::Member,
             config: NodeOptions::default().config,
+            failure_timeout: None,
             machine: at / per_machine,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],

@@ -247,6 +247,11 @@ impl Cluster {
                     self.close(socket);
                 }
             }
+            Action::Verify(ip) => {
+                if self.network.local_ip(self.nodes[at].machine, ip) != ip {
+                    self.handle(at, Event::AddressGone(ip));
+                }
+            }
             Action::Store(job) => {
                 self.schedule_task(self.nodes[at].disk_time, at, Task::Store(job))
             }
@@ -290,8 +295,13 @@ impl Cluster {
         let page = page.expect("an open host");
         for change in page.iter().filter(|_| process.cursor.is_some()) {
             match change {
-                Change::Fail(origin) => drop(self.record.failed.insert(origin.participant.into())),
-                Change::Set { origin, value, .. } if origin.participant != node.id => {
+                Change::Fail(origin) | Change::Suspect(origin) => {
+                    self.record.failed.insert(origin.participant.into());
+                    self.record.accusations.push((self.now, at, origin.participant.into()));
+                }
+                Change::Set { origin, value, .. }
+                    if origin.participant != node.id && value.starts_with(MARKER) =>
+                {
                     let nanos = value.last_chunk().map_or(0, |nanos| u64::from_be_bytes(*nanos));
                     self.record.latencies.push(self.now - Duration::from_nanos(nanos));
                 }

@@ -97,13 +97,14 @@ fn pauses_and_latency_never_mark_a_healthy_node_as_failed() {
             for at in 0..30 {
                 cluster.network.machines[at].lag = Duration::from_millis(cluster.rng.u64(..400));
             }
-            // All connection attempts of this node time out, so it suspects every other node.
+            // All connection attempts of this node time out, so it alone reaches no other node.
             cluster.network.machines[29].lag = 4 * SECOND;
             let victims: Vec<usize> = sick.clone().filter(|_| cluster.rng.bool()).collect();
             cluster.pause_each(&victims);
             cluster.advance(10 * SECOND);
         }
-        let has_failed = |at: &usize| cluster.record.failed.contains(&cluster.nodes[*at].id);
+        let reports = || cluster.record.accusations.iter().filter(|(_, by, _)| *by != 29);
+        let has_failed = |at: &usize| reports().any(|(.., id)| *id == cluster.nodes[*at].id);
         let healthy: Vec<usize> = (0..sick.start).filter(has_failed).collect();
         assert!(healthy.is_empty(), "SEED={seed}: {healthy:?}");
     });

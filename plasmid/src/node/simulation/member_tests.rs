@@ -1,5 +1,5 @@
-//! Tests of how soon the survivors know of dead members: 3 s for killed processes, and 15 s for
-//! machines that vanish.
+//! Tests of how soon the survivors know of dead members: at most 3 s for killed processes, and 15 s
+//! for machines that vanish.
 
 use std::time::Duration;
 
@@ -37,6 +37,121 @@ fn any_number_of_vanished_machines_is_noticed() {
         dead.iter().for_each(|at| cluster.power_off(*at));
         check_known(&mut cluster, &dead, VANISHED);
     }
+}
+
+#[test]
+fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty() {
+    let mut cluster = Cluster::switched_off(1005, 1, 1);
+    (0..3).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    let idle_bytes = |cluster: &mut Cluster| {
+        // Sketches stay large for a while after many changes.
+        cluster.advance(60 * SECOND);
+        let before = cluster.mailbox(0).stats().network.bytes_out;
+        cluster.advance(30 * SECOND);
+        cluster.mailbox(0).stats().network.bytes_out - before
+    };
+    let mut before = 0;
+    for first in (3..1003).step_by(10) {
+        if first == 53 {
+            // From here on, the messages of a round have their full size.
+            before = idle_bytes(&mut cluster);
+        }
+        let batch = Vec::from_iter(first..first + 10);
+        batch.iter().for_each(|at| cluster.start(*at));
+        cluster.advance(SECOND / 10);
+        batch.iter().for_each(|at| cluster.exit(*at));
+        check_known(&mut cluster, &batch, SECOND);
+    }
+    let after = idle_bytes(&mut cluster);
+    assert!(after < before * 5 / 4, "{before} bytes, then {after}");
+
+    [1003, 1004].into_iter().for_each(|at| cluster.start(at));
+    while cluster.answer(1003).is_none() {
+        cluster.advance(SECOND / 10_000);
+    }
+    assert_eq!(cluster.host(1003).expect("a node").read(|it| it.others_alive() <= 4), Ok(true));
+    cluster.advance(SECOND);
+    cluster.power_off(1004);
+    check_known(&mut cluster, &[1004], VANISHED);
+}
+
+#[test]
+fn each_member_has_its_own_failure_timeout() {
+    let mut cluster = Cluster::switched_off(6, 1, 1);
+    for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
+        cluster.nodes[at].failure_timeout = Some(seconds * SECOND);
+    }
+    (0..6).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    let start = cluster.now;
+    (3..6).for_each(|at| cluster.pause(at, 610 * SECOND));
+    for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
+        cluster.advance(start + seconds * SECOND - SECOND / 100 - cluster.now);
+        assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Alive)), "{at}");
+        cluster.advance(4 * SECOND);
+        assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Failed)), "{at}");
+    }
+    cluster.advance(9 * SECOND);
+    assert_eq!(cluster.problem(), None);
+    let counts = cluster.mailbox(0).stats().judgements;
+    assert_eq!(counts.verdicts, 3);
+}
+
+#[test]
+fn the_side_that_returns_soon_knows_who_has_died_on_the_other() {
+    let mut cluster = Cluster::switched_off(7, 1, 1);
+    (0..6).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    cluster.network.machines[3..6].iter_mut().for_each(|machine| machine.partition = 1);
+    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    cluster.start(6);
+    cluster.advance(5 * SECOND);
+    cluster.power_off(6);
+    cluster.advance(30 * SECOND);
+    cluster.network.heal();
+    assert!(cluster.run_until(VANISHED, |it| (3..6).all(|at| it.member_state(at, 6).is_some())));
+    cluster.advance(2 * SECOND + SECOND / 5);
+    assert_eq!(cluster.ghost(&[6]), None);
+}
+
+#[test]
+fn a_card_that_is_stuck_on_a_full_disk_keeps_no_dead_member_alive() {
+    for (end, limit) in
+        [(Cluster::exit as fn(&mut _, _), SECOND), (Cluster::power_off, 80 * SECOND)]
+    {
+        let mut cluster = converged_cluster(3, 1);
+        cluster.nodes[1].set_disk_full(true);
+        end(&mut cluster, 2);
+        check_known(&mut cluster, &[2], limit);
+        cluster.advance(60 * SECOND);
+        assert_eq!(cluster.ghost(&[2]), None);
+    }
+}
+
+#[test]
+fn a_member_that_takes_calls_keeps_its_timeout_after_its_connections_were_reset() {
+    let mut cluster = converged_cluster(4, 1);
+    cluster.follow();
+    cluster.pause(3, 6 * SECOND);
+    cluster.reset_connections(3);
+    cluster.advance(20 * SECOND);
+    assert_eq!(cluster.record.accusations, []);
+}
+
+#[test]
+fn a_node_counts_its_refutations_and_its_time_without_a_round() {
+    let mut cluster = converged_cluster(4, 1);
+    assert_eq!(cluster.mailbox(3).stats().judgements.refuted, 0);
+    cluster.follow();
+    cluster.pause(3, 8 * SECOND);
+    cluster.advance(15 * SECOND);
+    assert_eq!(cluster.record.accusations, []);
+    assert!((0..3).all(|at| cluster.mailbox(at).stats().judgements.refuted > 0));
+    assert!(cluster.mailbox(3).stats().behind < 2 * SECOND);
+    (0..3).for_each(|at| cluster.power_off(at));
+    cluster.advance(20 * SECOND);
+    assert!(cluster.mailbox(3).stats().behind > 18 * SECOND);
 }
 
 #[test]

@@ -12,6 +12,17 @@ pub(super) const PARTITIONS: usize = 3;
 /// The address of every machine behind NAT, in its own private network.
 const PRIVATE_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(192, 168, 0, 2));
 
+/// The largest packet that passes a black hole.
+pub(super) const MTU: usize = 1_300;
+
+/// What a firewall does with the packets from one machine to another.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Cut {
+    Drop,
+    /// It resets the connection.
+    Reject,
+}
+
 /// One machine, which runs one or more nodes.
 #[derive(Clone, Debug)]
 pub(super) struct Machine {
@@ -24,16 +35,24 @@ pub(super) struct Machine {
     pub(super) is_behind_nat: bool,
     /// The extra latency of packets from or to the machine.
     pub(super) lag: Duration,
+    /// The share of its packets that get lost, in percent.
+    pub(super) loss: u8,
+    /// Whether its path drops all packets above [`MTU`].
+    pub(super) drops_large: bool,
     /// The error of the machine's clock, in seconds.
     pub(super) clock_error: i64,
 }
 
 /// The machines, and the current faults of the network.
+#[derive(Clone)]
 pub(super) struct Network {
     pub(super) machines: Vec<Machine>,
     /// `is_blocked[from][to]` is true if packets from partition `from` to partition `to` are
     /// dropped.
     pub(super) is_blocked: [[bool; PARTITIONS]; PARTITIONS],
+    pub(super) cuts: BTreeMap<(usize, usize), Cut>,
+    /// Firewalls forget a connection that is idle for this long, and then drop its packets.
+    pub(super) idle_limit: Duration,
     /// The packet loss, in percent.
     pub(super) loss: u8,
     /// The one-way latency without faults.
@@ -61,11 +80,15 @@ impl Network {
             has_firewall: false,
             is_behind_nat: false,
             lag: Duration::ZERO,
+            loss: 0,
+            drops_large: false,
             clock_error: 0,
         };
         let mut network = Network {
             machines: vec![machine; count],
             is_blocked: Default::default(),
+            cuts: BTreeMap::new(),
+            idle_limit: Duration::MAX,
             loss: 0,
             delay: Duration::from_micros(200),
             bandwidth: BANDWIDTH,
@@ -113,7 +136,8 @@ impl Network {
         }
         let to = *self.by_ip.get(&ip)?;
         let is_open = !self.machines[to].has_firewall && !self.machines[to].is_behind_nat;
-        (is_open && self.can_reach(from, to) && self.can_reach(to, from)).then_some(to)
+        let has_path = self.can_reach(from, to) && self.can_reach(to, from);
+        (is_open && (has_path || self.rejects(from, to))).then_some(to)
     }
 
     pub(super) fn latency(&self, from: usize, to: usize) -> Duration {
@@ -123,19 +147,35 @@ impl Network {
     /// Whether packets from one machine can reach another.
     pub(super) fn can_reach(&self, from: usize, to: usize) -> bool {
         !self.is_blocked[self.machines[from].partition][self.machines[to].partition]
+            && !self.cuts.contains_key(&(from, to))
+    }
+
+    pub(super) fn rejects(&self, from: usize, to: usize) -> bool {
+        self.cuts.get(&(from, to)) == Some(&Cut::Reject)
+    }
+
+    /// Whether a packet of `len` bytes is too large for its path.
+    pub(super) fn is_too_large(&self, from: usize, to: usize, len: usize) -> bool {
+        len > MTU
+            && from != to
+            && (self.machines[from].drops_large || self.machines[to].drops_large)
     }
 
     /// Decides at random whether a packet is lost.
-    pub(super) fn drops_packet(&self, rng: &mut Rng) -> bool {
-        self.loss > 0 && rng.u8(..100) < self.loss
+    pub(super) fn drops_packet(&self, from: usize, to: usize, rng: &mut Rng) -> bool {
+        let own = if from == to { 0 } else { self.machines[from].loss.max(self.machines[to].loss) };
+        let loss = self.loss.max(own);
+        loss > 0 && rng.u8(..100) < loss
     }
 
     /// Removes all faults of the network. The machines keep their addresses and their clocks.
     pub(super) fn heal(&mut self) {
-        self.is_blocked = Default::default();
+        (self.is_blocked, self.cuts) = Default::default();
+        self.idle_limit = Duration::MAX;
         (self.loss, self.bandwidth, self.lookup_time) = (0, BANDWIDTH, LOOKUP_TIME);
         for machine in &mut self.machines {
             (machine.has_firewall, machine.lag) = (false, Duration::ZERO);
+            (machine.loss, machine.drops_large) = (0, false);
         }
     }
 }

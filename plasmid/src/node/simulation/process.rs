@@ -27,6 +27,7 @@ pub(super) struct Node {
     pub(super) has_default_id: bool,
     pub(super) purpose: Purpose,
     pub(super) config: Config,
+    pub(super) failure_timeout: Option<Duration>,
     pub(super) machine: usize,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
@@ -110,6 +111,7 @@ impl Node {
             storage: Storage::new(self.disk.is_some(), self.dir.is_some()),
             data_problems: Vec::new(),
             generated_id: self.has_default_id.then(|| self.id.clone()),
+            failure_timeout: self.failure_timeout,
             rng,
         };
         let now = Now { uptime: Duration::ZERO, wall };

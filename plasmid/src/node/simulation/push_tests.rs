@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use plasmid_core::MemberState;
+
 use crate::node::engine::io::Event;
 use crate::node::simulation::checks::{SECOND, has_converged, is_deep};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
@@ -159,8 +161,13 @@ fn all_nodes_soon_know_a_new_process_that_writes_at_once() {
             cluster.advance(2 * HOP);
             cluster.write(at);
         }
+        let id = cluster.nodes[at].id.clone();
         cluster.advance(100 * HOP);
-        assert_eq!(cluster.problem(), None, "node {at}");
+        for reader in cluster.running() {
+            let view = cluster.host(reader).expect("a node").view().expect("a host");
+            let seen = view.participant(&id).map(|new| (new.len(), new.member_state()));
+            assert_eq!(seen, Some((10, MemberState::Alive)), "{at}");
+        }
     }
 }
 
@@ -169,7 +176,7 @@ fn a_slow_link_gets_only_the_newest_values() {
     let mut cluster = new_cluster(2, |_| {});
     cluster.network.bandwidth = 1_000_000;
     let sent = |cluster: &Cluster| {
-        cluster.nodes[0].process.as_ref().expect("a running node").mailbox.stats().bytes_out
+        cluster.nodes[0].process.as_ref().expect("a running node").mailbox.stats().network.bytes_out
     };
     let before = sent(&cluster);
     // The node writes ten times as much as the link carries.

@@ -249,7 +249,7 @@ fn a_node_joins_over_a_slow_link_and_gets_the_state_once() {
     cluster.start(5);
     assert!(cluster.run_until(70 * SECOND, has_converged), "{:?}", cluster.problem());
     cluster.advance(5 * SECOND);
-    let stats = cluster.nodes[5].process.as_ref().expect("a node").mailbox.stats();
+    let stats = cluster.nodes[5].process.as_ref().expect("a node").mailbox.stats().network;
     assert!((400_000..520_000).contains(&stats.bytes_in), "{} bytes", stats.bytes_in);
     assert!(cluster.progress(5).is_settled);
 }

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use crate::node::engine::io::{Ends, LinkId};
+use crate::node::engine::io::{Ends, KEEP_ALIVE, LinkId};
 use crate::node::simulation::cluster::{Happening, Task, World};
 use crate::node::simulation::process::Socket;
 
@@ -35,6 +35,10 @@ pub(super) struct Side {
     segments: VecDeque<(Duration, Segment)>,
     is_blocked: bool,
     backoff: Duration,
+    /// The time of the last delivery in either direction.
+    used_at: Duration,
+    /// Whether a firewall has forgotten the connection.
+    is_forgotten: bool,
 }
 
 #[derive(Debug)]
@@ -46,13 +50,15 @@ pub(super) enum Segment {
     Close,
 }
 
+impl Segment {
+    const fn len(&self) -> usize {
+        if let Segment::Data(bytes) = self { bytes.len() } else { 0 }
+    }
+}
+
 impl Side {
     fn is_full(&self) -> bool {
-        let len = |(_, segment): &(_, Segment)| match segment {
-            Segment::Data(bytes) => bytes.len(),
-            _ => 0,
-        };
-        self.segments.iter().map(len).sum::<usize>() >= BUFFER
+        self.segments.iter().map(|(_, segment)| segment.len()).sum::<usize>() >= BUFFER
     }
 }
 
@@ -62,7 +68,7 @@ impl Cluster {
         let from = self.nodes[at].machine;
         let Some(to) = self.network.route(from, remote.ip()) else { return };
         let mut time = 2 * self.network.latency(from, to);
-        if self.network.drops_packet(&mut self.rng) {
+        if self.network.drops_packet(from, to, &mut self.rng) {
             // TCP retransmits a lost handshake packet after one second.
             time += Duration::from_secs(1);
         }
@@ -72,6 +78,7 @@ impl Cluster {
             return;
         }
         let process = server.and_then(|at| Some((at, self.nodes[at].process.as_ref()?.number)));
+        let process = process.filter(|_| !self.network.rejects(from, to));
         let port = 32_768 + (at * 1000 + id) as u16 % 32_768;
         let ends = Ends { local: (self.network.local_ip(from, remote.ip()), port).into(), remote };
         let task = process.map_or(Task::Refused(id), |server| Task::Connected(id, ends, server));
@@ -91,6 +98,8 @@ impl Cluster {
             segments: VecDeque::new(),
             is_blocked: false,
             backoff: RETRANSMIT_TIMEOUT,
+            used_at: self.now,
+            is_forgotten: false,
         };
         let connection = [side(processes[0], Some(id), ends), side(processes[1], None, mirrored)];
         let number = self.next_number();
@@ -104,7 +113,7 @@ impl Cluster {
         let Some(connection) = self.connections.get_mut(&socket.0) else { return false };
         let [from, to] = connection.each_ref().map(|side| self.nodes[side.at].machine);
         let side = &mut connection[socket.1];
-        let len = if let Segment::Data(bytes) = &segment { bytes.len() as u32 } else { 0 };
+        let len = segment.len() as u32;
         let earliest = self.now + self.network.latency(from, to);
         let start = side.segments.back().map_or(earliest, |(last, _)| earliest.max(*last));
         let arrival = start + Duration::from_secs(1) * len / self.network.bandwidth;
@@ -125,6 +134,45 @@ impl Cluster {
         }
     }
 
+    /// Ends a connection for the node that has `socket`. The other end is not told.
+    fn reset(&mut self, socket: Socket) -> Option<(Segment, usize, Option<LinkId>)> {
+        let connection = self.connections.get_mut(&socket.0)?;
+        let side = &mut connection[socket.1];
+        let (at, id, process) = (side.at, side.id.take(), side.process);
+        side.segments.clear();
+        if connection[1 - socket.1].id.is_none() {
+            self.connections.remove(&socket.0);
+        }
+        self.nodes[at].process.as_ref().filter(|own| own.number == process)?;
+        id.map(|id| (Segment::Close, at, Some(id)))
+    }
+
+    /// The connections between different machines, of which one is `machine`.
+    fn crossing(&self, machine: usize) -> Vec<u64> {
+        let crosses = |connection: &Connection| {
+            let [a, b] = connection.each_ref().map(|side| self.nodes[side.at].machine == machine);
+            a != b
+        };
+        self.connections.iter().filter(|(_, it)| crosses(it)).map(|(number, _)| *number).collect()
+    }
+
+    /// Lets the firewall of a machine forget all its connections.
+    pub(super) fn forget_connections(&mut self, machine: usize) {
+        for number in self.crossing(machine) {
+            let sides = self.connections.get_mut(&number).into_iter().flatten();
+            sides.for_each(|side| side.is_forgotten = true);
+        }
+    }
+
+    /// Lets the firewall of a machine reset all its connections, at both ends.
+    pub(super) fn reset_connections(&mut self, machine: usize) {
+        for number in self.crossing(machine) {
+            for side in 0..2 {
+                self.send((number, side), Segment::Close);
+            }
+        }
+    }
+
     /// Tries to deliver the oldest segment that was sent from `socket`. Returns the segment, the
     /// node that gets it, and that node's id for the connection.
     pub(super) fn deliver(&mut self, socket: Socket) -> Option<(Segment, usize, Option<LinkId>)> {
@@ -136,16 +184,28 @@ impl Cluster {
         });
         let [sender, receiver] = connection.get_disjoint_mut([socket.1, 1 - socket.1]).ok()?;
         let (from, to, id) = (sender.at, receiver.at, receiver.id);
+        let (source, target) = (machines[socket.1], machines[1 - socket.1]);
+        if self.network.rejects(source, target) {
+            return self.reset(socket);
+        }
+        // The probes of the operating system keep a connection from being idle for longer.
+        let idle = KEEP_ALIVE.min(self.now - sender.used_at);
+        sender.is_forgotten |= source != target && idle > self.network.idle_limit;
+        receiver.is_forgotten = sender.is_forgotten;
+        let len = sender.segments.front().map_or(0, |(_, segment)| segment.len());
         let is_lost = has_moved
+            || sender.is_forgotten
+            || self.network.is_too_large(source, target, len)
             || self.nodes[to].is_powered_off
-            || !self.network.can_reach(machines[socket.1], machines[1 - socket.1])
-            || self.network.drops_packet(&mut self.rng);
+            || !self.network.can_reach(source, target)
+            || self.network.drops_packet(source, target, &mut self.rng);
         let process = self.nodes[to].process.as_ref().filter(|own| own.number == receiver.process);
         let pause = process.map_or(Duration::ZERO, |own| own.paused_until.saturating_sub(self.now));
         if is_lost && sender.backoff > MAX_BACKOFF {
-            let id = sender.id.filter(|_| self.nodes[from].process.is_some());
-            self.connections.remove(&socket.0);
-            return id.map(|id| (Segment::Close, from, Some(id)));
+            return self.reset(socket);
+        }
+        if !is_lost {
+            (sender.used_at, receiver.used_at) = (self.now, self.now);
         }
         if is_lost || !pause.is_zero() {
             let wait = if is_lost { sender.backoff } else { pause };

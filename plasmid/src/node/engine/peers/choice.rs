@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::node::engine::address_book::Contact;
 use crate::node::engine::overlay::Role;
 use crate::node::engine::peers::{
-    LOST_INTERVAL, MAX_SCANNING, OutboundState, Peers, REPLACE_INTERVAL, SEED_INTERVAL, Step,
-    TARGET_CONNECTIONS,
+    FAILED_INTERVAL, LOST_INTERVAL, MAX_SCANNING, OutboundState, Peers, REPLACE_INTERVAL,
+    SEED_INTERVAL, Step, TARGET_CONNECTIONS,
 };
 
 impl Peers {
@@ -24,6 +24,7 @@ impl Peers {
             }
             None => {
                 let next = self.replace_at.min(self.try_lost_at).min(self.try_seed_at);
+                let next = if self.book.has_failed() { next.min(self.try_failed_at) } else { next };
                 // A node without peers checks often for addresses whose backoff has expired.
                 let next =
                     if self.is_alone(now) { now + self.book.first_backoff / 4 } else { next };
@@ -69,7 +70,11 @@ impl Peers {
         }
         let is_local = |at: &SocketAddr| book.local_ports.contains(at);
         let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < max_scanning;
-        let next = if is_alone && !is_full { book.due_addresses(now).find(is_free) } else { None };
+        let next = if is_alone && !is_full {
+            book.due_addresses(self.last_contact_at.is_none(), now).find(is_free)
+        } else {
+            None
+        };
         let next =
             next.or_else(|| is_scanning.then(|| book.pending_local_ports().find(is_free))?);
         let next = next.filter(|at| !is_local(at) || can_scan());
@@ -91,6 +96,12 @@ impl Peers {
                 return Some(address);
             }
         }
+        if self.try_failed_at <= now {
+            self.try_failed_at = now + FAILED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
+            if let Some(address) = book.next_failed(&mut self.rng).filter(is_free) {
+                return Some(address);
+            }
+        }
         if self.try_lost_at <= now {
             self.try_lost_at = now + LOST_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
             if let Some(address) = book.next_lost(is_new, &mut self.rng) {
@@ -105,14 +116,15 @@ impl Peers {
     }
 
     /// Finds the members to which the overlay needs a connection: all hubs, or for a leaf the first
-    /// one that it has not failed to reach. Adds those that a wait needs.
+    /// one that it has not failed to reach. Adds those that a wait needs, and those to watch.
     fn update_kept(&mut self) {
         let is_reachable = |id: &&Vec<u8>| {
             self.book.member(id).is_some_and(|hub| self.book.healthy_address(hub).is_some())
         };
         let count = if self.overlay.role == Role::Leaf { 1 } else { usize::MAX };
         self.kept = self.overlay.hubs.iter().filter(is_reachable).take(count).cloned().collect();
-        self.kept.extend(self.wanted.iter().cloned());
+        let unlinked = self.successors.iter().filter(|id| !self.linked.contains(*id));
+        self.kept.extend(self.wanted.iter().chain(unlinked).cloned());
     }
 
     /// Chooses a surplus connection to close.
@@ -125,8 +137,12 @@ impl Peers {
         if has_all && self.connections.len() > TARGET_CONNECTIONS {
             let open = self.connections.values_mut().filter(|connection| !connection.is_surplus);
             let is_kept = |connection: &&mut OutboundState| {
-                let is_needed =
-                    |id: &Vec<u8>| self.kept.contains(id) || self.overlay.is_in_full_mesh(id);
+                let is_needed = |id: &Vec<u8>| {
+                    self.kept.contains(id)
+                        || self.overlay.is_in_full_mesh(id)
+                        || self.watched.contains(id)
+                        || self.successors.contains(id)
+                };
                 connection.peer.as_ref().is_some_and(is_needed)
             };
             let (kept, mut others): (Vec<_>, Vec<_>) = open.partition(is_kept);

@@ -6,9 +6,6 @@ use crate::node::engine::io::LinkId;
 use crate::node::engine::peers::{Peers, Step, TARGET_CONNECTIONS};
 use crate::wait::delivery::Arrivals;
 
-/// The periodic round goes to the watched member if it has had none for this long.
-const WATCH_INTERVAL: Duration = Duration::from_secs(2);
-
 impl Peers {
     /// Chooses the connection for the next round, if one is due.
     pub(super) fn start_round(&mut self, now: Duration) -> Option<Step> {
@@ -24,11 +21,7 @@ impl Peers {
         let idle =
             self.connections.iter_mut().filter(|(id, one)| one.is_idle(self.focus.allows(**id)));
         let free = idle.filter(|(_, connection)| is_due || can_start && connection.needs_round);
-        let (id, connection) = free.min_by_key(|(_, connection)| {
-            let is_watched = connection.peer == self.watched
-                && connection.last_round_at.is_some_and(|at| at + WATCH_INTERVAL <= now);
-            (!connection.needs_round, !is_watched, connection.last_round_at)
-        })?;
+        let (id, connection) = free.min_by_key(|(_, one)| (!one.needs_round, one.last_round_at))?;
         let is_ping = connection.can_push && !connection.needs_round && self.pacer.prefers_ping();
         (connection.needs_round, connection.is_busy, connection.last_round_at) =
             (false, !is_ping, Some(now));
@@ -57,10 +50,16 @@ impl Peers {
         self.connections.get_mut(&id).map(|connection| connection.is_hurried = true).is_some()
     }
 
+    /// Starts the next periodic round now, on this connection. Returns whether it can.
+    pub(crate) fn lend_round(&mut self, id: LinkId) -> bool {
+        let is_idle = self.connections.get(&id).is_some_and(|connection| !connection.is_busy);
+        is_idle && self.pacer.lend_round() && self.hurry_round(id)
+    }
+
     /// Schedules rounds that forward received changes, and returns whether it did. A small cluster
     /// needs none, because the writer is connected to every member.
     pub(crate) fn on_arrivals(&mut self, arrivals: Arrivals, now: Duration) -> bool {
-        if self.book.members().len() <= TARGET_CONNECTIONS {
+        if self.book.up() <= TARGET_CONNECTIONS {
             return false;
         }
         if arrivals.has_stale_push {
@@ -74,14 +73,12 @@ impl Peers {
         arrivals.has_push_news && self.on_local_write() || arrivals.has_round_news
     }
 
-    /// Schedules rounds that forward a change of the membership, and returns whether it did. Pushes
-    /// can miss it: a new member has no relay yet when it sends its card.
-    pub(crate) fn on_member_change(&mut self, now: Duration) -> bool {
-        let is_large = self.book.members().len() > TARGET_CONNECTIONS;
-        if is_large {
+    /// Schedules rounds that forward a change of the membership, except in a small full mesh
+    /// without doubts. Pushes can miss it: a new member has no relay yet when it sends its card.
+    pub(crate) fn on_member_change(&mut self, has_doubts: bool, now: Duration) {
+        if has_doubts || self.book.up() > TARGET_CONNECTIONS.min(self.linked.len()) {
             self.pacer.on_remote_change(now, &mut self.rng);
             self.pacer.keep_forwarding();
         }
-        is_large
     }
 }

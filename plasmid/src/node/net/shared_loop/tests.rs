@@ -53,6 +53,7 @@ impl Bed {
             storage: Storage::new(false, false),
             data_problems: Vec::new(),
             generated_id: None,
+            failure_timeout: None,
             rng: Rng::with_seed(1),
         };
         let host = Host::new("reader", Config::default()).expect("a valid id");

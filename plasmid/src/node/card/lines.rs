@@ -1,0 +1,116 @@
+//! The lines of a card from which all nodes find out who is alive.
+//!
+//! ```text
+//! life 17                        the node begins a new life to answer a report
+//! timeout 30000                  its `failure_timeout` in milliseconds, if that is not the default
+//! hears <Tag>*                   the members that answer its pings
+//! refused <Tag>*                 its reports, by cause. Each names one life of a member
+//! closed <Tag>*
+//! silent <Tag>*
+//! lost 7765622d31 1766558400 17  for earlier releases: the member `web-1` has failed, and its last
+//!                                known update has this generation and version
+//! ask 7765622d31 1766558400 17   for earlier releases: `web-1` should write a newer update
+//! ```
+
+use std::fmt::Write as _;
+use std::time::Duration;
+
+use crate::node::card::tag::{TAG_LEN, Tag};
+
+/// The maximum number of members that a card lists as heard. It leaves room for reports.
+pub(crate) const MAX_HEARD: usize = 400;
+
+/// Why a node reports a member, from the weakest sign to the strongest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cause {
+    Silent,
+    /// The other end has closed the last connection, as the end of a process does.
+    Closed,
+    /// The member has also refused a call, at an address at which it used to be.
+    Refused,
+}
+
+const CAUSES: [(&str, Cause); 3] =
+    [("refused", Cause::Refused), ("closed", Cause::Closed), ("silent", Cause::Silent)];
+
+/// A member in a line for earlier releases.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LostMember {
+    pub(crate) id: Vec<u8>,
+    /// The generation and version of the member's latest update that the writer of the line has.
+    pub(crate) last: (u64, u64),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Lines {
+    /// `None` on the card of an earlier release.
+    pub(crate) life: Option<u64>,
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) hears: Vec<Tag>,
+    pub(crate) reports: Vec<(Cause, Tag)>,
+    pub(crate) lost: Vec<LostMember>,
+    pub(crate) asked: Vec<LostMember>,
+}
+
+impl Lines {
+    /// Takes in one line, unless it is unknown or malformed.
+    pub(super) fn parse(&mut self, words: &[&str]) {
+        match *words {
+            ["life", number] => self.life = number.parse().ok(),
+            ["timeout", ms] => self.timeout = ms.parse().ok().map(Duration::from_millis),
+            ["hears", tags] => self.hears.extend(Tag::parse_all(tags)),
+            [kind @ ("lost" | "ask"), id, generation, version] => {
+                let last = generation.parse().ok().zip(version.parse().ok());
+                let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
+                if kind == "lost" { &mut self.lost } else { &mut self.asked }.extend(lost);
+            }
+            [word, tags] => {
+                for (_, cause) in CAUSES.into_iter().filter(|(name, _)| *name == word) {
+                    self.reports.extend(Tag::parse_all(tags).map(|life| (cause, life)));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Appends the lines to `text`. Reports beyond `max_bytes` are left to other nodes.
+    pub(super) fn encode(&self, text: &mut String, max_bytes: usize) {
+        // Writing to a string cannot fail.
+        if let Some(life) = self.life {
+            let _ = writeln!(text, "life {life}");
+        }
+        if let Some(timeout) = self.timeout {
+            let _ = writeln!(text, "timeout {}", timeout.as_millis());
+        }
+        put_tags(text, "hears", self.hears.iter().copied(), max_bytes);
+        for (name, cause) in CAUSES {
+            let lives = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, life)| *life);
+            put_tags(text, name, lives, max_bytes);
+        }
+        let lost = self.lost.iter().map(|member| ("lost", member));
+        let all = lost.chain(self.asked.iter().map(|member| ("ask", member)));
+        for (kind, LostMember { id, last: (generation, version) }) in all {
+            let id: String = id.iter().map(|byte| format!("{byte:02x}")).collect();
+            let line = format!("{kind} {id} {generation} {version}\n");
+            if text.len() + line.len() > max_bytes {
+                return;
+            }
+            text.push_str(&line);
+        }
+    }
+}
+
+fn put_tags(text: &mut String, name: &str, tags: impl Iterator<Item = Tag>, max_bytes: usize) {
+    let room = max_bytes.saturating_sub(text.len() + name.len() + 2) / TAG_LEN;
+    let tags: String = tags.take(room).flat_map(Tag::encode).collect();
+    if !tags.is_empty() {
+        text.extend([name, " ", &tags, "\n"]);
+    }
+}
+
+fn parse_hex(text: &str) -> Option<Vec<u8>> {
+    let digits: Option<Vec<u8>> =
+        text.chars().map(|digit| digit.to_digit(16).map(|digit| digit as u8)).collect();
+    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
+    Some(digits.chunks(2).map(|pair| pair[0] << 4 | pair[1]).collect())
+}

@@ -1,0 +1,36 @@
+//! Tags: the short names by which a card refers to other members.
+
+use plasmid_core::wire::short_id;
+
+/// The characters of a tag. Each has six bits.
+pub(super) const TAG_LEN: usize = 7;
+
+/// A hash of 42 bits, which stands for one generation of a member, or for one life of it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Tag(pub(crate) u64);
+
+impl Tag {
+    pub(crate) fn of(id: &[u8], generation: u64) -> Self {
+        Tag(short_id(generation, id) >> (64 - 6 * TAG_LEN))
+    }
+
+    /// The tag of this member's life with the given number.
+    pub(crate) fn in_life(self, life: u64) -> Self {
+        Tag::of(&life.to_be_bytes(), self.0)
+    }
+
+    pub(super) fn encode(self) -> impl Iterator<Item = char> {
+        (0..TAG_LEN).rev().map(move |at| char::from(b'0' + (self.0 >> (6 * at) & 63) as u8))
+    }
+
+    /// Reads tags that follow each other without a gap. Skips invalid ones.
+    pub(super) fn parse_all(text: &str) -> impl Iterator<Item = Tag> {
+        text.as_bytes().chunks_exact(TAG_LEN).filter_map(|digits| {
+            let add = |tag: u64, digit: &u8| {
+                let bits = digit.checked_sub(b'0').filter(|bits| *bits < 64)?;
+                Some(tag << 6 | u64::from(bits))
+            };
+            digits.iter().try_fold(0, add).map(Tag)
+        })
+    }
+}

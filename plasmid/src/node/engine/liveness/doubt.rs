@@ -1,0 +1,225 @@
+//! One member in doubt: when this node checks it, when it reports it, and when its time is up.
+
+use std::time::Duration;
+
+use crate::node::card::Cause;
+use crate::node::card::tag::Tag;
+use crate::node::engine::liveness::contacts::Contact;
+use crate::node::engine::liveness::times;
+use crate::node::engine::roster::Member;
+
+/// Checks start on this grid, so that many doubts need few wakeups.
+const GRID_MS: u64 = 50;
+
+/// What is known against a member now.
+pub(super) struct Evidence<'a> {
+    pub(super) member: &'a Member,
+    pub(super) contact: Contact,
+    /// The strongest report of another node.
+    pub(super) reported: Option<Cause>,
+    pub(super) is_covered: bool,
+    /// Whether some process has just been killed.
+    pub(super) is_killing: bool,
+    /// Whether this node hears nobody, and so cannot wait for a second report.
+    pub(super) is_cut_off: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct Doubt {
+    /// The life of the member that is in doubt.
+    pub(super) life: Tag,
+    /// The start of the doubt, or this node's last proof of life if that is later.
+    since: Duration,
+    /// Whether this node has heard the member, and so does not believe in the end of its process.
+    is_heard: bool,
+    /// The times at which this node has learned of a closed connection, and of a refused call.
+    closed_at: Option<Duration>,
+    refused_at: Option<Duration>,
+    /// The time since which no chain covers the member.
+    uncovered_at: Option<Duration>,
+    /// The time since which no other node reports it.
+    unreported_at: Option<Duration>,
+    /// The deadline that this node has taken over from a peer.
+    limit: Duration,
+    ends_at: Duration,
+    /// The starts of the first check and of the last one.
+    checks: Option<(Duration, Duration)>,
+    /// A number from 0 to 1 that spreads the checks over time.
+    spread: f64,
+    /// The report on this node's card.
+    pub(super) report: Option<Cause>,
+    /// Whether any node has reported the member during the doubt.
+    pub(super) was_reported: bool,
+}
+
+impl Doubt {
+    pub(super) const fn new(life: Tag, spread: f64, since: Duration) -> Self {
+        let (closed_at, refused_at, checks, report) = (None, None, None, None);
+        let (is_heard, limit, ends_at) = (false, Duration::MAX, Duration::MAX);
+        let (uncovered_at, unreported_at) = (None, None);
+        Doubt {
+            life,
+            since,
+            is_heard,
+            uncovered_at,
+            unreported_at,
+            closed_at,
+            refused_at,
+            limit,
+            ends_at,
+            checks,
+            spread,
+            report,
+            was_reported: false,
+        }
+    }
+
+    pub(super) const fn is_heard(&self) -> bool {
+        self.is_heard
+    }
+
+    /// The deadline as of the last evidence.
+    pub(super) const fn ends_at(&self) -> Duration {
+        self.ends_at
+    }
+
+    /// Takes in the evidence. Returns whether it has the first refusal.
+    pub(super) fn weigh(&mut self, evidence: &Evidence<'_>, now: Duration) -> bool {
+        let Evidence { contact, reported, is_covered, is_killing, .. } = *evidence;
+        let was_reported = self.was_reported || self.report.or(reported).is_some();
+        if let Some(at) = contact.heard_at.filter(|at| *at > self.since) {
+            *self = Doubt { is_heard: true, ..Doubt::new(self.life, self.spread, at) };
+        }
+        self.was_reported = was_reported;
+        self.uncovered_at = (!is_covered).then(|| self.uncovered_at.unwrap_or(now));
+        self.unreported_at = reported.is_none().then(|| self.unreported_at.unwrap_or(now));
+        let (own, was_refused) = (contact.loss(self.life, self.since), self.refused_at.is_some());
+        // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
+        let is_suspicious = is_killing && !is_covered && self.is_refused(evidence);
+        let signs = [
+            own.map(|loss| (loss.cause, loss.at)),
+            reported.filter(|_| !self.is_heard).map(|cause| (cause, now)),
+            is_suspicious.then_some((Cause::Closed, now)),
+        ];
+        for (cause, at) in signs.into_iter().flatten() {
+            self.closed_at = self.closed_at.or((cause >= Cause::Closed).then_some(at));
+            self.refused_at = self.refused_at.or((cause == Cause::Refused).then_some(at));
+        }
+        self.ends_at = self.deadline(evidence);
+        !was_refused && self.refused_at.is_some()
+    }
+
+    /// Whether the member's address has refused this node during the doubt, or just before it.
+    fn is_refused(&self, evidence: &Evidence<'_>) -> bool {
+        evidence.contact.refused_at.is_some_and(|at| at + times::RECONNECT >= self.since)
+    }
+
+    /// The end of the member's time to answer.
+    fn deadline(&self, evidence: &Evidence<'_>) -> Duration {
+        let Evidence { member, contact, .. } = *evidence;
+        let (wait, is_refused) = (times::after_silence(member), self.is_refused(evidence));
+        let Some(uncovered) = self.uncovered_at else {
+            // Only a card that is stuck, as on a full disk, keeps listing a dead member.
+            let refused =
+                self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
+            return refused.unwrap_or(self.since + wait + times::SILENCE);
+        };
+        let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
+        let after_refused = match is_refused && !is_lone {
+            true => times::after_own_refusal(contact.round_trip),
+            false => times::AFTER_REFUSED,
+        };
+        let start = uncovered.max(contact.held_until);
+        let closed = self.closed_at.map(|at| at.max(start) + times::AFTER_CLOSED);
+        let refused = self.refused_at.map(|at| at.max(start) + after_refused);
+        // The member may be the program that has accepted a call.
+        let early = closed.into_iter().chain(refused).filter(|_| !contact.is_accepted);
+        early.fold(self.limit.min(self.since.max(uncovered) + wait), Duration::min)
+    }
+
+    /// The time of the verdict, if nothing happens. It needs a check that has failed.
+    pub(super) fn verdict_at(&self, evidence: &Evidence<'_>) -> Duration {
+        let deadline = self.ends_at;
+        let check = times::CHECK.min(deadline.saturating_sub(self.last_news()) / 2);
+        match self.checks {
+            _ if self.is_refused(evidence) => deadline,
+            Some((first, _)) => deadline.max(first + check),
+            None => Duration::MAX,
+        }
+    }
+
+    fn last_news(&self) -> Duration {
+        self.refused_at.or(self.closed_at).unwrap_or(self.since)
+    }
+
+    pub(super) const fn is_checked(&self) -> bool {
+        self.checks.is_some()
+    }
+
+    /// Whether a check may hold a socket.
+    pub(super) fn is_checking(&self, evidence: &Evidence<'_>, now: Duration) -> bool {
+        self.checks.is_some_and(|(_, last)| {
+            now < last + times::CHECK && evidence.contact.refused_at.is_none_or(|at| at < last)
+        })
+    }
+
+    /// The time of the next check. Gossip gets a head start, because its answer is much cheaper.
+    pub(super) fn check_at(&self, evidence: &Evidence<'_>) -> Duration {
+        let (news, deadline) = (self.last_news(), self.ends_at);
+        let window = deadline.saturating_sub(news).min(3 * times::MAX_PATIENCE);
+        let at = match self.checks {
+            Some((_, last)) if last >= news => last + times::CHECK,
+            _ if self.refused_at.is_some() || self.report.is_some() => return news,
+            _ if evidence.is_killing && !evidence.is_covered && !self.is_heard => {
+                self.since + times::URGENT_TURNS.mul_f64(1.5 + self.spread)
+            }
+            _ => {
+                let end = if evidence.is_covered { news + window } else { deadline };
+                end - window.mul_f64(0.85 - self.spread * 0.35)
+            }
+        };
+        Duration::from_millis((at.as_millis() as u64).next_multiple_of(GRID_MS))
+    }
+
+    pub(super) fn on_checked(&mut self, now: Duration) {
+        self.checks = Some((self.checks.map_or(now, |(first, _)| first), now));
+    }
+
+    /// Returns the report that no other node has made, and the time at which this node makes it.
+    /// `turn` is this node's place in the order of all nodes, from 0 to 1.
+    pub(super) fn next_report(
+        &self,
+        evidence: &Evidence<'_>,
+        turn: f64,
+    ) -> Option<(Cause, Duration)> {
+        let (cause, at) = match evidence.contact.loss(self.life, self.since) {
+            Some(loss) if self.report.is_some() => (loss.cause, loss.at),
+            Some(loss) => (loss.cause, self.since.max(loss.at) + times::URGENT_TURNS.mul_f64(turn)),
+            None => {
+                let time = times::after_silence(evidence.member).min(3 * times::MAX_PATIENCE);
+                (Cause::Silent, self.unreported_at? + time.mul_f64(0.25 + turn * 0.2))
+            }
+        };
+        (Some(cause) > evidence.reported.max(self.report)).then_some((cause, at))
+    }
+
+    /// The report that stays after the verdict. A quick verdict can come before this node's turn.
+    pub(super) fn last_report(&self, evidence: &Evidence<'_>) -> Option<Cause> {
+        let own = evidence.contact.loss(self.life, self.since).map(|loss| loss.cause);
+        self.report.max(own.filter(|_| own > evidence.reported))
+    }
+
+    /// Gives the member more time, because this node has not listened.
+    pub(super) fn postpone(&mut self, pause: Duration, now: Duration) {
+        let later = |at: Duration| now.min(at + pause);
+        (self.closed_at, self.refused_at) = (self.closed_at.map(later), self.refused_at.map(later));
+        (self.since, self.checks) = (later(self.since), None);
+        self.uncovered_at = self.uncovered_at.map(later);
+        self.limit = self.limit.saturating_add(pause);
+    }
+
+    /// Makes the member's time end no later than it does at another node.
+    pub(super) fn limit(&mut self, deadline: Duration) {
+        self.limit = self.limit.min(deadline);
+    }
+}

@@ -1,0 +1,282 @@
+//! Chooses the members that this node watches, and pings them. Its card lists them as `hears`.
+//!
+//! A node watches the members that follow it in the order of the tags, so the chains form a ring.
+//! It also *adopts* any member with which it has a connection, and which no chain covers. That
+//! closes the gaps that NAT, firewalls and failures leave.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use fastrand::Rng;
+
+use crate::node::card::tag::Tag;
+use crate::node::card::{Cause, MAX_HEARD};
+use crate::node::engine::liveness::contacts::Contacts;
+use crate::node::engine::liveness::hearsay::Chain;
+use crate::node::engine::liveness::orders::Orders;
+use crate::node::engine::liveness::times;
+use crate::node::engine::roster::{Member, Roster};
+
+/// The number of successors that a node watches.
+const SUCCESSORS: usize = 2;
+
+#[derive(Debug)]
+struct Watched {
+    /// The silence after which the member gets a ping, and then a check.
+    interval: Duration,
+    /// The time from the ping to a report.
+    patience: Duration,
+    heard_at: Duration,
+    pinged_at: Option<Duration>,
+    is_checked: bool,
+}
+
+/// What a watched member is due for.
+enum Step {
+    Ping,
+    /// This node's own timeout is shorter than the member's, so it cannot wait for the report.
+    Check,
+    Report(Cause),
+}
+
+/// A member that this node would watch, if it has shown that it receives.
+#[derive(Debug)]
+struct Candidate {
+    since: Duration,
+    is_pinged: bool,
+}
+
+/// What the choice depends on.
+pub(super) struct Facts<'a> {
+    pub(super) roster: &'a Roster,
+    pub(super) contacts: &'a Contacts,
+    /// The ids of the members with which this node has a connection.
+    pub(super) linked: &'a BTreeSet<Vec<u8>>,
+    /// Whether this node reports the member.
+    pub(super) is_reported: &'a dyn Fn(Tag) -> bool,
+    /// The time for which other nodes may adopt this member first.
+    pub(super) turn: &'a dyn Fn(&Member) -> Duration,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Watch {
+    watched: BTreeMap<Tag, Watched>,
+    /// The other members whose cards list this node. It must notice when their pings stop, because
+    /// they may be unable to call it.
+    watchers: BTreeMap<Tag, Watched>,
+    candidates: BTreeMap<Tag, Candidate>,
+    successors: Vec<Tag>,
+    prune_at: Duration,
+    /// The time at which [`choose`](Watch::choose) would choose differently.
+    choose_at: Duration,
+}
+
+impl Watch {
+    pub(super) fn members(&self) -> impl Iterator<Item = Tag> {
+        self.watched.keys().copied()
+    }
+
+    pub(super) fn successors(&self) -> &[Tag] {
+        &self.successors
+    }
+
+    /// Whether this node watches the member, or the other way round.
+    pub(super) fn has(&self, member: Tag) -> bool {
+        self.watched.contains_key(&member) || self.watchers.contains_key(&member)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.watched.is_empty()
+    }
+
+    /// Whether a watched member owes a sign of life.
+    pub(super) fn has_asked(&self, member: Tag) -> bool {
+        let watched = self.watched.get(&member).or_else(|| self.watchers.get(&member));
+        watched.is_some_and(|watched| watched.pinged_at.is_some())
+    }
+
+    /// Whether the choice waits for a proof of life of this member.
+    pub(super) fn waits_for(&self, member: Tag) -> bool {
+        self.candidates.get(&member).is_some_and(|candidate| candidate.is_pinged)
+    }
+
+    pub(super) fn on_heard(&mut self, member: Tag, now: Duration) {
+        self.watched.entry(member).and_modify(|watched| watched.on_heard(now));
+        self.on_pinged(member, now);
+    }
+
+    /// A ping does not show that its sender receives. But it shows that a watcher is still there.
+    pub(super) fn on_pinged(&mut self, member: Tag, now: Duration) {
+        self.watchers.entry(member).and_modify(|watcher| watcher.on_heard(now));
+    }
+
+    /// Gives the members more time, because this process has not run.
+    pub(super) fn on_paused(&mut self, now: Duration) {
+        for watched in self.watched.values_mut().chain(self.watchers.values_mut()) {
+            watched.pinged_at = watched.pinged_at.map(|_| now);
+        }
+    }
+
+    /// The next time at which a member is due for a ping or a report.
+    pub(super) fn poll_at(&self, contacts: &Contacts) -> Duration {
+        let all = self
+            .watched
+            .iter()
+            .chain(&self.watchers)
+            .map(|(tag, watched)| watched.due(*tag, contacts).0);
+        all.min().unwrap_or(Duration::MAX)
+    }
+
+    pub(super) const fn choose_at(&self) -> Duration {
+        self.choose_at
+    }
+
+    /// Adds the due pings and checks to `orders`. Removes and returns the overdue members.
+    pub(super) fn poll(
+        &mut self,
+        contacts: &Contacts,
+        orders: &mut Orders,
+        now: Duration,
+    ) -> Vec<(Tag, Cause)> {
+        let mut lost = Vec::new();
+        let mut stays = |tag: &Tag, watched: &mut Watched| {
+            match watched.due(*tag, contacts) {
+                (at, _) if now < at => {}
+                (_, Step::Report(cause)) => lost.push((*tag, cause)),
+                (_, Step::Check) => {
+                    watched.is_checked = true;
+                    orders.calls.push(*tag);
+                }
+                (_, Step::Ping) => {
+                    watched.pinged_at = Some(now);
+                    orders.routine.push(*tag);
+                }
+            }
+            lost.last().is_none_or(|(last, _)| last != tag)
+        };
+        self.watched.retain(&mut stays);
+        self.watchers.retain(&mut stays);
+        lost
+    }
+
+    /// Chooses the members to watch, and starts the `chain` with them.
+    pub(super) fn choose(
+        &mut self,
+        facts: &Facts<'_>,
+        chain: &mut Chain<'_>,
+        pings: &mut Vec<Tag>,
+        (now, rng): (Duration, &mut Rng),
+    ) {
+        let Facts { roster, contacts, linked, .. } = *facts;
+        let is_up = |index: usize| roster.members()[index].is_up();
+        self.watched.retain(|tag, _| roster.index(*tag).is_some_and(is_up));
+        let is_next = |member: &&Member| {
+            let is_ready = member.takes_part() && member.card.phase.is_settled();
+            is_ready && member.is_up() && !(facts.is_reported)(member.tag)
+        };
+        let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
+        self.successors =
+            roster.successors().filter(is_next).take(count).map(|it| it.tag).collect();
+
+        let is_pruning = self.prune_at <= now;
+        if is_pruning {
+            self.prune_at = now + times::PRUNING.mul_f64(0.5 + rng.f64());
+        }
+        let mut order = Vec::from_iter(self.members());
+        order.sort_by_key(|tag| !self.successors.contains(tag));
+        for (place, tag) in order.into_iter().enumerate() {
+            if is_pruning
+                && place >= SUCCESSORS
+                && roster.index(tag).is_some_and(|at| chain.covers(at))
+            {
+                self.watched.remove(&tag);
+            }
+            chain.extend(tag, is_up);
+        }
+
+        self.choose_at = self.prune_at;
+        let mut before = std::mem::take(&mut self.candidates);
+        for index in linked.iter().filter_map(|id| roster.index_of_id(id)).filter(|at| is_up(*at)) {
+            let (member, count) = (&roster.members()[index], self.watched.len());
+            let (tag, is_next) = (member.tag, self.successors.contains(&member.tag));
+            let is_needed = is_next || count < SUCCESSORS && !chain.covers(index);
+            if self.watched.contains_key(&tag)
+                || count == MAX_HEARD
+                || !is_needed && chain.covers(index)
+            {
+                continue;
+            }
+            let new = Candidate { since: now, is_pinged: false };
+            let mut candidate = before.remove(&tag).unwrap_or(new);
+            let turn = if is_needed { Duration::ZERO } else { (facts.turn)(member) };
+            let at = candidate.since + turn;
+            if now < at {
+                self.choose_at = self.choose_at.min(at);
+            } else if let Some(heard_at) = contacts.get(tag).heard_since(candidate.since) {
+                let interval = times::patience(member).min(own_patience(roster));
+                self.watched.insert(tag, Watched::new(member, interval, heard_at));
+                chain.extend(tag, is_up);
+                continue;
+            } else if !std::mem::replace(&mut candidate.is_pinged, true) {
+                pings.push(tag);
+            }
+            self.candidates.insert(tag, candidate);
+        }
+        self.find_watchers(facts, now);
+    }
+
+    fn find_watchers(&mut self, facts: &Facts<'_>, now: Duration) {
+        let Facts { roster, contacts, .. } = *facts;
+        let mut before = std::mem::take(&mut self.watchers);
+        let Some(own) = roster.own() else { return };
+        let patience = own_patience(roster);
+        for member in roster
+            .members()
+            .iter()
+            .filter(|it| it.is_up() && it.card.liveness.hears.contains(&own.tag))
+        {
+            let is_working = || {
+                facts.linked.contains(&member.id)
+                    && !(facts.is_reported)(member.tag)
+                    && contacts.get(member.tag).loss.is_none()
+            };
+            let new = || is_working().then(|| Watched::new(member, patience, now));
+            let watcher = before.remove(&member.tag).or_else(new);
+            self.watchers.extend(
+                watcher
+                    .filter(|_| !self.watched.contains_key(&member.tag))
+                    .map(|it| (member.tag, it)),
+            );
+        }
+    }
+}
+
+impl Watched {
+    fn new(member: &Member, interval: Duration, heard_at: Duration) -> Self {
+        let patience = times::patience(member);
+        Watched { interval, patience, heard_at, pinged_at: None, is_checked: false }
+    }
+
+    const fn on_heard(&mut self, now: Duration) {
+        (self.heard_at, self.pinged_at, self.is_checked) = (now, None, false);
+    }
+
+    /// Returns the next step, and its time.
+    fn due(&self, tag: Tag, contacts: &Contacts) -> (Duration, Step) {
+        match (contacts.get(tag).loss, self.pinged_at) {
+            (Some(loss), _) if loss.cause == Cause::Refused => (loss.at, Step::Report(loss.cause)),
+            (Some(loss), _) => (loss.at + times::RECONNECT, Step::Report(loss.cause)),
+            (None, Some(at)) if self.interval < self.patience && !self.is_checked => {
+                (at + self.interval, Step::Check)
+            }
+            (None, Some(at)) => (at + self.patience, Step::Report(Cause::Silent)),
+            (None, None) => (self.heard_at + self.interval, Step::Ping),
+        }
+    }
+}
+
+/// The silence after which this node asks whether its watchers are still there. Their pings come
+/// a little sooner, so it usually sends none.
+fn own_patience(roster: &Roster) -> Duration {
+    roster.own().map_or(Duration::MAX, |own| times::patience(own) * 5 / 4)
+}

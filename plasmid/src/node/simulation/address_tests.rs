@@ -1,0 +1,61 @@
+//! Tests of the addresses that nodes call and publish.
+
+use std::net::SocketAddr;
+
+use crate::node::seeds::FIRST_PORT;
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged};
+use crate::node::simulation::tcp::Cluster;
+
+/// Lets a stranger with the same cluster name take the address of node 2, after `end` has ended it.
+/// Returns whether the two installations merge.
+fn merges(has_file: bool, count: usize, end: fn(&mut Cluster, usize)) -> bool {
+    let mut cluster = Cluster::switched_off(3, 1, 1);
+    cluster.network.records = Some(vec![0]);
+    cluster.nodes[2].disk = has_file.then(Default::default);
+    [0, 2, 1].into_iter().take(count).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    end(&mut cluster, 2);
+    cluster.advance(30 * SECOND);
+    let stranger = &mut cluster.nodes[2];
+    (stranger.id, stranger.seeds, stranger.disk) = (b"stranger".into(), Vec::new(), None);
+    stranger.former.clear();
+    cluster.start(2);
+    cluster.set_flag(2, "staging");
+    cluster.run_until(120 * SECOND, |cluster| cluster.has_flag(0, "staging"))
+}
+
+#[test]
+fn nodes_call_the_address_of_a_failed_member_but_not_of_one_that_has_closed() {
+    for (has_file, count) in [(false, 2), (false, 3), (true, 2), (true, 3)] {
+        assert!(!merges(has_file, count, Cluster::stop), "{has_file}, {count}");
+        assert!(merges(has_file, count, Cluster::exit), "{has_file}, {count}");
+    }
+}
+
+#[test]
+fn a_partition_heals_although_its_members_were_evicted_and_no_seed_runs() {
+    let mut cluster = Cluster::switched_off(5, 1, 1);
+    cluster.network.records = Some(vec![0]);
+    cluster.nodes.iter_mut().for_each(|node| node.config.evict_after = Some(20 * SECOND));
+    (0..5).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    cluster.stop(0);
+    cluster.network.machines[3..].iter_mut().for_each(|machine| machine.partition = 1);
+    (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+    cluster.advance(300 * SECOND);
+    let view = cluster.host(1).expect("a node").view().expect("a host");
+    assert_eq!(view.participant(b"node-3").map(|it| it.status().name()), Some("evicted"));
+    cluster.network.heal();
+    assert!(cluster.run_until(60 * SECOND, has_converged), "{:?}", cluster.problem());
+}
+
+#[test]
+fn a_node_publishes_only_the_address_that_its_machine_has() {
+    let mut cluster = converged_cluster(4, 1);
+    for _ in 0..3 {
+        cluster.network.renumber(3);
+        cluster.advance(6 * SECOND);
+        let address = SocketAddr::from((cluster.network.machines[3].ip, FIRST_PORT));
+        assert_eq!(cluster.mailbox(3).status(|it| it.addresses.clone()), [address]);
+    }
+}
