@@ -12,6 +12,7 @@ mod followers;
 mod json;
 mod keys;
 mod log;
+mod members;
 mod query;
 mod reply;
 mod routes;

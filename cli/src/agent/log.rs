@@ -1,4 +1,5 @@
-//! Writes the events of the node and the warnings of the agent to standard error.
+//! Writes the events of the node, the changes of members and the warnings of the agent to
+//! standard error.
 
 use std::io::{self, Write as _};
 use std::sync::Mutex;
@@ -6,18 +7,24 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use plasmid::{Error, Event, Node, Throttle};
 
+use crate::agent::members::Members;
 use crate::text::harmless;
+
+/// The interval at which the log looks at the members. Their changes are no events of the node.
+const MEMBERS_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Logs each event until the node has closed or failed, and returns the reason.
 pub(super) fn follow(node: &Node) -> Error {
-    let mut last = 0;
+    let (mut last, mut members) = (0, Members::default());
     loop {
         // Check first. Otherwise an event and the end could both come after the read.
         let running = node.wait_joined(Duration::ZERO);
-        for event in node.events(last, Duration::from_secs(3600)) {
+        for event in node.events(last, MEMBERS_INTERVAL) {
             last = event.number;
-            // The agent also works if nobody reads its log.
-            let _ = io::stderr().write_all(line(&event).as_bytes());
+            write(&event);
+        }
+        for text in node.host().read(|host| members.changes(host)).unwrap_or_default() {
+            write(&Event { number: 0, at: UNIX_EPOCH.elapsed().unwrap_or_default(), text });
         }
         match running {
             Ok(()) | Err(Error::TimedOut(_)) => {}
@@ -31,8 +38,13 @@ pub(super) fn warn(subject: &str, text: String) {
     static THROTTLE: Mutex<Throttle> = Mutex::new(Throttle::new());
     let at = UNIX_EPOCH.elapsed().unwrap_or_default();
     if THROTTLE.lock().is_ok_and(|mut throttle| throttle.allows(subject, at)) {
-        let _ = io::stderr().write_all(line(&Event { number: 0, at, text }).as_bytes());
+        write(&Event { number: 0, at, text });
     }
+}
+
+fn write(event: &Event) {
+    // The agent also works if nobody reads its log.
+    let _ = io::stderr().write_all(line(event).as_bytes());
 }
 
 /// An event can quote a peer, who must not forge a line or command the terminal.

@@ -29,6 +29,22 @@ fn an_agent_without_http_is_a_member_until_a_signal_ends_it() {
 }
 
 #[test]
+fn an_agent_logs_the_changes_of_members() {
+    let cluster = unique_name();
+    let mut agent = Agent::spawn(&mut command(&cluster, &["--failure-timeout", "30s"]));
+    let mut log = BufReader::new(agent.child.stderr.take().expect("a pipe")).lines();
+    let mut expect = |text: &str| assert!(log.any(|line| line.expect("text").ends_with(text)));
+    let node = Node::builder(&cluster).id("web").start().expect("a node");
+    expect("member 'web' has joined");
+    node.close().expect("a departure");
+    expect("member 'web' has left");
+    let mut other = Agent::spawn(&mut command(&cluster, &["--id", "killed"]));
+    expect("member 'killed' has joined");
+    other.child.kill().expect("a running agent");
+    expect("member 'killed' has failed");
+}
+
+#[test]
 fn a_program_finds_the_page_in_json() {
     let agent = Agent::start(&["--json", "--id", "a"]);
     let json: serde_json::Value = serde_json::from_str(&agent.introduction).expect("JSON");
