@@ -4,6 +4,7 @@
 mod bindings;
 mod contention;
 mod contestant;
+mod faults;
 mod fleets;
 mod node;
 mod plots;

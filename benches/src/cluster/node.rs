@@ -5,15 +5,14 @@ use std::error::Error;
 use std::io::stdin;
 use std::{process, thread};
 
-use plasmid::{Change, Filter, MemberState, Node, NodeOptions};
+use plasmid::{Change, Filter, MemberState, Node};
 
 use super::clock;
 
 /// Runs a node that prints a line whenever a member joins, writes or fails. Each line on stdin
 /// makes the node set a key to the current time.
 pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
-    let options = NodeOptions { id: Some(id.into()), ..NodeOptions::default() };
-    let node = Node::start("bench", options)?;
+    let node = Node::builder("bench").id(id).env().start()?;
     let host = node.host().clone();
     let news = host.news()?;
     let writer = host.clone();

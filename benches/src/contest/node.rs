@@ -3,6 +3,7 @@
 use std::error::Error;
 
 use super::contestant::{Contestant, Program, measure, start};
+use super::faults::false_failures;
 use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
@@ -11,8 +12,8 @@ const CHANGES: [(&str, &str, Target); 6] = [
     ("join, last", "a new process is known by all", Target::Times(2.0)),
     ("write, median", "a write is known by one half", Target::Times(4.0)),
     ("write, last", "a write is known by all", Target::Times(4.0)),
-    ("kill, median", "a killed process is known by one half", Target::Times(5.0)),
-    ("kill, last", "a killed process is known by all", Target::Times(5.0)),
+    ("kill, median", "a killed process is known by one half", Target::Times(50.0)),
+    ("kill, last", "a killed process is known by all", Target::Times(50.0)),
 ];
 
 pub(crate) fn clusters(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
@@ -46,6 +47,8 @@ pub(crate) fn clusters(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Err
         let name = format!("node: 200 processes, {name}");
         rows.add(name, Unit::Time, runs[0].median(figure), target);
     }
+    drop(ours);
+    false_failures(rows);
     Ok(())
 }
 
