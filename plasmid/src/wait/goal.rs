@@ -14,8 +14,6 @@ const DEFAULT_PEERS: usize = 3;
 pub(crate) enum Quorum {
     /// Three, or all live members if there are fewer.
     Some,
-    /// Likewise, but a suspect does not count as live.
-    Unsuspected,
     Count(usize),
     /// All live members.
     All,
@@ -126,7 +124,6 @@ impl Goal {
         let needed = match self.quorum {
             Quorum::Count(count) => count,
             Quorum::Some => host.others_alive().min(DEFAULT_PEERS),
-            Quorum::Unsuspected => self.live_members(host).len().min(DEFAULT_PEERS),
             Quorum::All | Quorum::Members(_) => {
                 tally.holders + tally.objections.len() + unanswered()
             }
@@ -143,19 +140,16 @@ impl Goal {
 
     /// The live members whose answers count and are still open, sorted by id.
     pub(crate) fn unanswered<'a>(&self, host: &'a Host, receipts: &Receipts) -> Vec<&'a [u8]> {
-        let members = self.live_members(host).into_iter().map(|member| member.id());
+        let members = Self::live_members(host).into_iter().map(|member| member.id());
         let members = members.filter(|id| self.concerns(host, id));
         members.filter(|id| self.verdict(host, receipts, id).is_none()).collect()
     }
 
-    fn live_members<'a>(&self, host: &'a Host) -> Vec<Participant<'a>> {
+    fn live_members(host: &Host) -> Vec<Participant<'_>> {
         let mut members = host.view().participants();
         members.retain(|member| {
-            let is_live = match member.member_state() {
-                MemberState::Alive => true,
-                MemberState::Suspect => self.quorum != Quorum::Unsuspected,
-                MemberState::Failed | MemberState::Stopped => false,
-            };
+            let is_live =
+                matches!(member.member_state(), MemberState::Alive | MemberState::Suspect);
             is_live && member.status() == Status::Present && member.id() != host.id()
         });
         members

@@ -7,6 +7,7 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::link::{CloseReason, Link};
+use crate::node::engine::links::ROUND_TIMEOUT;
 use crate::node::engine::liveness::contacts::Refusal;
 use crate::node::engine::liveness::orders::Orders;
 use crate::node::engine::liveness::times;
@@ -120,7 +121,8 @@ impl Engine {
     pub(super) fn note_closed(&mut self, link: &Link, reason: CloseReason, now: Now) {
         // A live peer closes a connection on which it has waited for too long.
         let was_waiting = link.is_overdue(now.uptime);
-        if (reason == CloseReason::TimedOut || was_waiting) && !link.is_proven {
+        let is_old = link.first_byte_at.is_some_and(|at| at + ROUND_TIMEOUT / 2 <= now.uptime);
+        if (reason == CloseReason::TimedOut || was_waiting || is_old) && !link.is_proven {
             let called = self.roster.at(link.ends.remote).filter(|_| link.is_outbound());
             let members = link.tag().into_iter().chain(called.map(|member| member.tag));
             members.for_each(|member| self.liveness.on_stalled(member, now.uptime));

@@ -39,11 +39,7 @@ impl Engine {
             return Ok(());
         };
         if self.storage.result(hand_over.store).is_some() {
-            hand_over.begin(
-                self.host.begin_wait(Goal::new(Quorum::Unsuspected)),
-                bytes,
-                now.uptime,
-            );
+            hand_over.begin(self.host.begin_wait(Goal::new(Quorum::Some)), bytes, now.uptime);
             self.notice_writes(now)?;
         }
         Ok(())
@@ -59,7 +55,7 @@ impl Engine {
         if is_confirmed && self.host.query(|host, receipts| receipts.is_last_holder(host))? {
             // A peer that has gone has brought a write after the question.
             if let Some(hand_over) = self.lifecycle.hand_over() {
-                hand_over.waiting = Some(self.host.begin_wait(Goal::new(Quorum::Unsuspected)));
+                hand_over.waiting = Some(self.host.begin_wait(Goal::new(Quorum::Some)));
             }
             self.seek_receipts(now)?;
             return self.continue_hand_over(now);
