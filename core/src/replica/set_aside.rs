@@ -77,7 +77,8 @@ impl State {
         &mut self.own_writes
     }
 
-    /// Records what the stored write with this version means for the ledger.
+    /// Enters the value that a stored write has replaced into the ledger. Extends this process's
+    /// span if too many of its values lie outside.
     #[inline]
     pub(super) fn note_succession(&mut self, key: ShortId, version: u64, found: Succession) {
         if let Some((writer, version)) = found.replaced {
@@ -146,7 +147,7 @@ impl State {
     }
 }
 
-/// What a write means for the ledger.
+/// The changes of the ledger that a write needs. They are found before it replaces the old value.
 #[derive(Clone, Copy)]
 pub(super) struct Succession {
     /// The writer and the version of a value whose replacement the ledger must record.
