@@ -5,10 +5,11 @@ use std::net::SocketAddr;
 
 use mio::net::TcpStream;
 use mio::{Interest, Registry, Token};
-use socket2::{SockRef, TcpKeepalive};
+use socket2::SockRef;
 
 use crate::node::engine::io::{Ends, KEEP_ALIVE};
 use crate::node::net::close_on_fork::CloseOnFork;
+use crate::sys::net::keep_alive;
 
 /// The size of the kernel's buffers for each direction, in bytes. Changes in a buffer only grow
 /// old. Those that wait in the host's state are replaced by newer ones, and are sent together.
@@ -53,8 +54,7 @@ impl Socket {
         let _ = self.tcp.set_nodelay(true);
         // No firewall stands between the nodes of one machine.
         if ends(&self.tcp).is_ok_and(|ends| ends.local.ip() != ends.remote.ip()) {
-            let _ = SockRef::from(&*self.tcp)
-                .set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEP_ALIVE));
+            let _ = SockRef::from(&*self.tcp).set_tcp_keepalive(&keep_alive(KEEP_ALIVE));
         }
         let _ = SockRef::from(&*self.tcp).set_send_buffer_size(BUFFER_BYTES);
         let _ = SockRef::from(&*self.tcp).set_recv_buffer_size(BUFFER_BYTES);

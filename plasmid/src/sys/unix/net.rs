@@ -1,8 +1,9 @@
 //! The name of the machine, and the behaviour of sockets.
 
 use std::io;
+use std::time::Duration;
 
-use socket2::Socket;
+use socket2::{Socket, TcpKeepalive};
 
 const IS_LINUX: bool = cfg!(any(target_os = "linux", target_os = "android"));
 
@@ -18,6 +19,15 @@ pub(crate) const RESERVES_PORTS: bool = false;
 /// The maximum number of a node's inbound connections. macOS allows 256 open files by default.
 pub(crate) const MAX_INBOUND: usize = if cfg!(target_vendor = "apple") { 128 } else { 256 };
 
+/// Probes a connection whenever it has been idle for `time`.
+pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {
+    let probes = TcpKeepalive::new().with_time(time);
+    // After a probe, Linux waits for the interval even if the peer answers. The default is 75 s.
+    #[cfg(any(target_os = "linux", target_os = "android"))]
+    let probes = probes.with_interval(time);
+    probes
+}
+
 /// The name of the machine, or an empty text.
 pub(crate) fn host_name() -> String {
     nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned()
@@ -26,4 +36,20 @@ pub(crate) fn host_name() -> String {
 /// Lets a restarted node get its port back while its old connections are in `TIME_WAIT`.
 pub(crate) fn allow_rebinding(listener: &Socket) -> io::Result<()> {
     listener.set_reuse_address(true)
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use socket2::{Domain, Type};
+
+    use super::*;
+
+    #[test]
+    fn later_probes_follow_as_soon_as_the_first() -> io::Result<()> {
+        let (socket, time) =
+            (Socket::new(Domain::IPV4, Type::STREAM, None)?, Duration::from_secs(7));
+        socket.set_tcp_keepalive(&keep_alive(time))?;
+        assert_eq!((socket.tcp_keepalive_time()?, socket.tcp_keepalive_interval()?), (time, time));
+        Ok(())
+    }
 }

@@ -1,8 +1,9 @@
 //! The name of the machine, and the behaviour of sockets.
 
 use std::io;
+use std::time::Duration;
 
-use socket2::Socket;
+use socket2::{Socket, TcpKeepalive};
 
 /// `SO_EXCLUSIVEADDRUSE` would prevent this in one order only. It would also keep a restarted node
 /// from its port while old connections linger.
@@ -15,6 +16,10 @@ pub(crate) const REFUSES_SLOWLY: bool = true;
 pub(crate) const RESERVES_PORTS: bool = true;
 
 pub(crate) const MAX_INBOUND: usize = 256;
+
+pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {
+    TcpKeepalive::new().with_time(time)
+}
 
 pub(crate) fn host_name() -> String {
     dns_lookup::get_hostname().unwrap_or_default()
