@@ -82,6 +82,11 @@ impl Engine {
         open.filter(move |link| link.tag() == Some(member))
     }
 
+    /// A connection that owes an answer may have died in an earlier fault.
+    fn has_working_link(&self, member: Tag, now: Now) -> bool {
+        self.links_with(member).any(|link| !link.is_overdue(now.uptime))
+    }
+
     /// Records that a call has been accepted.
     pub(super) fn note_accepted(&mut self, address: SocketAddr) {
         self.roster.at(address).for_each(|member| self.liveness.on_accepted(member.tag));
@@ -96,7 +101,7 @@ impl Engine {
         let round_trip =
             if is_local { Duration::ZERO } else { now.uptime.saturating_sub(tried_at) };
         for member in self.roster.at(address).filter(|member| Some(member.tag) != answered) {
-            let is_linked = self.links_with(member.tag).next().is_some();
+            let is_linked = self.has_working_link(member.tag, now);
             self.liveness.on_refused(
                 member,
                 Refusal { address, round_trip, is_linked },
@@ -138,7 +143,7 @@ impl Engine {
         }
         let is_end = reason == CloseReason::Disconnected && link.rounds() > 0 && link.can_check();
         if let Some(tag) = link.tag().filter(|_| is_end && !was_waiting) {
-            let is_last = self.links_with(tag).next().is_none();
+            let is_last = !self.has_working_link(tag, now);
             self.liveness.on_closed(tag, is_last, now.uptime);
         }
     }

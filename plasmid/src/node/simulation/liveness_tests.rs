@@ -14,6 +14,11 @@ fn fleets_keep_all_rules_about_the_states_of_members() {
 }
 
 #[test]
+fn a_connection_that_a_partition_has_broken_hides_no_kill() {
+    [1275, 1358].into_iter().for_each(|seed| search(draw_size(seed), seed));
+}
+
+#[test]
 fn a_thousand_members_keep_them_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));
