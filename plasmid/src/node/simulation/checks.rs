@@ -127,11 +127,6 @@ impl Cluster {
         view.participant(&self.nodes[member].id).map(|member| member.member_state())
     }
 
-    /// Like [`problem`](Cluster::problem), but the latest updates may be on their way.
-    pub(super) fn wrong_state(&self) -> Option<String> {
-        self.problem().filter(|it| !it.contains("Some(Alive), at Some"))
-    }
-
     /// Describes the first running node whose view of a member, or of the shared keys, is wrong or
     /// stale. Returns `None` if the cluster has converged.
     pub(super) fn problem(&self) -> Option<String> {

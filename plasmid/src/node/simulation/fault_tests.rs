@@ -26,11 +26,6 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> 
     let time = Duration::from_secs(90 + count as u64);
     let is_done = cluster.run_until(time, has_converged);
     assert!(is_done, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
-    // Nodes still drop members from their cards, and without pushes that takes a moment to spread.
-    for _ in 0..if cluster.network.drops_pushes { 60 } else { 0 } {
-        cluster.advance(SECOND);
-        assert_eq!(cluster.wrong_state(), None, "{count} nodes, SEED={seed}");
-    }
     for _ in 0..10 {
         cluster.advance(SECOND);
         assert_eq!(cluster.problem(), None, "{count} nodes, SEED={seed}");

@@ -123,7 +123,7 @@ impl Fleet {
         while self.cluster.now < end && !has_converged(&self.cluster) {
             self.pass(SECOND / 2);
         }
-        self.check(self.cluster.wrong_state());
+        self.check(self.cluster.problem().filter(|it| !it.contains("Some(Alive), at Some")));
         let time = Duration::from_millis(self.cluster.rng.u64(..8_000));
         self.pass(time);
     }
