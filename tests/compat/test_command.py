@@ -136,7 +136,7 @@ def use_every_subcommand(build, release, cluster, directory):
     with Cluster(cluster, []) as nodes:
         nodes.start("a", release, seeds=[], path=str(state), value_bytes=1000)
         nodes.start("b", release, seeds=["a"], value_bytes=1000)
-        # With a single survivor, the command of b7c1191 shows a failed member as suspect.
+        # A second survivor. With only one, the command of b7c1191 shows a failed member as suspect.
         nodes.start("c", release, seeds=["a"], value_bytes=1000)
         nodes.write("a", "load", "17")
         nodes.wait_for_keys()

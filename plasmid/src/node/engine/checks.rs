@@ -82,7 +82,8 @@ impl Engine {
         open.filter(move |link| link.tag() == Some(member))
     }
 
-    /// A connection that owes an answer may have died in an earlier fault.
+    /// Whether this node has a connection with the member on which no answer is overdue. An overdue
+    /// one may have died in an earlier fault, and then stays open when the member is killed.
     fn has_working_link(&self, member: Tag, now: Now) -> bool {
         self.links_with(member).any(|link| !link.is_overdue(now.uptime))
     }

@@ -19,7 +19,7 @@ pub(crate) const RESERVES_PORTS: bool = false;
 /// The maximum number of a node's inbound connections. macOS allows 256 open files by default.
 pub(crate) const MAX_INBOUND: usize = if cfg!(target_vendor = "apple") { 128 } else { 256 };
 
-/// Probes a connection whenever it has been idle for `time`.
+/// The socket option with which the system probes a connection after each idle period of `time`.
 pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {
     let probes = TcpKeepalive::new().with_time(time);
     // After a probe, Linux waits for the interval even if the peer answers. The default is 75 s.
