@@ -20,7 +20,7 @@ fn a_connection_that_a_partition_has_broken_hides_no_kill() {
 }
 
 #[test]
-fn a_thousand_members_keep_them_too() {
+fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));
     }
