@@ -63,7 +63,7 @@ mod node_parts;
 mod options;
 mod process;
 mod secrets;
-#[cfg(all(test, feature = "node"))]
+#[cfg(test)]
 mod skip;
 mod store;
 mod sys;

@@ -336,6 +336,19 @@ impl AddressBook {
         should_retry
     }
 
+    /// Ends the backoff of the addresses at which live members have answered before.
+    pub(crate) fn retry_members(&mut self) {
+        for member in self.members.iter().filter(|member| member.standing == Standing::Up) {
+            for address in &member.addresses {
+                let attempts = self.attempts.get_mut(address);
+                if let Some(attempts) = attempts.filter(|it| it.member.as_ref() == Some(&member.id))
+                {
+                    attempts.failures = 0;
+                }
+            }
+        }
+    }
+
     /// Returns all addresses that are not in backoff, in this order: seeds, live members, failed
     /// ones and evicted ones (most recent first), local ports. A node that `is_starting` also gets
     /// those of stopped members, which may have returned since it stored their cards.

@@ -19,6 +19,10 @@ impl Engine {
         if pings.is_empty() && calls.is_empty() && !is_sweep {
             return;
         }
+        if is_sweep {
+            self.peers.book.retry_members();
+            self.peers.reconsider();
+        }
         let is_overdue = |link: &Link| link.is_overdue(now.uptime);
         for &tag in &calls {
             if self.links_with(tag).next().is_none() || self.links_with(tag).any(is_overdue) {

@@ -18,8 +18,8 @@
 //!    | Its address has refused a node that it used to answer | 0.6 s |
 //!    | It has refused both this node and another one | 0.05 s, or six round trips |
 //!
-//! 4. It is alive again when this node hears it, when it answers, or when a chain covers it and no
-//!    card reports it.
+//! 4. It is alive again after a *trial*: a run of timely answers to pings. They come from the member
+//!    itself, or from the start of a chain that covers it while no card reports it.
 //! 5. A new node takes over the doubts and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
 //!
@@ -32,6 +32,7 @@ mod hearsay;
 mod heritage;
 pub(super) mod orders;
 pub(super) mod times;
+mod trial;
 mod verdicts;
 mod watch;
 
@@ -50,7 +51,7 @@ use crate::node::engine::liveness::doubts::Doubts;
 use crate::node::engine::liveness::hearsay::{Chain, Reports};
 use crate::node::engine::liveness::heritage::Heritage;
 use crate::node::engine::liveness::orders::Orders;
-use crate::node::engine::liveness::verdicts::Verdicts;
+use crate::node::engine::liveness::verdicts::{Verdict, Verdicts};
 use crate::node::engine::liveness::watch::Watch;
 use crate::node::engine::roster::{Member, Roster};
 use crate::node::stats::Judgements;
@@ -122,7 +123,7 @@ impl Liveness {
     /// Whether a proof of life would change something.
     fn is_wanted(&self, member: Tag) -> bool {
         self.doubts.get(member).is_some_and(|doubt| !doubt.is_heard())
-            || self.verdicts.get(member).is_some()
+            || self.verdicts.get(member).is_some_and(|verdict| !verdict.is_on_trial())
             || self.watch.waits_for(member)
     }
 
@@ -267,7 +268,7 @@ impl Liveness {
         let (contacts, turn) = (&self.contacts, times::URGENT_TURNS.mul_f64(self.turn));
         let facts =
             verdicts::Facts { roster, contacts, reports: &reports, watched: &watched, turn };
-        self.verdicts.review(&facts, now);
+        self.verdicts.review(&facts, &mut self.orders.pings, now);
         let mut changed = self.set_states(roster);
 
         let is_killing = now < self.killing_until;
@@ -278,6 +279,10 @@ impl Liveness {
             is_reported: &|tag| self.doubts.get(tag).is_some_and(|it| it.report.is_some()),
             turn: &|member| match reports.about(member) {
                 Some(Cause::Refused) => Duration::ZERO,
+                // The others have had their turn, and the member's time is running out.
+                _ if self.doubts.get(member.tag).is_some_and(|it| it.is_late(member, now)) => {
+                    Duration::ZERO
+                }
                 _ => times::adoption(member, is_killing).mul_f64(self.turn),
             },
         };
@@ -320,7 +325,8 @@ impl Liveness {
     /// while the disk is full. A node that hears nobody may be deaf, and stays silent.
     fn answer(&mut self, roster: &Roster) {
         let own = roster.own().filter(|own| own.card.liveness.life == Some(self.own.0));
-        if !self.watch.is_empty() && own.is_some_and(|own| hearsay::is_asked(roster, own)) {
+        let hears = Vec::from_iter(self.watch.members());
+        if own.is_some_and(|own| hearsay::is_asked(roster, own, &hears)) {
             self.own.0 += 1;
             self.counts.refuted += 1;
         }
@@ -397,9 +403,9 @@ impl Liveness {
         self.watch.successors()
     }
 
-    /// Whether this node watches the member, or the other way round.
+    /// Whether this node pings the member, or the other way round.
     pub(super) fn watches(&self, member: Tag) -> bool {
-        self.watch.has(member)
+        self.watch.has(member) || self.verdicts.get(member).is_some_and(Verdict::is_on_trial)
     }
 
     pub(super) fn has_doubts(&self) -> bool {

@@ -117,9 +117,7 @@ fn the_side_that_returns_soon_knows_who_has_died_on_the_other() {
 
 #[test]
 fn a_card_that_is_stuck_on_a_full_disk_keeps_no_dead_member_alive() {
-    for (end, limit) in
-        [(Cluster::exit as fn(&mut _, _), SECOND), (Cluster::power_off, 80 * SECOND)]
-    {
+    for (end, limit) in [(Cluster::exit as fn(&mut _, _), SECOND), (Cluster::power_off, VANISHED)] {
         let mut cluster = converged_cluster(3, 1);
         cluster.nodes[1].set_disk_full(true);
         end(&mut cluster, 2);

@@ -12,16 +12,14 @@ use crate::node::engine::roster::{Member, Roster};
 /// The end of a connection explains a doubt that begins within this time.
 const RECENT: Duration = Duration::from_secs(1);
 
-/// Whether a refusal at a member's address says that its process has ended.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-enum Route {
-    /// The address can belong to a private network elsewhere.
-    #[default]
-    Unknown,
-    /// The member has had a connection from or to this IP address.
-    Direct(IpAddr),
-    /// The member was still running after a refusal, as behind a firewall.
-    Blocked,
+/// Tells whether a refusal at a member's address says that its process has ended.
+#[derive(Clone, Copy, Debug, Default)]
+struct Route {
+    /// The member has had a connection from or to this IP address. Any other one can belong to a
+    /// private network elsewhere.
+    ip: Option<IpAddr>,
+    /// The time since which the member is known to run in spite of refusals, as behind a firewall.
+    blocked_since: Option<Duration>,
 }
 
 /// A call that has not reached its member.
@@ -95,21 +93,22 @@ impl Contacts {
     pub(super) fn on_linked(&mut self, member: Tag, ip: IpAddr, is_outbound: bool, now: Duration) {
         let contact = self.entry(member);
         contact.linked_at = now;
-        if is_outbound || contact.route != Route::Blocked {
-            contact.route = Route::Direct(ip);
-        }
+        contact.route.ip = Some(ip);
+        contact.route.blocked_since.take_if(|_| is_outbound);
     }
 
     /// Records a proof of life. Returns whether it disproves a loss.
     pub(super) fn on_heard(&mut self, member: Tag, now: Duration) -> bool {
         let contact = self.entry(member);
-        let is_blocked = contact.refused_at.is_some();
-        let route = if is_blocked { Route::Blocked } else { contact.route };
+        let mut route = contact.route;
+        route.blocked_since = route.blocked_since.or(contact.refused_at.and(Some(now)));
         let new = Contact { heard_at: Some(now), route, linked_at: now, ..Contact::default() };
         std::mem::replace(contact, new).loss.is_some()
     }
 
     pub(super) fn on_closed(&mut self, member: Tag, now: Duration) {
+        // TCP can deliver the last words of a dead process after its address has refused a call.
+        self.entry(member).route.blocked_since.take_if(|since| now < *since + times::RECONNECT);
         self.note_loss(member, Cause::Closed, now);
     }
 
@@ -117,7 +116,8 @@ impl Contacts {
     pub(super) fn on_refused(&mut self, member: &Member, call: Refusal, now: Duration) -> bool {
         let contact = self.entry(member.tag);
         let is_direct = |ip: IpAddr| ip == call.address.ip() || ip.is_loopback();
-        let is_direct = matches!(contact.route, Route::Direct(ip) if is_direct(ip));
+        let is_direct =
+            contact.route.blocked_since.is_none() && contact.route.ip.is_some_and(is_direct);
         let is_end = is_direct && !call.is_linked;
         if is_direct || member.card.addresses.len() == 1 {
             (contact.refused_at, contact.round_trip) = (Some(now), call.round_trip);
@@ -174,7 +174,7 @@ impl Contacts {
                 .take_if(|loss| loss.cause == Cause::Refused && is_answered(loss))
                 .is_some()
             {
-                contact.route = Route::Blocked;
+                contact.route.blocked_since.get_or_insert(now);
             }
             true
         });

@@ -20,6 +20,8 @@ pub(super) struct Evidence<'a> {
     pub(super) is_covered: bool,
     /// Whether some process has just been killed.
     pub(super) is_killing: bool,
+    /// Whether that process has watched the member, whose connection with it is therefore closed.
+    pub(super) is_orphan: bool,
     /// Whether this node hears nobody, and so cannot wait for a second report.
     pub(super) is_cut_off: bool,
 }
@@ -78,6 +80,11 @@ impl Doubt {
         self.is_heard
     }
 
+    /// Whether no chain has covered the member for the time in which some node should adopt it.
+    pub(super) fn is_late(&self, member: &Member, now: Duration) -> bool {
+        self.uncovered_at.is_some_and(|at| at + times::adoption(member, false) <= now)
+    }
+
     /// The deadline as of the last evidence.
     pub(super) const fn ends_at(&self) -> Duration {
         self.ends_at
@@ -88,7 +95,9 @@ impl Doubt {
         let Evidence { contact, reported, is_covered, is_killing, .. } = *evidence;
         let was_reported = self.was_reported || self.report.or(reported).is_some();
         if let Some(at) = contact.heard_at.filter(|at| *at > self.since) {
-            *self = Doubt { is_heard: true, ..Doubt::new(self.life, self.spread, at) };
+            let uncovered_at = self.uncovered_at;
+            *self =
+                Doubt { is_heard: true, uncovered_at, ..Doubt::new(self.life, self.spread, at) };
         }
         self.was_reported = was_reported;
         self.uncovered_at = (!is_covered).then(|| self.uncovered_at.unwrap_or(now));
@@ -96,10 +105,11 @@ impl Doubt {
         let (own, was_refused) = (contact.loss(self.life, self.since), self.refused_at.is_some());
         // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
         let is_suspicious = is_killing && !is_covered && self.is_refused(evidence);
+        let is_orphan = evidence.is_orphan && !is_covered && !was_reported && !self.is_heard;
         let signs = [
             own.map(|loss| (loss.cause, loss.at)),
             reported.filter(|_| !self.is_heard).map(|cause| (cause, now)),
-            is_suspicious.then_some((Cause::Closed, now)),
+            (is_suspicious || is_orphan).then_some((Cause::Closed, now)),
         ];
         for (cause, at) in signs.into_iter().flatten() {
             self.closed_at = self.closed_at.or((cause >= Cause::Closed).then_some(at));
@@ -122,16 +132,19 @@ impl Doubt {
             // Only a card that is stuck, as on a full disk, keeps listing a dead member.
             let refused =
                 self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
-            return refused.unwrap_or(self.since + wait + times::SILENCE);
+            return refused.unwrap_or(self.since + wait.max(3 * times::MAX_PATIENCE));
         };
         let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
-        let after_refused = match is_refused && !is_lone {
-            true => times::after_own_refusal(contact.round_trip),
-            false => times::AFTER_REFUSED,
-        };
-        let start = uncovered.max(contact.held_until);
+        let start = uncovered.max(self.since).max(contact.held_until);
         let closed = self.closed_at.map(|at| at.max(start) + times::AFTER_CLOSED);
-        let refused = self.refused_at.map(|at| at.max(start) + after_refused);
+        let refused = self.refused_at.map(|at| {
+            let confirmed = at.max(start) + times::after_own_refusal(contact.round_trip);
+            match (is_refused, is_lone) {
+                (true, false) => confirmed,
+                (true, true) => confirmed.max(start + times::AFTER_REFUSED),
+                (false, _) => at.max(start) + times::AFTER_REFUSED,
+            }
+        });
         // The member may be the program that has accepted a call.
         let early = closed.into_iter().chain(refused).filter(|_| !contact.is_accepted);
         early.fold(self.limit.min(self.since.max(uncovered) + wait), Duration::min)

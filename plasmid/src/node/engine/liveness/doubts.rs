@@ -1,6 +1,6 @@
 //! Opens and ends the doubts about all members, and shares the checks out among them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -27,6 +27,18 @@ pub(super) struct Facts<'a> {
     /// Whether this node hears nobody. It then reports only those that it has watched.
     pub(super) is_cut_off: bool,
     pub(super) turn: f64,
+}
+
+impl Facts<'_> {
+    /// The members that a killed process has watched. Nobody else may have seen their end.
+    fn orphans(&self, now: Duration) -> BTreeSet<Tag> {
+        let is_killed = |member: &&Member| {
+            let own = self.contacts.get(member.tag).loss(member.life, now).map(|loss| loss.cause);
+            own.max(self.reports.about(member)) == Some(Cause::Refused)
+        };
+        let members = if self.is_killing { self.roster.members() } else { &[] };
+        members.iter().filter(is_killed).flat_map(|it| &it.card.liveness.hears).copied().collect()
+    }
 }
 
 /// The result of a review.
@@ -92,6 +104,7 @@ impl Doubts {
         let (mut found, mut due, mut running) = (self.clear(), Vec::new(), 0);
         let members = facts.roster.members().iter().enumerate().filter(|(_, it)| it.is_up());
         let silence = times::SILENCE + Duration::from_secs(members.clone().count() as u64);
+        let orphans = facts.orphans(now);
         for (index, member) in members {
             let is_presumed =
                 !member.takes_part() && now < facts.roster.silent_since(member) + silence;
@@ -107,8 +120,16 @@ impl Doubts {
             let mut doubt = doubt.unwrap_or_else(|| Doubt::new(member.life, self.rng.f64(), now));
             let contact = facts.contacts.get(member.tag);
             let Facts { is_killing, is_cut_off, .. } = *facts;
-            let evidence =
-                Evidence { member, contact, reported, is_covered, is_killing, is_cut_off };
+            let is_orphan = orphans.contains(&member.tag);
+            let evidence = Evidence {
+                member,
+                contact,
+                reported,
+                is_covered,
+                is_killing,
+                is_orphan,
+                is_cut_off,
+            };
             found.has_new_refusal |= doubt.weigh(&evidence, now);
             match doubt.next_report(&evidence, facts.turn) {
                 Some((Cause::Silent, _)) if facts.is_cut_off => {}

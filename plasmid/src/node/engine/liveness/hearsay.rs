@@ -1,6 +1,7 @@
 //! What the cards of the other members say about each member. The vectors follow the order of the
 //! [roster](Roster::members).
 
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 
 use crate::node::card::tag::Tag;
@@ -76,12 +77,23 @@ impl Reports {
     }
 }
 
-/// Whether any card asks this node for a sign of life.
-pub(super) fn is_asked(roster: &Roster, own: &Member) -> bool {
-    roster.members().iter().map(|member| &member.card.liveness).any(|lines| {
-        lines.reports.iter().any(|(_, about)| *about == own.life)
+/// Whether a card asks this node for a sign of life, which it can give. It `hears` these members.
+///
+/// Small messages can pass where the state does not. So a node does not deny its silence to a member
+/// to which it has no chain itself.
+pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
+    let chain = LazyCell::new(|| {
+        let mut chain = Chain::new(roster);
+        hears.iter().for_each(|tag| chain.extend(*tag, |_| true));
+        chain
+    });
+    let asks = |(index, member): (usize, &Member)| {
+        let lines = &member.card.liveness;
+        let mut reports = lines.reports.iter().filter(|(_, about)| *about == own.life);
+        reports.any(|(cause, _)| *cause > Cause::Silent || chain.covers(index))
             || lines.lost.iter().chain(&lines.asked).any(|line| is_about(line, own))
-    })
+    };
+    !hears.is_empty() && roster.members().iter().enumerate().any(asks)
 }
 
 /// A line counts only for the current version. An older one has been answered, and a newer one must

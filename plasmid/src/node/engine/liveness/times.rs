@@ -34,9 +34,6 @@ pub(super) const KILLING: Duration = millis(1_000);
 /// The window within which the nodes take turns, if the matter is urgent.
 pub(super) const URGENT_TURNS: Duration = millis(150);
 
-/// A chain must cover a failed member for this long. A node that resumes corrects its card sooner.
-pub(super) const RECOVERY: Duration = millis(500);
-
 /// A report stays on the card for this long after the verdict, so that all nodes see it.
 pub(super) const REPORT: Duration = millis(10_000);
 

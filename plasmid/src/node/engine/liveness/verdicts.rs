@@ -8,23 +8,30 @@ use crate::node::card::tag::Tag;
 use crate::node::engine::liveness::contacts::Contacts;
 use crate::node::engine::liveness::hearsay::{Chain, Reports};
 use crate::node::engine::liveness::times;
+use crate::node::engine::liveness::trial::{Step, Trial};
 use crate::node::engine::roster::{Member, Roster};
 
 /// Earlier releases count a member as failed when this many cards list it as `lost`.
 pub(super) const WITNESSES: usize = 2;
 
+/// A member that has begun more lives than this since the last review is a new process.
+const MAX_ANSWERS: u64 = 1 << 12;
+
 #[derive(Debug)]
 pub(super) struct Verdict {
     pub(super) at: Duration,
     pub(super) life: Tag,
+    /// The number of that life. Earlier releases have none.
+    number: Option<u64>,
     /// The report on this node's card.
     pub(super) report: Option<Cause>,
     /// Whether this node's card lists the member as `lost`.
     pub(super) is_listed: bool,
+    /// The time from which it may do so.
+    list_at: Duration,
     /// Whether any card has asked for an answer when this node last looked.
     is_asked: bool,
-    /// The time since which a chain covers the member, without a report against it.
-    covered_since: Option<Duration>,
+    trial: Option<Trial>,
 }
 
 /// What the verdicts depend on.
@@ -67,8 +74,16 @@ impl Verdicts {
     }
 
     pub(super) fn add(&mut self, member: &Member, report: Option<Cause>, now: Duration) {
-        let (life, is_listed, is_asked, covered_since) = (member.life, false, true, None);
-        let verdict = Verdict { at: now, life, report, is_listed, is_asked, covered_since };
+        let verdict = Verdict {
+            at: now,
+            life: member.life,
+            number: member.card.liveness.life,
+            report,
+            is_listed: false,
+            list_at: now,
+            is_asked: true,
+            trial: None,
+        };
         self.all.insert(member.tag, verdict);
         self.review_at = now;
     }
@@ -79,7 +94,7 @@ impl Verdicts {
     }
 
     /// Drops the verdicts of the members that are back, and updates the lines about the others.
-    pub(super) fn review(&mut self, facts: &Facts<'_>, now: Duration) {
+    pub(super) fn review(&mut self, facts: &Facts<'_>, pings: &mut Vec<Tag>, now: Duration) {
         let Facts { roster, contacts, reports, watched, turn } = *facts;
         self.review_at = Duration::MAX;
         if self.all.is_empty() {
@@ -93,6 +108,8 @@ impl Verdicts {
             !member.card.is_stopped && !self.get(member.tag).is_some_and(is_reported)
         };
         watched.iter().for_each(|tag| chain.extend(*tag, counts));
+        let proof = |tag: &Tag, since| Some((contacts.get(*tag).heard_since(since)?, *tag));
+        let first_link = watched.iter().filter_map(|tag| proof(tag, Duration::ZERO)).max();
         let has_earlier = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
         let mut wake_at = |at: Duration| {
             self.review_at = self.review_at.min(if now < at { at } else { Duration::MAX });
@@ -101,8 +118,7 @@ impl Verdicts {
         self.all.retain(|tag, verdict| {
             let Some(index) = roster.index(*tag) else { return false };
             let (member, is_covered) = (&roster.members()[index], chain.covers(index));
-            let is_heard = contacts.get(*tag).heard_since(verdict.at).is_some();
-            if member.card.is_stopped || is_heard || verdict.is_answered(member) {
+            if member.card.is_stopped || verdict.follow(member, now) {
                 return false;
             }
             // A card that lists a dead member would revive it, unless a report stays.
@@ -111,24 +127,42 @@ impl Verdicts {
             }
             let lines = reports.lost_lines(index);
             verdict.is_listed = has_earlier
-                && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.at + turn));
+                && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let is_back = is_covered && !verdict.is_asked;
-            verdict.covered_since = is_back.then(|| verdict.covered_since.unwrap_or(now));
-            !verdict.covered_since.is_some_and(|since| wake_at(since + times::RECOVERY))
+            let patience = times::patience(member);
+            let direct = proof(tag, verdict.at.max(now.saturating_sub(patience)));
+            let path = first_link.filter(|_| is_covered && !verdict.is_asked).or(direct);
+            let Some((heard_at, peer)) = path else {
+                verdict.trial = None;
+                return true;
+            };
+            let trial = verdict.trial.get_or_insert_with(Trial::new);
+            let step = trial.step(heard_at, patience, now);
+            pings.extend((step == Step::Ping).then_some(peer));
+            wake_at(trial.next_at());
+            step != Step::Passed
         });
     }
 }
 
 impl Verdict {
-    /// Whether the member has answered. An answer that nobody has asked for can be an old one, from
-    /// the other side of a partition.
-    fn is_answered(&mut self, member: &Member) -> bool {
+    pub(super) const fn is_on_trial(&self) -> bool {
+        self.trial.is_some()
+    }
+
+    /// Follows the member's card. Returns whether the member is back without a trial, because it is
+    /// a new process or an earlier release.
+    fn follow(&mut self, member: &Member, now: Duration) -> bool {
         let is_new = std::mem::replace(&mut self.life, member.life) != member.life;
-        match member.takes_part() {
-            true => is_new && self.is_asked,
-            false => is_new || member.heard_at > self.at + times::AFTER_CLOSED,
+        let Some(number) = member.card.liveness.life else {
+            return is_new || member.heard_at > self.at + times::AFTER_CLOSED;
+        };
+        if is_new {
+            (self.report, self.is_listed, self.list_at) = (None, false, now + times::REPORT);
         }
+        // A card that nobody has asked for can be an old one, from the other side of a partition.
+        let before = self.number.replace(number);
+        self.is_asked && before.is_none_or(|before| number.wrapping_sub(before) > MAX_ANSWERS)
     }
 }

@@ -146,6 +146,7 @@ impl Watch {
                 (_, Step::Check) => {
                     watched.is_checked = true;
                     orders.calls.push(*tag);
+                    orders.is_sweep = true;
                 }
                 (_, Step::Ping) => {
                     watched.pinged_at = Some(now);
