@@ -249,6 +249,7 @@ impl NodeBuilder {
             data_problems,
             generated_id,
             failure_timeout,
+            max_inbound: crate::sys::net::max_inbound(),
             rng: Rng::with_seed(new_process()?.seed),
         };
         let news = Arc::new(host.own_news()?);

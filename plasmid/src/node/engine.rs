@@ -99,6 +99,8 @@ pub(crate) struct Setup {
     pub(crate) generated_id: Option<Vec<u8>>,
     /// The option `failure_timeout`, if it is not the default.
     pub(crate) failure_timeout: Option<Duration>,
+    /// The maximum number of connections that other processes have opened.
+    pub(crate) max_inbound: usize,
     pub(crate) rng: Rng,
 }
 
@@ -121,6 +123,7 @@ pub(crate) struct Engine {
     notes: Vec<Note>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
+    max_inbound: usize,
     /// The connection attempts in progress, each with its address and its deadline.
     attempts: BTreeMap<LinkId, (SocketAddr, Duration)>,
     /// The peers' questions that are not fully answered.
@@ -206,6 +209,7 @@ impl Engine {
             notes: Vec::new(),
             own_addresses,
             links: BTreeMap::new(),
+            max_inbound: setup.max_inbound,
             attempts: BTreeMap::new(),
             questions: BTreeMap::new(),
             waits: BTreeMap::new(),

@@ -5,6 +5,7 @@
 //! The same random seed always gives the same run.
 
 mod address_tests;
+mod aftermath_tests;
 mod basic_tests;
 mod checks;
 mod closing_tests;

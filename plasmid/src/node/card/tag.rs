@@ -19,6 +19,11 @@ impl Tag {
         Tag::of(&life.to_be_bytes(), self.0)
     }
 
+    /// The distance from this tag up to `other`, in a ring in which 0 follows the highest tag.
+    pub(crate) const fn distance_to(self, other: Tag) -> u64 {
+        other.0.wrapping_sub(self.0) % (1 << (6 * TAG_LEN))
+    }
+
     pub(super) fn encode(self) -> impl Iterator<Item = char> {
         (0..TAG_LEN).rev().map(move |at| char::from(b'0' + (self.0 >> (6 * at) & 63) as u8))
     }

@@ -88,6 +88,15 @@ impl Engine {
         }
     }
 
+    /// Logs that the node has had to close a connection for a new one.
+    pub(super) fn report_full(&mut self, now: Now) {
+        let text = format!(
+            "too many connections: this node accepts {}, so raise its limit of open files",
+            self.max_inbound
+        );
+        self.note_incident("full", text, now);
+    }
+
     /// Logs the limit that has last made the host skip an update.
     pub(super) fn report_excess(&mut self, now: Now) {
         if let Ok(Some((limit, text))) = self.host.lock().write(plasmid_core::Host::take_excess) {

@@ -10,14 +10,12 @@ use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
+use crate::node::engine::liveness::times::OVERDUE;
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 
 /// The time limit for establishing a TCP connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// A connection whose answer takes longer than this may be dead. A check then opens a new one.
-const OVERDUE: Duration = Duration::from_millis(400);
 
 /// The protocol state of this node's end of a connection.
 #[derive(Debug)]

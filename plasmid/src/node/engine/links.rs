@@ -11,7 +11,6 @@ use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Holds, Link};
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose};
-use crate::sys::net::MAX_INBOUND;
 use crate::wait::delivery::Arrivals;
 use crate::wait::receipts::Position;
 
@@ -73,9 +72,13 @@ impl Engine {
         }
         let inbound = || self.links.iter().filter(|(_, link)| !link.is_outbound());
         let unverified = || inbound().filter(|(_, link)| link.rounds() == 0);
-        let is_full = unverified().count() >= MAX_UNVERIFIED || inbound().count() >= MAX_INBOUND;
-        if let Some((&oldest, _)) = unverified().chain(inbound()).next().filter(|_| is_full) {
+        let is_full = inbound().count() >= self.max_inbound;
+        let needs_room = is_full || unverified().count() >= MAX_UNVERIFIED;
+        if let Some((&oldest, _)) = unverified().chain(inbound()).next().filter(|_| needs_room) {
             self.remove(oldest);
+        }
+        if is_full {
+            self.report_full(now);
         }
         let mut exchange = self.host.exchange(Rounds::Many)?;
         exchange.enable_push()?;

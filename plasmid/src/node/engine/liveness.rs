@@ -87,7 +87,6 @@ pub(super) struct Liveness {
     poll_at: Duration,
     orders: Orders,
     counts: Judgements,
-    rng: Rng,
 }
 
 impl Liveness {
@@ -106,7 +105,6 @@ impl Liveness {
             poll_at: Duration::MAX,
             orders: Orders::default(),
             counts: Judgements::default(),
-            rng,
         }
     }
 
@@ -157,7 +155,10 @@ impl Liveness {
             self.orders.calls.extend(self.watch.has(member).then_some(member));
             self.judge_soon(now);
         } else if self.watch.has(member) {
+            // An earlier fault may have broken the other connections, which then stay open.
             self.orders.pings.push(member);
+            self.watch.check_at(member, now + times::OVERDUE + DELAY);
+            self.poll_at = now;
         }
     }
 
@@ -258,7 +259,7 @@ impl Liveness {
         node: Node<'_>,
         now: Duration,
     ) -> Vec<usize> {
-        let reports = Reports::new(roster);
+        let reports = Reports::new(roster, |_| true);
         if !node.is_settled || !self.heritage.is_empty() {
             self.take_over(roster, &reports, node.is_settled, now);
         }
@@ -288,13 +289,13 @@ impl Liveness {
         };
         let mut chain = Chain::new(roster);
         if now >= self.awake_at {
-            self.watch.choose(&facts, &mut chain, &mut self.orders.pings, (now, &mut self.rng));
+            self.watch.choose(&facts, &mut chain, &mut self.orders.pings, now);
         }
         self.answer(roster);
         let facts = doubts::Facts {
             roster,
             contacts: &self.contacts,
-            reports: &reports,
+            reports: &Reports::new(roster, |index| chain.covers(index)),
             chain: &chain,
             is_killing,
             is_cut_off: self.watch.is_empty(),

@@ -2,6 +2,7 @@
 //! the index of a node.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -46,6 +47,8 @@ pub(super) enum Task {
     Write {
         is_shared: bool,
     },
+    /// TCP repeats the first packet of a handshake.
+    Retry(LinkId, SocketAddr),
     /// A connection attempt has reached the process with this number at this node.
     Connected(LinkId, Ends, (usize, u64)),
     Refused(LinkId),
@@ -95,6 +98,7 @@ impl<C> World<C> {
             purpose: Purpose::Member,
             config: NodeOptions::default().config,
             failure_timeout: None,
+            max_inbound: 512,
             machine: at / per_machine,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],

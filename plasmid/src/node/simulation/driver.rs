@@ -109,7 +109,8 @@ impl Cluster {
                 self.process(at).sockets.insert(id, Some(socket));
                 self.handle(at, Event::Connected(id, ends));
             }
-            Task::Connected(..) => {}
+            Task::Retry(id, to) if process.sockets.contains_key(&id) => self.connect(at, id, to),
+            Task::Connected(..) | Task::Retry(..) => {}
             Task::Refused(id) => {
                 process.sockets.remove(&id);
                 self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));

@@ -2,10 +2,20 @@
 
 use std::time::Duration;
 
+use crate::node::card::Card;
 use crate::node::simulation::checks::{
     SECOND, converged_cluster, has_converged, is_deep, with_seeds,
 };
 use crate::node::simulation::tcp::Cluster;
+
+/// Whether the card of any running node still reports a member.
+fn has_reports(cluster: &Cluster) -> bool {
+    cluster.running().into_iter().filter_map(|at| cluster.host(at)).any(|host| {
+        let view = host.view().expect("an open host");
+        let card = view.participant(view.id()).and_then(|own| own.card().map(Card::parse));
+        card.is_some_and(|card| !card.liveness.reports.is_empty())
+    })
+}
 
 /// Injects `faults` random faults into a cluster, each affecting at most `max_nodes` nodes.
 /// Afterwards, every node must see all running nodes as alive, and the rest as failed or stopped.
@@ -24,7 +34,7 @@ fn survive(mut cluster: Cluster, max_nodes: usize, faults: usize, seed: u64) -> 
     cluster.advance(12 * SECOND);
     // Allow for the slowest case: a silent member fails after a minute plus a second per member.
     let time = Duration::from_secs(90 + count as u64);
-    let is_done = cluster.run_until(time, has_converged);
+    let is_done = cluster.run_until(time, |it| !has_reports(it) && has_converged(it));
     assert!(is_done, "{count} nodes, SEED={seed}: {:?}", cluster.problem());
     for _ in 0..10 {
         cluster.advance(SECOND);

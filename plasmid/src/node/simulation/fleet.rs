@@ -6,6 +6,7 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{MemberState, Secret};
 
+use crate::node::card::MAX_HEARD;
 use crate::node::simulation::checks::{SECOND, has_converged};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
@@ -45,10 +46,8 @@ impl Fleet {
         let per_machine = [1, 1, 2, 5][rng.usize(..4)].min(size / 2);
         let machines = (size + size / 4 + 4).div_ceil(per_machine);
         let mut cluster = Cluster::switched_off(machines, per_machine, seed);
-        // A listener takes only so many connections.
-        let servers =
-            if size > 200 { size / 20 } else { 1 + rng.usize(..3).min(size / per_machine - 1) };
-        cluster.network.records = Some((0..servers.min(3)).collect());
+        let servers = 1 + rng.usize(..3).min(size / per_machine - 1).max(size / MAX_HEARD);
+        cluster.network.records = Some((0..servers).collect());
         cluster.network.delay = Duration::from_micros([200, 200, 1_000, 20_000][rng.usize(..4)]);
         let ([nat, deaf], has_timeouts) =
             ([0; 2].map(|_| [0, 0, 0, 30, 100][rng.usize(..5)]), rng.u8(..5) == 0);
@@ -57,6 +56,7 @@ impl Fleet {
         }
         for node in &mut cluster.nodes {
             node.port = node.port.filter(|_| node.machine < servers || rng.u8(..100) >= deaf);
+            node.max_inbound = node.max_inbound.max(2 * size);
             let seconds = [2, 5, 10, 30][rng.usize(..4)];
             node.failure_timeout = has_timeouts.then(|| Duration::from_secs(seconds));
         }

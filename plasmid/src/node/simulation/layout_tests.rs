@@ -39,6 +39,17 @@ fn nodes_that_do_not_listen_are_full_members() {
 }
 
 #[test]
+fn a_full_listener_names_the_problem_and_its_clients_stay_members() {
+    let mut cluster = Cluster::new(22, 1, 1);
+    cluster.nodes[2..].iter_mut().for_each(|node| node.port = None);
+    cluster.nodes[0].max_inbound = 10;
+    let mut cluster = cluster.settle();
+    check_healthy(&mut cluster);
+    let is_full = |at| cluster.mailbox(at).status(|it| it.problems.incidents.contains_key("full"));
+    assert_eq!([0, 1].map(is_full), [true, false]);
+}
+
+#[test]
 fn nodes_that_share_machines_form_one_cluster() {
     for per_machine in [2, 5, 20] {
         check_healthy(&mut Cluster::new(20, per_machine, 1).settle());

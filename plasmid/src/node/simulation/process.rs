@@ -28,6 +28,7 @@ pub(super) struct Node {
     pub(super) purpose: Purpose,
     pub(super) config: Config,
     pub(super) failure_timeout: Option<Duration>,
+    pub(super) max_inbound: usize,
     pub(super) machine: usize,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
@@ -112,6 +113,7 @@ impl Node {
             data_problems: Vec::new(),
             generated_id: self.has_default_id.then(|| self.id.clone()),
             failure_timeout: self.failure_timeout,
+            max_inbound: self.max_inbound,
             rng,
         };
         let now = Now { uptime: Duration::ZERO, wall };

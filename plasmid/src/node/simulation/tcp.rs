@@ -63,10 +63,12 @@ impl Side {
 }
 
 impl Cluster {
-    /// Starts a handshake. If no machine answers, nothing happens until the engine gives up.
+    /// Starts a handshake. If no machine answers, TCP tries again until the engine gives up.
     pub(super) fn connect(&mut self, at: usize, id: LinkId, remote: SocketAddr) {
         let from = self.nodes[at].machine;
-        let Some(to) = self.network.route(from, remote.ip()) else { return };
+        let Some(to) = self.network.route(from, remote.ip()) else {
+            return self.schedule_task(Duration::from_secs(1), at, Task::Retry(id, remote));
+        };
         let mut time = 2 * self.network.latency(from, to);
         if self.network.drops_packet(from, to, &mut self.rng) {
             // TCP retransmits a lost handshake packet after one second.

@@ -3,6 +3,7 @@
 use std::io;
 use std::time::Duration;
 
+use nix::sys::resource::{Resource, getrlimit};
 use socket2::{Socket, TcpKeepalive};
 
 const IS_LINUX: bool = cfg!(any(target_os = "linux", target_os = "android"));
@@ -16,8 +17,13 @@ pub(crate) const REFUSES_SLOWLY: bool = false;
 /// Whether ports can be reserved, so that binding one of them fails for lack of permission.
 pub(crate) const RESERVES_PORTS: bool = false;
 
-/// The maximum number of a node's inbound connections. macOS allows 256 open files by default.
-pub(crate) const MAX_INBOUND: usize = if cfg!(target_vendor = "apple") { 128 } else { 256 };
+/// The maximum number of a node's inbound connections. They may take half of the open files.
+pub(crate) fn max_inbound() -> usize {
+    // macOS allows 256 open files by default.
+    let least = if cfg!(target_vendor = "apple") { 128 } else { 256 };
+    let files = getrlimit(Resource::RLIMIT_NOFILE).map_or(0, |(soft, _)| soft);
+    usize::try_from(files / 2).unwrap_or(usize::MAX).max(least)
+}
 
 /// The socket option with which the system probes a connection after each idle period of `time`.
 pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {

@@ -15,7 +15,10 @@ pub(crate) const REFUSES_SLOWLY: bool = true;
 /// Hyper-V, WSL and Docker reserve blocks of ports.
 pub(crate) const RESERVES_PORTS: bool = true;
 
-pub(crate) const MAX_INBOUND: usize = 256;
+/// Windows has no limit of open files.
+pub(crate) const fn max_inbound() -> usize {
+    16_384
+}
 
 pub(crate) const fn keep_alive(time: Duration) -> TcpKeepalive {
     TcpKeepalive::new().with_time(time)

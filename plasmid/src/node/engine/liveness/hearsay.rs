@@ -2,7 +2,8 @@
 //! [roster](Roster::members).
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
@@ -35,6 +36,27 @@ impl<'a> Chain<'a> {
     }
 }
 
+/// Returns those of the members that this node `hears` to which a chain of shorter lines leads too.
+///
+/// The length of a line is the distance between its two tags. A dropped line always leaves shorter
+/// ones in its place, so all nodes can drop theirs at the same time.
+pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec<Tag> {
+    let own = roster.own().map(|own| own.tag).unwrap_or_default();
+    let line = |from: Tag, to: Tag| Reverse((from.distance_to(to), from, to));
+    let mut open = BinaryHeap::from_iter(hears.map(|to| line(own, to)));
+    let (mut is_covered, mut bypassed) = (vec![false; roster.members().len()], Vec::new());
+    while let Some(Reverse((_, from, to))) = open.pop() {
+        let Some(index) = roster.index(to) else { continue };
+        let member = &roster.members()[index];
+        if std::mem::replace(&mut is_covered[index], true) {
+            bypassed.extend((from == own).then_some(to));
+        } else if member.is_up() {
+            open.extend(member.card.liveness.hears.iter().map(|next| line(to, *next)));
+        }
+    }
+    bypassed
+}
+
 /// The reports that their members have not answered.
 pub(super) struct Reports {
     /// The strongest cause for each life.
@@ -44,14 +66,17 @@ pub(super) struct Reports {
 }
 
 impl Reports {
-    /// Collects the reports of the members that are up.
-    pub(super) fn new(roster: &Roster) -> Self {
+    /// Collects the reports of the members that are up. Silence counts only if the reporter
+    /// `is_covered`, because any other one may be deaf itself.
+    pub(super) fn new(roster: &Roster, is_covered: impl Fn(usize) -> bool) -> Self {
         let (mut causes, mut lost) = (BTreeMap::new(), BTreeMap::new());
         let mut add = |life: Tag, cause: Cause| {
             causes.entry(life).and_modify(|it: &mut Cause| *it = cause.max(*it)).or_insert(cause);
         };
-        for witness in roster.members().iter().filter(|member| member.is_up()) {
-            witness.card.liveness.reports.iter().for_each(|(cause, life)| add(*life, *cause));
+        for (index, witness) in roster.members().iter().enumerate().filter(|(_, it)| it.is_up()) {
+            let reports = witness.card.liveness.reports.iter();
+            let reports = reports.filter(|(cause, _)| *cause > Cause::Silent || is_covered(index));
+            reports.for_each(|(cause, life)| add(*life, *cause));
             for line in &witness.card.liveness.lost {
                 let Some(index) = roster.index_of_id(&line.id) else { continue };
                 let member = &roster.members()[index];

@@ -25,6 +25,9 @@ pub(super) fn after_own_refusal(round_trip: Duration) -> Duration {
     (6 * round_trip).clamp(millis(50), AFTER_REFUSED)
 }
 
+/// A connection whose answer takes longer than this may be dead. A check then opens a new one.
+pub(crate) const OVERDUE: Duration = millis(400);
+
 /// A check fails after this long. TCP sends a lost first packet again after a second.
 pub(crate) const CHECK: Duration = millis(1_200);
 
@@ -36,9 +39,6 @@ pub(super) const URGENT_TURNS: Duration = millis(150);
 
 /// A report stays on the card for this long after the verdict, so that all nodes see it.
 pub(super) const REPORT: Duration = millis(10_000);
-
-/// The mean interval at which a node stops watching the members that others cover.
-pub(super) const PRUNING: Duration = millis(10_000);
 
 /// The time for which the last updates of a dead member can still be on their way.
 pub(super) const IN_FLIGHT: Duration = millis(500);

@@ -14,14 +14,14 @@ use crate::node::engine::roster::{Member, Roster};
 /// Earlier releases count a member as failed when this many cards list it as `lost`.
 pub(super) const WITNESSES: usize = 2;
 
-/// A member that has begun more lives than this since the last review is a new process.
-const MAX_ANSWERS: u64 = 1 << 12;
+/// A life whose number is further than this from the failed one belongs to a new process.
+const MAX_ANSWERS: u64 = 1 << 16;
 
 #[derive(Debug)]
 pub(super) struct Verdict {
     pub(super) at: Duration,
     pub(super) life: Tag,
-    /// The number of that life. Earlier releases have none.
+    /// The number of the life that has failed. Earlier releases have none.
     number: Option<u64>,
     /// The report on this node's card.
     pub(super) report: Option<Cause>,
@@ -118,7 +118,9 @@ impl Verdicts {
         self.all.retain(|tag, verdict| {
             let Some(index) = roster.index(*tag) else { return false };
             let (member, is_covered) = (&roster.members()[index], chain.covers(index));
-            if member.card.is_stopped || verdict.follow(member, now) {
+            let patience = times::patience(member);
+            let direct = proof(tag, verdict.at.max(now.saturating_sub(patience)));
+            if member.card.is_stopped || verdict.follow(member, direct.is_some(), now) {
                 return false;
             }
             // A card that lists a dead member would revive it, unless a report stays.
@@ -130,8 +132,6 @@ impl Verdicts {
                 && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let patience = times::patience(member);
-            let direct = proof(tag, verdict.at.max(now.saturating_sub(patience)));
             let path = first_link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
                 verdict.trial = None;
@@ -153,16 +153,16 @@ impl Verdict {
 
     /// Follows the member's card. Returns whether the member is back without a trial, because it is
     /// a new process or an earlier release.
-    fn follow(&mut self, member: &Member, now: Duration) -> bool {
+    fn follow(&mut self, member: &Member, is_heard: bool, now: Duration) -> bool {
         let is_new = std::mem::replace(&mut self.life, member.life) != member.life;
         let Some(number) = member.card.liveness.life else {
-            return is_new || member.heard_at > self.at + times::AFTER_CLOSED;
+            return is_heard || is_new || member.heard_at > self.at + times::AFTER_CLOSED;
         };
         if is_new {
             (self.report, self.is_listed, self.list_at) = (None, false, now + times::REPORT);
         }
+        let is_restarted = self.number.is_none_or(|old| number.wrapping_sub(old) > MAX_ANSWERS);
         // A card that nobody has asked for can be an old one, from the other side of a partition.
-        let before = self.number.replace(number);
-        self.is_asked && before.is_none_or(|before| number.wrapping_sub(before) > MAX_ANSWERS)
+        is_restarted && (is_heard || is_new && self.is_asked)
     }
 }

@@ -2,17 +2,16 @@
 //!
 //! A node watches the members that follow it in the order of the tags, so the chains form a ring.
 //! It also *adopts* any member with which it has a connection, and which no chain covers. That
-//! closes the gaps that NAT, firewalls and failures leave.
+//! closes the gaps that NAT, firewalls and failures leave. It lets an adopted member go when shorter
+//! lines cover it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use fastrand::Rng;
-
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, MAX_HEARD};
 use crate::node::engine::liveness::contacts::Contacts;
-use crate::node::engine::liveness::hearsay::Chain;
+use crate::node::engine::liveness::hearsay::{self, Chain};
 use crate::node::engine::liveness::orders::Orders;
 use crate::node::engine::liveness::times;
 use crate::node::engine::roster::{Member, Roster};
@@ -28,13 +27,13 @@ struct Watched {
     patience: Duration,
     heard_at: Duration,
     pinged_at: Option<Duration>,
-    is_checked: bool,
+    /// The time of a check that cannot wait for the report.
+    check_at: Option<Duration>,
 }
 
 /// What a watched member is due for.
 enum Step {
     Ping,
-    /// This node's own timeout is shorter than the member's, so it cannot wait for the report.
     Check,
     Report(Cause),
 }
@@ -66,7 +65,6 @@ pub(super) struct Watch {
     watchers: BTreeMap<Tag, Watched>,
     candidates: BTreeMap<Tag, Candidate>,
     successors: Vec<Tag>,
-    prune_at: Duration,
     /// The time at which [`choose`](Watch::choose) would choose differently.
     choose_at: Duration,
 }
@@ -110,6 +108,13 @@ impl Watch {
         self.watchers.entry(member).and_modify(|watcher| watcher.on_heard(now));
     }
 
+    /// Schedules a check of a member, which a sign of life cancels.
+    pub(super) fn check_at(&mut self, member: Tag, at: Duration) {
+        if let Some(watched) = self.watched.get_mut(&member).or(self.watchers.get_mut(&member)) {
+            watched.check_at = Some(at);
+        }
+    }
+
     /// Gives the members more time, because this process has not run.
     pub(super) fn on_paused(&mut self, now: Duration) {
         for watched in self.watched.values_mut().chain(self.watchers.values_mut()) {
@@ -144,12 +149,16 @@ impl Watch {
                 (at, _) if now < at => {}
                 (_, Step::Report(cause)) => lost.push((*tag, cause)),
                 (_, Step::Check) => {
-                    watched.is_checked = true;
+                    watched.check_at = None;
                     orders.calls.push(*tag);
                     orders.is_sweep = true;
                 }
                 (_, Step::Ping) => {
                     watched.pinged_at = Some(now);
+                    // A node with a short timeout must soon find somebody who hears it.
+                    let early =
+                        (watched.interval < watched.patience).then(|| now + watched.interval);
+                    watched.check_at = watched.check_at.or(early);
                     orders.routine.push(*tag);
                 }
             }
@@ -166,7 +175,7 @@ impl Watch {
         facts: &Facts<'_>,
         chain: &mut Chain<'_>,
         pings: &mut Vec<Tag>,
-        (now, rng): (Duration, &mut Rng),
+        now: Duration,
     ) {
         let Facts { roster, contacts, linked, .. } = *facts;
         let is_up = |index: usize| roster.members()[index].is_up();
@@ -179,23 +188,9 @@ impl Watch {
         self.successors =
             roster.successors().filter(is_next).take(count).map(|it| it.tag).collect();
 
-        let is_pruning = self.prune_at <= now;
-        if is_pruning {
-            self.prune_at = now + times::PRUNING.mul_f64(0.5 + rng.f64());
-        }
-        let mut order = Vec::from_iter(self.members());
-        order.sort_by_key(|tag| !self.successors.contains(tag));
-        for (place, tag) in order.into_iter().enumerate() {
-            if is_pruning
-                && place >= SUCCESSORS
-                && roster.index(tag).is_some_and(|at| chain.covers(at))
-            {
-                self.watched.remove(&tag);
-            }
-            chain.extend(tag, is_up);
-        }
+        self.members().for_each(|tag| chain.extend(tag, is_up));
 
-        self.choose_at = self.prune_at;
+        self.choose_at = Duration::MAX;
         let mut before = std::mem::take(&mut self.candidates);
         for index in linked.iter().filter_map(|id| roster.index_of_id(id)).filter(|at| is_up(*at)) {
             let (member, count) = (&roster.members()[index], self.watched.len());
@@ -223,7 +218,18 @@ impl Watch {
             }
             self.candidates.insert(tag, candidate);
         }
+        self.drop_bypassed(roster);
         self.find_watchers(facts, now);
+    }
+
+    fn drop_bypassed(&mut self, roster: &Roster) {
+        if self.watched.len() > SUCCESSORS {
+            for tag in hearsay::bypassed(roster, self.members()).into_iter().rev() {
+                if self.watched.len() > SUCCESSORS && !self.successors.contains(&tag) {
+                    self.watched.remove(&tag);
+                }
+            }
+        }
     }
 
     fn find_watchers(&mut self, facts: &Facts<'_>, now: Duration) {
@@ -255,24 +261,22 @@ impl Watch {
 impl Watched {
     fn new(member: &Member, interval: Duration, heard_at: Duration) -> Self {
         let patience = times::patience(member);
-        Watched { interval, patience, heard_at, pinged_at: None, is_checked: false }
+        Watched { interval, patience, heard_at, pinged_at: None, check_at: None }
     }
 
     const fn on_heard(&mut self, now: Duration) {
-        (self.heard_at, self.pinged_at, self.is_checked) = (now, None, false);
+        (self.heard_at, self.pinged_at, self.check_at) = (now, None, None);
     }
 
     /// Returns the next step, and its time.
     fn due(&self, tag: Tag, contacts: &Contacts) -> (Duration, Step) {
-        match (contacts.get(tag).loss, self.pinged_at) {
+        let next = match (contacts.get(tag).loss, self.pinged_at) {
             (Some(loss), _) if loss.cause == Cause::Refused => (loss.at, Step::Report(loss.cause)),
             (Some(loss), _) => (loss.at + times::RECONNECT, Step::Report(loss.cause)),
-            (None, Some(at)) if self.interval < self.patience && !self.is_checked => {
-                (at + self.interval, Step::Check)
-            }
             (None, Some(at)) => (at + self.patience, Step::Report(Cause::Silent)),
             (None, None) => (self.heard_at + self.interval, Step::Ping),
-        }
+        };
+        self.check_at.filter(|at| *at < next.0).map_or(next, |at| (at, Step::Check))
     }
 }
 

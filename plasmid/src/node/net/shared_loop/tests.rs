@@ -54,6 +54,7 @@ impl Bed {
             data_problems: Vec::new(),
             generated_id: None,
             failure_timeout: None,
+            max_inbound: 256,
             rng: Rng::with_seed(1),
         };
         let host = Host::new("reader", Config::default()).expect("a valid id");

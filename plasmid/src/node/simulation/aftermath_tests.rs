@@ -1,0 +1,126 @@
+//! Tests of the states of members when a fault ends, returns, or follows another one.
+
+use std::time::Duration;
+
+use plasmid_core::MemberState;
+
+use crate::node::simulation::checks::{SECOND, converged_cluster, has_converged, with_seeds};
+use crate::node::simulation::network::Cut;
+use crate::node::simulation::tcp::Cluster;
+
+/// Starts `count` nodes with the given `failure_timeout`. Only the first `servers` listen.
+fn star(count: usize, servers: usize, seconds: u32, seed: u64) -> Cluster {
+    let mut cluster = Cluster::new(count, 1, seed);
+    cluster.nodes[servers..].iter_mut().for_each(|node| node.port = None);
+    cluster.nodes.iter_mut().for_each(|node| node.failure_timeout = Some(seconds * SECOND));
+    let mut cluster = cluster.settle();
+    cluster.follow();
+    cluster
+}
+
+fn cut(cluster: &mut Cluster, a: usize, b: usize) {
+    cluster.network.cuts.extend([((a, b), Cut::Drop), ((b, a), Cut::Drop)]);
+}
+
+fn advance_by(cluster: &mut Cluster, millis: std::ops::Range<u64>) {
+    let time = Duration::from_millis(cluster.rng.u64(millis));
+    cluster.advance(time);
+}
+
+#[test]
+fn a_member_that_loses_too_many_packets_fails_once_and_returns_when_that_ends() {
+    with_seeds(4, |seed| {
+        let mut cluster = star(4, 1, 2, seed);
+        cluster.network.machines[3].loss = 45;
+        cluster.advance(270 * SECOND);
+        cluster.set_flag(3, "flag");
+        cluster.advance(30 * SECOND);
+        for at in 0..3 {
+            let reports = cluster.record.accusations.iter().filter(|(_, by, _)| *by == at);
+            assert_eq!((reports.count(), cluster.has_flag(at, "flag")), (1, true), "node {at}");
+        }
+        cluster.network.heal();
+        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+    });
+}
+
+#[test]
+fn a_member_returns_over_a_path_that_is_good_enough_for_its_timeout() {
+    for (loss, lag) in [(10, Duration::ZERO), (0, SECOND / 10)] {
+        let mut cluster = star(3, 1, 10, 1);
+        (cluster.network.machines[2].loss, cluster.network.machines[2].lag) = (loss, lag);
+        cluster.pause(2, 20 * SECOND);
+        cluster.advance(20 * SECOND);
+        assert_eq!(cluster.member_state(1, 2), Some(MemberState::Failed));
+        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+    }
+}
+
+#[test]
+fn a_process_that_restarts_from_its_file_is_alive_at_once() {
+    let mut cluster = converged_cluster(4, 1);
+    for wait in [1, 30] {
+        cluster.exit(3);
+        cluster.advance(wait * SECOND);
+        cluster.start(3);
+        cluster.advance(SECOND / 5);
+        assert!((0..3).all(|at| cluster.member_state(at, 3) == Some(MemberState::Alive)), "{wait}");
+    }
+}
+
+#[test]
+fn nobody_reports_a_member_after_it_has_resumed() {
+    with_seeds(30, |seed| {
+        let mut cluster = star(6, 1, 10, seed);
+        cluster.network.delay = SECOND / 50;
+        let pause = Duration::from_millis(cluster.rng.u64(10_000..12_500));
+        let end = cluster.now + pause;
+        cluster.pause(4, pause);
+        cluster.advance(20 * SECOND);
+        let late = cluster.record.accusations.iter().find(|(time, ..)| *time > end + SECOND / 3);
+        assert_eq!(late, None, "resumed at {end:?}");
+    });
+}
+
+#[test]
+fn the_late_bytes_of_a_killed_process_do_not_keep_it_alive() {
+    with_seeds(200, |seed| {
+        let mut cluster = star(2, 2, 10, seed);
+        cluster.network.delay = SECOND / 50;
+        cut(&mut cluster, 0, 1);
+        advance_by(&mut cluster, 1_000..6_000);
+        cluster.network.heal();
+        let rounds = cluster.rounds();
+        assert!(cluster.run_until(5 * SECOND, |it| it.rounds() > rounds + 1));
+        cluster.exit(1);
+        cluster.advance(SECOND);
+        assert_eq!(cluster.ghost(&[1]), None);
+    });
+}
+
+#[test]
+fn a_member_that_is_killed_with_its_only_peer_is_noticed() {
+    let mut cluster = star(3, 2, 10, 1);
+    cut(&mut cluster, 0, 2);
+    cluster.advance(30 * SECOND);
+    [1, 2].into_iter().for_each(|at| cluster.exit(at));
+    cluster.advance(3 * SECOND);
+    assert_eq!(cluster.ghost(&[1, 2]), None);
+}
+
+#[test]
+fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
+    with_seeds(10, |seed| {
+        let mut cluster = Cluster::new(3, 1, seed);
+        (cluster.nodes[2].port, cluster.nodes[2].failure_timeout) = (None, Some(2 * SECOND));
+        let mut cluster = cluster.settle();
+        cluster.follow();
+        cut(&mut cluster, 0, 2);
+        advance_by(&mut cluster, 20_000..30_000);
+        cluster.network.heal();
+        cluster.advance(2 * SECOND);
+        cut(&mut cluster, 1, 2);
+        cluster.advance(20 * SECOND);
+        assert_eq!(cluster.record.accusations, []);
+    });
+}
