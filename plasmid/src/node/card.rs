@@ -100,6 +100,7 @@ impl Card {
     pub(crate) fn adds_to(&self, mut before: Card) -> bool {
         before.liveness.hears.retain(|tag| self.liveness.hears.contains(tag));
         before.liveness.reports.retain(|report| self.liveness.reports.contains(report));
+        before.liveness.vouches.retain(|life| self.liveness.vouches.contains(life));
         before != *self
     }
 
@@ -139,7 +140,7 @@ mod tests {
         let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
         let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
         let (life, timeout, reports) = (Some(9), Some(Duration::from_secs(30)), reports.into());
-        let liveness = Lines { life, timeout, hears, reports, lost, asked };
+        let liveness = Lines { life, timeout, hears, reports, vouches: vec![Tag(8)], lost, asked };
         let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
         let mut card = Card { addresses, accepts_pushes, is_stopped, liveness, ..Card::default() };
         card.limits = vec![("value_bytes".to_owned(), 100)];

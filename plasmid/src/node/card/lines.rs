@@ -7,6 +7,7 @@
 //! refused <Tag>*                 its reports, by cause. Each names one life of a member
 //! closed <Tag>*
 //! silent <Tag>*
+//! vouches <Tag>*                 reported lives that have answered its pings since the report
 //! lost 7765622d31 1766558400 17  for earlier releases: the member `web-1` has failed, and its last
 //!                                known update has this generation and version
 //! ask 7765622d31 1766558400 17   for earlier releases: `web-1` should write a newer update
@@ -48,6 +49,7 @@ pub(crate) struct Lines {
     pub(crate) timeout: Option<Duration>,
     pub(crate) hears: Vec<Tag>,
     pub(crate) reports: Vec<(Cause, Tag)>,
+    pub(crate) vouches: Vec<Tag>,
     pub(crate) lost: Vec<LostMember>,
     pub(crate) asked: Vec<LostMember>,
 }
@@ -59,6 +61,7 @@ impl Lines {
             ["life", number] => self.life = number.parse().ok(),
             ["timeout", ms] => self.timeout = ms.parse().ok().map(Duration::from_millis),
             ["hears", tags] => self.hears.extend(Tag::parse_all(tags)),
+            ["vouches", tags] => self.vouches.extend(Tag::parse_all(tags)),
             [kind @ ("lost" | "ask"), id, generation, version] => {
                 let last = generation.parse().ok().zip(version.parse().ok());
                 let lost = parse_hex(id).zip(last).map(|(id, last)| LostMember { id, last });
@@ -83,6 +86,7 @@ impl Lines {
             let _ = writeln!(text, "timeout {}", timeout.as_millis());
         }
         put_tags(text, "hears", self.hears.iter().copied(), max_bytes);
+        put_tags(text, "vouches", self.vouches.iter().copied(), max_bytes);
         for (name, cause) in CAUSES {
             let lives = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, life)| *life);
             put_tags(text, name, lives, max_bytes);

@@ -15,7 +15,7 @@ const FIRST_BACKOFF: Duration = Duration::from_secs(1);
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
 /// The longest delay between two attempts at a seed, while the node seeks its cluster.
-const MAX_SEED_BACKOFF: Duration = Duration::from_secs(4);
+const MAX_SEED_BACKOFF: Duration = Duration::from_secs(2);
 
 /// A local port whose program stays silent this many times has no node behind it.
 const MAX_SILENT_ATTEMPTS: u32 = 2;
@@ -336,12 +336,13 @@ impl AddressBook {
         should_retry
     }
 
-    /// Ends the backoff of the addresses at which live members have answered before.
-    pub(crate) fn retry_members(&mut self) {
+    /// Ends the backoff of the live members' addresses that `is_chosen` accepts. It gets the id,
+    /// and whether the member has answered at the address before.
+    pub(crate) fn retry(&mut self, is_chosen: impl Fn(&[u8], bool) -> bool) {
         for member in self.members.iter().filter(|member| member.standing == Standing::Up) {
             for address in &member.addresses {
-                let attempts = self.attempts.get_mut(address);
-                if let Some(attempts) = attempts.filter(|it| it.member.as_ref() == Some(&member.id))
+                if let Some(attempts) = self.attempts.get_mut(address)
+                    && is_chosen(&member.id, attempts.member.as_ref() == Some(&member.id))
                 {
                     attempts.failures = 0;
                 }

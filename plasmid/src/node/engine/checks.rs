@@ -20,7 +20,7 @@ impl Engine {
             return;
         }
         if is_sweep {
-            self.peers.book.retry_members();
+            self.peers.book.retry(|_, has_answered| has_answered);
             self.peers.reconsider();
         }
         let is_overdue = |link: &Link| link.is_overdue(now.uptime);

@@ -5,10 +5,11 @@
 //! is *covered* if a chain of these lines leads from this node to it. Dead members need no line.
 //!
 //! 1. A member is in *doubt* while no chain covers it, or while a card *reports* it. A watcher
-//!    reports a member that it has lost. The member *answers* with a new life on its card.
+//!    reports a member that it has lost. The member *answers* with a new life on its card. If it is
+//!    too slow, a watcher that still hears it *vouches* for it, and the report is withdrawn.
 //! 2. Programs never see a doubt. It is only a reason to *check*: each node starts a round with
 //!    the member itself, and believes its own connection over any report.
-//! 3. The member has *failed* when no chain has covered it for its time to answer, and this node's
+//! 3. The member has *failed* when the doubt has lasted for its time to answer, and this node's
 //!    own check has failed. A report shortens that time, unless the member's address takes calls.
 //!
 //!    | The strongest sign | Time to answer |
@@ -261,7 +262,7 @@ impl Liveness {
     ) -> Vec<usize> {
         let reports = Reports::new(roster, |_| true);
         if !node.is_settled || !self.heritage.is_empty() {
-            self.take_over(roster, &reports, node.is_settled, now);
+            self.take_over(roster, &reports, node, now);
         }
         self.contacts.update(roster, now);
         self.skip_last_updates(roster, now);
@@ -273,6 +274,7 @@ impl Liveness {
         let mut changed = self.set_states(roster);
 
         let is_killing = now < self.killing_until;
+        let is_urgent = is_killing || self.verdicts.is_healing(now);
         let facts = watch::Facts {
             roster,
             contacts: &self.contacts,
@@ -284,7 +286,7 @@ impl Liveness {
                 _ if self.doubts.get(member.tag).is_some_and(|it| it.is_late(member, now)) => {
                     Duration::ZERO
                 }
-                _ => times::adoption(member, is_killing).mul_f64(self.turn),
+                _ => times::adoption(member, is_urgent).mul_f64(self.turn),
             },
         };
         let mut chain = Chain::new(roster);
@@ -344,7 +346,13 @@ impl Liveness {
     }
 
     /// Takes over what peers have handed over. Earlier releases show their verdicts on their cards.
-    fn take_over(&mut self, roster: &Roster, reports: &Reports, is_settled: bool, now: Duration) {
+    fn take_over(&mut self, roster: &Roster, reports: &Reports, node: Node<'_>, now: Duration) {
+        let Node { linked, is_settled, .. } = node;
+        // Peers on both sides of a partition that has just healed accuse each other.
+        let mut chain = Chain::new(roster);
+        for index in linked.iter().filter_map(|id| roster.index_of_id(id)) {
+            chain.extend(roster.members()[index].tag, |at| roster.members()[at].is_up());
+        }
         let up = roster.members().iter().enumerate().filter(|(_, member)| member.is_up());
         let witnesses = verdicts::WITNESSES.min(up.clone().count().saturating_sub(1)).max(1);
         let is_believed = !is_settled || self.heritage.is_believed();
@@ -356,6 +364,8 @@ impl Liveness {
             let heard_at = self.contacts.get(member.tag).heard_at;
             match (is_believed, deadline <= now) {
                 _ if heard_at.is_some_and(|at| now < at + times::MAX_PATIENCE) => {}
+                (true, _) if chain.covers(index) && reports.about(member) < Some(Cause::Closed) => {
+                }
                 (true, true) => self.verdicts.add(member, None, now),
                 (true, false) => self.doubts.open(member, now).limit(deadline),
                 (false, true) if !self.watch.has(member.tag) => {
@@ -384,6 +394,8 @@ impl Liveness {
     pub(super) fn lines(&self, roster: &Roster) -> Lines {
         let (life, timeout, hears) = (Some(self.own.0), self.own.1, self.watch.members().collect());
         let mut lines = Lines { life, timeout, hears, ..Lines::default() };
+        let heard = lines.hears.iter().filter_map(|tag| self.doubts.get(*tag));
+        lines.vouches = heard.filter(|doubt| doubt.can_vouch()).map(|doubt| doubt.life).collect();
         let doubts = self.doubts.iter().map(|(tag, doubt)| (*tag, doubt.report, false));
         let verdicts = self.verdicts.with_lines().map(|(tag, it)| (*tag, it.report, it.is_listed));
         for (tag, report, is_listed) in doubts.chain(verdicts) {

@@ -124,3 +124,48 @@ fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
         assert_eq!(cluster.record.accusations, []);
     });
 }
+
+#[test]
+fn a_frozen_watcher_does_not_hide_a_kill() {
+    with_seeds(10, |seed| {
+        let mut cluster = star(4, 3, 10, seed);
+        cluster.pause(1, 20 * SECOND);
+        cluster.exit(3);
+        cluster.advance(3 * SECOND);
+        assert_eq!([0, 2].map(|at| cluster.member_state(at, 3)), [Some(MemberState::Failed); 2]);
+    });
+}
+
+#[test]
+fn a_watcher_vouches_for_a_member_that_cannot_answer_a_report() {
+    for has_failed in [false, true] {
+        let mut cluster = converged_cluster(3, 1);
+        cluster.follow();
+        cluster.nodes[1].set_disk_full(true);
+        cut(&mut cluster, 1, 2);
+        cluster.pause(1, u32::from(has_failed) * 14 * SECOND);
+        cluster.advance(90 * SECOND);
+        assert_eq!(cluster.member_state(2, 1), Some(MemberState::Alive));
+        assert_eq!(cluster.record.failed.contains(&b"node-1"[..]), has_failed);
+    }
+}
+
+#[test]
+fn a_node_that_starts_as_a_partition_heals_does_not_add_up_the_verdicts_of_both_sides() {
+    with_seeds(10, |seed| {
+        let mut cluster = Cluster::switched_off(7, 1, seed);
+        (0..6).for_each(|at| cluster.start(at));
+        let mut cluster = cluster.settle();
+        [1, 3, 5].into_iter().for_each(|at| cluster.network.machines[at].partition = 1);
+        (cluster.network.is_blocked[0][1], cluster.network.is_blocked[1][0]) = (true, true);
+        cluster.advance(30 * SECOND);
+        cluster.follow();
+        cluster.network.heal();
+        cluster.start(6);
+        cluster.read_changes(6);
+        cluster.advance(15 * SECOND);
+        let has_failed = |at: usize| cluster.record.failed.contains(&cluster.nodes[at].id);
+        assert_ne!([[0, 2, 4], [1, 3, 5]].map(|side| side.into_iter().any(has_failed)), [true; 2]);
+        assert_eq!(cluster.problem(), None);
+    });
+}

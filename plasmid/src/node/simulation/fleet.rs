@@ -14,7 +14,7 @@ use crate::node::simulation::truth::{Truth, false_report};
 use crate::options::values::FAILURE_TIMEOUT;
 
 /// The kinds of episodes.
-const EPISODES: u8 = 14;
+const EPISODES: u8 = 15;
 
 pub(super) struct Fleet {
     cluster: Cluster,
@@ -87,7 +87,8 @@ impl Fleet {
             8 => self.lose_packets(),
             9 => self.drop_large_packets(),
             10..=12 => self.break_connections(kind - 10),
-            _ => self.change_secret(time),
+            13 => self.change_secret(time),
+            _ => self.overlap(),
         }
         self.cluster.network.heal();
         self.sick.clear();
@@ -360,6 +361,28 @@ impl Fleet {
         ];
         self.tell(format!("machine {machine} {}", text[usize::from(kind)]));
         self.pass(if kind == 2 { 45 * SECOND } else { 15 * SECOND });
+    }
+
+    /// Freezes some nodes, and meanwhile kills others and resets connections.
+    fn overlap(&mut self) {
+        let (frozen, end) = (self.pick_nodes(), self.cluster.now + 20 * SECOND);
+        frozen.iter().for_each(|at| self.cluster.pause(*at, 20 * SECOND));
+        self.sick.clone_from(&frozen);
+        self.tell(format!("{frozen:?} freeze for 20s"));
+        for _ in 0..2 {
+            let time = Duration::from_millis(self.cluster.rng.u64(..5_000));
+            self.pass(time);
+            if self.cluster.rng.bool() {
+                let dead = self.pick_nodes();
+                dead.iter().for_each(|at| self.cluster.exit(*at));
+                self.tell(format!("{dead:?} are killed"));
+            } else {
+                let machine = self.pick_machine();
+                self.cluster.reset_connections(machine);
+                self.tell(format!("machine {machine} has its connections reset"));
+            }
+        }
+        self.pass(end - self.cluster.now);
     }
 
     fn change_secret(&mut self, time: Duration) {

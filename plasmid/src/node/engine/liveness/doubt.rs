@@ -80,6 +80,11 @@ impl Doubt {
         self.is_heard
     }
 
+    /// Whether this node has heard the member, although another one reports it.
+    pub(super) const fn can_vouch(&self) -> bool {
+        self.is_heard && self.unreported_at.is_none()
+    }
+
     /// Whether no chain has covered the member for the time in which some node should adopt it.
     pub(super) fn is_late(&self, member: &Member, now: Duration) -> bool {
         self.uncovered_at.is_some_and(|at| at + times::adoption(member, false) <= now)
@@ -129,10 +134,13 @@ impl Doubt {
         let Evidence { member, contact, .. } = *evidence;
         let (wait, is_refused) = (times::after_silence(member), self.is_refused(evidence));
         let Some(uncovered) = self.uncovered_at else {
-            // Only a card that is stuck, as on a full disk, keeps listing a dead member.
+            // A watcher that is frozen, or has a full disk, keeps listing a dead member. It does
+            // not vouch, so the report stays.
             let refused =
                 self.refused_at.filter(|_| is_refused).map(|at| at + times::AFTER_REFUSED);
-            return refused.unwrap_or(self.since + wait.max(3 * times::MAX_PATIENCE));
+            let closed = self.closed_at.filter(|_| member.takes_part() && !contact.is_accepted);
+            let closed = closed.map(|at| at.max(contact.held_until) + times::AFTER_CLOSED);
+            return refused.or(closed).unwrap_or(self.since + wait.max(3 * times::MAX_PATIENCE));
         };
         let is_lone = evidence.reported != Some(Cause::Refused) && !evidence.is_cut_off;
         let start = uncovered.max(self.since).max(contact.held_until);

@@ -104,7 +104,7 @@ impl Doubts {
         let (mut found, mut due, mut running) = (self.clear(), Vec::new(), 0);
         let members = facts.roster.members().iter().enumerate().filter(|(_, it)| it.is_up());
         let silence = times::SILENCE + Duration::from_secs(members.clone().count() as u64);
-        let orphans = facts.orphans(now);
+        let (orphans, vouched) = (facts.orphans(now), facts.chain.vouched());
         for (index, member) in members {
             let is_presumed =
                 !member.takes_part() && now < facts.roster.silent_since(member) + silence;
@@ -112,6 +112,8 @@ impl Doubts {
             let mut doubt = before.remove(&member.tag);
             let answered = doubt.take_if(|doubt| doubt.life != member.life);
             found.refuted += u64::from(answered.is_some_and(|doubt| doubt.was_reported));
+            let is_vouched = vouched.contains(&member.life);
+            doubt.iter_mut().filter(|_| is_vouched).for_each(|doubt| doubt.report = None);
             let is_own = doubt.as_ref().is_some_and(|doubt| doubt.report.is_some());
             if (is_covered || is_presumed) && reported.is_none() && !is_own {
                 found.refuted += u64::from(doubt.is_some_and(|doubt| doubt.was_reported));
@@ -131,7 +133,7 @@ impl Doubts {
                 is_cut_off,
             };
             found.has_new_refusal |= doubt.weigh(&evidence, now);
-            match doubt.next_report(&evidence, facts.turn) {
+            match doubt.next_report(&evidence, facts.turn).filter(|_| !is_vouched) {
                 Some((Cause::Silent, _)) if facts.is_cut_off => {}
                 Some((cause, at)) if at <= now => doubt.report = Some(cause),
                 Some((_, at)) => found.next_at = found.next_at.min(at),

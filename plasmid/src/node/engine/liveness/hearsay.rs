@@ -3,7 +3,7 @@
 
 use std::cell::LazyCell;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap};
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
@@ -33,6 +33,13 @@ impl<'a> Chain<'a> {
 
     pub(super) fn covers(&self, index: usize) -> bool {
         self.is_covered[index]
+    }
+
+    /// The reported lives for which a covered member vouches.
+    pub(super) fn vouched(&self) -> BTreeSet<Tag> {
+        let members = self.roster.members().iter().zip(&self.is_covered);
+        let covered = members.filter(|(member, is_covered)| **is_covered && member.is_up());
+        covered.flat_map(|(member, _)| &member.card.liveness.vouches).copied().collect()
     }
 }
 

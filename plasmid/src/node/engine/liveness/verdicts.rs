@@ -50,6 +50,7 @@ pub(super) struct Verdicts {
     all: BTreeMap<Tag, Verdict>,
     /// The time at which [`review`](Verdicts::review) would find something new.
     review_at: Duration,
+    healing_until: Duration,
 }
 
 impl Verdicts {
@@ -71,6 +72,11 @@ impl Verdicts {
 
     pub(super) const fn review_at(&self) -> Duration {
         self.review_at
+    }
+
+    /// Whether a member has just passed its trial. Other nodes wait for a chain to it.
+    pub(super) fn is_healing(&self, now: Duration) -> bool {
+        now < self.healing_until
     }
 
     pub(super) fn add(&mut self, member: &Member, report: Option<Cause>, now: Duration) {
@@ -110,6 +116,7 @@ impl Verdicts {
         watched.iter().for_each(|tag| chain.extend(*tag, counts));
         let proof = |tag: &Tag, since| Some((contacts.get(*tag).heard_since(since)?, *tag));
         let first_link = watched.iter().filter_map(|tag| proof(tag, Duration::ZERO)).max();
+        let vouched = chain.vouched();
         let has_earlier = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
         let mut wake_at = |at: Duration| {
             self.review_at = self.review_at.min(if now < at { at } else { Duration::MAX });
@@ -124,9 +131,10 @@ impl Verdicts {
                 return false;
             }
             // A card that lists a dead member would revive it, unless a report stays.
-            if verdict.report.is_some() && !is_covered && wake_at(verdict.at + times::REPORT) {
-                verdict.report = None;
-            }
+            verdict.report.take_if(|_| match is_covered {
+                true => vouched.contains(&member.life),
+                false => wake_at(verdict.at + times::REPORT),
+            });
             let lines = reports.lost_lines(index);
             verdict.is_listed = has_earlier
                 && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.list_at + turn));
@@ -141,6 +149,9 @@ impl Verdicts {
             let step = trial.step(heard_at, patience, now);
             pings.extend((step == Step::Ping).then_some(peer));
             wake_at(trial.next_at());
+            if step == Step::Passed {
+                self.healing_until = now + times::adoption(member, false);
+            }
             step != Step::Passed
         });
     }

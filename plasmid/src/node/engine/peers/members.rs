@@ -54,6 +54,8 @@ impl Peers {
                 standing: standing(member),
             };
             self.book.set_members(members.iter().map(contact).collect(), roster.evicted());
+            // A change of the members often comes with a change of the network.
+            self.book.retry(|id, _| self.successors.iter().any(|it| it == id));
             self.reconsider();
         }
     }
