@@ -19,8 +19,8 @@
 //!    | Its address has refused a node that it used to answer | 0.6 s |
 //!    | It has refused both this node and another one | 0.05 s, or six round trips |
 //!
-//! 4. It is alive again after a *trial*: a run of timely answers to pings. They come from the member
-//!    itself, or from the start of a chain that covers it while no card reports it.
+//! 4. It is alive again after a *trial*: a run of timely answers to pings. They come from the
+//!    member itself, or from the start of a chain that covers it while no card reports it.
 //! 5. A new node takes over the doubts and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
 //!

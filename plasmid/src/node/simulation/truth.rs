@@ -5,9 +5,9 @@ use std::time::Duration;
 use crate::node::simulation::network::Network;
 use crate::node::simulation::tcp::Cluster;
 
-/// A verdict can still come for this long after its fault has ended. TCP repeats a lost call only
-/// after a second, and the news of its success must spread.
-const AFTERMATH: Duration = Duration::from_secs(2);
+/// A verdict can still come for this long after its fault has ended. The connections that the fault
+/// has broken must time out first.
+const AFTERMATH: Duration = Duration::from_secs(4);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Health {

@@ -111,8 +111,8 @@ impl Reports {
 
 /// Whether a card asks this node for a sign of life, which it can give. It `hears` these members.
 ///
-/// Small messages can pass where the state does not. So a node does not deny its silence to a member
-/// to which it has no chain itself.
+/// Small messages can pass where the state does not. So a node does not deny its silence to a
+/// member to which it has no chain itself.
 pub(super) fn is_asked(roster: &Roster, own: &Member, hears: &[Tag]) -> bool {
     let chain = LazyCell::new(|| {
         let mut chain = Chain::new(roster);

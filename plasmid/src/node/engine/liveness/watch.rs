@@ -2,8 +2,8 @@
 //!
 //! A node watches the members that follow it in the order of the tags, so the chains form a ring.
 //! It also *adopts* any member with which it has a connection, and which no chain covers. That
-//! closes the gaps that NAT, firewalls and failures leave. It lets an adopted member go when shorter
-//! lines cover it.
+//! closes the gaps that NAT, firewalls and failures leave. It lets an adopted member go when
+//! shorter lines cover it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
