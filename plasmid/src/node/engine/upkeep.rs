@@ -112,6 +112,7 @@ impl Engine {
             self.host.tick_at(now.wall)?;
         }
         self.behind = self.peers.time_without_round(now.uptime);
+        self.peers.retry_successors();
         self.report_stalled(now);
         if now.uptime.as_secs().is_multiple_of(VERIFY_SECONDS) {
             self.verify_addresses();

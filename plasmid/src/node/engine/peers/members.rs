@@ -60,6 +60,15 @@ impl Peers {
         }
     }
 
+    /// Calls the members again that this node should watch, and has reached before.
+    pub(crate) fn retry_successors(&mut self) {
+        let lost = Vec::from_iter(self.successors.iter().filter(|id| !self.linked.contains(*id)));
+        if !lost.is_empty() {
+            self.book.retry(|id, has_answered| has_answered && lost.iter().any(|it| *it == id));
+            self.reconsider();
+        }
+    }
+
     /// Sets the members that this node should watch, and those whose connections must stay open.
     pub(crate) fn set_watched(&mut self, successors: Vec<Vec<u8>>, watched: BTreeSet<Vec<u8>>) {
         if successors != self.successors {
