@@ -157,8 +157,8 @@ impl Engine {
     pub(super) fn hand_over_doubts(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id) else { return };
         let member = link.tag().and_then(|tag| self.roster.get(tag));
-        if member.is_some_and(|it| it.is_up() && it.card.phase.is_settled()) || !link.has_receipts()
-        {
+        let member = member.filter(|it| it.is_up() && !self.liveness.doubts(it.tag));
+        if member.is_some_and(|it| it.card.phase.is_settled()) || !link.has_receipts() {
             return;
         }
         let lines = self.liveness.bequest(now.uptime);

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, LinkId, Now};
-use crate::node::engine::link::CloseReason;
+use crate::node::engine::link::{CONNECT_TIMEOUT, CloseReason};
 use crate::node::engine::links::ROUND_TIMEOUT;
 
 /// The process is assumed to have been paused if the engine runs later than planned by this much.
@@ -34,7 +34,21 @@ impl Engine {
             for link in self.links.values_mut() {
                 link.asked_at = link.asked_at.map(|at| now.uptime.min(at + pause));
             }
+            if pause > ROUND_TIMEOUT {
+                self.call_watched_again(now);
+            }
             self.liveness.on_paused(pause, now.uptime);
+        }
+    }
+
+    /// The peers have given up their connections with this node, which it may never be told.
+    fn call_watched_again(&mut self, now: Now) {
+        let outbound = self.links.values().filter(|link| link.is_outbound());
+        let watched = outbound.filter(|it| it.tag().is_some_and(|tag| self.liveness.watches(tag)));
+        for address in Vec::from_iter(watched.map(|link| link.ends.remote)) {
+            if self.peers.begin_call(address, now.uptime) {
+                self.connect(address, CONNECT_TIMEOUT, now);
+            }
         }
     }
 

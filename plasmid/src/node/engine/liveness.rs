@@ -356,6 +356,7 @@ impl Liveness {
         let up = roster.members().iter().enumerate().filter(|(_, member)| member.is_up());
         let witnesses = verdicts::WITNESSES.min(up.clone().count().saturating_sub(1)).max(1);
         let is_believed = !is_settled || self.heritage.is_believed();
+        let soon = now + times::AFTER_CLOSED;
         for (index, member) in up {
             let is_lost = is_believed && reports.lost_lines(index) >= witnesses;
             let Some(deadline) = self.heritage.take(member.life).or(is_lost.then_some(now)) else {
@@ -368,11 +369,12 @@ impl Liveness {
                 }
                 (true, true) => self.verdicts.add(member, None, now),
                 (true, false) => self.doubts.open(member, now).limit(deadline),
+                (false, false) => self.doubts.open(member, now).limit(deadline.max(soon)),
                 (false, true) if !self.watch.has(member.tag) => {
                     self.contacts.on_closed(member.tag, now);
-                    self.doubts.open(member, now).limit(now + times::AFTER_CLOSED);
+                    self.doubts.open(member, now).limit(soon);
                 }
-                (false, _) => {}
+                (false, true) => {}
             }
         }
         self.heritage.expire(is_settled, now);
@@ -419,6 +421,10 @@ impl Liveness {
     /// Whether this node pings the member, or the other way round.
     pub(super) fn watches(&self, member: Tag) -> bool {
         self.watch.has(member) || self.verdicts.get(member).is_some_and(Verdict::is_on_trial)
+    }
+
+    pub(super) fn doubts(&self, member: Tag) -> bool {
+        self.doubts.get(member).is_some()
     }
 
     pub(super) fn has_doubts(&self) -> bool {

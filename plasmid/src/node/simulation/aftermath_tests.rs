@@ -169,3 +169,38 @@ fn a_node_that_starts_as_a_partition_heals_does_not_add_up_the_verdicts_of_both_
         assert_eq!(cluster.problem(), None);
     });
 }
+
+#[test]
+fn a_connection_that_a_partition_has_broken_hides_no_kill() {
+    with_seeds(100, |seed| {
+        let mut cluster = star(3, 3, 10, seed);
+        cluster.network.cuts.extend([0, 1].map(|to| ((2, to), Cut::Drop)));
+        advance_by(&mut cluster, 13_000..25_000);
+        cluster.network.heal();
+        assert!(cluster.run_until(15 * SECOND, has_converged), "{:?}", cluster.problem());
+        cluster.exit(2);
+        cluster.advance(SECOND);
+        assert_eq!(cluster.ghost(&[2]), None);
+    });
+}
+
+#[test]
+fn a_node_that_resumes_replaces_the_connections_that_a_firewall_has_forgotten() {
+    let mut cluster = star(3, 1, 30, 1);
+    cluster.pause(2, 40 * SECOND);
+    cluster.forget_connections(2);
+    cluster.advance(42 * SECOND);
+    assert_eq!(cluster.problem(), None);
+}
+
+#[test]
+fn a_node_that_resumes_takes_over_the_time_that_a_member_has_left() {
+    for pause in [25 * SECOND, 40 * SECOND] {
+        let mut cluster = star(3, 1, 30, 1);
+        cluster.pause(2, pause);
+        cluster.advance(pause - 20 * SECOND);
+        cluster.power_off(1);
+        cluster.advance(35 * SECOND);
+        assert_eq!(cluster.ghost(&[1]), None);
+    }
+}

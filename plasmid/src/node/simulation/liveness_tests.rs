@@ -13,12 +13,6 @@ fn fleets_keep_all_rules_about_the_states_of_members() {
     with_seeds(40, |seed| search(draw_size(seed), seed));
 }
 
-/// These seeds kill a member within a second of the end of a one-way partition.
-#[test]
-fn a_connection_that_a_partition_has_broken_hides_no_kill() {
-    [1275, 1358].into_iter().for_each(|seed| search(draw_size(seed), seed));
-}
-
 #[test]
 fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {

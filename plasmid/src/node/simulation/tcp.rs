@@ -199,6 +199,7 @@ impl Cluster {
             || sender.is_forgotten
             || self.network.is_too_large(source, target, len)
             || self.nodes[to].is_powered_off
+            || self.nodes[from].is_powered_off && sender.backoff > RETRANSMIT_TIMEOUT
             || !self.network.can_reach(source, target)
             || self.network.drops_packet(source, target, &mut self.rng);
         let process = self.nodes[to].process.as_ref().filter(|own| own.number == receiver.process);

@@ -7,7 +7,7 @@ use crate::node::simulation::tcp::Cluster;
 
 /// A verdict can still come for this long after its fault has ended. The connections that the fault
 /// has broken must time out first.
-const AFTERMATH: Duration = Duration::from_secs(4);
+const AFTERMATH: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Health {
