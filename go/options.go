@@ -27,6 +27,10 @@ type Options struct {
 	Listen string
 	// Advertise is the address that peers connect to, if the node cannot detect it.
 	Advertise string
+	// Zone is the zone of this machine, such as "eu-west-1a". A change enters each zone once.
+	Zone string
+	// Gateway prefers this node for passing changes on to other machines and zones.
+	Gateway bool
 
 	// Secrets come from [NewSecret]. The first one seals messages, and any of them opens one.
 	Secrets []string
@@ -64,9 +68,13 @@ func (o *Options) byName() map[string]string {
 	all := map[string]string{
 		"listen":       o.Listen,
 		"advertise":    o.Advertise,
+		"zone":         o.Zone,
 		"secrets_file": o.SecretsFile,
 	}
 	maps.DeleteFunc(all, func(_, text string) bool { return text == "" })
+	if o.Gateway {
+		all["gateway"] = "on"
+	}
 	if o.Relaxed {
 		all["relaxed"] = "on"
 	}

@@ -22,7 +22,7 @@ mod usage;
 use members::{Members, Report};
 use system::System;
 
-pub(crate) use node::run as node;
+pub(crate) use node::{clients, run as node};
 pub(crate) use redis::run as subscriber;
 
 /// The pause that lets the cluster settle before each write.

@@ -5,7 +5,7 @@ use std::error::Error;
 use std::fs;
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
-use std::process::ExitCode;
+use std::process::{Command, ExitCode, Stdio};
 use std::thread::available_parallelism;
 
 mod callgrind;
@@ -27,10 +27,11 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let done = match words[..] {
-        // The first eight subcommands are for the benchmark's own child processes.
+        // The first nine subcommands are for the benchmark's own child processes.
         ["ours"] => ours::serve(),
         ["cluster", system] => cluster::serve(system),
         ["node", id] => cluster::node(id),
+        ["clients", name, count] => cluster::clients(name, count),
         ["subscriber", id] => cluster::subscriber(id),
         ["delivery-cluster", ref setup @ ..] => delivery::cluster(setup),
         ["delivery-member", number, ref setup @ ..] => delivery::member(number, setup),
@@ -54,7 +55,7 @@ fn main() -> ExitCode {
 
 /// Runs the workloads in `only`, or all if it is empty, and prints the results.
 fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
-    let has_own_table = |name: &&str| ["confirm", "costs", "delivery"].contains(name);
+    let has_own_table = |name: &&str| ["confirm", "costs", "delivery", "places"].contains(name);
     let workloads: Vec<&str> = only.iter().copied().filter(|name| !has_own_table(name)).collect();
     let (mut all, before) = (String::new(), load());
     // The file is written after each part, so that an interrupted run loses nothing.
@@ -69,6 +70,9 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     if only.is_empty() || only.contains(&"delivery") {
         report(delivery::all_cases(&results_dir()?)?)?;
     }
+    if only.is_empty() || only.contains(&"places") {
+        report(places()?)?;
+    }
     if only.is_empty() || only.contains(&"confirm") {
         report(confirm::table()?)?;
     }
@@ -77,6 +81,17 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     }
     report(format!("Load of the machine: {before} before, {} after.", load()))?;
     Ok(())
+}
+
+/// Runs `places.py`, and returns its tables.
+fn places() -> Result<String, Box<dyn Error>> {
+    let mut command = Command::new("python3");
+    command.arg(Path::new(env!("CARGO_MANIFEST_DIR")).join("places.py")).arg(env::current_exe()?);
+    let output = command.stderr(Stdio::inherit()).output()?;
+    if !output.status.success() {
+        return Err("places.py has failed: see benches/README.md".into());
+    }
+    Ok(String::from_utf8(output.stdout)?)
 }
 
 /// Describes the one-minute load average and the CPU count. The benchmark itself uses one CPU. If

@@ -31,8 +31,9 @@ const filter = find('filter', HTMLInputElement)
 /** @type {'Connecting' | 'Loading' | 'Live' | 'Disconnected'} */
 let connection = 'Connecting'
 let isWritable = false
-/** @type {Map<string, string[]>} */
-let addresses = new Map()
+/** @typedef {{ id: string, addresses: string[], machine?: string, zone?: string }} Place */
+/** @type {Map<string, Place>} */
+let places = new Map()
 /** Whose keys are listed. Own keys without a member are those of all members. */
 let shown = /** @type {{ isShared: boolean, member?: string }} */ ({ isShared: true })
 /** The changes that were listed when the user paused. @type {Cluster['recent'] | undefined} */
@@ -42,10 +43,12 @@ let paused
 const memberList = new List('members', {
   template: 'member-row',
   fill(row, { name, state, keys }) {
-    const places = addresses.get(name)?.join(' ') || 'no address'
-    setCells(row, [visible(name), state, places, count(keys.size, 'key')])
+    const { addresses, machine, zone } = places.get(name) ?? {}
+    const address = addresses?.join(' ') || 'no address'
+    const place = [zone, machine && `machine ${machine}`].filter(Boolean).join(' · ')
+    setCells(row, [visible(name), state, address, count(keys.size, 'key'), place])
     setTone(row.children[1], state)
-    row.title = `${visible(name)}\n${places}`
+    row.title = `${visible(name)}\n${address}\n${place}`
     row.classList.toggle('chosen', name === shown.member)
   },
   choose({ name }) {
@@ -170,9 +173,9 @@ const handlers = {
     setText(element('agent'), `as ${visible(node.id)} sees it`)
     element('read-only').hidden = isWritable
   },
-  /** @param {{ members: { id: string, addresses: string[] }[], problems: string[] }} status */
+  /** @param {{ members: Place[], problems: string[] }} status */
   status({ members, problems }) {
-    addresses = new Map(members.map((member) => [member.id, member.addresses]))
+    places = new Map(members.map((member) => [member.id, member]))
     const item = (/** @type {string} */ text) =>
       Object.assign(document.createElement('li'), { textContent: visible(text) })
     element('problems').replaceChildren(...problems.map(item))

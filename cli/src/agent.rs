@@ -30,7 +30,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
 
-use plasmid::{Node, NodeBuilder};
+use plasmid::{Node, NodeBuilder, Settings};
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
@@ -84,7 +84,11 @@ pub(crate) struct Args {
 }
 
 /// Runs the node until the process is asked to end, or the node fails.
-pub(crate) fn run(args: Args, builder: NodeBuilder) -> Result<(), Box<dyn Error>> {
+pub(crate) fn run(args: Args, mut settings: Settings) -> Result<(), Box<dyn Error>> {
+    if settings.get("gateway").is_none() {
+        settings.set("gateway", true)?;
+    }
+    let builder = NodeBuilder::from(settings);
     capacity::reserve_others();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     runtime.block_on(async {

@@ -67,7 +67,7 @@ pub(crate) enum Command {
     },
     /// Print a line for each change, or run a command for it
     Watch(Watch),
-    /// List the members with their states and addresses
+    /// List the members with their states, addresses, machines and zones
     Members {
         /// Only the members in this state
         #[arg(long, value_parser = ["alive", "suspect", "failed", "stopped"])]

@@ -95,7 +95,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
         Command::Inspect { file, export, set_aside, owner } => {
             inspect::run(out, &file, owner.id(), export, set_aside)
         }
-        Command::Agent(args) => agent::run(args, settings()?.into()).map_err(Failure::usage),
+        Command::Agent(args) => agent::run(args, settings()?).map_err(Failure::usage),
         Command::Secret => match plasmid::new_secret()? {
             secret if out.is_json => out.json(&secret.into()),
             secret => out.line(&secret),

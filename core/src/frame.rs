@@ -15,6 +15,9 @@ use crate::wire::varint;
 /// The maximum size of a message on a stream, in bytes. More data is split over several messages.
 pub(crate) const MAX_STREAM_MESSAGE: usize = 256 << 10;
 
+/// Likewise, between two nodes. It exceeds the bytes that TCP has under way by default.
+pub(crate) const MAX_LONG_MESSAGE: usize = 8 << 20;
+
 /// The bit in the hello byte that is set if the sender accepts compressed messages. The other bits
 /// are 0, and reserved for later versions.
 pub(crate) const HELLO_COMPRESSED: u8 = 1;
@@ -49,10 +52,11 @@ impl Inbound {
     pub(crate) fn take<'b>(
         &mut self,
         bytes: &mut &'b [u8],
+        max: usize,
     ) -> Result<Option<Cow<'b, [u8]>>, Error> {
         loop {
             if let Some(len) = length(&self.length)? {
-                Limit::MessageBytes.check(len, 0, MAX_STREAM_MESSAGE as u64)?;
+                Limit::MessageBytes.check(len, 0, max as u64)?;
                 let missing = len as usize - self.frame.len();
                 let taken = bytes.split_off(..missing.min(bytes.len())).unwrap_or_default();
                 if taken.len() == len as usize {
@@ -139,17 +143,18 @@ pub(crate) fn compress(message: &[u8], compression: &Compression) -> Option<Vec<
 }
 
 /// Decompresses a frame, or returns it unchanged if it is not compressed. The declared length is
-/// untrusted, so it is first checked against [`MAX_STREAM_MESSAGE`] and [`MAX_RATIO`].
+/// untrusted, so it is first checked against `max` and [`MAX_RATIO`].
 pub(crate) fn decompress<'f>(
     frame: Cow<'f, [u8]>,
     compression: &Compression,
+    max: u64,
 ) -> Result<Cow<'f, [u8]>, Error> {
     let [COMPRESSED, compressed @ ..] = &*frame else {
         return Ok(frame);
     };
     let mut reader = Reader::new(compressed);
     let len = reader.varint()?;
-    Limit::MessageBytes.check(len, 0, MAX_STREAM_MESSAGE as u64)?;
+    Limit::MessageBytes.check(len, 0, max)?;
     if len as usize > MAX_RATIO * frame.len() {
         return Err(Error::Malformed("the compression ratio is above 64"));
     }
@@ -162,6 +167,10 @@ pub(crate) fn decompress<'f>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn decompress<'f>(frame: Cow<'f, [u8]>, with: &Compression) -> Result<Cow<'f, [u8]>, Error> {
+        super::decompress(frame, with, MAX_STREAM_MESSAGE as u64)
+    }
 
     #[test]
     fn an_empty_compressed_message_is_malformed() {
@@ -179,7 +188,7 @@ mod tests {
         for size in 1..=bytes.len() {
             let (mut inbound, mut received) = (Inbound::default(), Vec::new());
             for mut chunk in bytes.chunks(size) {
-                while let Some(frame) = inbound.take(&mut chunk).expect("valid frames") {
+                while let Some(frame) = inbound.take(&mut chunk, 300).expect("valid frames") {
                     received.push(frame);
                 }
             }
@@ -191,9 +200,9 @@ mod tests {
     fn a_frame_that_is_too_long_is_refused_at_once() {
         let mut bytes = Vec::new();
         varint::put(&mut bytes, MAX_STREAM_MESSAGE as u64 + 1);
-        let refused = Inbound::default().take(&mut &bytes[..]);
+        let refused = Inbound::default().take(&mut &bytes[..], MAX_STREAM_MESSAGE);
         assert!(matches!(refused, Err(Error::Limit { limit: Limit::MessageBytes, .. })));
-        assert!(Inbound::default().take(&mut &[0xff; 9][..]).is_err());
+        assert!(Inbound::default().take(&mut &[0xff; 9][..], MAX_STREAM_MESSAGE).is_err());
     }
 
     /// A fake compression that strips trailing zeros.

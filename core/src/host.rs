@@ -29,6 +29,7 @@ mod stamp;
 mod visitors;
 
 use alloc::boxed::Box;
+use alloc::collections::BTreeSet;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -291,6 +292,12 @@ impl Host {
     #[doc(hidden)]
     pub const fn set_relaying(&mut self, is_relaying: bool) {
         self.outbox.is_relaying = is_relaying;
+    }
+
+    /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
+    #[doc(hidden)]
+    pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {
+        (self.outbox.is_relaying, self.outbox.unrelayed) = (true, peers);
     }
 
     /// Starts a round by choosing the contents of its Syn: a digest or a sketch and, on a stream,

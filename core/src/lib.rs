@@ -87,6 +87,8 @@ pub use log::subject::Update;
 pub use push::pusher::Pusher;
 #[doc(hidden)]
 pub use push::receipt::{Objection, Question, Receipt, Slip};
+#[doc(hidden)]
+pub use push::{notice::Notice, outbox::Source};
 pub use replica::member_state::MemberState;
 pub use replica::participant::Participant;
 pub use replica::refusal::Refusal;

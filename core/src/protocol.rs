@@ -24,12 +24,12 @@ use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
 use crate::exchange::vouch::Vouching;
 use crate::host::Host;
-use crate::push::outbox::Item;
-use crate::push::receipt::Slip;
+use crate::push::outbox::{Item, Source};
+use crate::push::receipt::{Slip, body};
 use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
-use crate::wire::message::{Kind, Message};
+use crate::wire::message::{Kind, Message, tag};
 
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
@@ -108,15 +108,22 @@ impl Host {
         message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
         let peer = message.sender.short;
         self.state.track_checksums(peer);
-        Applied { peer, seed: self.rng.u64(..), ..Applied::default() }
+        let is_relayed = self.outbox.is_relaying && !self.outbox.unrelayed.contains(&peer);
+        let source = || Source { host: peer, is_push: body(message, tag::PUSH).is_some() };
+        Applied {
+            peer,
+            source: is_relayed.then(source),
+            seed: self.rng.u64(..),
+            ..Applied::default()
+        }
     }
 
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
         let before = self.change_count();
-        let is_complete = if self.outbox.is_relaying {
-            self.apply_and_record(updates, applied)
+        let is_complete = if let Some(source) = applied.source {
+            self.apply_and_record(updates, source, applied)
         } else {
             apply::apply(&mut self.state, updates, applied)
         };
@@ -126,20 +133,19 @@ impl Host {
     }
 
     /// Applies the updates of one participant, and lists them in the outbox if they are new.
-    fn apply_and_record(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) -> bool {
+    fn apply_and_record(
+        &mut self,
+        updates: &ParticipantDelta<'_>,
+        source: Source,
+        applied: &mut Applied,
+    ) -> bool {
         let short = updates.short(self.state.cluster);
         let before = self.state.at(short).map(Replica::reached);
         let is_complete = apply::apply(&mut self.state, updates, applied);
         if let Some(copy) = self.state.at(short).filter(|copy| Some(copy.reached()) != before) {
             let held = before.filter(|before| before.0 == copy.generation).map_or(0, |held| held.1);
-            self.outbox.add(match copy.shared() {
-                Some(shared) => Item {
-                    short,
-                    origin: self.state.short(shared.writer),
-                    version: copy.max_version,
-                },
-                None => Item { short, origin: short, version: held },
-            });
+            let version = if copy.shared().is_some() { copy.max_version } else { held };
+            self.outbox.add(Item { short, source, version });
         }
         is_complete
     }

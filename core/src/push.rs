@@ -7,8 +7,10 @@
 //! 3. [`section`] encodes the sections that announce the feature and mark a push.
 //! 4. [`receipt`] encodes those with which a node has its state confirmed without a round.
 //! 5. [`doubts`] encodes the one that tells a new node which members have failed.
+//! 6. [`notice`] encodes the one with which nodes agree on their layout.
 
 pub(crate) mod doubts;
+pub(crate) mod notice;
 pub(crate) mod outbox;
 pub(crate) mod pusher;
 pub(crate) mod receipt;

@@ -16,6 +16,7 @@ use crate::error::Error;
 use crate::exchange::answer::Answer;
 use crate::exchange::terms::StreamTerms;
 use crate::host::Host;
+use crate::push::outbox::Source;
 use crate::push::pusher::Pusher;
 use crate::stream::endpoint::Endpoint;
 use crate::wire::message::Kind;
@@ -134,14 +135,20 @@ impl Stream {
     /// If a push has failed in either direction, this requests a round that repairs it.
     pub fn push(&mut self, host: &mut Host) {
         let own = host.view().own_short();
-        self.end.push(host, |origin| origin == own);
+        self.end.push(host, |source| source.host == own);
         self.is_round_requested |= self.pusher().is_some_and(Pusher::take_need_for_round);
     }
 
-    /// Like `push`, but pushes the changes of exactly those participants whose short ids `wants`
+    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
     /// accepts. It leaves any need for a round in the [`Pusher`].
     #[doc(hidden)]
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.push_along(host, |source| wants(source.host));
+    }
+
+    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    #[doc(hidden)]
+    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         self.end.push(host, wants);
     }
 
@@ -235,13 +242,19 @@ impl Exchange {
     /// Queues one push with the host's new own and shared writes, like [`Stream::push`].
     pub fn push(&mut self, host: &mut Host) {
         let own = host.view().own_short();
-        self.end.push(host, |origin| origin == own);
+        self.end.push(host, |source| source.host == own);
     }
 
-    /// Like `push`, but pushes the changes of exactly those participants whose short ids `wants`
+    /// Like `push`, but pushes the changes that have come from the hosts whose short ids `wants`
     /// accepts.
     #[doc(hidden)]
     pub fn push_from(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+        self.push_along(host, |source| wants(source.host));
+    }
+
+    /// Like `push_from`, but `wants` also learns how each change has arrived.
+    #[doc(hidden)]
+    pub fn push_along(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         self.end.push(host, wants);
     }
 

@@ -56,7 +56,7 @@ pub struct plasmid_member {
 /// before use: `plasmid_stats stats = {0};`.
 #[repr(C)]
 pub struct plasmid_stats {
-    /// The number of open outbound connections on which a peer has answered.
+    /// The number of peers with which the node has a working connection.
     pub peers: u64,
     /// The number of completed rounds.
     pub rounds: u64,

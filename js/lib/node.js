@@ -24,6 +24,8 @@ const { waitUntil } = require('./wait.js')
  * @property {import('./encoding.js').Name<E>} id
  * @property {'alive' | 'suspect' | 'failed' | 'stopped'} state
  * @property {string} [address]
+ * @property {string} [machine] The same for all members on one machine.
+ * @property {string} [zone] The option `zone` of the member.
  */
 
 /**

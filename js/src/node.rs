@@ -39,16 +39,23 @@ pub struct Member {
     pub id: Name,
     pub state: &'static str,
     pub address: Option<String>,
+    pub machine: Option<String>,
+    pub zone: Option<String>,
 }
 
 #[napi(catch_unwind)]
 pub fn node_members(node: Handle<Node>, host: Handle<Host>) -> Result<Vec<Member>> {
-    let member = |member: plasmid::Member| Member {
-        id: host.name(&member.id),
-        state: member.state.name(),
-        address: member.addresses.first().map(ToString::to_string),
+    let member = |member: plasmid::Member| {
+        let place = node.place(&member.id).map_err(js_error)?;
+        Ok(Member {
+            id: host.name(&member.id),
+            state: member.state.name(),
+            address: member.addresses.first().map(ToString::to_string),
+            machine: place.machine(),
+            zone: place.zone().map(Into::into),
+        })
     };
-    Ok(node.members().map_err(js_error)?.into_iter().map(member).collect())
+    node.members().map_err(js_error)?.into_iter().map(member).collect()
 }
 
 #[napi(catch_unwind)]

@@ -40,6 +40,7 @@ test('two nodes find each other, and have the same state', async (t) => {
   await until(() => states().length === 2)
   assert.deepEqual(states(), ['a alive', 'b alive'])
   assert.equal(b.members()[1].address, b.address)
+  assert.match(b.members()[1].machine, /^[0-9a-f]{12}$/)
   assert.equal(b.report().id, 'b')
   const { peers, rounds, bytesIn } = b.stats()
   assert.ok(peers > 0 && rounds > 0 && bytesIn > 0)

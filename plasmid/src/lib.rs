@@ -87,7 +87,7 @@ pub use crate::host::Host;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(feature = "node")]
-pub use crate::node::{Event, Member, Node, NodeOptions, Stats};
+pub use crate::node::{Event, Member, Node, NodeOptions, Place, Stats};
 pub use crate::options::info::OptionInfo;
 pub use crate::options::settings::Settings;
 pub use crate::options::value::{OptionType, OptionValue};

@@ -34,6 +34,7 @@ use crate::node::card::Card;
 use crate::node::mailbox::Mailbox;
 use crate::node::network::parse_seeds;
 
+pub use crate::node::card::place::Place;
 pub use crate::node::events::Event;
 pub use crate::node::options::NodeOptions;
 pub use crate::node::stats::Stats;
@@ -115,6 +116,17 @@ impl Node {
             });
             members.collect()
         })
+    }
+
+    /// Returns the machine and the zone of a member. An unknown member has neither.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn place(&self, member: impl AsRef<[u8]>) -> Result<Place, Error> {
+        let card =
+            self.host.read(|host| host.participant(member.as_ref())?.card().map(Card::parse));
+        Ok(card?.unwrap_or_default().place)
     }
 
     /// Adds seeds, in the format of [`NodeOptions::seeds`]. Returns without waiting for a

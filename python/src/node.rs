@@ -156,11 +156,16 @@ impl Node {
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let host = &self.host.get().host;
-        let (members, output) = (host.detached(py, |_| Ok(self.node.members()?))?, host.output);
+        let placed = |member: plasmid::Member| Ok((self.node.place(&member.id)?, member));
+        let members = host.detached(py, |_| self.node.members()?.into_iter().map(placed).collect());
+        let (members, output): (Vec<_>, _) = (members?, host.output);
         let class = MEMBER.import(py, "plasmid._member", "Member")?;
-        let member = |member: plasmid::Member| {
+        let member = |(place, member): (plasmid::Place, plasmid::Member)| {
             let address = member.addresses.first().map(ToString::to_string);
-            class.call1((output.copy(&member.id), member.state.name(), address))
+            let item = class.call1((output.copy(&member.id), member.state.name(), address))?;
+            item.setattr("machine", place.machine())?;
+            item.setattr("zone", place.zone())?;
+            Ok(item)
         };
         members.into_iter().map(member).collect()
     }

@@ -8,8 +8,9 @@
 ##@ Benchmarks
 
 # ONLY="w1 w8" runs only these workloads. ONLY=costs compares single operations with memcpy.
-# ONLY=delivery, confirm and node need neither the C library nor the other libraries in Rust.
-bench_programs = $(if $(filter-out delivery confirm node,$(or $(ONLY),all)),bench-ours bench-peers)
+# ONLY=delivery, confirm, node and places need neither the C library nor other libraries in Rust.
+bench_programs = $(if $(filter-out delivery confirm node places,$(or $(ONLY),all)),\
+	bench-ours bench-peers)
 bench: bench-packages bench-clients $(bench_programs) ## Compares plasmid with Redis and libraries
 	$(CARGO) run -q --release -p plasmid-benches -- $(ONLY)
 

@@ -4,7 +4,8 @@ use std::io::{BufRead as _, BufReader, BufWriter, Read as _, Write as _};
 use std::net::TcpStream;
 
 use super::Result;
-use super::client::{BUFFER_BYTES, Client, Inbox, VALUE_BYTES, Value, connect, spawn};
+use super::client::{BUFFER_BYTES, Client, Inbox, VALUE_BYTES, Value, connect, connect_to, spawn};
+use super::setup::Setup;
 
 pub(super) const REDIS_PORT: u16 = 6379;
 pub(super) const NATS_PORT: u16 = 4222;
@@ -36,18 +37,19 @@ impl Client for Publisher {
 }
 
 /// Connects to Redis, and subscribes if there is an inbox.
-pub(super) fn redis(inbox: Option<Inbox>) -> Result<Publisher> {
+pub(super) fn redis(setup: &Setup, inbox: Option<Inbox>) -> Result<Publisher> {
+    let (bytes, connect) = (setup.value_bytes, |port| connect_to(setup.server, port));
     if let Some(inbox) = inbox {
         // A connection that has subscribed cannot publish.
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, connect(REDIS_PORT)?);
         reader.get_mut().write_all(b"SUBSCRIBE c\r\n")?;
         skip_to(&mut reader, ":1\r\n")?;
-        let header = format!("*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n${VALUE_BYTES}\r\n");
-        spawn(move || read(reader, &header, &inbox));
+        let header = format!("*3\r\n$7\r\nmessage\r\n$1\r\nc\r\n${bytes}\r\n");
+        spawn(move || read(reader, &header, bytes, &inbox));
     }
     let mut stream = connect(REDIS_PORT)?;
     stream.write_all(b"CLIENT REPLY OFF\r\n")?;
-    Ok(Publisher::new(stream, format!("*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n${VALUE_BYTES}\r\n")))
+    Ok(Publisher::new(stream, format!("*3\r\n$7\r\nPUBLISH\r\n$1\r\nc\r\n${bytes}\r\n")))
 }
 
 /// Connects to NATS, and subscribes if there is an inbox. The client answers no pings, so the
@@ -59,7 +61,7 @@ pub(super) fn nats(inbox: Option<Inbox>) -> Result<Publisher> {
         stream.write_all(b"SUB c 1\r\nPING\r\n")?;
         let mut reader = BufReader::with_capacity(BUFFER_BYTES, stream.try_clone()?);
         skip_to(&mut reader, "PONG\r\n")?;
-        spawn(move || read(reader, &format!("MSG c 1 {VALUE_BYTES}\r\n"), &inbox));
+        spawn(move || read(reader, &format!("MSG c 1 {VALUE_BYTES}\r\n"), VALUE_BYTES, &inbox));
     }
     Ok(Publisher::new(stream, format!("PUB c {VALUE_BYTES}\r\n")))
 }
@@ -76,8 +78,8 @@ fn skip_to(reader: &mut Reader, last: &str) -> Result<()> {
 }
 
 /// Reads messages, which all have the same header and length. Lines between them are skipped.
-fn read(mut reader: Reader, header: &str, inbox: &Inbox) -> Result<()> {
-    let mut message = vec![0; header.len() + VALUE_BYTES + 2];
+fn read(mut reader: Reader, header: &str, bytes: usize, inbox: &Inbox) -> Result<()> {
+    let mut message = vec![0; header.len() + bytes + 2];
     while let Some(&first) = reader.fill_buf()?.first() {
         if first != header.as_bytes()[0] {
             reader.skip_until(b'\n')?;

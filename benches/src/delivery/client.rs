@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
-use std::net::TcpStream;
+use std::net::{Ipv4Addr, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use std::{process, thread};
@@ -17,7 +17,7 @@ pub(super) const BUFFER_BYTES: usize = 64 * 1024;
 /// The maximum time to wait for a server or for other members.
 const START_TIMEOUT: u64 = 30 * SECOND;
 
-pub(super) type Value = [u8; VALUE_BYTES];
+pub(super) type Value = [u8];
 
 /// The writing end of a system.
 pub(super) trait Client {
@@ -29,10 +29,8 @@ pub(super) trait Client {
     }
 }
 
-pub(super) fn new_value(writer: usize, time: u64) -> Value {
-    let mut value = [b'.'; VALUE_BYTES];
-    write!(&mut value[..], "{time:020}{writer:03}").expect("room for 23 digits");
-    value
+pub(super) fn stamp(mut value: &mut Value, writer: usize, time: u64) {
+    write!(value, "{time:020}{writer:03}").expect("room for 23 digits");
 }
 
 /// A value that a member has read: its writer, the time of the write, and the time since then.
@@ -104,7 +102,11 @@ pub(super) fn retry<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
 
 /// Connects to a port on loopback, as soon as something listens there.
 pub(super) fn connect(port: u16) -> Result<TcpStream> {
-    let stream = retry(|| Ok(TcpStream::connect(("127.0.0.1", port))?))?;
+    connect_to(Ipv4Addr::LOCALHOST, port)
+}
+
+pub(super) fn connect_to(ip: Ipv4Addr, port: u16) -> Result<TcpStream> {
+    let stream = retry(|| Ok(TcpStream::connect((ip, port))?))?;
     stream.set_nodelay(true)?;
     Ok(stream)
 }

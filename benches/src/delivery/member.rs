@@ -15,7 +15,7 @@ use std::process;
 
 use serde_json::{json, to_string};
 
-use super::client::{Client, Inbox, new_value};
+use super::client::{Client, Inbox, stamp};
 use super::clock::{MILLISECOND, now, sleep_until};
 use super::mesh::Mesh;
 use super::node::NodeClient;
@@ -35,11 +35,12 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let subscriber = setup.reads(number).then(|| inbox.clone());
     let client: Box<dyn Client> = match setup.system {
         System::Plasmid => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
-        System::Redis => Box::new(brokers::redis(subscriber)?),
+        System::Redis => Box::new(brokers::redis(&setup, subscriber)?),
         System::Nats => Box::new(brokers::nats(subscriber)?),
         System::Tcp => Box::new(Mesh::start(&setup, number, inbox.clone())?),
     };
-    let mut writer = Writer { client, number, keys: setup.keys_per_writer(), writes: 0 };
+    let value = vec![b'.'; setup.value_bytes];
+    let mut writer = Writer { client, number, value, keys: setup.keys_per_writer(), writes: 0 };
     println!("\"ready\"");
     for line in stdin().lines() {
         let line = line?;
@@ -68,6 +69,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
 struct Writer {
     client: Box<dyn Client>,
     number: usize,
+    value: Vec<u8>,
     keys: u64,
     /// The number of writes in all runs. It selects the next key.
     writes: u64,
@@ -90,7 +92,8 @@ impl Writer {
             if time > deadline {
                 break;
             }
-            self.client.write(&key, &new_value(self.number, time))?;
+            stamp(&mut self.value, self.number, time);
+            self.client.write(&key, &self.value)?;
             let call = now() - time;
             self.writes += 1;
             (count, last, late) = (count + 1, time, late.max(time - due));

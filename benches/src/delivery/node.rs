@@ -28,13 +28,14 @@ impl NodeClient {
         }
         let limits = &mut options.config.limits;
         limits.shared_keys = limits.shared_keys.max(setup.size);
-        let node = Node::start("bench", options)?;
+        let node = Node::builder("bench").options(options).env().start()?;
+        node.wait_ready(std::time::Duration::from_secs(300))?;
         if setup.reads(member) {
             let host = node.host().clone();
             spawn(move || read(&host, &inbox));
         }
         retry(|| match node.members()?.len() {
-            known if known == setup.processes => Ok(()),
+            known if known >= setup.processes => Ok(()),
             known => Err(format!("node {member} has found only {known} members").into()),
         })?;
         Ok(NodeClient { node, is_shared: setup.is_shared })

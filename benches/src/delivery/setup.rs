@@ -1,8 +1,10 @@
 //! The description of a cluster, and its form as words on a command line.
 
+use std::net::Ipv4Addr;
 use std::str::FromStr;
 
 use super::Result;
+use super::client::VALUE_BYTES;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum System {
@@ -73,6 +75,9 @@ pub(super) struct Setup {
     pub(super) has_secret: bool,
     /// If set, only so many nodes listen, starting with the first.
     pub(super) listeners: Option<usize>,
+    /// The size of a value, and the address of Redis. Only `places.py` sets these for its members.
+    pub(super) value_bytes: usize,
+    pub(super) server: Ipv4Addr,
 }
 
 impl Setup {
@@ -86,6 +91,8 @@ impl Setup {
         is_shared: false,
         has_secret: false,
         listeners: None,
+        value_bytes: VALUE_BYTES,
+        server: Ipv4Addr::LOCALHOST,
     };
 
     pub(super) fn parse(words: &[&str]) -> Result<Setup> {
@@ -98,6 +105,8 @@ impl Setup {
                 ("writers", _) => setup.writers = positive(word)?,
                 ("size", _) => setup.size = positive(word)?,
                 ("listeners", _) => setup.listeners = Some(positive(word)?),
+                ("bytes", _) => setup.value_bytes = positive(word)?,
+                ("server", ip) => setup.server = ip.parse()?,
                 ("keys", "own") => setup.is_shared = false,
                 ("keys", "shared") => setup.is_shared = true,
                 ("filled", "") => setup.is_filled = true,

@@ -15,11 +15,14 @@ pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Resu
     members.retain(|member| state.is_none_or(|state| member.state.name() == state));
     let addresses =
         |member: &Member| member.addresses.iter().map(ToString::to_string).collect::<Vec<_>>();
+    let place = |member: &Member| visit.node.place(&member.id).unwrap_or_default();
     if out.is_json {
         let objects = members.iter().map(|member| {
             let state = member.state.name().as_bytes();
             let mut object = text::object([("id", &*member.id), ("state", state)]);
             object["addresses"] = addresses(member).into();
+            object["machine"] = place(member).machine().into();
+            object["zone"] = place(member).zone().into();
             object
         });
         return out.json(&objects.collect());
@@ -27,7 +30,16 @@ pub(crate) fn list(out: &mut Output, visit: &Visit, state: Option<&str>) -> Resu
     let rows = members.iter().map(|member| {
         [member.id.clone(), member.state.name().into(), addresses(member).join(",").into()]
     });
-    out.table(["ID", "STATE", "ADDRESSES"], rows)
+    if !out.is_terminal {
+        // In a script, `read id state addresses` would append further fields to the addresses.
+        return out.table(["ID", "STATE", "ADDRESSES"], rows);
+    }
+    let rows = rows.zip(members.iter().map(place)).map(|([id, state, addresses], place)| {
+        let (machine, zone) =
+            (place.machine().unwrap_or_default(), place.zone().unwrap_or_default());
+        [id, state, addresses, machine.into(), zone.into()]
+    });
+    out.table(["ID", "STATE", "ADDRESSES", "MACHINE", "ZONE"], rows)
 }
 
 /// Evicts a member. Returns the number of members that have confirmed it.

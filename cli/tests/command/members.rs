@@ -21,8 +21,10 @@ fn only_a_dead_member_is_evicted() {
     cluster.run("evict old --all").ok();
     assert_eq!(old().participant(b"old").map(|old| old.status()), Some(Status::Evicted));
     let address = cluster.nodes[0].addresses()[0];
+    let machine = cluster.nodes[0].place("m0").expect("a node").machine().expect("a machine");
+    let place = format!(r#""machine":"{machine}","zone":null"#);
     let expected =
-        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"]}}]\n");
+        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"],{place}}}]\n");
     assert_eq!(cluster.run("members --json").ok(), expected);
 }
 

@@ -12,6 +12,7 @@ use crate::error::{Error, Limit};
 use crate::exchange::apply_shared::apply_shared;
 use crate::exchange::fragment::{Outcome, add_fragment};
 use crate::log::memory::Size;
+use crate::push::outbox::Source;
 use crate::replica::catch_up;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::excess::Excess;
@@ -37,6 +38,8 @@ pub struct Applied {
     pub(crate) discarded_partials: usize,
     /// The sender of the message.
     pub(crate) peer: ShortId,
+    /// The source for the outbox, if the host passes the changes on.
+    pub(crate) source: Option<Source>,
     /// The seed for the random choices in the answer. It is generated while applying, because the
     /// answer step is read-only and cannot advance the host's random number generator.
     pub(crate) seed: u64,

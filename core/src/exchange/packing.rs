@@ -81,7 +81,9 @@ impl Terms {
             return Err(Error::Unsealed);
         };
         match &config.compression {
-            Some(compression) if self.is_stream() => decompress(opened, compression),
+            Some(compression) if self.is_stream() => {
+                decompress(opened, compression, self.message_bytes)
+            }
             _ => Ok(opened),
         }
     }

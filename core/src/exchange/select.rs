@@ -12,6 +12,7 @@ use crate::config::Ordering;
 use crate::exchange::compare::Missing;
 use crate::exchange::put::{EncodedKeepList, Fit};
 use crate::exchange::resume::Progress;
+use crate::frame::MAX_STREAM_MESSAGE;
 use crate::log::scan::Quota;
 use crate::random;
 use crate::wire::message::{Writer, tag};
@@ -55,7 +56,7 @@ impl Order {
     }
 }
 
-/// The maximum number of updates in a message on a stream. Together with the size limit, it bounds
+/// The maximum number of updates in 256 KiB on a stream. Together with the size limit, it bounds
 /// how long the receiving host is locked.
 const MAX_STREAM_UPDATES: usize = 4096;
 
@@ -75,7 +76,10 @@ pub(crate) fn select(
     let expected = missing.iter().fold(0, |sum: usize, missing| sum.saturating_add(missing.len()));
     out.section(tag::DELTA, share.bytes, expected.min(share.bytes), |out, bytes| match progress {
         Some(progress) => {
-            let free = Quota { bytes, entries: MAX_STREAM_UPDATES };
+            let free = Quota {
+                bytes,
+                entries: MAX_STREAM_UPDATES * share.max_delta.div_ceil(MAX_STREAM_MESSAGE),
+            };
             stream(out, &mut missing, order, free, progress)
         }
         None => {

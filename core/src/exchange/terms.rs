@@ -7,7 +7,6 @@ use crate::config::Config;
 use crate::error::Error;
 use crate::exchange::compare::{Coverage, Summary};
 use crate::exchange::resume::{Position, Progress};
-use crate::frame::MAX_STREAM_MESSAGE;
 use crate::push::section::{Features, Push};
 use crate::replica::view::View;
 use crate::wire::bounds::MIN_BUDGET;
@@ -42,6 +41,8 @@ pub struct StreamTerms {
     pub(crate) pushes: Pushes,
     /// What this end announces until the other end has agreed.
     pub(crate) offer: Features,
+    /// The maximum sizes of a message that this end sends, and of one that it accepts.
+    pub(crate) message_bytes: (usize, usize),
     /// The position from which this end last requested the remaining updates.
     pub(crate) asked: Option<Position>,
     /// The state of the round, if the previous message of this end omitted updates.
@@ -99,7 +100,7 @@ impl View {
 
     /// Returns the terms for a message on a stream and its answer.
     pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
-        self.terms(MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE as u64, Some(terms))
+        self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Some(terms))
     }
 
     fn terms(&self, budget: usize, message_bytes: u64, stream: Option<StreamTerms>) -> Terms {

@@ -8,7 +8,7 @@ use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::host::stamp::version_at;
-use crate::push::outbox::Item;
+use crate::push::outbox::{Item, Source};
 use crate::record::put_copy;
 use crate::replica::copy::{Replica, Withheld};
 use crate::replica::refusal::Refusal;
@@ -277,7 +277,7 @@ impl Host {
         }
         let Some(write) = SharedValue::of(&entry) else { return Ok(version) };
         state.put_shared(short, key, &entry, &write);
-        outbox.add(Item { short, origin: state.own_short(), version });
+        outbox.add(Item { short, source: Source::own(state.own_short()), version });
         Ok(version)
     }
 }

@@ -3,7 +3,7 @@
 use alloc::vec::Vec;
 
 use crate::host::Host;
-use crate::push::outbox::Item;
+use crate::push::outbox::{Item, Source};
 use crate::record::Record;
 use crate::replica::change::OwnChange;
 use crate::replica::copy::Replica;
@@ -62,7 +62,7 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                 }
                 state.adopt_shared(&copy);
                 let (short, version) = (state.short_of(&copy), copy.max_version);
-                outbox.add(Item { short, origin: state.own_short(), version });
+                outbox.add(Item { short, source: Source::own(state.own_short()), version });
             }
             _ => {}
         }

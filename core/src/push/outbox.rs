@@ -3,19 +3,34 @@
 //! The outbox holds no values, and all streams of a host share it. A slow stream therefore needs no
 //! memory. The host's own map is not listed, because its versions already give the order.
 
-use alloc::collections::VecDeque;
+use alloc::collections::{BTreeSet, VecDeque};
 
 use crate::wire::short::ShortId;
 
 /// The maximum number of items. A stream that falls further behind continues with a round.
 const MAX_ITEMS: usize = 1 << 16;
 
+/// Where a change has come from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Source {
+    /// The host that has sent it, or this host for its own writes.
+    pub host: ShortId,
+    /// Whether a push has brought it.
+    pub is_push: bool,
+}
+
+impl Source {
+    pub(crate) const fn own(host: ShortId) -> Self {
+        Source { host, is_push: false }
+    }
+}
+
 /// One change of a shared key, or of the copy of another participant.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Item {
     pub(crate) short: ShortId,
-    /// The participant that made the change.
-    pub(crate) origin: ShortId,
+    pub(crate) source: Source,
     /// For a shared key, the version of the write. For a copy, its version before the change.
     pub(crate) version: u64,
 }
@@ -30,6 +45,8 @@ pub(crate) struct Outbox {
     pub(crate) is_used: bool,
     /// Whether changes that arrive from peers are recorded too.
     pub(crate) is_relaying: bool,
+    /// The peers whose changes are not recorded even then.
+    pub(crate) unrelayed: BTreeSet<ShortId>,
 }
 
 impl Outbox {

@@ -12,10 +12,12 @@ use crate::exchange::compare::Missing;
 use crate::exchange::describe::put_acked;
 use crate::exchange::put::Fit;
 use crate::exchange::terms::StreamTerms;
+use crate::frame::{MAX_LONG_MESSAGE, MAX_STREAM_MESSAGE};
 use crate::host::Host;
 use crate::log::scan::Quota;
 use crate::push::doubts;
-use crate::push::outbox::{Item, Outbox};
+use crate::push::notice::Notice;
+use crate::push::outbox::{Item, Outbox, Source};
 use crate::push::receipt::{Question, Receipt, Slip};
 use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
 use crate::replica::copy::Replica;
@@ -78,6 +80,9 @@ pub struct Pusher {
     peer_relay: Relay,
     /// What this end has yet to send, and what it has received.
     slips: (Slip, Slip),
+    /// This end's latest notice.
+    notice: Option<Notice>,
+    message_bytes: usize,
 }
 
 impl Pusher {
@@ -97,6 +102,8 @@ impl Pusher {
             relay: (None, false),
             peer_relay: None,
             slips: Default::default(),
+            notice: None,
+            message_bytes: MAX_STREAM_MESSAGE,
         }
     }
 
@@ -129,6 +136,29 @@ impl Pusher {
     /// Sends these [doubts](Slip::doubts) as the next push, which has nothing else.
     pub fn hand_over(&mut self, doubts: Vec<(u64, u64)>) {
         self.slips.0.doubts = doubts;
+    }
+
+    /// Sends a notice with the next push, unless the peer has it, or gives no receipts.
+    pub fn notify(&mut self, notice: Notice) {
+        if self.has_receipts() && self.notice.as_ref() != Some(&notice) {
+            (self.notice, self.slips.0.notice) = (Some(notice.clone()), Some(notice));
+        }
+    }
+
+    /// Takes the latest notice that has arrived.
+    pub const fn take_notice(&mut self) -> Option<Notice> {
+        self.slips.1.notice.take()
+    }
+
+    /// Lets this end's messages have up to `bytes`, as far as the peer accepts that.
+    pub const fn set_message_bytes(&mut self, bytes: usize) {
+        self.message_bytes = bytes;
+    }
+
+    /// The maximum sizes of a message that this end sends, and of one that it accepts.
+    pub(crate) fn message_bytes(&self) -> (usize, usize) {
+        let limit = if self.has_receipts() { MAX_LONG_MESSAGE } else { MAX_STREAM_MESSAGE };
+        (self.message_bytes.clamp(MAX_STREAM_MESSAGE, limit), limit)
     }
 
     /// Takes the latest question and the latest receipt that have arrived.
@@ -172,6 +202,16 @@ impl Pusher {
     /// Whether some changes of the host have been neither pushed nor skipped.
     pub fn has_changes(&self, host: &Host) -> bool {
         self.sent.is_some_and(|sent| sent != Mark::of(host))
+    }
+
+    /// Passes over all changes so far, except those of the host's own map.
+    pub fn skip(&mut self, host: &Host) {
+        self.sent.iter_mut().for_each(|sent| sent.outbox = host.outbox.end());
+    }
+
+    /// Whether a notice or a request to relay has yet to be sent.
+    pub const fn has_news(&self) -> bool {
+        self.relay.1 || self.slips.0.notice.is_some()
     }
 
     /// Whether a round is needed to repair a push.
@@ -231,14 +271,14 @@ impl Pusher {
         }
     }
 
-    /// Builds the next push, if there is anything to send. It has the changes of the participants
+    /// Builds the next push, if there is anything to send. It has the changes from the sources
     /// that `wants` accepts. Only the responder asks for rounds, because the initiator starts them.
     pub(crate) fn next(
         &mut self,
         host: &mut Host,
         stream: StreamTerms,
         is_responder: bool,
-        wants: impl Fn(ShortId) -> bool,
+        wants: impl Fn(Source) -> bool,
     ) -> Option<Vec<u8>> {
         let has_changes = self.has_changes(host) && !stream.is_pull;
         let has_requests = self.relay.1 || self.must_ping || self.needs_round && is_responder;
@@ -263,7 +303,7 @@ impl Pusher {
         let (start, must_answer) = (out.len(), mem::take(&mut self.must_answer));
         if let Some(sent) = self.sent.as_mut().filter(|_| has_changes) {
             let result = out.section(tag::DELTA, usize::MAX, 200, |out, _| {
-                if wants(view.own_short()) {
+                if wants(Source::own(view.own_short())) {
                     put_own(out, view, &mut sent.own)?;
                 }
                 put_outbox(out, view, outbox, &mut sent.outbox, wants)
@@ -275,7 +315,8 @@ impl Pusher {
         let has_updates = out.len() > start;
         let is_complete = !self.has_changes(host);
         let question = self.slips.0.question.take_if(|_| is_complete);
-        let slip = Slip { question, receipt: self.slips.0.receipt.take(), doubts: Vec::new() };
+        let (receipt, notice) = (self.slips.0.receipt.take(), self.slips.0.notice.take());
+        let slip = Slip { question, receipt, notice, doubts: Vec::new() };
         let push = Push {
             slip: slip.boxed(),
             asks_for_round: is_responder && self.take_need_for_round(),
@@ -294,6 +335,7 @@ impl Pusher {
         if push.slip.as_ref().is_some_and(|slip| slip.question.is_some()) {
             host.state.put_own_span(&mut out);
         }
+        push.slip.iter().flat_map(|slip| &slip.notice).for_each(|notice| notice.put(&mut out));
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());
@@ -326,14 +368,14 @@ fn put_outbox(
     view: &View,
     outbox: &Outbox,
     position: &mut u64,
-    wants: impl Fn(ShortId) -> bool,
+    wants: impl Fn(Source) -> bool,
 ) -> Result<(), NeedsRound> {
     let (start, mut free) = (out.len(), SHARE);
     // For each copy, the lowest version after which this push has its updates.
     let mut written = BTreeMap::new();
-    for Item { short, origin, version } in outbox.since(*position).ok_or(NeedsRound)? {
+    for Item { short, source, version } in outbox.since(*position).ok_or(NeedsRound)? {
         let before = out.len();
-        let fits = match wants(origin).then(|| view.at(short)).flatten() {
+        let fits = match wants(source).then(|| view.at(short)).flatten() {
             None => true,
             // Only the first fragments of the key have arrived.
             Some(copy) if copy.is_shared && copy.max_version == 0 => true,

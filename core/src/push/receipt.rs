@@ -12,6 +12,7 @@ use alloc::vec::Vec;
 
 use crate::error::Error;
 use crate::push::doubts;
+use crate::push::notice::Notice;
 use crate::replica::view::View;
 use crate::wire::message::{Message, Writer, tag};
 use crate::wire::reader::Reader;
@@ -70,7 +71,7 @@ pub enum Objection {
     CannotStore,
 }
 
-/// The latest question, receipt and doubts in one direction of a stream.
+/// The latest question, receipt, doubts and notice in one direction of a stream.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Slip {
@@ -80,6 +81,8 @@ pub struct Slip {
     pub receipt: Option<Receipt>,
     /// The lives of members that have failed or are in doubt, with their remaining milliseconds.
     pub doubts: Vec<(u64, u64)>,
+    /// The notice, if there is one.
+    pub notice: Option<Notice>,
 }
 
 impl Slip {
@@ -95,11 +98,15 @@ impl Slip {
             question: reader(tag::QUESTION).and_then(|body| read_question(body, view).ok()),
             receipt: reader(tag::RECEIPT).and_then(|body| read_receipt(body).ok()),
             doubts: doubts::read(message),
+            notice: Notice::read(message),
         }
     }
 
     pub(crate) const fn is_empty(&self) -> bool {
-        self.question.is_none() && self.receipt.is_none() && self.doubts.is_empty()
+        self.question.is_none()
+            && self.receipt.is_none()
+            && self.doubts.is_empty()
+            && self.notice.is_none()
     }
 
     /// Most pushes have neither section, and should stay small.
@@ -111,6 +118,7 @@ impl Slip {
     pub(crate) fn update(&mut self, later: Slip) {
         self.question = later.question.or(self.question.take());
         self.receipt = later.receipt.or(self.receipt.take());
+        self.notice = later.notice.or(self.notice.take());
         if !later.doubts.is_empty() {
             self.doubts = later.doubts;
         }
@@ -137,7 +145,7 @@ impl Slip {
     }
 }
 
-pub(super) fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
+pub(crate) fn body<'m>(message: &Message<'m>, tag: u64) -> Option<&'m [u8]> {
     message.skipped.iter().find(|section| section.0 == tag).map(|section| section.1)
 }
 

@@ -6,8 +6,9 @@ use crate::error::Error;
 use crate::exchange::answer::Answer;
 use crate::exchange::resume::{Position, Progress};
 use crate::exchange::terms::{OUT_OF_TURN, Pushes, StreamTerms};
-use crate::frame::{HELLO_COMPRESSED, Inbound, Outbound};
+use crate::frame::{HELLO_COMPRESSED, Inbound, MAX_STREAM_MESSAGE, Outbound};
 use crate::host::Host;
+use crate::push::outbox::Source;
 use crate::push::pusher::Pusher;
 use crate::push::section::Features;
 use crate::seal::SEALED;
@@ -86,6 +87,10 @@ impl Endpoint {
         }
     }
 
+    fn message_bytes(&self) -> (usize, usize) {
+        self.pusher.as_ref().map_or((MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE), Pusher::message_bytes)
+    }
+
     pub(super) fn terms(&self, expected: Option<Kind>) -> StreamTerms {
         StreamTerms {
             expected,
@@ -98,6 +103,7 @@ impl Endpoint {
                 is_read_only: self.is_read_only,
                 ..self.pusher.as_ref().map(|pusher| pusher.offer).unwrap_or_default()
             },
+            message_bytes: self.message_bytes(),
             asked: self.asked,
             progress: self.progress,
             is_pull: self.is_pull,
@@ -133,9 +139,9 @@ impl Endpoint {
         }
     }
 
-    /// Queues a push with the changes of the participants that `wants` accepts, if the queue is
+    /// Queues a push with the changes from the sources that `wants` accepts, if the queue is
     /// empty.
-    pub(super) fn push(&mut self, host: &mut Host, wants: impl Fn(ShortId) -> bool) {
+    pub(super) fn push(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
         let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
             return;
@@ -169,7 +175,7 @@ impl Endpoint {
             return Err(error);
         }
         let mut receive_all = || {
-            while let Some(frame) = self.inbound.take(&mut bytes)? {
+            while let Some(frame) = self.inbound.take(&mut bytes, self.message_bytes().1)? {
                 self.receive_frame(&frame, &mut respond)?;
             }
             // A hello has one byte, so a longer first frame is invalid. Fail now, because a client

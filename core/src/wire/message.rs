@@ -44,8 +44,9 @@ pub(crate) mod tag {
     /// And these, which a host reads when it applies the message and learns from it.
     pub(crate) const LEDGER: u64 = 34;
     pub(crate) const OBJECTIONS: u64 = 36;
-    /// And this one, which counts only in a push.
+    /// And these, which count only in a push.
     pub(crate) const DOUBTS: u64 = 38;
+    pub(crate) const NOTICE: u64 = 40;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

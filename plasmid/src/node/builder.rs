@@ -17,7 +17,9 @@ use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::workers::Workers;
 use crate::node::net::{Driver, address_file};
 use crate::node::network::Network;
-use crate::node::options::{LaterOptions, NodeOptions, check_failure_timeout, make_eviction_work};
+use crate::node::options::{
+    LaterOptions, NodeOptions, check_failure_timeout, make_eviction_work, own_place,
+};
 use crate::node::{Node, default_id};
 use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
@@ -172,6 +174,16 @@ impl NodeBuilder {
         self.option("failure_timeout_ms", u64::try_from(time.as_millis()).unwrap_or(u64::MAX))
     }
 
+    /// Names the zone of this machine, such as `eu-west-1a`. A change enters each zone once.
+    pub fn zone(self, name: impl Into<String>) -> Self {
+        self.option("zone", name.into())
+    }
+
+    /// Sets whether this node is preferred for passing changes on to other machines and zones.
+    pub fn gateway(self, is_preferred: bool) -> Self {
+        self.option("gateway", is_preferred)
+    }
+
     /// Combines the settings with the defaults.
     fn resolve(self) -> Result<(NodeOptions, LaterOptions), Error> {
         let settings = self.settings?;
@@ -186,15 +198,16 @@ impl NodeBuilder {
         let (mut config, state) = (values.config(), values.state().or(state));
         let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
         check_failure_timeout(failure_timeout)?;
+        let place = own_place(values.zone, values.is_gateway)?;
         if self.purpose == Purpose::Member {
             let options = NodeOptions { id, seeds, listen, advertise, state, config };
-            return Ok((options, LaterOptions { data_dir, failure_timeout }));
+            return Ok((options, LaterOptions { data_dir, failure_timeout, place }));
         }
         // An eviction is a change of the host's own map.
         config.evict_after = None;
         let (id, listen) = (Some(default_id::visitor_id()?), Some(String::new()));
         let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
-        Ok((options, LaterOptions::default()))
+        Ok((options, LaterOptions { place, ..LaterOptions::default() }))
     }
 
     /// Starts the node. Returns without waiting for other hosts.
@@ -205,7 +218,7 @@ impl NodeBuilder {
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
         let purpose = self.purpose;
-        let (options, LaterOptions { data_dir, failure_timeout }) = self.resolve()?;
+        let (options, LaterOptions { data_dir, failure_timeout, place }) = self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         if config.cluster.is_empty() {
             // Otherwise unrelated programs that omit the name would join one cluster.
@@ -241,6 +254,7 @@ impl NodeBuilder {
         }
         let setup = Setup {
             purpose,
+            place,
             own_addresses,
             seeds,
             local_ports,

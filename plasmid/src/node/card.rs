@@ -11,15 +11,18 @@
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```
 //!
-//! The [lines about liveness](lines) follow.
+//! The lines about [its place](place) and about [liveness](lines) follow.
 
+mod crowd;
 pub(crate) mod lines;
+pub(crate) mod place;
 pub(crate) mod tag;
 
 use std::fmt::Write as _;
 use std::net::SocketAddr;
 
 pub(crate) use crate::node::card::lines::{Cause, Lines, LostMember, MAX_HEARD};
+use crate::node::card::place::Place;
 
 /// The maximum number of addresses on a card. Any further ones are ignored.
 pub(crate) const MAX_ADDRESSES: usize = 4;
@@ -66,6 +69,7 @@ pub(crate) struct Card {
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
     pub(crate) is_stopped: bool,
+    pub(crate) place: Place,
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
     /// The names and values of the node's limits that differ from the defaults.
@@ -90,18 +94,13 @@ impl Card {
                 ["starting"] => card.phase = Phase::Starting,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
-                _ => card.liveness.parse(&words),
+                _ => {
+                    card.place.parse(&words);
+                    card.liveness.parse(&words);
+                }
             }
         }
         card
-    }
-
-    /// Whether this card says more than the one `before`, from which it may only drop members.
-    pub(crate) fn adds_to(&self, mut before: Card) -> bool {
-        before.liveness.hears.retain(|tag| self.liveness.hears.contains(tag));
-        before.liveness.reports.retain(|report| self.liveness.reports.contains(report));
-        before.liveness.vouches.retain(|life| self.liveness.vouches.contains(life));
-        before != *self
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {
@@ -120,6 +119,7 @@ impl Card {
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }
+        self.place.encode(&mut text);
         self.liveness.encode(&mut text, MAX_BYTES);
         text.into_bytes()
     }
@@ -140,10 +140,21 @@ mod tests {
         let hears = vec![Tag(0), Tag::of(b"web-3", 1), Tag((1 << 42) - 1)];
         let reports = [Cause::Refused, Cause::Closed, Cause::Silent].map(|cause| (cause, Tag(7)));
         let (life, timeout, reports) = (Some(9), Some(Duration::from_secs(30)), reports.into());
-        let liveness = Lines { life, timeout, hears, reports, vouches: vec![Tag(8)], lost, asked };
+        let liveness = Lines {
+            life,
+            timeout,
+            hears,
+            reports,
+            vouches: vec![Tag(8)],
+            lost,
+            asked,
+            crowd: None,
+        };
         let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
         let mut card = Card { addresses, accepts_pushes, is_stopped, liveness, ..Card::default() };
         card.limits = vec![("value_bytes".to_owned(), 100)];
+        let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
+        card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {
             card.phase = phase;
             assert_eq!(Card::parse(&card.encode()), card);
@@ -154,7 +165,7 @@ mod tests {
     #[test]
     fn a_card_omits_reports_beyond_its_size_limit() {
         let lost = (0..99).map(|id| LostMember { id: vec![id; 128], last: (1, 1) });
-        let hears = (0..MAX_HEARD as u64).map(Tag).collect();
+        let hears = (0..400).map(Tag).collect();
         let mut liveness = Lines { hears, lost: lost.collect(), ..Lines::default() };
         for (reports, fitting) in [(0, (0, 4)), (1000, (183, 0))] {
             liveness.reports = (0..reports).map(|life| (Cause::Closed, Tag(life))).collect();
@@ -170,9 +181,10 @@ mod tests {
     #[test]
     fn unknown_and_malformed_lines_are_skipped() {
         let text =
-            b"at nowhere\nat 10.0.0.7:7527\nzone a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
+            b"at nowhere\nat 10.0.0.7:7527\nrack a\nlost 7 1 1\nlost zz 1 1\nlost 77 1\n\xff\n";
         let addresses = vec!["10.0.0.7:7527".parse().expect("an address")];
         assert_eq!(Card::parse(text), Card { addresses, ..Card::default() });
+        assert_eq!(Card::parse(b"zone \x1b[2J\nmachine 1234567890abc\n"), Card::default());
         assert_eq!(Card::parse(b"hears 12~4567000000100\n").liveness.hears, [Tag(1)]);
     }
 }

@@ -14,8 +14,10 @@
 
 mod address_book;
 mod addresses;
+mod admission;
 mod answers;
 mod asking;
+mod attempts;
 mod checks;
 mod closing;
 mod confirmations;
@@ -24,21 +26,23 @@ mod diagnose;
 mod hand_over;
 mod identity;
 pub(crate) mod io;
+mod layout;
 mod lifecycle;
 mod link;
 mod links;
 mod liveness;
 mod lookups;
 mod members;
-mod overlay;
 pub(crate) mod own_addresses;
 mod own_card;
+mod pace;
 mod pacer;
 mod peers;
+mod position;
+mod push_queue;
 mod pushes;
 mod readiness;
 mod roster;
-mod routes;
 mod search;
 pub(crate) mod storage;
 mod twins;
@@ -49,13 +53,16 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::asking::OpenQuestion;
 use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Action, Event, LinkId, Note, Now, Request};
+use crate::node::engine::layout::Layout;
 use crate::node::engine::lifecycle::Lifecycle;
 use crate::node::engine::link::{CONNECT_TIMEOUT, CloseReason, Link};
 use crate::node::engine::liveness::Liveness;
@@ -64,8 +71,8 @@ use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::own_card::OwnCard;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
+use crate::node::engine::push_queue::PushQueue;
 use crate::node::engine::roster::Roster;
-use crate::node::engine::routes::Routes;
 use crate::node::engine::storage::Storage;
 use crate::node::seeds::Seed;
 use crate::node::stats::{Counts, Stats};
@@ -85,6 +92,7 @@ pub(crate) enum Purpose {
 #[derive(Debug)]
 pub(crate) struct Setup {
     pub(crate) purpose: Purpose,
+    pub(crate) place: Place,
     pub(crate) own_addresses: OwnAddresses,
     pub(crate) seeds: Vec<Seed>,
     /// The loopback addresses at which other nodes on this machine may listen.
@@ -115,7 +123,9 @@ pub(crate) struct Engine {
     roster: Roster,
     liveness: Liveness,
     peers: Peers,
-    routes: Routes,
+    layout: Layout,
+    pushes: PushQueue,
+    place: Place,
     lookups: Lookups,
     /// The status, what the program was last told of it, and the notes that it has yet to get.
     status: Status,
@@ -123,7 +133,11 @@ pub(crate) struct Engine {
     notes: Vec<Note>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
+    /// The connection that carries the pushes to each peer. Two nodes can have several.
+    carriers: BTreeMap<ShortId, LinkId>,
     max_inbound: usize,
+    /// The value of [`Counts::dismissed`].
+    dismissed: u64,
     /// The connection attempts in progress, each with its address and its deadline.
     attempts: BTreeMap<LinkId, (SocketAddr, Duration)>,
     /// The peers' questions that are not fully answered.
@@ -173,15 +187,14 @@ impl Engine {
             Card { addresses, accepts_pushes: true, phase, liveness: lines, ..Card::default() };
         let mut own_card = OwnCard::default();
         if purpose == Purpose::Member {
-            own_card.update(&host, card)?;
+            own_card.update(&host, Card { place: setup.place.clone(), ..card })?;
         }
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         let mut peers = Peers::new(rng.fork());
-        if purpose != Purpose::Member {
-            peers.focus = Focus::of_visitor();
-        }
+        peers.focus =
+            if purpose == Purpose::Member { Focus::of_member() } else { Focus::of_visitor() };
         peers.book.local_ports = setup.local_ports.into();
         peers.book.add_former(setup.former);
         let mut lookups = Lookups::default();
@@ -202,14 +215,18 @@ impl Engine {
             roster,
             liveness,
             peers,
-            routes: Routes::default(),
+            layout: Layout::default(),
+            pushes: PushQueue::default(),
+            place: setup.place,
             lookups,
             reported: status.clone(),
             status,
             notes: Vec::new(),
             own_addresses,
             links: BTreeMap::new(),
+            carriers: BTreeMap::new(),
             max_inbound: setup.max_inbound,
+            dismissed: 0,
             attempts: BTreeMap::new(),
             questions: BTreeMap::new(),
             waits: BTreeMap::new(),
@@ -236,10 +253,11 @@ impl Engine {
         self.compensate_for_pause(now);
         match event {
             _ if self.lifecycle.is_closed() => {}
-            // A local write is pushed to all peers at once, and a wait asks some for receipts.
+            // A local write is pushed at once, and a wait asks some for receipts.
             Event::Woken => self.notice_writes(now).and_then(|()| self.seek_receipts(now))?,
             // Bytes go through the host. Its answer is sent back, and a relay pushes news on.
             Event::Received(id, bytes) => self.on_received(id, bytes, now)?,
+            Event::Drained => self.pushes.on_drained(self.layout.routes().peers()),
             // While a socket is full, the changes for it wait in the host's state.
             Event::Blocked(id) => self.on_blocked(id),
             Event::Unblocked(id) => self.on_unblocked(id, now),
@@ -268,7 +286,9 @@ impl Engine {
     pub(crate) fn next_action(&mut self, now: Now) -> Result<Option<Action>, Error> {
         if !self.lifecycle.is_closed() {
             self.push_next(now);
-            if self.actions.is_empty() && (self.must_plan || self.plan_at() <= now.uptime) {
+            if self.actions.is_empty()
+                && (self.must_plan || self.plan_at().min(self.layout.next_at()) <= now.uptime)
+            {
                 self.plan(now)?;
             }
             self.store(now);
@@ -279,7 +299,7 @@ impl Engine {
     /// The uptime at which the next action is due, unless an event occurs first.
     pub(crate) fn next_at(&self) -> Duration {
         let plan_at = if self.must_plan { Duration::ZERO } else { self.plan_at() };
-        plan_at.min(self.routes.backlog_at()).min(self.storage.next_at())
+        plan_at.min(self.layout.next_at()).min(self.pushes.next_at()).min(self.storage.next_at())
     }
 
     fn plan_at(&self) -> Duration {
@@ -292,7 +312,12 @@ impl Engine {
     }
 
     pub(crate) const fn stats(&self) -> Counts {
-        Counts { network: self.stats, judgements: self.liveness.counts(), behind: self.behind }
+        Counts {
+            network: self.stats,
+            judgements: self.liveness.counts(),
+            behind: self.behind,
+            dismissed: self.dismissed,
+        }
     }
 
     /// Returns an id for a connection that the driver has accepted.
@@ -318,16 +343,18 @@ impl Engine {
         self.plan_at = Duration::MAX;
         self.answer_questions(now)?;
         self.seek_receipts(now)?;
+        self.notice_silence(now);
+        self.update_routes(now)?;
         self.must_plan = false;
         if is_named {
             self.carry_out_checks(now);
             self.take_steps(now)?;
         }
         self.update_routes(now)?;
-        self.stats.peers = self.peers.count() as u64;
+        self.stats.peers = self.peers.linked.len() as u64;
         self.report();
         let next = self.continue_hand_over(now)?.min(self.roster.scan_at()).min(self.tick_at);
-        let next = next.min(self.next_timeout());
+        let next = next.min(self.guard_relays(now)).min(self.next_timeout());
         self.plan_at = self.plan_at.min(next).max(now.uptime);
         Ok(())
     }
@@ -340,7 +367,7 @@ impl Engine {
                 Step::Connect(address) => self.connect(address, CONNECT_TIMEOUT, now),
                 Step::StartRound(id) => self.start_round(id, now),
                 Step::Ping(id) => self.ping(id, now),
-                Step::Close(id) => drop(self.remove(id)),
+                Step::Close(id) => self.close_spare(id, now),
             }
         }
         if self.lookups.pending().next().is_none() && self.peers.is_discovery_done() {
@@ -354,8 +381,8 @@ impl Engine {
     fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
         let written = self.host.read(|host| host.written_count())?;
         if std::mem::replace(&mut self.written, written) != written {
-            self.routes.on_write(now.uptime);
-            self.must_plan |= self.peers.on_local_write();
+            self.pushes.on_write(self.layout.routes().peers(), now.uptime);
+            self.must_plan |= self.peers.on_change();
             self.check_members(now)?;
         }
         Ok(())

@@ -94,9 +94,15 @@ const METRICS: &[Metric] = &[
     },
     Metric {
         name: "peers",
-        help: "The connections that this node has opened, and on which a peer has answered.",
+        help: "The peers with which this node has a working connection.",
         label: "",
         series: &[("peers", "", |s| s.network.peers)],
+    },
+    Metric {
+        name: "dismissed_connections_total",
+        help: "The connections that this node has closed because it had too many.",
+        label: "",
+        series: &[("dismissed_connections", "", |s| s.engine.dismissed)],
     },
     Metric {
         name: "problems",

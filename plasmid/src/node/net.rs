@@ -169,7 +169,7 @@ impl Driver {
                 Token(id) => self.on_ready(id, event, buffer)?,
             }
         }
-        Ok(())
+        self.report(Event::Drained)
     }
 
     fn now(&self) -> Now {

@@ -6,7 +6,9 @@ use std::time::Duration;
 use plasmid_core::Config;
 
 use crate::error::InvalidOption;
+use crate::node::card::place::{MAX_ZONE_BYTES, Place, is_zone};
 use crate::store::durable_state::DurableState;
+use crate::sys::net::machine;
 
 /// The default time after which a silent member is evicted. A member that was only partitioned
 /// rejoins automatically.
@@ -73,6 +75,19 @@ pub(super) fn make_eviction_work(config: &mut Config) -> Option<String> {
 pub(super) struct LaterOptions {
     pub(super) data_dir: Option<PathBuf>,
     pub(super) failure_timeout: Option<Duration>,
+    pub(super) place: Place,
+}
+
+/// Returns the place of a node on this machine. Refuses an invalid name of a zone.
+pub(super) fn own_place(zone: Option<String>, is_preferred: bool) -> Result<Place, InvalidOption> {
+    match zone {
+        Some(name) if !is_zone(&name) => Err(InvalidOption(format!(
+            "zone is \"{:.80}\", but must have at most {MAX_ZONE_BYTES} characters, and only a-z, \
+             A-Z, 0-9 and -_.:/",
+            name.escape_default().to_string()
+        ))),
+        zone => Ok(Place { zone, is_preferred, ..Place::on(machine().as_bytes()) }),
+    }
 }
 
 /// The range of the option `failure_timeout_ms`.

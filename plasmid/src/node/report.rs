@@ -57,7 +57,12 @@ impl Node {
         let addresses = |all: &[SocketAddr]| list(all.iter().map(|at| text(at.to_string())));
         let members = self.members()?.into_iter().map(|member| {
             let (id, state) = (text(&member.id), text(member.state.name()));
-            object([("id", id), ("state", state), ("addresses", addresses(&member.addresses))])
+            let place = self.place(&member.id).unwrap_or_default();
+            let [machine, zone] =
+                [place.machine(), place.zone].map(|it| it.map_or("null".into(), text));
+            let fields =
+                [("id", id), ("state", state), ("addresses", addresses(&member.addresses))];
+            object(fields.into_iter().chain([("machine", machine), ("zone", zone)]))
         });
         let events = self.events(0, Duration::ZERO).into_iter().map(|event| {
             let (number, at_ms) = (event.number.to_string(), event.at.as_millis().to_string());

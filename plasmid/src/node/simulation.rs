@@ -22,6 +22,7 @@ mod layout_tests;
 mod liveness_tests;
 mod member_tests;
 mod network;
+mod place_tests;
 mod process;
 mod program;
 mod push_tests;

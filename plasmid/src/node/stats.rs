@@ -7,7 +7,7 @@ use plasmid_core::RefusedMessages;
 /// The statistics of a node. All fields except `peers` are cumulative counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stats {
-    /// The number of open outbound connections on which a peer has answered.
+    /// The number of peers with which the node has a working connection.
     pub peers: u64,
     /// The number of complete rounds.
     pub rounds: u64,
@@ -35,4 +35,6 @@ pub(crate) struct Counts {
     pub(crate) judgements: Judgements,
     /// The time since the last complete round with a member, if there is any.
     pub(crate) behind: Duration,
+    /// The connections that the node has closed because it was full.
+    pub(crate) dismissed: u64,
 }

@@ -59,6 +59,21 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
         text: "The address that peers connect to, if the node cannot detect it.",
     },
     OptionInfo {
+        name: "zone",
+        scope: Node,
+        defaults: ("", ""),
+        setter: Text(|v, name| v.zone = Some(name).filter(|name| !name.is_empty())),
+        text: "The zone of this machine, such as `eu-west-1a`. A change enters each zone once.",
+    },
+    OptionInfo {
+        name: "gateway",
+        scope: Node,
+        defaults: ("", "off"),
+        setter: Flag(|v, on| v.is_gateway = on),
+        text: "Prefer this node for passing changes on to other machines and zones. The agent \
+               does so by default.",
+    },
+    OptionInfo {
         name: "secrets",
         scope: Both,
         defaults: ("", ""),

@@ -66,6 +66,8 @@ pub(crate) struct Values {
     pub(crate) seeds: Vec<String>,
     pub(crate) listen: Option<String>,
     pub(crate) advertise: Option<String>,
+    pub(crate) zone: Option<String>,
+    pub(crate) is_gateway: bool,
     /// `None` for the default.
     pub(crate) failure_timeout: Option<Duration>,
 }

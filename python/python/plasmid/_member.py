@@ -5,7 +5,13 @@ from typing import Generic, Literal, NamedTuple
 from ._change import T
 
 
-class Member(NamedTuple, Generic[T]):
+class _Items(NamedTuple, Generic[T]):
+    id: T
+    state: Literal["alive", "suspect", "failed", "stopped"]
+    address: str | None
+
+
+class Member(_Items[T]):
     """A member of a cluster.
 
     `state` is one of:
@@ -17,8 +23,10 @@ class Member(NamedTuple, Generic[T]):
 
     `address` is the address that peers connect to, as in `"10.0.0.7:7527"`. It is None if the
     member only opens outbound connections.
+
+    `machine` is the same for all members on one machine, and `zone` is the member's option of that
+    name. Both can be None. They are attributes, but no items of the tuple.
     """
 
-    id: T
-    state: Literal["alive", "suspect", "failed", "stopped"]
-    address: str | None
+    machine: str | None = None
+    zone: str | None = None

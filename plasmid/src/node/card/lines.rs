@@ -4,6 +4,7 @@
 //! life 17                        the node begins a new life to answer a report
 //! timeout 30000                  its `failure_timeout` in milliseconds, if that is not the default
 //! hears <Tag>*                   the members that answer its pings
+//! crowd <filter> <Tag>*          likewise, if they are many
 //! refused <Tag>*                 its reports, by cause. Each names one life of a member
 //! closed <Tag>*
 //! silent <Tag>*
@@ -16,10 +17,14 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
+use crate::node::card::crowd::Crowd;
 use crate::node::card::tag::{TAG_LEN, Tag};
 
 /// The maximum number of members that a card lists as heard. It leaves room for reports.
-pub(crate) const MAX_HEARD: usize = 400;
+pub(crate) const MAX_HEARD: usize = 2_500;
+
+/// More heard members than this are a crowd.
+const MAX_LISTED: usize = 32;
 
 /// Why a node reports a member, from the weakest sign to the strongest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,7 +52,9 @@ pub(crate) struct Lines {
     /// `None` on the card of an earlier release.
     pub(crate) life: Option<u64>,
     pub(crate) timeout: Option<Duration>,
+    /// The roster fills this from the `crowd`, if there is one.
     pub(crate) hears: Vec<Tag>,
+    pub(crate) crowd: Option<Crowd>,
     pub(crate) reports: Vec<(Cause, Tag)>,
     pub(crate) vouches: Vec<Tag>,
     pub(crate) lost: Vec<LostMember>,
@@ -55,12 +62,21 @@ pub(crate) struct Lines {
 }
 
 impl Lines {
+    /// Shortens a long line `hears`, given the tags of `all` members.
+    pub(crate) fn shorten(mut self, all: impl Iterator<Item = Tag>) -> Self {
+        if self.hears.len() > MAX_LISTED {
+            self.crowd = Some(Crowd::new(&std::mem::take(&mut self.hears), all));
+        }
+        self
+    }
+
     /// Takes in one line, unless it is unknown or malformed.
     pub(super) fn parse(&mut self, words: &[&str]) {
         match *words {
             ["life", number] => self.life = number.parse().ok(),
             ["timeout", ms] => self.timeout = ms.parse().ok().map(Duration::from_millis),
             ["hears", tags] => self.hears.extend(Tag::parse_all(tags)),
+            ["crowd", filter, except] => self.crowd = Crowd::parse(filter, except),
             ["vouches", tags] => self.vouches.extend(Tag::parse_all(tags)),
             [kind @ ("lost" | "ask"), id, generation, version] => {
                 let last = generation.parse().ok().zip(version.parse().ok());
@@ -86,6 +102,11 @@ impl Lines {
             let _ = writeln!(text, "timeout {}", timeout.as_millis());
         }
         put_tags(text, "hears", self.hears.iter().copied(), max_bytes);
+        if let Some(crowd) = &self.crowd {
+            let _ = write!(text, "crowd {} ", crowd.encode_filter());
+            let room = max_bytes.saturating_sub(text.len() + 1) / TAG_LEN;
+            text.extend(crowd.except.iter().take(room).flat_map(|tag| tag.encode()).chain(['\n']));
+        }
         put_tags(text, "vouches", self.vouches.iter().copied(), max_bytes);
         for (name, cause) in CAUSES {
             let lives = self.reports.iter().filter(|(it, _)| *it == cause).map(|(_, life)| *life);

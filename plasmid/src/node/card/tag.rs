@@ -4,6 +4,7 @@ use plasmid_core::wire::short_id;
 
 /// The characters of a tag. Each has six bits.
 pub(super) const TAG_LEN: usize = 7;
+pub(crate) const TAG_BITS: u32 = 6 * TAG_LEN as u32;
 
 /// A hash of 42 bits, which stands for one generation of a member, or for one life of it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,11 +18,6 @@ impl Tag {
     /// The tag of this member's life with the given number.
     pub(crate) fn in_life(self, life: u64) -> Self {
         Tag::of(&life.to_be_bytes(), self.0)
-    }
-
-    /// The distance from this tag up to `other`, in a ring in which 0 follows the highest tag.
-    pub(crate) const fn distance_to(self, other: Tag) -> u64 {
-        other.0.wrapping_sub(self.0) % (1 << (6 * TAG_LEN))
     }
 
     pub(super) fn encode(self) -> impl Iterator<Item = char> {

@@ -9,13 +9,9 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-/// The mean delay after the first failed attempt. It doubles with each failure, up to
-/// `MAX_BACKOFF`.
-const FIRST_BACKOFF: Duration = Duration::from_secs(1);
-const MAX_BACKOFF: Duration = Duration::from_secs(30);
-
-/// The longest delay between two attempts at a seed, while the node seeks its cluster.
-const MAX_SEED_BACKOFF: Duration = Duration::from_secs(2);
+use crate::node::engine::attempts::{
+    Attempts, FIRST_BACKOFF, FULL_BACKOFFS, MAX_BACKOFF, MAX_SEED_BACKOFF, Outcome,
+};
 
 /// A local port whose program stays silent this many times has no node behind it.
 const MAX_SILENT_ATTEMPTS: u32 = 2;
@@ -69,43 +65,6 @@ pub(crate) struct AddressBook {
     attempts: BTreeMap<SocketAddr, Attempts>,
 }
 
-/// The result of an attempt to reach a node.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Outcome {
-    Answered,
-    /// Nothing listens at the address.
-    Refused,
-    /// Some program has closed the connection without an answer.
-    Rejected,
-    /// No answer has arrived in time, or the attempt could not be made.
-    Silent,
-}
-
-/// The history of connection attempts to one address.
-#[derive(Clone, Debug, Default)]
-struct Attempts {
-    /// The id of the member that last answered at the address, or is expected to.
-    member: Option<Vec<u8>>,
-    last_at: Duration,
-    /// The result of the last attempt that has ended.
-    outcome: Option<Outcome>,
-    /// The number of consecutive failed attempts.
-    failures: u32,
-    /// Whether the address leads back to this node.
-    is_own: bool,
-}
-
-impl Attempts {
-    fn is_due(&self, first_backoff: Duration, now: Duration) -> bool {
-        !self.is_own && self.due_at(first_backoff, MAX_BACKOFF) <= now
-    }
-
-    fn due_at(&self, first_backoff: Duration, max_backoff: Duration) -> Duration {
-        let backoff = first_backoff * (1 << self.failures.saturating_sub(1).min(5));
-        if self.failures == 0 { Duration::ZERO } else { self.last_at + backoff.min(max_backoff) }
-    }
-}
-
 impl AddressBook {
     pub(crate) fn new(rng: &mut Rng) -> Self {
         let first_backoff = FIRST_BACKOFF.mul_f64(0.75 + rng.f64() / 2.0);
@@ -118,10 +77,6 @@ impl AddressBook {
 
     pub(crate) fn member(&self, id: &[u8]) -> Option<&Contact> {
         self.members.get(*self.indices.get(id)?)
-    }
-
-    pub(crate) const fn up(&self) -> usize {
-        self.up
     }
 
     pub(crate) const fn has_failed(&self) -> bool {
@@ -145,6 +100,7 @@ impl AddressBook {
             for address in &member.addresses {
                 if let Some(attempts) = self.attempts.get_mut(address) {
                     (attempts.failures, attempts.is_own) = (0, false);
+                    attempts.member.take_if(|id| *id != member.id);
                     attempts.outcome.take_if(|outcome| *outcome != Outcome::Answered);
                 }
             }
@@ -321,33 +277,23 @@ impl AddressBook {
         self.attempts.entry(address).or_default().is_own = true;
     }
 
-    /// Records that a member is alive. Returns whether any of its failed addresses should be
-    /// retried now. The backoff still applies, because the member may be unable to accept
-    /// connections.
-    pub(crate) fn on_alive(&mut self, id: &[u8], now: Duration) -> bool {
-        let Some(index) = self.indices.get(id) else { return false };
-        let mut should_retry = false;
-        for address in &self.members[*index].addresses {
-            let attempts = self.attempts.entry(*address).or_default();
-            if attempts.failures > 0 && attempts.is_due(self.first_backoff, now) {
-                (attempts.failures, should_retry) = (0, true);
-            }
-        }
-        should_retry
-    }
-
-    /// Ends the backoff of the live members' addresses that `is_chosen` accepts. It gets the id,
-    /// and whether the member has answered at the address before.
-    pub(crate) fn retry(&mut self, is_chosen: impl Fn(&[u8], bool) -> bool) {
+    /// Ends the backoff of the addresses at which live members have answered before.
+    pub(crate) fn retry(&mut self) {
         for member in self.members.iter().filter(|member| member.standing == Standing::Up) {
             for address in &member.addresses {
                 if let Some(attempts) = self.attempts.get_mut(address)
-                    && is_chosen(&member.id, attempts.member.as_ref() == Some(&member.id))
+                    && attempts.member.as_ref() == Some(&member.id)
                 {
-                    attempts.failures = 0;
+                    attempts.failures = u32::from(attempts.is_full());
                 }
             }
         }
+    }
+
+    /// Whether the listener at `address` has just sent this node away.
+    pub(crate) fn is_full(&self, address: SocketAddr, now: Duration) -> bool {
+        let full = self.attempts(&address).filter(|it| it.is_full());
+        full.is_some_and(|attempts| !attempts.is_due(self.first_backoff, now))
     }
 
     /// Returns all addresses that are not in backoff, in this order: seeds, live members, failed
@@ -372,28 +318,23 @@ impl AddressBook {
         })
     }
 
-    /// Returns the first address of a member at which the last attempt, if any, did not fail.
-    pub(crate) fn healthy_address<'a>(&self, member: &'a Contact) -> Option<&'a SocketAddr> {
-        member.addresses.iter().find(|at| {
-            self.attempts(at).is_none_or(|attempts| attempts.failures == 0 && !attempts.is_own)
-        })
-    }
-
-    /// Returns the address of the least recently tried member. Skips members that `is_free`
-    /// rejects, and addresses whose last attempt failed. Over time, this rotates through all
-    /// members.
-    pub(crate) fn next_healthy(
+    /// Returns the best address of a member that is due for a call.
+    pub(crate) fn due_address(
         &self,
-        is_free: impl Fn(&Contact) -> bool,
-        rng: &mut Rng,
+        member: &Contact,
+        has_peers: bool,
+        now: Duration,
     ) -> Option<SocketAddr> {
-        let all = self.members.iter().filter(|it| it.standing == Standing::Up && is_free(it));
-        let all = all.filter_map(|member| self.healthy_address(member));
-        let tried_at = |at: &SocketAddr| self.attempts(at).map(|attempts| attempts.last_at);
-        let mut all: Vec<&SocketAddr> = all.collect();
-        let longest_ago = all.iter().map(|at| tried_at(at)).min()?;
-        all.retain(|at| tried_at(at) == longest_ago);
-        rng.choice(all).copied()
+        let due_at = |one: &Attempts| match &one.member {
+            _ if one.is_own => Duration::MAX,
+            _ if one.is_full() && has_peers => one.last_at + self.first_backoff * FULL_BACKOFFS.1,
+            Some(id) if *id == member.id => one.due_at(self.first_backoff, MAX_SEED_BACKOFF),
+            Some(_) => one.last_at + MAX_BACKOFF,
+            None => one.due_at(self.first_backoff, MAX_BACKOFF),
+        };
+        let all = member.addresses.iter().copied();
+        let due = all.filter(|at| self.attempts(at).is_none_or(|one| due_at(one) <= now));
+        due.min_by_key(|at| self.failures(*at))
     }
 
     /// Returns an address of a failed member, or `None` to leave the attempt to other nodes. Recent
@@ -415,7 +356,8 @@ impl AddressBook {
     ) -> Option<SocketAddr> {
         let all = self.members.iter().filter(|it| it.standing == Standing::Up && is_free(it));
         let all = all.filter(|member| self.viable_addresses(member).is_empty());
-        let lost = self.least_recently_tried(all.flat_map(|member| &member.addresses));
+        let has_room = |at: &&_| self.attempts(at).is_none_or(|it| !it.is_full());
+        let lost = self.least_recently_tried(all.flat_map(|it| &it.addresses).filter(has_room));
         let former = self.least_recently_tried(&self.former);
         if rng.bool() { lost.or(former) } else { former.or(lost) }
     }

@@ -20,7 +20,7 @@ impl Engine {
             return;
         }
         if is_sweep {
-            self.peers.book.retry(|_, has_answered| has_answered);
+            self.peers.book.retry();
             self.peers.reconsider();
         }
         let is_overdue = |link: &Link| link.is_overdue(now.uptime);
@@ -62,9 +62,9 @@ impl Engine {
     fn check_by_ping(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get(&id) else { return };
         let Some(peer) = link.push_peer else { return self.hurry_round(id) };
-        let route = self.routes.links.get(&peer).and_then(|route| self.links.get(route));
+        let route = self.carriers.get(&peer).and_then(|route| self.links.get(route));
         let is_open = |route: &Link| route.is_overdue(now.uptime);
-        if self.routes.links.get(&peer) == Some(&id) || route.is_none_or(is_open) {
+        if self.carriers.get(&peer) == Some(&id) || route.is_none_or(is_open) {
             self.ping(id, now);
         }
     }

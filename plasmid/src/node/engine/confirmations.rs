@@ -91,7 +91,8 @@ impl Engine {
         // First those that were asked for this goal, and last those that owe an older answer.
         let mut links: Vec<_> = self.confirming_links().collect();
         links.sort_by_key(|(_, link, _)| {
-            (link.asking.ticket() < goal.ticket, link.asking.is_busy())
+            let has_push = link.push_peer.is_some_and(|it| self.layout.routes().is_target(it));
+            (link.asking.ticket() < goal.ticket, link.asking.is_busy(), !has_push)
         });
         let is_open = |peer: &[u8]| {
             goal.concerns(host, peer)
@@ -130,7 +131,7 @@ impl Engine {
     /// The connections on which this node can make a member answer, with that member.
     fn confirming_links(&self) -> impl Iterator<Item = (LinkId, &Link, &[u8])> {
         self.links.iter().filter_map(|(id, link)| {
-            let is_route = |peer| self.routes.links.get(&peer) == Some(id);
+            let is_route = |peer| self.carriers.get(&peer) == Some(id);
             let can_ask = link.push_peer.map_or(link.is_outbound(), is_route);
             let member =
                 link.member().filter(|_| can_ask && link.rounds() > 0 && link.delivery().sends);
@@ -147,7 +148,7 @@ impl Engine {
             let position = self.host.read(|host| Position::of(host, ticket))?;
             let Some(question) = link.asking.ask(wish, position, held) else { return Ok(()) };
             link.pusher().into_iter().for_each(|pusher| pusher.ask(question.clone()));
-            self.routes.asked.extend(link.push_peer.filter(|it| !self.routes.asked.contains(it)));
+            link.push_peer.into_iter().for_each(|peer| self.pushes.on_asked(peer));
         } else if held.ticket < wish.ticket {
             link.asking.on_round_requested();
             if link.is_outbound() {

@@ -88,13 +88,23 @@ impl Engine {
         }
     }
 
-    /// Logs that the node has had to close a connection for a new one.
+    /// Logs that the node has had to send a peer away.
     pub(super) fn report_full(&mut self, now: Now) {
         let text = format!(
-            "too many connections: this node accepts {}, so raise its limit of open files",
+            "too many connections: this node accepts {}, so raise its limit of open files, or \
+             add a node that listens",
             self.max_inbound
         );
         self.note_incident("full", text, now);
+    }
+
+    /// Logs that this node's last peer has sent it away.
+    pub(super) fn report_dismissed(&mut self, address: SocketAddr, now: Now) {
+        let text = format!(
+            "{address} has too many connections: raise its limit of open files, or add a node that \
+             listens"
+        );
+        self.note_incident("dismissed", text, now);
     }
 
     /// Logs the limit that has last made the host skip an update.

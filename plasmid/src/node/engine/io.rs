@@ -122,6 +122,8 @@ pub(crate) enum Event<'a> {
     /// The program has written to the host, or has called `wait_seen`.
     Woken,
     Received(LinkId, &'a [u8]),
+    /// The driver has read from all sockets that were ready.
+    Drained,
     /// The socket has not taken all bytes of the last [`Action::Send`]. The driver keeps the rest.
     Blocked(LinkId),
     /// The socket has taken the rest.

@@ -2,15 +2,17 @@
 
 use std::time::Duration;
 
-use plasmid_core::Pusher;
 use plasmid_core::wire::ShortId;
+use plasmid_core::{Notice, Pusher, Source};
 
 use crate::error::Error;
 use crate::host::Host;
 use crate::node::card::tag::Tag;
 use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
+use crate::node::engine::layout::Peer;
 use crate::node::engine::liveness::times::OVERDUE;
+use crate::node::engine::pace::Pace;
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -50,6 +52,14 @@ impl From<Error> for CloseReason {
     }
 }
 
+/// How much a peer asks this node to relay, compared with before.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Request {
+    Same,
+    Smaller,
+    Larger,
+}
+
 /// The reasons for which a connection sends nothing now.
 #[derive(Debug, Default)]
 pub(super) struct Holds {
@@ -75,7 +85,7 @@ pub(super) struct Link {
     /// The time at which the connection times out unless data arrives.
     pub(super) deadline: Duration,
     pub(super) holds: Holds,
-    /// The time of the ping or the round for which no byte has arrived yet.
+    /// The time of the ping or the round that has no answer yet.
     pub(super) asked_at: Option<Duration>,
     /// Whether the peer has shown on this connection that it receives.
     pub(super) is_proven: bool,
@@ -89,8 +99,14 @@ pub(super) struct Link {
     pub(super) first_byte_at: Option<Duration>,
     /// The number of complete rounds since the peer is known to be settled.
     pub(super) settled_rounds: u8,
-    /// Whether the two hosts have exchanged updates in the current round, other than in its Syn.
-    pub(super) has_differed: bool,
+    /// The time of the last byte.
+    pub(super) received_at: Duration,
+    pub(super) pace: Pace,
+    /// Whether an answer is so late that the layout passes the peer over.
+    pub(super) is_silent: bool,
+    /// Whether the peer is known to send notices, and its latest one.
+    sends_notices: bool,
+    pub(super) notice: Option<Notice>,
     /// The peer's short id, once the connection is ready for pushes.
     pub(super) push_peer: Option<ShortId>,
     /// The peer's direct peers, if it has asked this node to be its relay.
@@ -104,7 +120,7 @@ pub(super) struct Link {
 
 impl Link {
     pub(super) fn new(endpoint: Endpoint, ends: Ends, deadline: Duration) -> Self {
-        let (holds, has_differed, push_peer, client_peers) = Default::default();
+        let (holds, pace, push_peer, client_peers) = Default::default();
         Link {
             endpoint,
             ends,
@@ -118,7 +134,11 @@ impl Link {
             drained_at: Duration::ZERO,
             first_byte_at: None,
             settled_rounds: 0,
-            has_differed,
+            received_at: Duration::ZERO,
+            pace,
+            is_silent: false,
+            sends_notices: false,
+            notice: None,
             push_peer,
             client_peers,
             asking: Asking::default(),
@@ -183,9 +203,12 @@ impl Link {
     }
 
     /// Passes received bytes to the host.
-    pub(super) fn receive(&mut self, bytes: &[u8]) -> Result<(), CloseReason> {
+    pub(super) fn receive(&mut self, bytes: &[u8], now: Duration) -> Result<(), CloseReason> {
         self.unanswered_bytes += bytes.len();
+        let message_bytes = self.pace.message_bytes(now);
+        self.pusher().into_iter().for_each(|pusher| pusher.set_message_bytes(message_bytes));
         self.pass_on(bytes)?;
+        (self.received_at, self.sends_notices) = (now, self.has_receipts());
         let generation = self.delivery().peer_generation;
         if self.tag.is_none_or(|(known, _)| known != generation) {
             self.tag = self.peer().map(|peer| (generation, Tag::of(peer, generation)));
@@ -241,19 +264,19 @@ impl Link {
         self.rounds() > 0 && self.pusher().is_some_and(|pusher| pusher.is_agreed())
     }
 
-    /// Queues a push with the changes of the participants that `wants` accepts. Returns whether
+    /// Queues a push with the changes from the sources that `wants` accepts. Returns whether
     /// changes remain.
-    pub(super) fn push(&mut self, wants: impl Fn(ShortId) -> bool) -> bool {
+    pub(super) fn push(&mut self, wants: impl Fn(Source) -> bool) -> bool {
         let has_changes = |pusher: Option<&mut Pusher>, host: &_| {
             pusher.is_some_and(|pusher| pusher.has_changes(host))
         };
         let has_more = match &mut self.endpoint {
             Endpoint::Initiator(Stream { host, stream, .. }) => host.lock().write(|host| {
-                stream.push_from(host, wants);
+                stream.push_along(host, wants);
                 has_changes(stream.pusher(), host)
             }),
             Endpoint::Responder(Exchange { host, exchange, .. }) => host.lock().write(|host| {
-                exchange.push_from(host, wants);
+                exchange.push_along(host, wants);
                 has_changes(exchange.pusher(), host)
             }),
         };
@@ -305,19 +328,45 @@ impl Link {
         self.is_outbound() && self.pusher().is_some_and(Pusher::take_need_for_round)
     }
 
-    /// Asks the peer to be this node's relay, or with `None` to stop that.
-    pub(super) fn set_relay(&mut self, direct: Option<Vec<ShortId>>) {
-        if let Some(pusher) = self.pusher() {
-            pusher.set_relay(direct);
-        }
+    /// Sets the notice and the request to relay. Returns whether they need a push.
+    pub(super) fn tell(&mut self, notice: Notice, request: Option<Vec<ShortId>>) -> bool {
+        self.pusher().is_some_and(|pusher| {
+            pusher.notify(notice);
+            pusher.set_relay(request);
+            pusher.has_news()
+        })
     }
 
-    /// Updates `client_peers` from the peer's requests. Returns whether it has changed.
-    pub(super) fn update_client(&mut self) -> bool {
+    pub(super) fn for_layout(&self) -> Peer<'_> {
+        let (notice, request) = (self.notice.as_ref(), self.client_peers.as_deref());
+        let Link { is_silent, is_visitor, .. } = *self;
+        Peer { notice, request, is_silent, is_earlier: !self.sends_notices, is_visitor }
+    }
+
+    /// Records an answer. Returns whether this node has waited for one.
+    pub(super) fn take_question(&mut self, now: Duration) -> bool {
+        self.asked_at.take().map(|at| self.pace.on_answer(now.saturating_sub(at))).is_some()
+    }
+
+    /// The time at which the peer falls silent, unless it answers.
+    pub(super) fn silent_at(&self) -> Option<Duration> {
+        let asked_at = self.asked_at.filter(|_| self.push_peer.is_some() && !self.is_silent);
+        asked_at.map(|at| at + self.pace.patience())
+    }
+
+    /// Updates `client_peers` from the peer's requests.
+    pub(super) fn update_client(&mut self) -> Request {
         let before = self.client_peers.take();
         let now = self.pusher().and_then(|pusher| pusher.peer_relay());
-        let has_changed = now != before.as_deref();
-        self.client_peers = if has_changed { now.map(<[_]>::to_vec) } else { before };
-        has_changed
+        let change = match (before.as_deref(), now) {
+            (before, now) if before == now => Request::Same,
+            (Some(before), Some(now)) if before.iter().all(|it| now.contains(it)) => {
+                Request::Smaller
+            }
+            (_, None) => Request::Smaller,
+            _ => Request::Larger,
+        };
+        self.client_peers = if change == Request::Same { before } else { now.map(<[_]>::to_vec) };
+        change
     }
 }

@@ -9,6 +9,7 @@ use plasmid_core::{Mode, Rounds};
 use crate::error::Error;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{CloseReason, Endpoint, Holds, Link};
+use crate::node::engine::pace::MESSAGE_BYTES;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose};
 use crate::wait::delivery::Arrivals;
@@ -27,13 +28,9 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// A first round whose bytes have been arriving for this long is a download of a large state.
 const DOWNLOAD_AFTER: Duration = Duration::from_millis(200);
 
-/// An inbound connection is closed after being idle for this long. In the largest full mesh, each
+/// An inbound connection is closed after being idle for this long. In the largest group, each
 /// connection has a round about every two minutes.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// The maximum number of inbound connections that have not completed a round, and so may come from
-/// strangers.
-const MAX_UNVERIFIED: usize = 64;
 
 impl Engine {
     pub(super) fn connect(&mut self, address: SocketAddr, timeout: Duration, now: Now) {
@@ -63,30 +60,7 @@ impl Engine {
         self.must_plan = true;
     }
 
-    /// Adds an inbound connection. At a limit, first closes the oldest one that has not completed a
-    /// round, or else the oldest of all.
-    pub(super) fn on_accepted(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
-        if self.identity.is_renaming() {
-            self.actions.push_back(Action::Close(id));
-            return Ok(());
-        }
-        let inbound = || self.links.iter().filter(|(_, link)| !link.is_outbound());
-        let unverified = || inbound().filter(|(_, link)| link.rounds() == 0);
-        let is_full = inbound().count() >= self.max_inbound;
-        let needs_room = is_full || unverified().count() >= MAX_UNVERIFIED;
-        if let Some((&oldest, _)) = unverified().chain(inbound()).next().filter(|_| needs_room) {
-            self.remove(oldest);
-        }
-        if is_full {
-            self.report_full(now);
-        }
-        let mut exchange = self.host.exchange(Rounds::Many)?;
-        exchange.enable_push()?;
-        self.add(id, Endpoint::Responder(exchange), ends, now);
-        Ok(())
-    }
-
-    fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
+    pub(super) fn add(&mut self, id: LinkId, endpoint: Endpoint, ends: Ends, now: Now) {
         let mut link = Link::new(endpoint, ends, now.uptime + ROUND_TIMEOUT);
         // An earlier release shows what it has stored only on a connection without pushes.
         link.pusher()
@@ -101,7 +75,7 @@ impl Engine {
         if let Endpoint::Initiator(stream) = &mut link.endpoint {
             stream.gossip();
         }
-        (link.deadline, link.has_differed) = (now.uptime + ROUND_TIMEOUT, false);
+        link.deadline = now.uptime + ROUND_TIMEOUT;
         link.asked_at.get_or_insert(now.uptime);
         self.transmit_round(id, now);
     }
@@ -110,6 +84,7 @@ impl Engine {
         let Some(link) = self.links.get_mut(&id) else { return };
         link.asked_at.get_or_insert(now.uptime);
         link.ping();
+        self.plan_at = self.plan_at.min(link.silent_at().unwrap_or(Duration::MAX).max(now.uptime));
         self.push_on(id, now);
     }
 
@@ -120,7 +95,7 @@ impl Engine {
         let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());
         let is_first = link.peer().is_none();
         let before = self.host.read(|host| Position::of(host, ticket))?;
-        let received = link.receive(bytes);
+        let received = link.receive(bytes, now.uptime);
         let arrivals = link.take_arrivals();
         let held = link.delivery().held_generation.filter(|_| !self.lifecycle.has_met_peer());
         link.is_visitor = link.is_visitor || rounds == 0 && link.has_visitor(&self.host);
@@ -142,13 +117,13 @@ impl Engine {
             if is_first {
                 self.hand_over_doubts(id, now);
             }
+            self.read_requests(id, now);
         }
-        self.update_routes(now)?;
         if arrivals.has_round_news || arrivals.has_push_news {
-            self.push_for_clients();
+            self.pass_on(id, arrivals, now);
             self.check_members(now)?;
         }
-        self.must_plan |= self.peers.on_arrivals(arrivals, now.uptime);
+        self.update_routes(now)?;
         self.must_plan |= !self.lifecycle.is_running();
         self.take_slip(id, before, now)
     }
@@ -161,19 +136,25 @@ impl Engine {
             return;
         }
         link.deadline = link.deadline.max(now.uptime + ROUND_TIMEOUT);
-        let was_asked = link.asked_at.take().is_some();
+        let is_busy = !arrivals.has_message() || link.unanswered_bytes > MIN_SPEED as usize;
+        // Pushes go on where only one direction works, so they answer nothing.
+        let has_replied = link.take_answer() || is_busy;
+        let was_asked =
+            (has_replied || arrivals.has_round_message) && link.take_question(now.uptime);
+        if was_asked && std::mem::take(&mut link.is_silent) {
+            self.layout.choose_soon(now.uptime);
+        }
         self.must_plan |= was_asked;
-        if let Some(peer) = link.member().filter(|_| was_asked && link.rounds() > 0) {
-            self.peers.on_alive(peer, now.uptime);
+        if link.member().is_some() && was_asked && link.rounds() > 0 {
+            self.peers.on_alive(now.uptime);
         }
         let first_byte_at = *link.first_byte_at.get_or_insert(now.uptime);
         // The first messages are small, and get through where the state does not.
         link.is_proven |= rounds > 0 || first_byte_at + PROGRESS_INTERVAL <= now.uptime;
-        let is_busy = !arrivals.has_message() || link.unanswered_bytes > MIN_SPEED as usize;
         // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
         let is_current =
             arrivals.has_round_message && (rounds == 0 || !link.delivery().is_lacking());
-        let is_answer = link.take_answer() || is_current || is_busy;
+        let is_answer = has_replied || is_current;
         match link.tag().filter(|_| link.is_proven) {
             Some(tag) if is_answer => self.liveness.on_heard(tag, now.uptime),
             Some(tag) if arrivals.has_round_message => self.liveness.on_lacking(tag),
@@ -219,10 +200,10 @@ impl Engine {
 
     /// Handles the valid messages on a connection that had completed `rounds` rounds before them.
     fn after_messages(&mut self, id: LinkId, rounds: u64, arrivals: Arrivals, now: Now) {
-        let has_answered = arrivals.has_round_message && self.transmit_round(id, now);
+        if arrivals.has_round_message {
+            self.transmit_round(id, now);
+        }
         let Some(link) = self.links.get_mut(&id) else { return };
-        link.has_differed |= arrivals.has_round_news || has_answered;
-        self.routes.is_outdated |= link.update_client();
         let (is_complete, needs_round) = (link.rounds() > rounds, link.needs_round());
         let is_pinged = link.is_pinged();
         if is_complete {
@@ -234,7 +215,7 @@ impl Engine {
             if !link.is_outbound() {
                 link.deadline = now.uptime + IDLE_TIMEOUT;
             }
-            link.member().into_iter().for_each(|peer| self.peers.on_alive(peer, now.uptime));
+            link.member().into_iter().for_each(|_| self.peers.on_alive(now.uptime));
         }
         if is_complete || needs_round || is_pinged {
             self.push_on(id, now);
@@ -246,20 +227,33 @@ impl Engine {
         link.deadline = if link.is_outbound() { Duration::MAX } else { now.uptime + IDLE_TIMEOUT };
         link.asking.on_round_completed();
         let can_push = link.can_push();
-        // The routes also list the members that have a connection.
-        self.routes.is_outdated |= link.rounds() == 1 || can_push && link.push_peer.is_none();
+        if can_push && link.push_peer.is_none() {
+            let short = |peer| self.host.read(|host| host.view().short_id(peer)).ok();
+            link.push_peer = link.peer().and_then(short);
+            if let Some(peer) = link.push_peer {
+                self.carriers.entry(peer).or_insert(id);
+                link.tell(self.layout.notice_for(peer), self.layout.request_for(peer));
+            }
+            if link.has_receipts() {
+                self.layout.choose_soon(now.uptime)
+            } else {
+                self.layout.choose_now()
+            }
+        }
         // A visitor has no state of its own, and so does not end a node's search or solitude.
         let Some(peer) = link.member() else { return };
+        if (can_push || link.is_outbound()) && !self.peers.linked.contains(peer) {
+            self.peers.linked.insert(peer.to_vec());
+        }
         if link.is_outbound() {
-            let first =
-                self.peers.on_round_completed(id, peer, !link.has_differed, can_push, now.uptime);
+            let first = self.peers.on_round_completed(id, peer, can_push, now.uptime);
             if let Some(address) = first {
                 self.status.problems.seeds.remove(&address.to_string());
                 let is_remote = link.ends.local.ip() != link.ends.remote.ip();
                 self.peers.has_remote_seed |= is_remote && self.peers.book.seeds.contains(&address);
             }
         } else {
-            self.peers.on_alive(peer, now.uptime);
+            self.peers.on_alive(now.uptime);
             // Learn the local address only after a complete round, which proves that members can
             // reach it.
             if self.own_addresses.addresses().is_empty() {
@@ -278,21 +272,24 @@ impl Engine {
         self.must_plan = true;
     }
 
-    /// Sends the next message of a round, and allows time for a slow link to carry it. Returns
-    /// whether there was one.
-    fn transmit_round(&mut self, id: LinkId, now: Now) -> bool {
+    /// Sends the next message of a round, and allows time for a slow link to carry it.
+    fn transmit_round(&mut self, id: LinkId, now: Now) {
         let before = self.stats.bytes_out;
-        let has_sent = self.transmit(id, now);
+        self.transmit(id, now);
         if let Some(link) = self.links.get_mut(&id) {
-            let time = Duration::from_secs(self.stats.bytes_out - before) / MIN_SPEED;
+            let bytes = (self.stats.bytes_out - before) as usize;
+            // Only a fast link gets a longer message.
+            let time = Duration::from_secs(bytes.min(MESSAGE_BYTES) as u64) / MIN_SPEED;
             link.drained_at = now.uptime + time;
+            if bytes > 0 {
+                link.pace.on_turn(bytes, now.uptime);
+            }
         }
-        has_sent
     }
 
-    /// Sends the messages that wait on a connection. Returns whether there were any.
-    pub(super) fn transmit(&mut self, id: LinkId, now: Now) -> bool {
-        let Some(link) = self.links.get_mut(&id) else { return false };
+    /// Sends the messages that wait on a connection.
+    pub(super) fn transmit(&mut self, id: LinkId, now: Now) {
+        let Some(link) = self.links.get_mut(&id) else { return };
         match link.transmit() {
             Ok(bytes) if !bytes.is_empty() => {
                 (link.sent_at, link.unanswered_bytes) = (now.uptime, 0);
@@ -301,12 +298,10 @@ impl Engine {
                     Some(Action::Send(last, earlier)) if *last == id => earlier.extend(bytes),
                     _ => self.actions.push_back(Action::Send(id, bytes)),
                 }
-                return true;
             }
             Err(reason) => self.close(id, reason, now),
             Ok(_) => {}
         }
-        false
     }
 
     pub(super) fn on_blocked(&mut self, id: LinkId) {
@@ -344,8 +339,11 @@ impl Engine {
     pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
         let link = self.links.remove(&id)?;
         self.questions.remove(&id);
-        self.routes.is_outdated |= link.rounds() > 0;
-        let is_other = |other: &Link| other.peer() == link.peer() && other.can_check();
+        if link.push_peer.is_some() {
+            self.layout.choose_now();
+        }
+        let is_other =
+            |other: &Link| other.peer() == link.peer() && other.rounds() > 0 && other.can_check();
         if let Some(peer) = link.member().filter(|_| !self.links.values().any(is_other)) {
             self.peers.linked.remove(peer);
         }

@@ -32,6 +32,7 @@ mod doubts;
 mod hearsay;
 mod heritage;
 pub(super) mod orders;
+mod testimony;
 pub(super) mod times;
 mod trial;
 mod verdicts;
@@ -45,7 +46,7 @@ use fastrand::Rng;
 use plasmid_core::MemberState;
 
 use crate::node::card::tag::Tag;
-use crate::node::card::{Cause, Lines, LostMember};
+use crate::node::card::{Cause, Lines};
 use crate::node::engine::liveness::contacts::{Contacts, Refusal};
 use crate::node::engine::liveness::doubt::Doubt;
 use crate::node::engine::liveness::doubts::Doubts;
@@ -161,6 +162,12 @@ impl Liveness {
             self.watch.check_at(member, now + times::OVERDUE + DELAY);
             self.poll_at = now;
         }
+    }
+
+    /// Records that one end has given up the last connection with a member, and has said so.
+    pub(super) fn on_parted(&mut self, member: Tag, now: Duration) {
+        self.watch.remove(member);
+        self.judge_soon(now);
     }
 
     /// Records that a connection has timed out. If its member is well, the fault may be here.
@@ -293,6 +300,13 @@ impl Liveness {
         if now >= self.awake_at {
             self.watch.choose(&facts, &mut chain, &mut self.orders.pings, now);
         }
+        // The members behind a returning one must not fail while it is on trial.
+        let returning = self.verdicts.iter().filter(|(_, verdict)| verdict.is_on_trial());
+        for tag in
+            returning.filter_map(|(it, _)| roster.get(*it)).flat_map(|it| &it.card.liveness.hears)
+        {
+            chain.extend(*tag, |index| roster.members()[index].is_up());
+        }
         self.answer(roster);
         let facts = doubts::Facts {
             roster,
@@ -392,25 +406,12 @@ impl Liveness {
         std::mem::take(&mut self.orders)
     }
 
-    /// The lines for this node's card. The newest reports come first, because not all may fit.
+    /// The lines for this node's card.
     pub(super) fn lines(&self, roster: &Roster) -> Lines {
         let (life, timeout, hears) = (Some(self.own.0), self.own.1, self.watch.members().collect());
         let mut lines = Lines { life, timeout, hears, ..Lines::default() };
-        let heard = lines.hears.iter().filter_map(|tag| self.doubts.get(*tag));
-        lines.vouches = heard.filter(|doubt| doubt.can_vouch()).map(|doubt| doubt.life).collect();
-        let doubts = self.doubts.iter().map(|(tag, doubt)| (*tag, doubt.report, false));
-        let verdicts = self.verdicts.with_lines().map(|(tag, it)| (*tag, it.report, it.is_listed));
-        for (tag, report, is_listed) in doubts.chain(verdicts) {
-            let Some(member) = roster.get(tag) else { continue };
-            let line =
-                || LostMember { id: member.id.clone(), last: (member.generation, member.version) };
-            lines.reports.extend(report.map(|cause| (cause, member.life)));
-            lines.lost.extend(is_listed.then(line));
-            lines
-                .asked
-                .extend((report.is_some() && member.is_earlier_node() && !is_listed).then(line));
-        }
-        lines
+        testimony::add(&mut lines, &self.doubts, &self.verdicts, roster);
+        lines.shorten(roster.members().iter().map(|member| member.tag))
     }
 
     /// The members to which this node should have a connection, to watch them.
@@ -425,10 +426,6 @@ impl Liveness {
 
     pub(super) fn doubts(&self, member: Tag) -> bool {
         self.doubts.get(member).is_some()
-    }
-
-    pub(super) fn has_doubts(&self) -> bool {
-        self.doubts.iter().next().is_some()
     }
 
     /// The time of a member's verdict.

@@ -37,12 +37,9 @@ impl Engine {
     /// Reads the cards of all members, and judges them.
     pub(super) fn scan_members(&mut self, now: Now) -> Result<(), Error> {
         // Scan under the lock. While a view exists, a write would copy the host's whole map.
-        let Engine { host, roster, .. } = self;
-        let has_news = host.read(|host| roster.scan(host, now.uptime))?;
+        let Engine { host, roster, place, .. } = self;
+        host.read(|host| roster.scan(host, place, now.uptime))?;
         self.judge_members(true, now)?;
-        if has_news {
-            self.peers.on_member_change(self.liveness.has_doubts(), now.uptime);
-        }
         let is_searching = !self.peers.phase.is_settled();
         let up = self.roster.members().iter().filter(|member| is_searching && member.is_up());
         self.lifecycle.search.on_scan(up.map(|it| (it.id.clone(), it.card.phase)).collect());
@@ -60,15 +57,27 @@ impl Engine {
             host.lock().write(|host| changed.for_each(|it| host.mark(&it.id, it.state)))?;
         }
         if is_scanned || !changed.is_empty() {
-            let own = host.read(|host| host.id().to_vec())?;
+            let own = host.read(|host| host.view().short_id(host.id()))?;
             let failed_at = |member: &Member| liveness.failed_at(member.tag);
-            self.routes.is_outdated |= peers.set_members(roster, &own, failed_at);
+            peers.set_members(roster, failed_at);
+            self.layout.set_members(roster, own);
         }
         let kept = roster.members().iter().filter(|member| liveness.watches(member.tag));
         let successors = liveness.successors().iter().filter_map(|tag| roster.get(*tag));
         let id = |member: &Member| member.id.clone();
         peers.set_watched(successors.map(id).collect(), kept.map(id).collect());
+        self.notice_callers();
         ignore_nonfatal(self.publish_card())
+    }
+
+    /// Records it if a member on another machine has called this node.
+    fn notice_callers(&mut self) {
+        let is_remote = |member: &Member| {
+            member.takes_part() && !member.position.is_beside(self.roster.position())
+        };
+        let inbound = self.links.values().filter(|link| !link.is_outbound());
+        let mut callers = inbound.filter_map(|link| self.roster.get(link.tag()?));
+        self.place.is_open = self.place.is_open || callers.any(is_remote);
     }
 
     /// Publishes the card if it has changed, unless that would make a visitor a member.
@@ -76,6 +85,7 @@ impl Engine {
         let (addresses, phase) = (self.own_addresses.addresses(), self.peers.phase);
         let liveness = self.liveness.lines(&self.roster);
         let card = Card { addresses, accepts_pushes: true, phase, liveness, ..Card::default() };
+        let card = Card { place: self.place.clone(), ..card };
         if self.purpose == Purpose::Member && self.own_card.update(&self.host, card)? {
             self.storage.on_own_change();
         }

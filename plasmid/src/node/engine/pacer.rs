@@ -1,7 +1,7 @@
 //! Decides when a node starts rounds.
 //!
-//! A node starts one round per second. It starts extra rounds for changes that pushes have not
-//! delivered, and for peers that accept no pushes. A token bucket limits the rate of these rounds.
+//! A node starts one round per second. It starts extra rounds for pushes that may be
+//! lost, and for peers that accept no pushes. A token bucket limits the rate of these rounds.
 //! Tokens are measured in time: the bucket refills by one second per second.
 //!
 //! In a flood of changes, a round mostly finds those whose pushes are on their way, and sends them
@@ -21,15 +21,6 @@ const ROUND_COST: Duration = Duration::from_millis(20);
 /// The capacity of the token bucket, which allows a burst of 25 rounds.
 const BUCKET_CAPACITY: Duration = Duration::from_millis(500);
 
-/// The part of the token bucket that is reserved for local writes: ten rounds.
-const RESERVE: Duration = Duration::from_millis(200);
-
-/// The mean interval between rounds that forward changes received from peers.
-const FORWARD_INTERVAL: Duration = Duration::from_millis(10);
-
-/// A node stops forwarding changes after this many consecutive rounds found the peer in sync.
-const MAX_IN_SYNC_STREAK: u32 = 5;
-
 /// More changes than this between two periodic rounds are a flood. A sketch can tell about as many
 /// differences apart.
 const FLOOD_CHANGES: u64 = 2_500;
@@ -48,12 +39,6 @@ pub(crate) struct Pacer {
     full_at: Duration,
     /// The time of the next periodic round.
     regular_at: Duration,
-    /// The time of the next round that forwards received changes, if there are any to forward.
-    forward_at: Option<Duration>,
-    /// The number of consecutive rounds in which the peer was already in sync.
-    in_sync_streak: u32,
-    /// Whether only rounds that find their peers in sync can end the forwarding.
-    must_forward: bool,
     /// The host's count of changes: now, and at the last round or ping.
     changes: (u64, u64),
     /// The number of pings since the last round.
@@ -67,39 +52,9 @@ impl Pacer {
         Pacer {
             full_at: Duration::ZERO,
             regular_at: Duration::ZERO,
-            forward_at: None,
-            in_sync_streak: 0,
-            must_forward: false,
             changes: (0, 0),
             pings: 0,
             lendable: 0,
-        }
-    }
-
-    /// Schedules rounds to forward a change that was received from a peer.
-    pub(crate) fn on_remote_change(&mut self, now: Duration, rng: &mut Rng) {
-        self.in_sync_streak = 0;
-        let next = now + FORWARD_INTERVAL.mul_f64(rng.f64());
-        self.forward_at = Some(self.forward_at.map_or(next, |at| at.min(next)));
-    }
-
-    /// Makes the scheduled forwarding ignore [`stop_forwarding`](Pacer::stop_forwarding).
-    pub(crate) const fn keep_forwarding(&mut self) {
-        self.must_forward = true;
-    }
-
-    /// Cancels the rounds that would forward received changes.
-    pub(crate) const fn stop_forwarding(&mut self) {
-        if !self.must_forward {
-            self.forward_at = None;
-        }
-    }
-
-    /// Records a completed round. Stops forwarding once enough peers in a row were already in sync.
-    pub(crate) fn on_round_completed(&mut self, was_in_sync: bool) {
-        self.in_sync_streak = if was_in_sync { self.in_sync_streak + 1 } else { 0 };
-        if self.in_sync_streak >= MAX_IN_SYNC_STREAK {
-            (self.forward_at, self.must_forward) = (None, false);
         }
     }
 
@@ -108,9 +63,9 @@ impl Pacer {
         self.allowed_at() <= now
     }
 
-    /// Whether a periodic round or a forwarding round is due.
+    /// Whether a periodic round is due.
     pub(crate) fn is_due(&self, now: Duration) -> bool {
-        self.due_at() <= now
+        self.regular_at <= now
     }
 
     /// Records the host's current count of changes.
@@ -121,7 +76,7 @@ impl Pacer {
     /// Whether a ping can stand in for the round that is due.
     pub(crate) fn prefers_ping(&self) -> bool {
         let is_flood = self.changes.0 - self.changes.1 > FLOOD_CHANGES;
-        is_flood && self.pings < MAX_PINGS && self.forward_at.is_none()
+        is_flood && self.pings < MAX_PINGS
     }
 
     /// Skips a periodic round in favour of one that starts now. Returns `false` if it cannot.
@@ -142,24 +97,14 @@ impl Pacer {
         }
         // Add jitter, so that nodes that start together do not stay in lockstep.
         self.regular_at = now + IDLE_INTERVAL.mul_f64(0.75 + rng.f64() / 2.0);
-        if let Some(at) = self.forward_at.as_mut().filter(|at| **at <= now) {
-            *at = now + FORWARD_INTERVAL.mul_f64(0.5 + rng.f64());
-        }
     }
 
     /// The time at which the next round should start.
     pub(crate) fn next_at(&self, has_local_writes: bool) -> Duration {
-        if has_local_writes { self.allowed_at().min(self.due_at()) } else { self.due_at() }
+        if has_local_writes { self.allowed_at().min(self.regular_at) } else { self.regular_at }
     }
 
     fn allowed_at(&self) -> Duration {
         (self.full_at + ROUND_COST).saturating_sub(BUCKET_CAPACITY)
-    }
-
-    /// The time of the next periodic or forwarding round. Forwarding waits until it can leave
-    /// `RESERVE` in the token bucket.
-    fn due_at(&self) -> Duration {
-        let forward = self.forward_at.map(|at| at.max(self.allowed_at() + RESERVE));
-        forward.map_or(self.regular_at, |at| at.min(self.regular_at))
     }
 }

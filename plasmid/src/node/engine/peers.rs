@@ -5,6 +5,7 @@
 mod choice;
 pub(crate) mod focus;
 mod members;
+mod needs;
 mod rounds;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,14 +16,16 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::Phase;
-use crate::node::engine::address_book::{AddressBook, Outcome};
+use crate::node::engine::address_book::AddressBook;
+use crate::node::engine::attempts::Outcome;
 use crate::node::engine::io::LinkId;
-use crate::node::engine::overlay::Overlay;
+use crate::node::engine::liveness::times::RECONNECT;
 use crate::node::engine::pacer::Pacer;
 use crate::node::engine::peers::focus::Focus;
+use crate::node::engine::peers::needs::Needs;
 
-/// The number of outbound connections that a node keeps open, unless the overlay needs more.
-pub(crate) const TARGET_CONNECTIONS: usize = 10;
+/// The number of outbound connections at which a node that is alone opens no further ones.
+const MAX_SEARCHING: usize = 10;
 
 /// The maximum number of concurrent connection attempts.
 const MAX_CONNECTING: usize = 64;
@@ -31,9 +34,8 @@ const MAX_CONNECTING: usize = 64;
 /// the program may need.
 const MAX_SCANNING: usize = 8;
 
-/// The mean interval at which one connection is replaced. The topology keeps changing, so no group
-/// of nodes stays isolated.
-const REPLACE_INTERVAL: Duration = Duration::from_secs(10);
+/// A connection is closed when nothing has needed it for this long.
+const LINGER: Duration = Duration::from_secs(3);
 
 /// The mean interval between attempts to reach an evicted member, or one that has never answered.
 const LOST_INTERVAL: Duration = Duration::from_secs(10);
@@ -77,6 +79,7 @@ struct OutboundState {
     /// The peer's id, or `None` until the first round completes.
     peer: Option<Vec<u8>>,
     opened_at: Duration,
+    needed_at: Duration,
     last_round_at: Option<Duration>,
     /// Whether a round is in progress.
     is_busy: bool,
@@ -84,8 +87,7 @@ struct OutboundState {
     needs_round: bool,
     /// Whether a round should start regardless of that limit, because somebody waits for it.
     is_hurried: bool,
-    /// Whether to close the connection after its round, because it is a duplicate or there are too
-    /// many.
+    /// Whether to close the connection after its round, because it is a duplicate or of no use.
     is_surplus: bool,
     /// Whether the peer accepts pushes, and so needs no round for a change.
     can_push: bool,
@@ -107,17 +109,9 @@ pub(crate) struct Peers {
     connecting: BTreeSet<SocketAddr>,
     /// Scheduled connection attempts, each with its earliest time.
     probes: Vec<(Duration, SocketAddr)>,
-    overlay: Overlay,
-    /// The members to which the overlay needs a connection.
-    kept: BTreeSet<Vec<u8>>,
-    /// The members to which a wait for receipts needs one.
-    wanted: BTreeSet<Vec<u8>>,
+    needs: Needs,
     /// The members with which the node has a connection that it can check, whoever opened it.
     pub(super) linked: BTreeSet<Vec<u8>>,
-    /// The members that this node would watch, if it had a connection with them.
-    successors: Vec<Vec<u8>>,
-    /// The members that this node watches, or that watch it.
-    watched: BTreeSet<Vec<u8>>,
     /// The phase of this node.
     pub(super) phase: Phase,
     /// Whether a node on another machine has answered at the address of a seed.
@@ -133,7 +127,6 @@ pub(crate) struct Peers {
     last_contact_at: Option<Duration>,
     /// The next time to consider opening a connection.
     connect_at: Duration,
-    replace_at: Duration,
     try_lost_at: Duration,
     try_failed_at: Duration,
     try_seed_at: Duration,
@@ -147,12 +140,8 @@ impl Peers {
             connections: BTreeMap::new(),
             connecting: BTreeSet::new(),
             probes: Vec::new(),
-            overlay: Overlay::default(),
-            kept: BTreeSet::new(),
-            wanted: BTreeSet::new(),
+            needs: Needs::default(),
             linked: BTreeSet::new(),
-            successors: Vec::new(),
-            watched: BTreeSet::new(),
             phase: Phase::Starting,
             has_remote_seed: false,
             download: None,
@@ -161,7 +150,6 @@ impl Peers {
             synced_at: Duration::ZERO,
             last_contact_at: None,
             connect_at: Duration::ZERO,
-            replace_at: REPLACE_INTERVAL,
             try_lost_at: LOST_INTERVAL,
             try_failed_at: FAILED_INTERVAL,
             try_seed_at: SEED_INTERVAL,
@@ -216,18 +204,14 @@ impl Peers {
         self.connect_at = Duration::ZERO;
     }
 
-    pub(super) const fn overlay(&self) -> &Overlay {
-        &self.overlay
-    }
-
     /// Sets the members to which the pending waits need connections. Returns whether one is new.
     pub(crate) fn set_wanted(&mut self, wanted: BTreeSet<Vec<u8>>) -> bool {
-        let is_new = !wanted.is_subset(&self.wanted);
+        let is_new = !wanted.is_subset(&self.needs.wanted);
         if is_new {
             self.focus = Focus::default();
             self.reconsider();
         }
-        self.wanted = wanted;
+        self.needs.wanted = wanted;
         is_new
     }
 
@@ -238,10 +222,11 @@ impl Peers {
             address,
             peer: None,
             opened_at: now,
+            needed_at: now,
             last_round_at: None,
             is_busy: false,
             needs_round: true,
-            is_hurried: !self.wanted.is_empty(),
+            is_hurried: !self.needs.wanted.is_empty(),
             is_surplus: false,
             can_push: false,
         };
@@ -256,18 +241,16 @@ impl Peers {
         self.reconsider();
     }
 
-    /// Records a completed outbound round. `was_in_sync` means that the hosts differed at most in
-    /// this node's own writes. Returns the peer's address if this was the connection's first round.
+    /// Records a completed outbound round. Returns the peer's address if it was the first one.
     pub(crate) fn on_round_completed(
         &mut self,
         id: LinkId,
         peer: &[u8],
-        was_in_sync: bool,
         can_push: bool,
         now: Duration,
     ) -> Option<SocketAddr> {
-        self.on_alive(peer, now);
-        self.pacer.on_round_completed(was_in_sync);
+        self.on_alive(now);
+        self.focus.on_round_completed();
         let connection = self.connections.get_mut(&id)?;
         (connection.is_busy, connection.can_push) = (false, can_push);
         if connection.peer.is_some() {
@@ -304,21 +287,30 @@ impl Peers {
         self.connections.values().any(|one| one.address == address && one.peer.is_none())
     }
 
-    /// Registers an attempt that the engine makes now. Returns `false` if one is in progress.
+    /// Registers an attempt that the engine makes now. Returns `false` if one is in progress,
+    /// unless its first packet may be lost.
     pub(crate) fn begin_call(&mut self, address: SocketAddr, now: Duration) -> bool {
-        let is_free = !self.awaits_answer(address) && self.connecting.insert(address);
+        let is_free = !self.awaits_answer(address)
+            && !self.book.is_full(address, now)
+            && (self.connecting.insert(address) || self.book.tried_at(address) + RECONNECT <= now);
         if is_free {
             self.book.on_attempt(address, now);
         }
         is_free
     }
 
-    /// Records that `peer` has completed a round, or has sent or answered a ping.
-    pub(crate) fn on_alive(&mut self, peer: &[u8], now: Duration) {
+    /// Records that a member has completed a round, or has sent or answered a ping.
+    pub(crate) const fn on_alive(&mut self, now: Duration) {
         self.last_contact_at = Some(now);
-        if self.book.on_alive(peer, now) {
-            self.reconsider();
+    }
+
+    /// Records that a full listener has closed a connection.
+    pub(crate) fn on_dismissed(&mut self, id: LinkId, is_spare: bool, now: Duration) {
+        if let Some(connection) = self.connections.remove(&id) {
+            self.book.on_attempt(connection.address, now);
+            self.book.on_failed(connection.address, Outcome::Full { is_spare });
         }
+        self.reconsider();
     }
 
     /// Records that an outbound connection was closed, and returns its address. `has_answered` is
@@ -370,10 +362,5 @@ impl Peers {
     pub(crate) fn is_discovery_done(&self) -> bool {
         let is_waiting = self.connections.values().any(|connection| connection.peer.is_none());
         self.connect_at > Duration::ZERO && self.connecting.is_empty() && !is_waiting
-    }
-
-    /// The number of outbound connections that have completed a round.
-    pub(crate) fn count(&self) -> usize {
-        self.connections.values().filter(|connection| connection.peer.is_some()).count()
     }
 }

@@ -1,53 +1,51 @@
-//! Sends the engine's pushes, and keeps their [routes](super::routes) up to date.
+//! Tells the [layout](super::layout) what the connections show, and sends its pushes and pings.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use plasmid_core::wire::{ShortId, cluster_hash, short_id};
+use plasmid_core::Pusher;
+use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
+use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
-use crate::node::engine::overlay::Role;
-use crate::node::engine::routes::Routes;
-use crate::node::engine::{Engine, Purpose};
+use crate::node::engine::link::Request;
+use crate::wait::delivery::Arrivals;
+
+/// A guard pings its relay after this much silence.
+const GUARD_INTERVAL: Duration = Duration::from_millis(300);
+
+/// When a round brings what no push has, the peers that are quiet for this long get a ping.
+const QUIET: Duration = Duration::from_secs(2);
 
 impl Engine {
-    /// Pushes received changes on, if this node is a relay.
-    pub(super) fn push_for_clients(&mut self) {
-        if !self.routes.clients.is_empty() {
-            self.routes.due.clear();
-            self.routes.due.extend(self.routes.links.keys());
-        }
-    }
-
-    /// Builds scheduled pushes until there is an action. A push that was too long for one message
-    /// continues at a later `now`, so that a busy writer cannot keep the driver from other work.
+    /// Builds scheduled pushes until there is an action.
     pub(super) fn push_next(&mut self, now: Now) {
-        if self.routes.backlog.1 < now.uptime {
-            self.routes.due.append(&mut self.routes.backlog.0);
-        }
         while self.actions.is_empty()
-            && let Some(peer) = self.routes.due.pop()
+            && let Some(peer) = self.pushes.pop(now.uptime)
         {
-            if let Some(&id) = self.routes.links.get(&peer) {
+            if let Some(&id) = self.carriers.get(&peer) {
                 self.push_on(id, now);
             }
         }
     }
 
     /// Sends the next push on a connection, unless something holds it. A connection that is not the
-    /// route to its peer skips all changes, and carries only requests.
+    /// carrier for its peer skips all changes, and has only requests.
     pub(super) fn push_on(&mut self, id: LinkId, now: Now) {
         let Some(link) = self.links.get_mut(&id).filter(|link| !link.holds.is_any()) else {
             return;
         };
-        let (Some(peer), routes) = (link.push_peer, &mut self.routes) else { return };
-        let is_route = routes.links.get(&peer) == Some(&id);
-        let has_more = link.push(|origin| is_route && routes.carries(origin, peer));
-        if has_more && is_route {
-            if !routes.backlog.0.contains(&peer) {
-                routes.backlog.0.push(peer);
-            }
-            routes.backlog.1 = now.uptime;
+        let (Some(peer), routes) = (link.push_peer, self.layout.routes()) else { return };
+        let is_carrier = self.carriers.get(&peer) == Some(&id);
+        // A peer must know of a write before it confirms it, and of a departure before it sees the
+        // connection close.
+        let needs_own = link.asking.is_busy() || !self.lifecycle.is_running();
+        let has_more = link.push(|source| {
+            is_carrier && (routes.carries(source, peer) || needs_own && routes.is_own(source))
+        });
+        if has_more && is_carrier && (needs_own || routes.peers().contains(&peer)) {
+            self.pushes.on_truncated(peer, now.uptime);
         }
         if link.take_need_for_round() {
             self.peers.request_round(id);
@@ -56,62 +54,141 @@ impl Engine {
         self.transmit(id, now);
     }
 
-    /// Recomputes the routes if they are outdated, and tells this node's relay what it needs.
+    pub(super) fn push_to_all(&mut self, now: Now) {
+        Vec::from_iter(self.links.keys().copied()).into_iter().for_each(|id| self.push_on(id, now));
+    }
+
+    /// Passes on the changes that a connection has brought.
+    pub(super) fn pass_on(&mut self, id: LinkId, arrivals: Arrivals, now: Now) {
+        let peer = self.links.get(&id).and_then(|link| link.push_peer);
+        if peer.is_none_or(|peer| self.layout.routes().passes_on(peer)) {
+            self.pushes.on_arrival();
+        }
+        self.must_plan |= self.peers.on_change();
+        if arrivals.has_round_news {
+            self.layout.routes().above().into_iter().for_each(|it| _ = self.probe(it, QUIET, now));
+        }
+    }
+
+    /// Takes in a peer's notice, and its request to relay.
+    pub(super) fn read_requests(&mut self, id: LinkId, now: Now) {
+        let Some(link) = self.links.get_mut(&id) else { return };
+        match link.update_client() {
+            Request::Same => {}
+            Request::Smaller => self.layout.choose_soon(now.uptime),
+            Request::Larger => self.layout.choose_now(),
+        }
+        let Some(notice) = link.pusher().and_then(Pusher::take_notice) else { return };
+        if notice.is_full || notice.is_spare {
+            return self.on_parted(id, &notice, now);
+        }
+        let is_warning = notice.is_warning;
+        link.notice = Some(notice);
+        self.layout.choose_soon(now.uptime);
+        if is_warning {
+            self.probe_relay(now);
+        }
+    }
+
+    /// Pings a peer that has been quiet for `time`. Otherwise returns when it will have been.
+    fn probe(&mut self, peer: ShortId, time: Duration, now: Now) -> Option<Duration> {
+        let id = *self.carriers.get(&peer)?;
+        let at = self.links.get(&id).filter(|link| link.asked_at.is_none())?.received_at + time;
+        if now.uptime < at {
+            return Some(at);
+        }
+        self.ping(id, now);
+        None
+    }
+
+    fn probe_relay(&mut self, now: Now) {
+        if let Some(relay) = self.layout.relay() {
+            self.probe(relay, Duration::ZERO, now);
+        }
+    }
+
+    /// Pings the guarded relays. Returns when the next ping is due, or the next peer falls silent.
+    pub(super) fn guard_relays(&mut self, now: Now) -> Duration {
+        let guarded = self.layout.guarded().clone().into_iter();
+        let next = guarded.filter_map(|peer| self.probe(peer, GUARD_INTERVAL, now)).min();
+        let silences = self.links.values().filter_map(|link| link.silent_at());
+        silences.chain(next).min().unwrap_or(Duration::MAX)
+    }
+
+    /// Finds the peers that have fallen silent. A fault seldom hits only one.
+    pub(super) fn notice_silence(&mut self, now: Now) {
+        let mut is_any = false;
+        for link in self.links.values_mut() {
+            if link.silent_at().is_some_and(|at| at <= now.uptime) {
+                (link.is_silent, is_any) = (true, true);
+            }
+        }
+        if is_any {
+            self.layout.choose_now();
+            self.probe_relay(now);
+        }
+    }
+
+    /// Lets the layout choose again, if that is due, and tells the peers what concerns them.
     pub(super) fn update_routes(&mut self, now: Now) -> Result<(), Error> {
-        if !std::mem::take(&mut self.routes.is_outdated) {
+        if now.uptime < self.layout.next_at() {
             return Ok(());
         }
-        let (cluster, own) = self.host.read(|host| {
-            let cluster = cluster_hash(&host.config().cluster);
-            (cluster, short_id(cluster, host.id()))
-        })?;
-        // The newest connection to a peer is the least likely to lead to a process that is gone.
-        let (mut links, mut outbound, mut clients) =
-            (BTreeMap::new(), BTreeMap::new(), BTreeMap::new());
-        for (id, link) in &mut self.links {
-            if link.push_peer.is_none() && link.can_push() {
-                link.push_peer = link.peer().map(|peer| short_id(cluster, peer));
-            }
-            let Some(peer) = link.push_peer else { continue };
-            links.insert(peer, *id);
-            outbound.extend(link.is_outbound().then_some((peer, *id)));
-            clients.extend(link.client_peers.clone().map(|direct| (peer, direct)));
+        // The peers rely on the old routes for all changes so far.
+        let before = self.routed_links();
+        self.notice_writes(now)?;
+        if self.pushes.take_all() {
+            before.iter().for_each(|id| self.push_on(*id, now));
         }
-        let checkable = self.links.values().filter(|link| link.rounds() > 0 && link.can_check());
-        self.peers.linked = checkable.filter_map(|link| Some(link.member()?.to_vec())).collect();
-        let overlay = self.peers.overlay();
-        let mesh: BTreeSet<ShortId> = overlay.mesh.iter().map(|id| short_id(cluster, id)).collect();
-        let direct: Vec<ShortId> =
-            mesh.iter().copied().filter(|peer| links.contains_key(peer)).collect();
-        let needs_relay = match overlay.role {
-            // Only a relay brings a visitor the writes of other visitors.
-            Role::Equal => direct.len() < mesh.len() || self.purpose != Purpose::Member,
-            Role::Hub => false,
-            Role::Leaf => true,
-        };
-        // A hub that this node could connect to can probably be reached by the others too.
-        let mut hubs = overlay.hubs.iter().filter(|_| needs_relay);
-        let relay = hubs.find_map(|id| outbound.get(&short_id(cluster, id)).copied());
+        let mut rounds = self.choose_carriers();
 
+        let peers = self.carriers.iter().map(|(peer, id)| (*peer, self.links[id].for_layout()));
+        let peers = BTreeMap::from_iter(peers);
+        rounds.extend(self.layout.choose(&peers, now.uptime));
+        let routes = self.layout.routes();
+        self.peers.set_layout(self.layout.wishes(&peers), routes.peers(), &self.roster);
+        let last_stops = routes.above().into_iter().filter(|peer| !routes.passes_on(*peer));
+        self.host.lock().write(|host| host.relay_all_but(last_stops.collect()))?;
+
+        let (routed, mut due) = (self.routed_links(), Vec::new());
         for (id, link) in &mut self.links {
-            let (Some(peer), before) = (link.push_peer, &self.routes) else { continue };
-            // The last pushes on a closed route may be lost, and a new relay may have missed some.
-            let is_closed = before.links.get(&peer).is_some_and(|route| route > id);
-            let takes_over = is_closed && links.get(&peer) == Some(id);
-            let is_relay = relay == Some(*id);
-            link.set_relay(is_relay.then(|| direct.clone()));
-            if takes_over || is_relay && before.relay != relay {
+            let Some(peer) = link.push_peer else { continue };
+            let is_told = link.tell(self.layout.notice_for(peer), self.layout.request_for(peer));
+            let needs_round = rounds.contains(&peer) && self.carriers.get(&peer) == Some(id);
+            if needs_round {
                 link.ask_for_round();
             }
+            let is_new = routed.contains(id) && !before.contains(id);
+            if is_new && link.notice.is_some() && !link.asking.is_busy() {
+                // Another route, or the round, brings the peer all earlier changes.
+                self.host.read(|host| link.pusher().into_iter().for_each(|it| it.skip(host)))?;
+            }
+            due.extend((is_told || needs_round || is_new).then_some(*id));
         }
-        let is_relaying = !clients.is_empty();
-        self.host.lock().write(|host| host.set_relaying(is_relaying))?;
-        self.routes = Routes { own, links, mesh, clients, relay, ..Routes::default() };
-        self.push_to_all(now);
+        due.into_iter().for_each(|id| self.push_on(id, now));
+        self.must_plan = true;
         Ok(())
     }
 
-    pub(super) fn push_to_all(&mut self, now: Now) {
-        Vec::from_iter(self.links.keys().copied()).into_iter().for_each(|id| self.push_on(id, now));
+    fn routed_links(&self) -> BTreeSet<LinkId> {
+        self.layout
+            .routes()
+            .peers()
+            .iter()
+            .filter_map(|it| self.carriers.get(it))
+            .copied()
+            .collect()
+    }
+
+    /// Chooses the connection that carries the pushes to each peer. The newest is the least likely
+    /// to lead to a process that is gone. Returns the peers whose last pushes may be lost.
+    fn choose_carriers(&mut self) -> Vec<ShortId> {
+        let before = std::mem::take(&mut self.carriers);
+        let mut links = Vec::from_iter(&self.links);
+        links.sort_by_key(|(_, link)| (!link.is_silent, link.notice.is_some()));
+        self.carriers = links.iter().filter_map(|(id, it)| Some((it.push_peer?, **id))).collect();
+        let is_broken = |id: &LinkId| self.links.get(id).is_none_or(|link| link.is_silent);
+        let replaced = before.iter().filter(|(peer, id)| self.carriers.get(peer) != Some(id));
+        replaced.filter(|(_, id)| is_broken(id)).map(|(peer, _)| *peer).collect()
     }
 }

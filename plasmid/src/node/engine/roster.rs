@@ -1,13 +1,16 @@
 //! The present members with their parsed cards, as of the last scan of the host.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Participant, Status};
 
 use crate::node::card::Card;
+use crate::node::card::place::Place;
 use crate::node::card::tag::Tag;
+use crate::node::engine::position::Position;
 
 /// The maximum interval between two scans.
 const SCAN_INTERVAL: Duration = Duration::from_secs(5);
@@ -23,7 +26,11 @@ pub(super) struct Member {
     pub(super) generation: u64,
     /// The version of the member's latest update that this host has.
     pub(super) version: u64,
+    pub(super) short: ShortId,
     pub(super) tag: Tag,
+    pub(super) position: Position,
+    /// Whether another machine has called any node of its machine.
+    pub(super) is_open: bool,
     /// Changes whenever the member answers a report. An earlier release answers with any update.
     pub(super) life: Tag,
     pub(super) card: Card,
@@ -56,7 +63,7 @@ impl Member {
         matches!(self.state, MemberState::Alive | MemberState::Suspect)
     }
 
-    /// Follows the host's copy. Returns whether the card has news that all nodes need soon.
+    /// Follows the host's copy. Returns whether the member has a new place.
     fn update(&mut self, copy: &Participant<'_>, now: Duration) -> bool {
         self.state = copy.member_state();
         self.heard_at = copy.last_heard().map_or(self.heard_at, |age| now.saturating_sub(age));
@@ -70,7 +77,7 @@ impl Member {
             std::mem::replace(&mut self.card, Card::parse(text))
         });
         self.life = self.tag.in_life(self.card.liveness.life.unwrap_or(self.version));
-        before.is_some_and(|before| self.card.adds_to(before))
+        before.is_some_and(|before| self.card.place != before.place)
     }
 }
 
@@ -80,7 +87,12 @@ pub(super) struct Roster {
     /// Sorted by id.
     members: Vec<Member>,
     /// The tags in ascending order, each with the index of its member.
-    ring: Vec<(Tag, usize)>,
+    tags: Vec<(Tag, usize)>,
+    /// Likewise for the short ids and the positions.
+    shorts: Vec<(ShortId, usize)>,
+    ring: Vec<(Position, usize)>,
+    /// This node's position. A visitor has one too.
+    position: Position,
     /// This node's own entry. A visitor has none.
     own: Option<Member>,
     evicted: BTreeSet<Vec<u8>>,
@@ -106,7 +118,16 @@ impl Roster {
     }
 
     pub(super) fn index(&self, tag: Tag) -> Option<usize> {
-        self.ring.binary_search_by_key(&tag, |(tag, _)| *tag).ok().map(|at| self.ring[at].1)
+        self.tags.binary_search_by_key(&tag, |(tag, _)| *tag).ok().map(|at| self.tags[at].1)
+    }
+
+    pub(super) fn with_short(&self, short: ShortId) -> Option<&Member> {
+        let at = self.shorts.binary_search_by_key(&short, |(short, _)| *short).ok()?;
+        Some(&self.members[self.shorts[at].1])
+    }
+
+    pub(super) const fn position(&self) -> Position {
+        self.position
     }
 
     pub(super) fn get(&self, tag: Tag) -> Option<&Member> {
@@ -122,10 +143,9 @@ impl Roster {
         self.members.iter().filter(move |member| member.card.addresses.contains(&address))
     }
 
-    /// All members in the order of their tags, from the one that follows this node.
+    /// All members in the order of their positions, from the one that follows this node.
     pub(super) fn successors(&self) -> impl Iterator<Item = &Member> {
-        let own = self.own().map(|own| own.tag);
-        let start = self.ring.partition_point(|(tag, _)| Some(*tag) < own);
+        let start = self.ring.partition_point(|(position, _)| *position < self.position);
         let (before, after) = self.ring.split_at(start);
         after.iter().chain(before).map(|(_, index)| &self.members[*index])
     }
@@ -169,8 +189,8 @@ impl Roster {
         self.scanned == member_changes
     }
 
-    /// Reads the members from the host. Returns whether there is news that all nodes need soon.
-    pub(super) fn scan(&mut self, host: &Host, now: Duration) -> bool {
+    /// Reads the members from the host. `place` is that of this node.
+    pub(super) fn scan(&mut self, host: &Host, place: &Place, now: Duration) {
         let view = host.view();
         self.scanned = host.member_change_count();
         let all = view.participants();
@@ -180,7 +200,7 @@ impl Roster {
             .map(|it| it.id().to_vec())
             .collect();
         let mut before = std::mem::take(&mut self.members).into_iter().peekable();
-        let (mut own, mut has_new, mut has_news) = (self.own.take(), false, false);
+        let (mut own, mut has_new) = (self.own.take(), false);
         for copy in all.iter().filter(|copy| copy.status() == Status::Present) {
             while before.next_if(|member| *member.id < *copy.id()).is_some() {
                 has_new = true;
@@ -190,20 +210,53 @@ impl Roster {
             let known = known.filter(|member| member.generation == generation && member.id == id);
             has_new |= known.is_none();
             let mut member = known.unwrap_or_else(|| {
-                let (tag, id) = (Tag::of(id, generation), id.to_vec());
-                Member { id, generation, tag, life: tag, heard_at: now, ..Member::default() }
+                let (tag, short, id) = (Tag::of(id, generation), view.short_id(id), id.to_vec());
+                Member { id, generation, short, tag, life: tag, heard_at: now, ..Member::default() }
             });
-            has_news |= member.update(copy, now) && !is_own;
+            has_new |= member.update(copy, now);
             if is_own { self.own = Some(member) } else { self.members.push(member) }
         }
         has_new |= self.ring.len() != self.members.len();
         if has_new {
-            self.ring = self.members.iter().map(|member| member.tag).zip(0..).collect();
-            self.ring.sort_unstable();
+            self.sort(place, Tag::of(view.id(), view.generation()));
+        }
+        let tags =
+            || self.tags.iter().map(|(tag, _)| *tag).chain(self.own.as_ref().map(|it| it.tag));
+        for lines in self.members.iter_mut().map(|member| &mut member.card.liveness) {
+            if let Some(crowd) = lines.crowd.as_ref().filter(|_| has_new || lines.hears.is_empty())
+            {
+                lines.hears = tags().filter(|tag| crowd.has(*tag)).collect();
+            }
         }
         let up = self.members.iter().filter(|member| member.is_up()).count();
         self.delay = SCAN_DELAY + SCAN_DELAY_PER_MEMBER * up as u32;
         self.scan_at = now + SCAN_INTERVAL;
-        has_new || has_news
+    }
+
+    fn sort(&mut self, own: &Place, tag: Tag) {
+        // A machine is in one zone. The youngest of its members that names one decides.
+        let all = self.members.iter().chain(&self.own).map(|it| (it.generation, &it.card.place));
+        let mut named = Vec::from_iter(all.chain([(0, own)]).filter(|(_, it)| it.zone.is_some()));
+        named.sort_by_key(|(generation, _)| *generation);
+        let zones = BTreeMap::from_iter(named.iter().map(|(_, it)| (it.machine, it.zone.clone())));
+        let position = |place: &Place, tag| {
+            Position::new(zones.get(&place.machine).and_then(Option::as_deref), place.machine, tag)
+        };
+        self.position = position(own, tag);
+        let places = self.members.iter().chain(&self.own).map(|member| &member.card.place);
+        let open = BTreeSet::from_iter(places.filter(|it| it.is_open).map(|it| it.machine));
+        for member in self.members.iter_mut().chain(&mut self.own) {
+            member.is_open = open.contains(&member.card.place.machine);
+            member.position = position(&member.card.place, member.tag);
+        }
+        self.tags = self.sorted_by(|member| member.tag);
+        self.shorts = self.sorted_by(|member| member.short);
+        self.ring = self.sorted_by(|member| member.position);
+    }
+
+    fn sorted_by<K: Ord>(&self, key: impl Fn(&Member) -> K) -> Vec<(K, usize)> {
+        let mut all = Vec::from_iter(self.members.iter().map(key).zip(0..));
+        all.sort_unstable();
+        all
     }
 }

@@ -114,6 +114,7 @@ impl Engine {
         for link in Vec::from_iter(self.links.keys().copied()) {
             self.close(link, CloseReason::Abandoned, now);
         }
-        (self.routes.is_outdated, self.must_plan) = (true, true);
+        self.roster.scan_now();
+        self.must_plan = true;
     }
 }

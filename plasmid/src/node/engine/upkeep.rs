@@ -112,7 +112,11 @@ impl Engine {
             self.host.tick_at(now.wall)?;
         }
         self.behind = self.peers.time_without_round(now.uptime);
-        self.peers.retry_successors();
+        self.peers.review(now.uptime);
+        self.dismiss_surplus(now);
+        // The program can bring changes in by a transport of its own.
+        self.pushes.on_arrival();
+        self.pushes.on_drained(self.layout.routes().peers());
         self.report_stalled(now);
         if now.uptime.as_secs().is_multiple_of(VERIFY_SECONDS) {
             self.verify_addresses();

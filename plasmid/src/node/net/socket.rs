@@ -9,9 +9,9 @@ use socket2::SockRef;
 
 use crate::node::engine::io::{Ends, KEEP_ALIVE};
 use crate::node::net::close_on_fork::CloseOnFork;
-use crate::sys::net::keep_alive;
+use crate::sys::net::{keep_alive, limit_unsent};
 
-/// The size of the kernel's buffers for each direction, in bytes. Changes in a buffer only grow
+/// The bytes that may wait in the kernel for each direction. Changes in a buffer only grow
 /// old. Those that wait in the host's state are replaced by newer ones, and are sent together.
 const BUFFER_BYTES: usize = 128 << 10;
 
@@ -52,12 +52,15 @@ impl Socket {
     fn set_options(&self) {
         // Disable Nagle's algorithm, which would delay small messages.
         let _ = self.tcp.set_nodelay(true);
-        // No firewall stands between the nodes of one machine.
+        let socket = SockRef::from(&*self.tcp);
+        limit_unsent(&socket, BUFFER_BYTES as u32);
+        // Neither a firewall nor any distance is between the nodes of one machine.
         if ends(&self.tcp).is_ok_and(|ends| ends.local.ip() != ends.remote.ip()) {
-            let _ = SockRef::from(&*self.tcp).set_tcp_keepalive(&keep_alive(KEEP_ALIVE));
+            let _ = socket.set_tcp_keepalive(&keep_alive(KEEP_ALIVE));
+        } else {
+            let _ = socket.set_send_buffer_size(BUFFER_BYTES);
+            let _ = socket.set_recv_buffer_size(BUFFER_BYTES);
         }
-        let _ = SockRef::from(&*self.tcp).set_send_buffer_size(BUFFER_BYTES);
-        let _ = SockRef::from(&*self.tcp).set_recv_buffer_size(BUFFER_BYTES);
     }
 
     pub(super) const fn is_connecting(&self) -> bool {

@@ -61,6 +61,23 @@ impl Cluster {
         cluster
     }
 
+    /// Deals the machines out to `count` zones.
+    pub(super) fn set_zones(&mut self, count: usize) {
+        for node in self.nodes.iter_mut().filter(|_| count > 1) {
+            self.network.machines[node.machine].zone = node.machine % count;
+            node.place.zone = Some(format!("zone-{}", node.machine % count));
+        }
+    }
+
+    /// Lets random ones of `writers` write own and shared keys for `seconds`, `rate` times a second
+    /// in all.
+    pub(super) fn schedule_writes(&mut self, writers: &[usize], rate: u32, seconds: u32) {
+        for n in 0..rate * seconds {
+            let (at, is_shared) = (writers[self.rng.usize(..writers.len())], self.rng.bool());
+            self.schedule_task(SECOND * n / rate, at, Task::Write { is_shared });
+        }
+    }
+
     /// The nodes that have a process.
     pub(super) fn running(&self) -> Vec<usize> {
         (0..self.nodes.len()).filter(|at| self.host(*at).is_some()).collect()

@@ -8,6 +8,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::host::Host;
+use crate::node::card::place::Place;
 use crate::node::engine::Purpose;
 use crate::node::engine::io::{Ends, Job, LinkId};
 use crate::node::options::NodeOptions;
@@ -52,6 +53,7 @@ pub(super) enum Task {
     /// A connection attempt has reached the process with this number at this node.
     Connected(LinkId, Ends, (usize, u64)),
     Refused(LinkId),
+    Drained,
     Unblocked(LinkId),
     LookedUp(Seed),
 }
@@ -59,7 +61,7 @@ pub(super) enum Task {
 /// The observations that tests check.
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    /// Whether programs follow the changes of their nodes. Only they fill the next three fields.
+    /// Whether programs follow the changes of their nodes. Only they fill the other fields.
     pub(super) is_following: bool,
     /// The ids of the members that any node has marked as suspect or failed.
     pub(super) failed: BTreeSet<Vec<u8>>,
@@ -69,6 +71,9 @@ pub(super) struct Record {
     pub(super) latencies: Vec<Duration>,
     /// The number of times that any written value was sent.
     pub(super) copies: usize,
+    /// Likewise for each sender and receiver, and for each sender and value.
+    pub(super) copies_between: BTreeMap<(usize, usize), usize>,
+    pub(super) copies_of: BTreeMap<(usize, Vec<u8>), usize>,
     /// A hash of all bytes that were sent, and of their times.
     pub(super) fingerprint: u64,
 }
@@ -100,6 +105,7 @@ impl<C> World<C> {
             failure_timeout: None,
             max_inbound: 512,
             machine: at / per_machine,
+            place: Place::on(format!("{seed} {}", at / per_machine).as_bytes()),
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(MemoryDisk::default),

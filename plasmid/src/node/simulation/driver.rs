@@ -23,6 +23,9 @@ const MARKER: &[u8] = b"written at ";
 /// The bytes in one packet.
 const PACKET: usize = 1_000;
 
+/// The time in which a driver reads from all sockets that are ready.
+const TURN: Duration = Duration::from_micros(50);
+
 impl Cluster {
     /// Runs the simulation for `time`.
     pub(super) fn advance(&mut self, time: Duration) {
@@ -115,6 +118,10 @@ impl Cluster {
                 process.sockets.remove(&id);
                 self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));
             }
+            Task::Drained => {
+                process.is_draining = false;
+                self.handle(at, Event::Drained);
+            }
             Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
             Task::LookedUp(seed) => {
                 let seeds = self.seed_addresses().into_iter().map(Seed::Address).collect();
@@ -166,6 +173,9 @@ impl Cluster {
             (Segment::Data(bytes), Some(id)) => self.handle(at, Event::Received(id, &bytes)),
             (Segment::Close, Some(id)) => self.handle(at, Event::Closed(id)),
             (_, None) => {}
+        }
+        if !std::mem::replace(&mut self.process(at).is_draining, true) {
+            self.schedule_task(TURN, at, Task::Drained);
         }
         self.perform_actions(at);
     }
@@ -230,8 +240,8 @@ impl Cluster {
         match action {
             Action::Send(id, bytes) => {
                 let bytes = if self.network.drops_pushes { without_pushes(&bytes) } else { bytes };
-                self.observe(&bytes);
                 let Some(&Some(socket)) = self.process(at).sockets.get(&id) else { return };
+                self.observe(at, socket, &bytes);
                 // On a slow link, a long message arrives bit by bit.
                 let parts = bytes.chunks((self.network.bandwidth as usize / 8).max(PACKET));
                 let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
@@ -278,13 +288,16 @@ impl Cluster {
     }
 
     /// Records the bytes that a node sends.
-    fn observe(&mut self, bytes: &[u8]) {
+    fn observe(&mut self, at: usize, socket: Socket, bytes: &[u8]) {
         let mut hasher = DefaultHasher::new();
         (self.record.fingerprint, self.now, bytes.len(), bytes.last_chunk::<4>()).hash(&mut hasher);
         self.record.fingerprint = hasher.finish();
-        if self.record.is_following {
-            self.record.copies +=
-                bytes.windows(MARKER.len()).filter(|part| *part == MARKER).count();
+        let Some(to) = self.receiver(socket).filter(|_| self.record.is_following) else { return };
+        let parts = bytes.windows(MARKER.len() + 8).filter(|part| part[0] == MARKER[0]);
+        for time in parts.filter_map(|part| part.strip_prefix(MARKER)) {
+            self.record.copies += 1;
+            *self.record.copies_between.entry((at, to)).or_default() += 1;
+            *self.record.copies_of.entry((at, time.into())).or_default() += 1;
         }
     }
 
@@ -317,13 +330,15 @@ impl Cluster {
 /// stays, because a peer that never answers is rightly suspected.
 fn without_pushes(mut bytes: &[u8]) -> Vec<u8> {
     const PUSH_TAG: u64 = 26;
+    const NOTICE_TAG: u64 = 40;
     let mut kept = Vec::new();
     while let Some(last) = bytes.iter().position(|byte| *byte < 0x80) {
         let len = bytes[..=last].iter().rfold(0, |len, byte| len << 7 | usize::from(byte & 0x7f));
         let (frame, rest) = bytes.split_at(last + 1 + len);
         let pushes_changes = |message: Message<'_>| {
+            let is_other = |(tag, _): &(u64, _)| ![PUSH_TAG, NOTICE_TAG].contains(tag);
             let is_push = message.skipped.iter().any(|(tag, _)| *tag == PUSH_TAG);
-            is_push && (message.delta.is_some() || message.skipped.len() > 1)
+            is_push && (message.delta.is_some() || message.skipped.iter().any(is_other))
         };
         if !Message::decode(&frame[last + 1..]).is_ok_and(pushes_changes) {
             kept.extend_from_slice(frame);

@@ -6,7 +6,6 @@ use std::time::Duration;
 use fastrand::Rng;
 use plasmid_core::{MemberState, Secret};
 
-use crate::node::card::MAX_HEARD;
 use crate::node::simulation::checks::{SECOND, has_converged};
 use crate::node::simulation::network::Cut;
 use crate::node::simulation::tcp::Cluster;
@@ -46,7 +45,7 @@ impl Fleet {
         let per_machine = [1, 1, 2, 5][rng.usize(..4)].min(size / 2);
         let machines = (size + size / 4 + 4).div_ceil(per_machine);
         let mut cluster = Cluster::switched_off(machines, per_machine, seed);
-        let servers = 1 + rng.usize(..3).min(size / per_machine - 1).max(size / MAX_HEARD);
+        let servers = 1 + rng.usize(..3).min(size / per_machine - 1);
         cluster.network.records = Some((0..servers).collect());
         cluster.network.delay = Duration::from_micros([200, 200, 1_000, 20_000][rng.usize(..4)]);
         let ([nat, deaf], has_timeouts) =
@@ -60,8 +59,11 @@ impl Fleet {
             let seconds = [2, 5, 10, 30][rng.usize(..4)];
             node.failure_timeout = has_timeouts.then(|| Duration::from_secs(seconds));
         }
+        let (zones, preferred) = ([1, 1, 2, 3][rng.usize(..4)], [0, 0, 20][rng.usize(..3)]);
+        cluster.set_zones(zones);
+        cluster.nodes.iter_mut().for_each(|it| it.place.is_preferred = rng.u8(..100) < preferred);
         let story = vec![format!(
-            "SEED={seed}: {size} nodes, {per_machine} on a machine, {servers} servers, \
+            "SEED={seed}: {size} nodes, {per_machine} on a machine, {zones} zones, {servers} servers, \
              {nat} % behind NAT, {deaf} % without a port, a delay of {:?}, \
              mixed timeouts: {has_timeouts}",
             cluster.network.delay
@@ -127,6 +129,22 @@ impl Fleet {
         self.check(self.cluster.problem().filter(|it| !it.contains("Some(Alive), at Some")));
         let time = Duration::from_millis(self.cluster.rng.u64(..8_000));
         self.pass(time);
+        if time > 5 * SECOND {
+            self.expect_pushes();
+        }
+    }
+
+    /// Checks that writes reach all nodes sooner than rounds would bring them.
+    fn expect_pushes(&mut self) {
+        let running = self.cluster.running();
+        for _ in 0..3 {
+            let (writer, key) =
+                (running[self.cluster.rng.usize(..running.len())], self.cluster.now);
+            self.cluster.set_flag(writer, &format!("{key:?}"));
+            self.pass(12 * self.cluster.network.delay + SECOND / 50);
+            let lacks = running.iter().find(|at| !self.cluster.has_flag(**at, &format!("{key:?}")));
+            self.check(lacks.map(|at| format!("no push of {writer} at {key:?} has reached {at}")));
+        }
     }
 
     /// Picks running nodes outside of the first machine: often a few, and sometimes nearly all.

@@ -78,7 +78,11 @@ fn a_thousand_dead_members_change_no_verdict_and_cost_as_much_traffic_as_fifty()
 
 #[test]
 fn each_member_has_its_own_failure_timeout() {
-    let mut cluster = Cluster::switched_off(6, 1, 1);
+    with_seeds(4, check_own_timeouts);
+}
+
+fn check_own_timeouts(seed: u64) {
+    let mut cluster = Cluster::switched_off(6, 1, seed);
     for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
         cluster.nodes[at].failure_timeout = Some(seconds * SECOND);
     }
@@ -89,10 +93,11 @@ fn each_member_has_its_own_failure_timeout() {
     for (at, seconds) in [(3, 2), (4, 10), (5, 600)] {
         cluster.advance(start + seconds * SECOND - SECOND / 100 - cluster.now);
         assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Alive)), "{at}");
-        cluster.advance(4 * SECOND);
+        // The last second is for a member whose watchers are frozen too.
+        cluster.advance(5 * SECOND);
         assert!((0..3).all(|by| cluster.member_state(by, at) == Some(MemberState::Failed)), "{at}");
     }
-    cluster.advance(9 * SECOND);
+    cluster.advance(8 * SECOND);
     assert_eq!(cluster.problem(), None);
     let counts = cluster.mailbox(0).stats().judgements;
     assert_eq!(counts.verdicts, 3);

@@ -28,6 +28,7 @@ pub(super) enum Cut {
 pub(super) struct Machine {
     /// The address that other machines see.
     pub(super) ip: IpAddr,
+    pub(super) zone: usize,
     pub(super) partition: usize,
     /// Whether new inbound connections are blocked. Established ones still work.
     pub(super) has_firewall: bool,
@@ -57,6 +58,8 @@ pub(super) struct Network {
     pub(super) loss: u8,
     /// The one-way latency without faults.
     pub(super) delay: Duration,
+    /// The least one between two zones.
+    pub(super) zone_delay: Duration,
     /// The bytes per second that each direction of a connection carries.
     pub(super) bandwidth: u32,
     /// The time that a DNS lookup takes.
@@ -76,6 +79,7 @@ impl Network {
     pub(super) fn new(count: usize) -> Self {
         let machine = Machine {
             ip: Ipv4Addr::UNSPECIFIED.into(),
+            zone: 0,
             partition: 0,
             has_firewall: false,
             is_behind_nat: false,
@@ -91,6 +95,7 @@ impl Network {
             idle_limit: Duration::MAX,
             loss: 0,
             delay: Duration::from_micros(200),
+            zone_delay: Duration::ZERO,
             bandwidth: BANDWIDTH,
             lookup_time: LOOKUP_TIME,
             records: None,
@@ -141,7 +146,8 @@ impl Network {
     }
 
     pub(super) fn latency(&self, from: usize, to: usize) -> Duration {
-        self.delay + self.machines[from].lag + self.machines[to].lag
+        let [from, to] = [from, to].map(|machine| &self.machines[machine]);
+        self.delay.max(self.zone_delay * u32::from(from.zone != to.zone)) + from.lag + to.lag
     }
 
     /// Whether packets from one machine can reach another.

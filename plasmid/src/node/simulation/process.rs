@@ -10,6 +10,7 @@ use plasmid_core::Config;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::node::card::place::Place;
 use crate::node::engine::io::{Ending, LinkId, Now};
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::storage::Storage;
@@ -30,6 +31,7 @@ pub(super) struct Node {
     pub(super) failure_timeout: Option<Duration>,
     pub(super) max_inbound: usize,
     pub(super) machine: usize,
+    pub(super) place: Place,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
     pub(super) seeds: Vec<Seed>,
@@ -60,6 +62,8 @@ pub(super) struct Process {
     pub(super) paused_until: Duration,
     /// The time for which the engine's next deadline is scheduled.
     pub(super) wakes_at: Duration,
+    /// Whether the end of the driver's turn is scheduled.
+    pub(super) is_draining: bool,
     /// The time of the machine's clock, for the host. The driver sets it before the node runs.
     pub(super) clock: Arc<Mutex<Duration>>,
     pub(super) host: Host,
@@ -105,6 +109,7 @@ impl Node {
         let listens_on = self.port.map(|port| (Ipv4Addr::UNSPECIFIED, port).into());
         let setup = Setup {
             own_addresses: OwnAddresses::new(listens_on, None),
+            place: self.place.clone(),
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),
@@ -125,6 +130,7 @@ impl Node {
             started_at,
             paused_until: Duration::ZERO,
             wakes_at: Duration::MAX,
+            is_draining: false,
             clock,
             host,
             mailbox,

@@ -5,8 +5,8 @@ use std::time::Duration;
 use plasmid_core::MemberState;
 
 use crate::node::engine::io::Event;
-use crate::node::simulation::checks::{SECOND, has_converged, is_deep};
-use crate::node::simulation::cluster::{Happening, SEEDS, Task};
+use crate::node::simulation::checks::{SECOND, has_converged};
+use crate::node::simulation::cluster::{Happening, SEEDS};
 use crate::node::simulation::tcp::Cluster;
 
 const HOP: Duration = Duration::from_millis(1);
@@ -25,10 +25,7 @@ fn new_cluster(count: usize, change: impl FnOnce(&mut Cluster)) -> Cluster {
 /// all. Returns how often each change was sent, divided by the number of nodes that need it.
 fn write(cluster: &mut Cluster, writers: &[usize], rate: u32, seconds: u32) -> f64 {
     cluster.follow();
-    for n in 0..rate * seconds {
-        let (at, is_shared) = (writers[cluster.rng.usize(..writers.len())], cluster.rng.bool());
-        cluster.schedule_task(SECOND * n / rate, at, Task::Write { is_shared });
-    }
+    cluster.schedule_writes(writers, rate, seconds);
     cluster.advance(SECOND * seconds + SECOND / 10);
     cluster.record.copies as f64 / f64::from(rate * seconds) / (cluster.nodes.len() - 1) as f64
 }
@@ -48,7 +45,7 @@ fn check(cluster: &mut Cluster, rate: u32, seconds: u32, hops: u32, copies: f64)
 
 #[test]
 fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
-    for count in [2, 10, 64] {
+    for count in [2, 10, 32] {
         let mut cluster = new_cluster(count, |_| {});
         for (rate, seconds) in [(3, 10), (100, 3), (3000, 1)] {
             check(&mut cluster, rate, seconds, 1, 1.05);
@@ -58,37 +55,26 @@ fn a_small_cluster_delivers_in_one_hop_at_any_rate() {
 
 #[test]
 fn a_large_cluster_delivers_in_three_hops() {
-    for count in [65, 100] {
+    for count in [33, 100] {
         let mut cluster = new_cluster(count, |_| {});
         for (rate, seconds) in [(3, 20), (100, 3), (1000, 1)] {
-            check(&mut cluster, rate, seconds, 3, 1.6);
+            check(&mut cluster, rate, seconds, 3, 1.05);
         }
     }
 }
 
 #[test]
-fn a_thousand_nodes_deliver_in_three_hops() {
-    if !is_deep(1) {
-        return;
-    }
-    let mut cluster = new_cluster(1000, |_| {});
-    for rate in [10, 100] {
-        check(&mut cluster, rate, 3, 3, 1.2);
-    }
-}
-
-#[test]
 fn nodes_that_cannot_be_connected_to_get_pushes_too() {
-    for (count, hops) in [(10, 2), (70, 3)] {
+    for (count, hops) in [(10, 3), (70, 5)] {
         let mut cluster = new_cluster(count, |cluster| {
             cluster.nodes[SEEDS..].iter_mut().step_by(2).for_each(|node| node.port = None);
         });
-        check(&mut cluster, 100, 3, hops, 1.6);
+        check(&mut cluster, 100, 3, hops, 1.05);
     }
     let mut cluster = new_cluster(10, |cluster| {
         cluster.network.machines[SEEDS..].iter_mut().for_each(|one| one.is_behind_nat = true);
     });
-    check(&mut cluster, 100, 3, 2, 1.6);
+    check(&mut cluster, 100, 3, 3, 1.05);
 }
 
 #[test]
@@ -118,36 +104,6 @@ fn a_frozen_node_delays_nobody_in_a_small_cluster() {
     assert_eq!(cluster.record.latencies.len(), 15_000 * 8);
     assert!(cluster.record.failed.iter().all(|id| id == b"node-9"), "{:?}", cluster.record.failed);
     assert!(cluster.run_until(20 * SECOND, has_converged), "{:?}", cluster.problem());
-}
-
-/// The nodes with the lowest generations are hubs.
-fn oldest(cluster: &Cluster) -> usize {
-    let generation = |at| cluster.host(at).map(|host| host.view().expect("a host").generation());
-    (0..cluster.nodes.len()).min_by_key(|at| generation(*at)).expect("some nodes")
-}
-
-#[test]
-fn rounds_stand_in_for_a_frozen_hub_until_it_is_replaced() {
-    let mut cluster = new_cluster(150, |_| {});
-    let hub = oldest(&cluster);
-    let others: Vec<usize> = (0..150).filter(|at| *at != hub).collect();
-    cluster.pause(hub, 100 * SECOND);
-    write(&mut cluster, &others, 20, 20);
-    assert!(cluster.latency(90) <= 3 * HOP + SLACK, "{:?}", cluster.latency(90));
-    assert!(cluster.latency(100) <= 2 * SECOND, "{:?}", cluster.latency(100));
-    write(&mut cluster, &others, 20, 3);
-    assert!(cluster.latency(100) <= 3 * HOP + SLACK, "{:?}", cluster.latency(100));
-}
-
-#[test]
-fn a_hub_that_exits_is_replaced_at_once() {
-    let mut cluster = new_cluster(150, |_| {});
-    let hub = oldest(&cluster);
-    let others: Vec<usize> = (0..150).filter(|at| *at != hub).collect();
-    cluster.exit(hub);
-    cluster.advance(SECOND);
-    write(&mut cluster, &others, 100, 3);
-    assert!(cluster.latency(100) <= 3 * HOP + SLACK, "{:?}", cluster.latency(100));
 }
 
 #[test]

@@ -128,6 +128,11 @@ impl Cluster {
         is_blocked
     }
 
+    /// The node at the other end of a socket.
+    pub(super) fn receiver(&self, socket: Socket) -> Option<usize> {
+        Some(self.connections.get(&socket.0)?[1 - socket.1].at)
+    }
+
     /// Closes a socket. The bytes that it has taken are still delivered.
     pub(super) fn close(&mut self, socket: Socket) {
         if let Some(connection) = self.connections.get_mut(&socket.0) {
@@ -150,7 +155,7 @@ impl Cluster {
     }
 
     /// The connections between different machines, of which one is `machine`.
-    fn crossing(&self, machine: usize) -> Vec<u64> {
+    pub(super) fn crossing(&self, machine: usize) -> Vec<u64> {
         let crosses = |connection: &Connection| {
             let [a, b] = connection.each_ref().map(|side| self.nodes[side.at].machine == machine);
             a != b

@@ -39,6 +39,22 @@ pub(crate) fn host_name() -> String {
     nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned()
 }
 
+/// A text that only the processes with this loopback interface share. On Linux, it names the
+/// running kernel and the network namespace.
+pub(crate) fn machine() -> String {
+    let kernel = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").ok();
+    let network = std::fs::read_link("/proc/thread-self/ns/net").ok();
+    kernel.zip(network).map_or_else(host_name, |(kernel, it)| kernel + &it.to_string_lossy())
+}
+
+/// Limits the bytes that wait in the kernel, but not those that are under way. Other systems cannot
+/// tell these apart, and keep their own limits.
+pub(crate) fn limit_unsent(socket: &Socket, bytes: u32) {
+    #[cfg(any(target_os = "linux", target_os = "android"))]
+    let _ = socket.set_tcp_notsent_lowat(bytes);
+    let _ = (socket, bytes);
+}
+
 /// Lets a restarted node get its port back while its old connections are in `TIME_WAIT`.
 pub(crate) fn allow_rebinding(listener: &Socket) -> io::Result<()> {
     listener.set_reuse_address(true)

@@ -28,6 +28,13 @@ pub(crate) fn host_name() -> String {
     dns_lookup::get_hostname().unwrap_or_default()
 }
 
+pub(crate) fn machine() -> String {
+    host_name()
+}
+
+/// Windows fits its buffer to the bytes that are under way.
+pub(crate) const fn limit_unsent(_: &Socket, _: u32) {}
+
 /// Windows allows this by default. Its `SO_REUSEADDR` would let two nodes listen on one port.
 pub(crate) const fn allow_rebinding(_: &Socket) -> io::Result<()> {
     Ok(())

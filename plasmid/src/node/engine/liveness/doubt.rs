@@ -20,7 +20,7 @@ pub(super) struct Evidence<'a> {
     pub(super) is_covered: bool,
     /// Whether some process has just been killed.
     pub(super) is_killing: bool,
-    /// Whether that process has watched the member, whose connection with it is therefore closed.
+    /// Whether the member can have ended together with all its watchers.
     pub(super) is_orphan: bool,
     /// Whether this node hears nobody, and so cannot wait for a second report.
     pub(super) is_cut_off: bool,
@@ -113,8 +113,10 @@ impl Doubt {
         let is_orphan = evidence.is_orphan && !is_covered && !was_reported && !self.is_heard;
         let signs = [
             own.map(|loss| (loss.cause, loss.at)),
-            reported.filter(|_| !self.is_heard).map(|cause| (cause, now)),
+            // The last words of a dead process can arrive late.
+            reported.filter(|_| !self.is_heard || own.is_some()).map(|cause| (cause, now)),
             (is_suspicious || is_orphan).then_some((Cause::Closed, now)),
+            (is_suspicious && evidence.member.is_open).then_some((Cause::Refused, now)),
         ];
         for (cause, at) in signs.into_iter().flatten() {
             self.closed_at = self.closed_at.or((cause >= Cause::Closed).then_some(at));

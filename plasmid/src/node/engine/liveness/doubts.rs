@@ -1,5 +1,6 @@
 //! Opens and ends the doubts about all members, and shares the checks out among them.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -30,14 +31,23 @@ pub(super) struct Facts<'a> {
 }
 
 impl Facts<'_> {
-    /// The members that a killed process has watched. Nobody else may have seen their end.
-    fn orphans(&self, now: Duration) -> BTreeSet<Tag> {
-        let is_killed = |member: &&Member| {
-            let own = self.contacts.get(member.tag).loss(member.life, now).map(|loss| loss.cause);
-            own.max(self.reports.about(member)) == Some(Cause::Refused)
-        };
-        let members = if self.is_killing { self.roster.members() } else { &[] };
-        members.iter().filter(is_killed).flat_map(|it| &it.card.liveness.hears).copied().collect()
+    /// The machines on which processes can have ended without a witness: those of the members whose
+    /// connections were closed, and of the members that a killed process has watched.
+    fn struck_machines(&self, now: Duration) -> BTreeSet<u128> {
+        let mut machines = BTreeSet::new();
+        for member in self.roster.members().iter().filter(|it| it.is_up() || self.is_killing) {
+            let contact = self.contacts.get(member.tag);
+            let own = contact.loss(member.life, now).map(|loss| loss.cause);
+            let cause = own.max(self.reports.about(member));
+            machines.extend((cause >= Some(Cause::Closed)).then(|| member.position.machine()));
+            let is_refused = member.is_open && contact.refused_at.is_some();
+            if self.is_killing && (cause == Some(Cause::Refused) || is_refused) {
+                let watched =
+                    member.card.liveness.hears.iter().filter_map(|it| self.roster.get(*it));
+                machines.extend(watched.map(|it| it.position.machine()));
+            }
+        }
+        machines
     }
 }
 
@@ -104,7 +114,8 @@ impl Doubts {
         let (mut found, mut due, mut running) = (self.clear(), Vec::new(), 0);
         let members = facts.roster.members().iter().enumerate().filter(|(_, it)| it.is_up());
         let silence = times::SILENCE + Duration::from_secs(members.clone().count() as u64);
-        let (orphans, vouched) = (facts.orphans(now), facts.chain.vouched());
+        let (struck, vouched) =
+            (LazyCell::new(|| facts.struck_machines(now)), facts.chain.vouched());
         for (index, member) in members {
             let is_presumed =
                 !member.takes_part() && now < facts.roster.silent_since(member) + silence;
@@ -122,7 +133,7 @@ impl Doubts {
             let mut doubt = doubt.unwrap_or_else(|| Doubt::new(member.life, self.rng.f64(), now));
             let contact = facts.contacts.get(member.tag);
             let Facts { is_killing, is_cut_off, .. } = *facts;
-            let is_orphan = orphans.contains(&member.tag);
+            let is_orphan = struck.contains(&member.position.machine());
             let evidence = Evidence {
                 member,
                 contact,

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, LostMember};
+use crate::node::engine::position::Position;
 use crate::node::engine::roster::{Member, Roster};
 
 /// The members to which a chain of `hears` lines leads.
@@ -45,20 +46,24 @@ impl<'a> Chain<'a> {
 
 /// Returns those of the members that this node `hears` to which a chain of shorter lines leads too.
 ///
-/// The length of a line is the distance between its two tags. A dropped line always leaves shorter
-/// ones in its place, so all nodes can drop theirs at the same time.
+/// The length of a line is the distance between its two positions. A dropped line always leaves
+/// shorter ones in its place, so all nodes can drop theirs at the same time.
 pub(super) fn bypassed(roster: &Roster, hears: impl Iterator<Item = Tag>) -> Vec<Tag> {
-    let own = roster.own().map(|own| own.tag).unwrap_or_default();
-    let line = |from: Tag, to: Tag| Reverse((from.distance_to(to), from, to));
-    let mut open = BinaryHeap::from_iter(hears.map(|to| line(own, to)));
+    let line = |from: Position, to: Tag| {
+        let index = roster.index(to)?;
+        Some(Reverse((from.distance_to(roster.members()[index].position), from, index)))
+    };
+    let own = roster.position();
+    let mut open = BinaryHeap::from_iter(hears.filter_map(|to| line(own, to)));
     let (mut is_covered, mut bypassed) = (vec![false; roster.members().len()], Vec::new());
-    while let Some(Reverse((_, from, to))) = open.pop() {
-        let Some(index) = roster.index(to) else { continue };
+    while let Some(Reverse((_, from, index))) = open.pop() {
         let member = &roster.members()[index];
         if std::mem::replace(&mut is_covered[index], true) {
-            bypassed.extend((from == own).then_some(to));
+            bypassed.extend((from == own).then_some(member.tag));
         } else if member.is_up() {
-            open.extend(member.card.liveness.hears.iter().map(|next| line(to, *next)));
+            open.extend(
+                member.card.liveness.hears.iter().filter_map(|to| line(member.position, *to)),
+            );
         }
     }
     bypassed

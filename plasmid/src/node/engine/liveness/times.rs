@@ -11,7 +11,7 @@ const fn millis(count: u64) -> Duration {
 }
 
 /// The time for a watched member to connect again, before its watcher reports it.
-pub(super) const RECONNECT: Duration = millis(200);
+pub(crate) const RECONNECT: Duration = millis(200);
 
 /// The time for a member to answer a report that its connection was closed.
 pub(super) const AFTER_CLOSED: Duration = millis(2_000);

@@ -1,9 +1,9 @@
 //! Chooses the members that this node watches, and pings them. Its card lists them as `hears`.
 //!
-//! A node watches the members that follow it in the order of the tags, so the chains form a ring.
-//! It also *adopts* any member with which it has a connection, and which no chain covers. That
-//! closes the gaps that NAT, firewalls and failures leave. It lets an adopted member go when
-//! shorter lines cover it.
+//! A node watches the members that follow it in the order of the positions. So the chains form a
+//! ring, and most pings stay on their machine. It also *adopts* any member with which it has a
+//! connection, and which no chain covers. That closes the gaps that NAT, firewalls and failures
+//! leave. It lets an adopted member go when shorter lines cover it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -81,6 +81,11 @@ impl Watch {
     /// Whether this node watches the member, or the other way round.
     pub(super) fn has(&self, member: Tag) -> bool {
         self.watched.contains_key(&member) || self.watchers.contains_key(&member)
+    }
+
+    pub(super) fn remove(&mut self, member: Tag) {
+        self.watched.remove(&member);
+        self.watchers.remove(&member);
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -185,8 +190,12 @@ impl Watch {
             is_ready && member.is_up() && !(facts.is_reported)(member.tag)
         };
         let count = if roster.own().is_some() { SUCCESSORS } else { 0 };
-        self.successors =
-            roster.successors().filter(is_next).take(count).map(|it| it.tag).collect();
+        let mut next = roster.successors().filter(is_next);
+        let first = next.next();
+        // The ring must not depend on one other machine.
+        let remote = first.map(|it| it.position).filter(|it| !it.is_beside(roster.position()));
+        let second = next.find(|it| !remote.is_some_and(|first| first.is_beside(it.position)));
+        self.successors = first.into_iter().chain(second).take(count).map(|it| it.tag).collect();
 
         self.members().for_each(|tag| chain.extend(tag, is_up));
 

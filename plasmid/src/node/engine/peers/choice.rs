@@ -4,10 +4,10 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::node::engine::address_book::Contact;
-use crate::node::engine::overlay::Role;
+use crate::node::engine::liveness::times::OVERDUE;
 use crate::node::engine::peers::{
-    FAILED_INTERVAL, LOST_INTERVAL, MAX_SCANNING, OutboundState, Peers, REPLACE_INTERVAL,
-    SEED_INTERVAL, Step, TARGET_CONNECTIONS,
+    FAILED_INTERVAL, LINGER, LOST_INTERVAL, MAX_SCANNING, MAX_SEARCHING, OutboundState, Peers,
+    SEED_INTERVAL, Step,
 };
 
 impl Peers {
@@ -23,7 +23,7 @@ impl Peers {
                 self.book.on_attempt(address, now);
             }
             None => {
-                let next = self.replace_at.min(self.try_lost_at).min(self.try_seed_at);
+                let next = self.try_lost_at.min(self.try_seed_at);
                 let next = if self.book.has_failed() { next.min(self.try_failed_at) } else { next };
                 // A node without peers checks often for addresses whose backoff has expired.
                 let next =
@@ -37,16 +37,14 @@ impl Peers {
         address.map(Step::Connect)
     }
 
-    /// Chooses the next address to connect to. Due probes come first, and then the seeds and local
-    /// ports that have not answered. A node that is alone then tries all known addresses. Any other
-    /// node connects to its overlay, fills up its connections, and periodically tries another
-    /// member, a lost member and a seed.
+    /// Chooses the next address to connect to. Due probes come first, and then the local ports
+    /// and seeds that have not answered. A node that is alone then tries all known addresses. Any other
+    /// node calls the members that it needs, and periodically a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
         let is_scanning = !self.phase.is_settled();
         let max_scanning = if self.focus.applies(now) { 1 } else { MAX_SCANNING };
-        self.update_kept();
-        let Peers { book, connections, connecting, kept, .. } = self;
+        let Peers { book, connections, connecting, needs, linked, .. } = self;
         let is_free = |at: &SocketAddr| {
             !connecting.contains(at)
                 && connections.values().all(|connection| connection.address != *at)
@@ -63,13 +61,15 @@ impl Peers {
                 return Some(address);
             }
         }
-        let is_full = connections.len() >= TARGET_CONNECTIONS;
-        let seed = book.seeds_to_try(is_seeking).find(|(seed, at)| *at <= now && is_free(seed));
-        if let Some((seed, _)) = seed {
-            return Some(seed);
-        }
+        let is_full = connections.len() >= MAX_SEARCHING;
         let is_local = |at: &SocketAddr| book.local_ports.contains(at);
         let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < max_scanning;
+        let is_first = is_scanning && max_scanning > 1 && can_scan();
+        let port = is_first.then(|| book.pending_local_ports().find(is_free)).flatten();
+        let seed = || book.seeds_to_try(is_seeking).find(|(seed, at)| *at <= now && is_free(seed));
+        if let Some(address) = port.or_else(|| Some(seed()?.0)) {
+            return Some(address);
+        }
         let next = if is_alone && !is_full {
             book.due_addresses(self.last_contact_at.is_none(), now).find(is_free)
         } else {
@@ -81,20 +81,22 @@ impl Peers {
         if next.is_some() || is_alone {
             return next;
         }
-        let mut missing = kept.iter().filter_map(|id| book.member(id)).filter(|hub| is_new(hub));
-        if let Some(address) = missing.find_map(|hub| book.healthy_address(hub)) {
-            return Some(*address);
-        }
-        if connections.len() + connecting.len() < TARGET_CONNECTIONS
-            && let Some(address) = book.next_healthy(is_new, &mut self.rng)
+        let is_usable = |id: &Vec<u8>| {
+            let is_stuck = |at: &SocketAddr| !is_free(at) && book.tried_at(*at) + OVERDUE <= now;
+            let addresses = book.member(id).map(|it| book.viable_addresses(it));
+            linked.contains(id) || !addresses.unwrap_or_default().iter().all(is_stuck)
+        };
+        let unlinked = needs.calls(is_usable).filter(|id| !linked.contains(*id));
+        let mut missing = unlinked.filter_map(|id| book.member(id)).filter(|it| is_new(it));
+        if let Some(address) =
+            missing.find_map(|member| book.due_address(member, !linked.is_empty(), now))
         {
             return Some(address);
         }
-        if self.replace_at <= now {
-            self.replace_at = now + REPLACE_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            if let Some(address) = book.next_healthy(is_new, &mut self.rng).filter(|_| is_full) {
-                return Some(address);
-            }
+        let unproven = needs.unproven.iter().take_while(|_| connecting.len() < MAX_SCANNING);
+        let mut unproven = unproven.filter_map(|id| book.member(id)).filter(|it| is_new(it));
+        if let Some(address) = unproven.find_map(|it| book.viable_addresses(it).first().copied()) {
+            return Some(address);
         }
         if self.try_failed_at <= now {
             self.try_failed_at = now + FAILED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
@@ -110,47 +112,32 @@ impl Peers {
         }
         if self.try_seed_at <= now {
             self.try_seed_at = now + SEED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            return book.next_seed(is_free);
+            return book.next_seed(|at| is_free(at) && !book.known.contains(at));
         }
         None
     }
 
-    /// Finds the members to which the overlay needs a connection: all hubs, or for a leaf the first
-    /// one that it has not failed to reach. Adds those that a wait needs, and those to watch.
-    fn update_kept(&mut self) {
-        let is_reachable = |id: &&Vec<u8>| {
-            self.book.member(id).is_some_and(|hub| self.book.healthy_address(hub).is_some())
-        };
-        let count = if self.overlay.role == Role::Leaf { 1 } else { usize::MAX };
-        self.kept = self.overlay.hubs.iter().filter(is_reachable).take(count).cloned().collect();
-        let unlinked = self.successors.iter().filter(|id| !self.linked.contains(*id));
-        self.kept.extend(self.wanted.iter().chain(unlinked).cloned());
+    /// Gives up the connections that nothing needs, and looks for addresses that are due again.
+    pub(crate) fn review(&mut self, now: Duration) {
+        let called = Vec::from_iter(self.needs.calls(|id| self.linked.contains(id)));
+        for connection in self.connections.values_mut() {
+            let is_needed = |id: &Vec<u8>| {
+                // Only its own connections reach a host that has no map, or takes no pushes.
+                let is_outside = !connection.can_push || self.book.member(id).is_none();
+                is_outside || self.needs.uses(id) || called.contains(&id)
+            };
+            if !self.phase.is_settled() || connection.peer.as_ref().is_none_or(is_needed) {
+                connection.needed_at = now;
+            }
+            connection.is_surplus |= connection.needed_at + LINGER <= now;
+        }
+        if called.iter().any(|id| !self.linked.contains(*id)) {
+            self.reconsider();
+        }
     }
 
     /// Chooses a surplus connection to close.
     pub(super) fn close(&mut self) -> Option<Step> {
-        // Choose only after all new connections have answered, so that each is equally likely to
-        // stay. Otherwise most nodes would keep the same peers, and some members would get no
-        // connections.
-        let has_all = self.connecting.is_empty()
-            && self.connections.values().all(|connection| connection.peer.is_some());
-        if has_all && self.connections.len() > TARGET_CONNECTIONS {
-            let open = self.connections.values_mut().filter(|connection| !connection.is_surplus);
-            let is_kept = |connection: &&mut OutboundState| {
-                let is_needed = |id: &Vec<u8>| {
-                    self.kept.contains(id)
-                        || self.overlay.is_in_full_mesh(id)
-                        || self.watched.contains(id)
-                        || self.successors.contains(id)
-                };
-                connection.peer.as_ref().is_some_and(is_needed)
-            };
-            let (kept, mut others): (Vec<_>, Vec<_>) = open.partition(is_kept);
-            // Keep at least one other connection, so that rounds reach every member in time.
-            let room = TARGET_CONNECTIONS.saturating_sub(kept.len()).max(1);
-            self.rng.shuffle(&mut others);
-            others.into_iter().skip(room).for_each(|connection| connection.is_surplus = true);
-        }
         let is_over = |connection: &OutboundState| {
             connection.is_surplus && !connection.is_busy && connection.last_round_at.is_some()
         };

@@ -1,9 +1,9 @@
-//! Keeps a new visitor on one connection.
+//! Lets a new node take the state from one peer: the one whose connection opens first.
 //!
-//! Most visitors exit within milliseconds. First rounds with several members would each bring the
-//! whole state, and one relay passes a write on as well as a mesh does. So a visitor tries one
-//! connection after the other, and stays with the one that makes it ready. If it lives longer, it
-//! connects like any node.
+//! First rounds with several members would each bring the whole state. The nodes of this machine
+//! are called first, and a near seed answers before a far one. A member uses its other connections
+//! as soon as one round is complete. Most visitors exit within milliseconds, so a visitor stays on
+//! the connection that makes it ready. If it lives longer, it connects like any node.
 
 use std::time::Duration;
 
@@ -12,26 +12,37 @@ use crate::node::engine::io::LinkId;
 /// The age until which a visitor uses one connection.
 const BRIEF_VISIT: Duration = Duration::from_secs(1);
 
-/// The time that a connection gets to make the visitor ready, before the next one is tried too.
+/// The time that a connection gets before the next one is tried too.
 const HEAD_START: Duration = Duration::from_millis(200);
 
-/// The state of this rule. The default is that of a node that is no visitor.
+/// The state of this rule. The default is that of a node for which it has ended.
 #[derive(Debug, Default)]
 pub(crate) struct Focus {
     /// The uptime at which the rule ends.
     end: Duration,
+    is_visitor: bool,
     /// The chosen connection, and the uptime until which no other one is opened or started.
     chosen: Option<(LinkId, Duration)>,
 }
 
 impl Focus {
     pub(crate) const fn of_visitor() -> Self {
-        Focus { end: BRIEF_VISIT, chosen: None }
+        Focus { end: BRIEF_VISIT, is_visitor: true, chosen: None }
+    }
+
+    pub(crate) const fn of_member() -> Self {
+        Focus { end: Duration::MAX, is_visitor: false, chosen: None }
+    }
+
+    pub(super) fn on_round_completed(&mut self) {
+        if !self.is_visitor {
+            *self = Focus::default();
+        }
     }
 
     /// Whether the node is a new visitor. It then also tries the local ports one at a time.
     pub(super) fn applies(&self, now: Duration) -> bool {
-        now < self.end
+        self.is_visitor && now < self.end
     }
 
     /// Keeps or replaces the chosen connection. `unused` is one that has had no round.
@@ -44,9 +55,11 @@ impl Focus {
     ) {
         let kept = self.chosen.map(|(id, until)| (id, if is_settled { self.end } else { until }));
         let kept = kept.filter(|(id, until)| now < *until && is_open(*id));
-        let can_choose = self.applies(now) && !is_settled;
+        let can_choose = now < self.end && !is_settled;
         let next = || Some((can_choose.then(unused)??, self.end.min(now + HEAD_START)));
         self.chosen = kept.or_else(next);
+        // Silent programs on local ports must not hold a member up one after the other.
+        self.end = self.until().filter(|_| !self.is_visitor).unwrap_or(self.end);
     }
 
     /// The uptime until which no connection is opened.

@@ -1,23 +1,24 @@
-//! Updates the address book and the layout from the roster.
+//! Updates the address book from the roster, and takes in the needs for connections.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use plasmid_core::wire::ShortId;
+
 use crate::node::card::Phase;
 use crate::node::engine::address_book::{Contact, Standing};
-use crate::node::engine::overlay::Overlay;
+use crate::node::engine::layout::Wishes;
 use crate::node::engine::peers::Peers;
 use crate::node::engine::roster::{Member, Roster};
 
 impl Peers {
-    /// Takes in the members and their states. Returns whether the layout has changed.
+    /// Takes in the members and their states.
     pub(in crate::node::engine) fn set_members(
         &mut self,
         roster: &Roster,
-        own: &[u8],
         failed_at: impl Fn(&Member) -> Option<Duration>,
-    ) -> bool {
+    ) {
         self.set_contacts(roster, failed_at);
         // Without this, all nodes of a machine that start together would connect to each other.
         let ports = self.book.local_ports.iter().filter(|_| !self.phase.is_settled());
@@ -25,13 +26,10 @@ impl Peers {
         let up = roster.members().iter().filter(|member| member.is_up());
         let addresses = up.flat_map(|member| &member.card.addresses);
         let known = addresses.filter(|at| searched.contains(at)).copied().collect();
-        let overlay = Overlay::new(roster, own);
-        let has_new_overlay = overlay != self.overlay;
-        if has_new_overlay || known != self.book.known {
-            (self.overlay, self.book.known) = (overlay, known);
+        if known != self.book.known {
+            self.book.known = known;
             self.reconsider();
         }
-        has_new_overlay
     }
 
     fn set_contacts(&mut self, roster: &Roster, failed_at: impl Fn(&Member) -> Option<Duration>) {
@@ -54,27 +52,32 @@ impl Peers {
                 standing: standing(member),
             };
             self.book.set_members(members.iter().map(contact).collect(), roster.evicted());
-            // A change of the members often comes with a change of the network.
-            self.book.retry(|id, _| self.successors.iter().any(|it| it == id));
             self.reconsider();
         }
     }
 
-    /// Calls the members again that this node should watch, and has reached before.
-    pub(crate) fn retry_successors(&mut self) {
-        let lost = Vec::from_iter(self.successors.iter().filter(|id| !self.linked.contains(*id)));
-        if !lost.is_empty() {
-            self.book.retry(|id, has_answered| has_answered && lost.iter().any(|it| *it == id));
-            self.reconsider();
-        }
+    /// Sets the members that the layout asks for, and the peers to which it pushes.
+    pub(in crate::node::engine) fn set_layout(
+        &mut self,
+        wishes: Wishes,
+        routed: &[ShortId],
+        roster: &Roster,
+    ) {
+        let ids = |shorts: &[ShortId]| {
+            Vec::from_iter(shorts.iter().filter_map(|it| Some(roster.with_short(*it)?.id.clone())))
+        };
+        let needs = &mut self.needs;
+        (needs.relays, needs.group) = (ids(&wishes.relays), ids(&wishes.group));
+        (needs.unproven, needs.routed) = (ids(&wishes.unproven), BTreeSet::from_iter(ids(routed)));
+        self.reconsider();
     }
 
     /// Sets the members that this node should watch, and those whose connections must stay open.
     pub(crate) fn set_watched(&mut self, successors: Vec<Vec<u8>>, watched: BTreeSet<Vec<u8>>) {
-        if successors != self.successors {
+        if successors != self.needs.successors {
             self.reconsider();
         }
-        (self.successors, self.watched) = (successors, watched);
+        (self.needs.successors, self.needs.watched) = (successors, watched);
     }
 }
 

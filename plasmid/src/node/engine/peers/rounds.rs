@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use crate::node::engine::io::LinkId;
-use crate::node::engine::peers::{Peers, Step, TARGET_CONNECTIONS};
-use crate::wait::delivery::Arrivals;
+use crate::node::engine::peers::{Peers, Step};
 
 impl Peers {
     /// Chooses the connection for the next round, if one is due.
@@ -31,7 +30,7 @@ impl Peers {
 
     /// Schedules a round on every connection that carries no pushes. Returns whether any of them
     /// had none scheduled.
-    pub(crate) fn on_local_write(&mut self) -> bool {
+    pub(crate) fn on_change(&mut self) -> bool {
         let mut is_new = false;
         for connection in self.connections.values_mut().filter(|connection| !connection.can_push) {
             is_new |= !std::mem::replace(&mut connection.needs_round, true);
@@ -54,31 +53,5 @@ impl Peers {
     pub(crate) fn lend_round(&mut self, id: LinkId) -> bool {
         let is_idle = self.connections.get(&id).is_some_and(|connection| !connection.is_busy);
         is_idle && self.pacer.lend_round() && self.hurry_round(id)
-    }
-
-    /// Schedules rounds that forward received changes, and returns whether it did. A small cluster
-    /// needs none, because the writer is connected to every member.
-    pub(crate) fn on_arrivals(&mut self, arrivals: Arrivals, now: Duration) -> bool {
-        if self.book.up() <= TARGET_CONNECTIONS {
-            return false;
-        }
-        if arrivals.has_stale_push {
-            // A round has only overtaken this push, so the pushes work.
-            self.pacer.stop_forwarding();
-        }
-        if arrivals.has_round_news {
-            // No push has brought this change, so other nodes probably lack it too.
-            self.pacer.on_remote_change(now, &mut self.rng);
-        }
-        arrivals.has_push_news && self.on_local_write() || arrivals.has_round_news
-    }
-
-    /// Schedules rounds that forward a change of the membership, except in a small full mesh
-    /// without doubts. Pushes can miss it: a new member has no relay yet when it sends its card.
-    pub(crate) fn on_member_change(&mut self, has_doubts: bool, now: Duration) {
-        if has_doubts || self.book.up() > TARGET_CONNECTIONS.min(self.linked.len()) {
-            self.pacer.on_remote_change(now, &mut self.rng);
-            self.pacer.keep_forwarding();
-        }
     }
 }

@@ -46,6 +46,7 @@ impl Bed {
         let address = listener.local_addr().expect("a socket");
         let setup = Setup {
             own_addresses: OwnAddresses::new(Some(address), None),
+            place: crate::Place::default(),
             seeds: Vec::new(),
             local_ports: Vec::new(),
             former: Vec::new(),

@@ -1,0 +1,44 @@
+"""Joins the bridges br0 and br1 by a line with a delay. Not every kernel has netem.
+
+Usage: line.py SECONDS. It prints an empty line when it is ready.
+"""
+
+import fcntl
+import os
+import queue
+import struct
+import sys
+import threading
+import time
+
+from machines import shell
+
+TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000
+
+
+def end(number: int) -> int:
+    device = os.open("/dev/net/tun", os.O_RDWR)
+    fcntl.ioctl(device, TUNSETIFF, struct.pack("16sH", b"line%d" % number, IFF_TAP | IFF_NO_PI))
+    shell(f"ip link set line{number} up txqueuelen 20000 master br{number}")
+    return device
+
+
+def carry(source: int, target: int, delay: float) -> None:
+    frames: queue.SimpleQueue[tuple[float, bytes]] = queue.SimpleQueue()
+
+    def take() -> None:
+        while frame := os.read(source, 2048):
+            frames.put((time.monotonic() + delay, frame))
+
+    threading.Thread(target=take).start()
+    while True:
+        due, frame = frames.get()
+        if (left := due - time.monotonic()) > 0:
+            time.sleep(left)
+        os.write(target, frame)
+
+
+ends = end(0), end(1)
+print(flush=True)
+source, target = ends if os.fork() else reversed(ends)
+carry(source, target, float(sys.argv[1]))

@@ -1,0 +1,52 @@
+//! The section in which a node tells a peer where it stands in the layout. The core only carries
+//! it.
+//!
+//! ```text
+//! notice := <flags (Byte)> <ShortId>*
+//! ```
+
+use alloc::vec::Vec;
+
+use crate::wire::message::{Message, Writer, tag};
+use crate::wire::reader::Reader;
+use crate::wire::short::ShortId;
+
+/// What a node tells one peer about the layout. It holds until the next notice.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Notice {
+    /// The sender's relay, the relay of that one, and so on.
+    pub path: Vec<ShortId>,
+    /// Whether the receiver should keep pinging the sender's relay.
+    pub wants_guard: bool,
+    /// Whether the receiver's relay does not answer the sender.
+    pub is_warning: bool,
+    /// Whether the sender closes the connection, because it has too many.
+    pub is_full: bool,
+    /// Whether the sender closes the connection, because it carries no pushes.
+    pub is_spare: bool,
+}
+
+impl Notice {
+    /// The maximum length of a path.
+    pub const MAX_PATH: usize = 32;
+
+    pub(crate) fn put(&self, out: &mut Writer) {
+        let flags = [self.wants_guard, self.is_warning, self.is_full, self.is_spare];
+        out.section(tag::NOTICE, usize::MAX, 1 + 8 * self.path.len(), |out, _| {
+            out.push(flags.into_iter().rfold(0, |byte, is_set| byte << 1 | u8::from(is_set)));
+            out.extend(self.path.iter().take(Self::MAX_PATH).flat_map(|it| it.to_be_bytes()));
+        });
+    }
+
+    /// Reads the section of a push. Ignores unknown flags, and all bytes after the path.
+    pub(crate) fn read(message: &Message<'_>) -> Option<Self> {
+        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::NOTICE)?;
+        let mut reader = Reader::new(body);
+        let flags = reader.byte().ok()?;
+        let [wants_guard, is_warning, is_full, is_spare] =
+            [1, 2, 4, 8].map(|flag| flags & flag > 0);
+        let path = core::iter::from_fn(|| reader.u64().ok()).take(Self::MAX_PATH).collect();
+        Some(Notice { path, wants_guard, is_warning, is_full, is_spare })
+    }
+}

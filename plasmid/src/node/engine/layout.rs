@@ -1,0 +1,258 @@
+//! Decides who pushes to whom. It reads the places and states of the members, and which peers
+//! answer.
+//!
+//! 1. A node's *relay* is the nearest peer with a better [rank](plan). That is the gateway of its
+//!    group, or else the next in line. The relays form a tree, on which [changes travel](routes).
+//! 2. The members of a group that have the same relay push to each other *directly*.
+//! 3. A node that reaches no better member takes any peer whose *path* of relays leads to one.
+//! 4. If two peers stay in different trees, their connection becomes a *bridge*.
+//! 5. One *guard* keeps pinging each relay. If that falls silent, the guard warns its clients,
+//!    which ping it too. A silent peer counts for none of the rules.
+//!
+//! A round follows each change of these routes, and brings what the old ones have not.
+
+mod plan;
+pub(super) mod routes;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use plasmid_core::Notice;
+use plasmid_core::wire::ShortId;
+
+use crate::node::engine::layout::plan::Plan;
+use crate::node::engine::layout::routes::Routes;
+use crate::node::engine::roster::Roster;
+
+/// The number of better members that a node tries to call, before it makes do with its peers.
+const MAX_CANDIDATES: usize = 8;
+
+/// The time in which a change of the tree reaches all paths. Until then, it looks like two trees.
+const SETTLING: Duration = Duration::from_millis(100);
+
+/// The delay after news that is not urgent, so that one choice covers a burst of it.
+const DELAY: Duration = Duration::from_millis(5);
+
+/// What the connection with one peer shows.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Peer<'a> {
+    pub(super) notice: Option<&'a Notice>,
+    /// Its direct peers, if it has asked this node to relay.
+    pub(super) request: Option<&'a [ShortId]>,
+    pub(super) is_silent: bool,
+    /// Whether it is an earlier release, or a host without a node. These send no notice.
+    pub(super) is_earlier: bool,
+    pub(super) is_visitor: bool,
+}
+
+type Peers<'a> = BTreeMap<ShortId, Peer<'a>>;
+
+impl Peer<'_> {
+    /// The peer's path, unless the rules must pass it over.
+    fn path(&self) -> Option<&[ShortId]> {
+        Some(&self.notice.filter(|_| !self.is_silent && !self.is_visitor)?.path)
+    }
+
+    fn relay(&self) -> Option<ShortId> {
+        self.notice?.path.first().copied()
+    }
+}
+
+/// The members with which the layout wants connections.
+#[derive(Debug, Default)]
+pub(super) struct Wishes {
+    /// The first two that can be reached: a relay, and one to stand by.
+    pub(super) relays: Vec<ShortId>,
+    /// The members of the group that this node calls. The others call it.
+    pub(super) group: Vec<ShortId>,
+    /// The peers to call back once, which shows that their machines take calls.
+    pub(super) unproven: Vec<ShortId>,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Layout {
+    plan: Plan,
+    routes: Routes,
+    /// This node's relay, the relay of that one, and so on.
+    path: Vec<ShortId>,
+    bridges: BTreeSet<ShortId>,
+    /// The path across one of them, which continues the other one in notices.
+    beyond: Vec<ShortId>,
+    /// The peer that guards this node's relay, if it has no group for that.
+    guard: Option<ShortId>,
+    /// The relays that this node guards.
+    guarded: BTreeSet<ShortId>,
+    /// The peers whose relays are silent.
+    warned: BTreeSet<ShortId>,
+    /// The times of the next choice, and of the bridges that are missing.
+    choose_at: Option<Duration>,
+    bridge_at: Option<Duration>,
+}
+
+impl Layout {
+    pub(super) fn set_members(&mut self, roster: &Roster, own: ShortId) {
+        if self.plan.update(roster, own) {
+            self.choose_now();
+        }
+    }
+
+    pub(super) const fn choose_now(&mut self) {
+        self.choose_at = Some(Duration::ZERO);
+    }
+
+    /// Records news without which the routes still reach everybody, if there are any.
+    pub(super) fn choose_soon(&mut self, now: Duration) {
+        self.choose_at.get_or_insert(if self.routes.peers.is_empty() { now } else { now + DELAY });
+    }
+
+    /// The time at which [`choose`](Layout::choose) is due.
+    pub(super) fn next_at(&self) -> Duration {
+        self.choose_at.into_iter().chain(self.bridge_at).min().unwrap_or(Duration::MAX)
+    }
+
+    /// Applies the rules. Returns the peers with which a round is due.
+    pub(super) fn choose(&mut self, peers: &Peers<'_>, now: Duration) -> Vec<ShortId> {
+        self.choose_at = None;
+        let (own, relays) = (self.plan.own(), self.possible_relays(peers));
+        let relay = relays.first().copied();
+        let above = relay.and_then(|relay| peers[&relay].path()).unwrap_or_default();
+        // The path of a better peer can lead back here, until that peer has read this one.
+        let above = above.iter().copied().take_while(|member| *member != own);
+        self.path = relay.into_iter().chain(above).collect();
+
+        let mut bridges = self.find_bridges(peers);
+        let must_wait = relay.is_some() && !bridges.is_subset(&self.bridges);
+        self.bridge_at =
+            self.bridge_at.or(Some(now + SETTLING)).filter(|at| must_wait && now < *at);
+        bridges.retain(|peer| self.bridge_at.is_none() || self.bridges.contains(peer));
+        let mut rounds = Vec::from_iter(bridges.difference(&self.bridges).copied());
+        self.bridges = bridges;
+        self.beyond = self.path_over_bridge(peers).unwrap_or_default();
+
+        let routes = self.find_routes(peers);
+        let is_whole = relay == self.routes.relay && self.routes.direct.is_subset(&routes.direct);
+        rounds.extend(relay.filter(|_| !is_whole));
+        self.routes = routes;
+
+        self.guard = relays.get(1).copied().filter(|_| self.plan.group.is_empty());
+        self.guarded = self.find_guarded(peers);
+        let is_silent = |relay| peers.get(&relay).is_some_and(|relay| relay.is_silent);
+        let warned = peers.iter().filter(|(_, peer)| peer.relay().is_some_and(is_silent));
+        self.warned = warned.map(|(short, _)| *short).collect();
+        rounds
+    }
+
+    /// Rules 1 and 3. The best comes first.
+    fn possible_relays(&self, peers: &Peers<'_>) -> Vec<ShortId> {
+        let plan = &self.plan;
+        let order = |(&short, peer): (&ShortId, &Peer<'_>)| {
+            let path =
+                peer.path().filter(|path| plan.has(short) && path.len() < Notice::MAX_PATH)?;
+            let leads_up = !path.contains(&plan.own())
+                && path.iter().any(|member| plan.preference(*member).is_some());
+            let preference = plan.preference(short).or(leads_up.then_some(usize::MAX))?;
+            let is_new = self.routes.relay != Some(short);
+            Some(((preference, path.len(), plan.distance(short), is_new), short))
+        };
+        let all = BTreeSet::from_iter(peers.iter().filter_map(order));
+        all.into_iter().map(|(_, short)| short).collect()
+    }
+
+    /// Rule 4. One bridge to each other tree is enough. All earlier releases count as one tree.
+    fn find_bridges(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
+        let is_root = self.path.is_empty();
+        let is_shared = |member: &ShortId| *member == self.plan.own() || self.path.contains(member);
+        let mut by_root = BTreeMap::new();
+        for (short, peer) in peers {
+            let root = match peer.path() {
+                None if is_root && peer.is_earlier && !peer.is_silent && !peer.is_visitor => None,
+                None => continue,
+                Some(path) if is_shared(short) || path.iter().any(is_shared) => continue,
+                // A root builds one bridge itself. Its peers would each build one.
+                Some([]) if !is_root => continue,
+                Some(path) => Some(path.last().unwrap_or(short)),
+            };
+            let order = (!self.bridges.contains(short), self.plan.distance(*short), *short);
+            by_root.entry(root).and_modify(|best| *best = order.min(*best)).or_insert(order);
+        }
+        by_root.into_values().map(|(.., short)| short).collect()
+    }
+
+    /// Keeps the nodes below this one, and those of the other tree, from building further bridges.
+    /// Only the tree with the higher root does this, or both would give theirs up.
+    fn path_over_bridge(&self, peers: &Peers<'_>) -> Option<Vec<ShortId>> {
+        let paths = self.bridges.iter().filter_map(|it| Some([&[*it], peers[it].path()?].concat()));
+        paths.filter(|path| path.last() < self.path.last()).min_by_key(|path| path.last().copied())
+    }
+
+    /// Rule 2, and the requests of the peers.
+    fn find_routes(&self, peers: &Peers<'_>) -> Routes {
+        let (own, relay) = (self.plan.own(), self.path.first().copied());
+        let has_direct = relay.is_some() && self.plan.allows_direct_pushes();
+        let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_silent && peer.relay() == relay;
+        let group = self.plan.group.iter().copied();
+        let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
+        let clients = peers.iter().filter_map(|(short, peer)| Some((*short, peer.request?.into())));
+        let clients =
+            self.bridges.iter().map(|short| (*short, Vec::new())).chain(clients).collect();
+        let earlier =
+            peers.iter().filter(|(_, it)| it.is_earlier).map(|(short, _)| *short).collect();
+        let routes = Routes { own, relay, direct, clients, earlier, peers: Vec::new() };
+        let used = peers.iter().filter(|(short, it)| it.is_earlier || routes.is_target(**short));
+        let mut peers = Vec::from_iter(used.map(|(short, _)| *short));
+        peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
+        Routes { peers, ..routes }
+    }
+
+    /// Rule 5. In a group, the next in line is the guard, unless the group is the whole cluster.
+    fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
+        let Routes { relay, direct, .. } = &self.routes;
+        let is_next = direct.iter().all(|peer| self.plan.preference(*peer).is_none());
+        let is_guard =
+            is_next && !self.plan.group.is_empty() && self.plan.count() > direct.len() + 1;
+        let asking = peers.values().filter(|it| it.notice.is_some_and(|notice| notice.wants_guard));
+        asking.filter_map(Peer::relay).chain(relay.filter(|_| is_guard)).collect()
+    }
+
+    pub(super) const fn routes(&self) -> &Routes {
+        &self.routes
+    }
+
+    pub(super) const fn relay(&self) -> Option<ShortId> {
+        self.routes.relay
+    }
+
+    /// The peers to ping whenever they have been quiet for a moment.
+    pub(super) const fn guarded(&self) -> &BTreeSet<ShortId> {
+        &self.guarded
+    }
+
+    pub(super) fn notice_for(&self, peer: ShortId) -> Notice {
+        let mut notice = Notice::default();
+        notice.path = [&self.path[..], &self.beyond].concat();
+        notice.wants_guard = self.guard == Some(peer);
+        notice.is_warning = self.warned.contains(&peer);
+        notice
+    }
+
+    /// This node's request to relay, which lists its direct peers.
+    pub(super) fn request_for(&self, peer: ShortId) -> Option<Vec<ShortId>> {
+        if self.routes.relay == Some(peer) {
+            return Some(self.routes.direct.iter().copied().collect());
+        }
+        self.bridges.contains(&peer).then(Vec::new)
+    }
+
+    pub(super) fn wishes(&self, peers: &Peers<'_>) -> Wishes {
+        let plan = &self.plan;
+        let answers = |short: &ShortId| peers.get(short).is_none_or(|peer| !peer.is_silent);
+        let candidates = plan.relays.iter().copied().filter(answers).take(MAX_CANDIDATES);
+        let others = self.possible_relays(peers).into_iter().take(2);
+        let others = others.chain(self.path.iter().copied().filter(answers));
+        Wishes {
+            relays: candidates.chain(others).collect(),
+            group: plan.group.iter().copied().filter(|it| plan.preference(*it).is_some()).collect(),
+            unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
+        }
+    }
+}

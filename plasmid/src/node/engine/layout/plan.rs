@@ -1,0 +1,200 @@
+//! The layout that the cards call for, before any connection has been tried.
+//!
+//! The listeners of a machine form a group, whose *gateway* is the one with the best rank. The
+//! gateways of a zone form the next group, and those of the zones the last one. A group that is
+//! too large is halved until its parts fit, and their gateways form a group in between.
+
+use std::collections::BTreeMap;
+
+use plasmid_core::wire::ShortId;
+
+use crate::node::engine::position::{CLUSTER, MACHINE, Position, ZONE};
+use crate::node::engine::roster::{Member, Roster};
+
+/// The maximum size of a group.
+const MAX_GROUP: usize = 32;
+
+/// From where a member is known to take calls.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+enum Reach {
+    OtherMachines,
+    /// It has an address for other machines, but none has called its machine.
+    Unproven,
+    OwnMachine,
+    #[default]
+    Nowhere,
+}
+
+/// The lowest rank is the best. The oldest wins a tie, so a short-lived process changes nothing.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    is_starting: bool,
+    reach: Reach,
+    is_ordinary: bool,
+    generation: u64,
+    short: ShortId,
+}
+
+/// All that the plan needs to know about a live member.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+struct Seat {
+    rank: Rank,
+    position: Position,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Plan {
+    /// The members in the order of their positions. A visitor has a seat only in its own plan.
+    seats: Vec<Seat>,
+    own: Seat,
+    /// Each other member, and its place in this node's order of relays if it has a better rank.
+    others: BTreeMap<ShortId, (Seat, Option<usize>)>,
+    /// Those of these relays that are worth a call, with the best first.
+    pub(super) relays: Vec<ShortId>,
+    /// The other members of the one group of which this node is a member, but not the gateway.
+    pub(super) group: Vec<ShortId>,
+    has_earlier_node: bool,
+}
+
+impl Plan {
+    /// Follows the roster. Returns whether the plan has changed.
+    pub(super) fn update(&mut self, roster: &Roster, short: ShortId) -> bool {
+        let visitor = Rank { is_starting: true, generation: u64::MAX, short, ..Rank::default() };
+        let visitor = Seat { rank: visitor, position: roster.position() };
+        let seats = seats(roster);
+        let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
+        let has_earlier_node = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
+        if (&seats, own, has_earlier_node) == (&self.seats, self.own, self.has_earlier_node) {
+            return false;
+        }
+        *self = Plan { seats, own, has_earlier_node, ..Plan::default() };
+        self.order_relays();
+        true
+    }
+
+    fn order_relays(&mut self) {
+        let (own, mut spans) = (self.own, Vec::new());
+        let listeners = self.seats.iter().filter(|seat| seat.rank.reach < Reach::Nowhere);
+        let mut machines = self.elect(listeners.copied().collect(), MACHINE, &mut spans);
+        machines.retain(Seat::is_open);
+        let zones = self.elect(machines.clone(), ZONE, &mut spans);
+        self.elect(zones, CLUSTER, &mut spans);
+
+        let mut better = Vec::from_iter(self.seats.iter().filter(|seat| seat.rank < own.rank));
+        better.sort_by_cached_key(|seat| {
+            let span = own.position.span(seat.position);
+            if own.is_open() || span <= MACHINE {
+                return (spans.iter().find(|it| span <= **it).map_or(0, |it| *it), None, seat.rank);
+            }
+            // Nobody can call this node. Such nodes spread evenly over the nearest gateways.
+            let is_worker =
+                machines.binary_search_by_key(&seat.position, |it| it.position).is_err();
+            let distance = own.position.scattered_distance(seat.position);
+            (CLUSTER, Some((!seat.is_open(), span > ZONE, is_worker, distance)), seat.rank)
+        });
+        let others = self.seats.iter().filter(|seat| seat.rank > own.rank).map(|seat| (seat, None));
+        let others = others.chain(better.iter().copied().zip((0..).map(Some)));
+        self.others = others.map(|(seat, place)| (seat.rank.short, (*seat, place))).collect();
+        better.retain(|seat| {
+            seat.is_open()
+                || seat.rank.reach < Reach::Nowhere && seat.position.is_beside(own.position)
+        });
+        self.relays = better.iter().map(|seat| seat.rank.short).collect();
+    }
+
+    /// Groups the `seats` whose positions are within `span` of each other, and returns one gateway
+    /// for each such place. Adds the spans of the groups around this node to `spans`.
+    fn elect(&mut self, seats: Vec<Seat>, span: u32, spans: &mut Vec<u32>) -> Vec<Seat> {
+        let (own, mut groups) = (self.own, Vec::new());
+        let places = seats.chunk_by(|a, b| a.position.span(b.position) <= span);
+        places.for_each(|place| halve(place, span, &mut groups));
+        let mut gateways = Vec::new();
+        for &(group, span) in &groups {
+            let Some(gateway) = group.iter().min_by_key(|seat| seat.rank) else { continue };
+            gateways.push(*gateway);
+            spans.extend((own.position.span(gateway.position) <= span).then_some(span));
+            if *gateway != own && !own.rank.is_starting && group.contains(&own) {
+                let others = group.iter().filter(|seat| **seat != own && !seat.rank.is_starting);
+                self.group = others.map(|seat| seat.rank.short).collect();
+            }
+        }
+        if groups.iter().any(|(_, part)| *part < span) {
+            return self.elect(gateways, span, spans);
+        }
+        spans.push(span);
+        gateways
+    }
+
+    pub(super) const fn own(&self) -> ShortId {
+        self.own.rank.short
+    }
+
+    /// The number of other live members.
+    pub(super) fn count(&self) -> usize {
+        self.others.len()
+    }
+
+    pub(super) fn has(&self, member: ShortId) -> bool {
+        self.others.contains_key(&member)
+    }
+
+    /// The place of a member in the order of relays. `None` unless it has a better rank.
+    pub(super) fn preference(&self, member: ShortId) -> Option<usize> {
+        self.others.get(&member)?.1
+    }
+
+    /// How far away a peer is: [`MACHINE`], [`ZONE`] or [`CLUSTER`].
+    pub(super) fn distance(&self, peer: ShortId) -> u32 {
+        let seat = self.others.get(&peer).map(|(seat, _)| seat);
+        let span = seat.map_or(CLUSTER, |seat| seat.position.span(self.own.position));
+        [MACHINE, ZONE].into_iter().find(|limit| span <= *limit).unwrap_or(CLUSTER)
+    }
+
+    /// Whether a call of this node could show that a member's machine takes calls.
+    pub(super) fn can_prove(&self, member: ShortId) -> bool {
+        let is_unproven = |(seat, _): &(Seat, _)| seat.rank.reach == Reach::Unproven;
+        self.others.get(&member).is_some_and(is_unproven) && self.distance(member) > MACHINE
+    }
+
+    /// An earlier release pushes to many nodes, and each would repeat that for its whole group.
+    pub(super) const fn allows_direct_pushes(&self) -> bool {
+        !self.has_earlier_node
+    }
+}
+
+impl Seat {
+    fn is_open(&self) -> bool {
+        self.rank.reach == Reach::OtherMachines
+    }
+}
+
+/// Returns the seats of the live members, including this node.
+fn seats(roster: &Roster) -> Vec<Seat> {
+    let members = roster.successors().chain(roster.own());
+    let live = members.filter(|it| it.is_up() && it.takes_part() && !it.card.is_stopped);
+    let mut seats = Vec::from_iter(live.map(|it| Seat { rank: rank(it), position: it.position }));
+    seats.sort_by_key(|seat| seat.position);
+    seats
+}
+
+fn rank(member: &Member) -> Rank {
+    let Member { card, generation, short, .. } = member;
+    let reach = match card.addresses.first() {
+        None => Reach::Nowhere,
+        Some(address) if address.ip().is_loopback() => Reach::OwnMachine,
+        Some(_) if member.is_open => Reach::OtherMachines,
+        Some(_) => Reach::Unproven,
+    };
+    let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
+    Rank { is_starting, reach, is_ordinary, generation: *generation, short: *short }
+}
+
+/// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.
+fn halve<'a>(group: &'a [Seat], span: u32, parts: &mut Vec<(&'a [Seat], u32)>) {
+    if group.len() <= MAX_GROUP || span == 0 {
+        return parts.push((group, span));
+    }
+    let (low, high) = group.split_at(group.partition_point(|it| !it.position.has_bit(span - 1)));
+    halve(low, span - 1, parts);
+    halve(high, span - 1, parts);
+}

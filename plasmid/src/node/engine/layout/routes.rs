@@ -1,0 +1,74 @@
+//! Decides to which peers a change is pushed. That depends only on where it has come from.
+//!
+//! | A change from | goes to |
+//! |---|---|
+//! | the relay, or a direct peer | the clients |
+//! | a push of a client | all targets that are no direct peers of that client |
+//! | this node, or anywhere else | all targets: the relay, the direct peers and the clients |
+//!
+//! A host passes on only what is new to it, so a cycle costs one copy and no more.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use plasmid_core::Source;
+use plasmid_core::wire::ShortId;
+
+#[derive(Debug, Default)]
+pub(crate) struct Routes {
+    pub(super) own: ShortId,
+    pub(super) relay: Option<ShortId>,
+    /// The members of this node's group that have the same relay.
+    pub(super) direct: BTreeSet<ShortId>,
+    /// The clients, each with its direct peers in ascending order. A bridge is a client too.
+    pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
+    /// The peers that know nothing of the layout. They expect this node's own writes.
+    pub(super) earlier: BTreeSet<ShortId>,
+    /// All of these peers, with the nearest first.
+    pub(super) peers: Vec<ShortId>,
+}
+
+impl Routes {
+    pub(crate) fn carries(&self, source: Source, to: ShortId) -> bool {
+        let from = source.host;
+        let lists = |client, peer| {
+            self.clients.get(&client).is_none_or(|direct| direct.binary_search(&peer).is_ok())
+        };
+        if from == to {
+            false
+        } else if self.clients.contains_key(&from) {
+            // Either end of a broken connection can be the first to notice.
+            self.is_target(to) && !(source.is_push && lists(from, to) && lists(to, from))
+        } else if self.is_above(from) {
+            self.clients.contains_key(&to)
+        } else {
+            self.is_target(to) || self.is_own(source) && self.earlier.contains(&to)
+        }
+    }
+
+    pub(crate) const fn is_own(&self, source: Source) -> bool {
+        source.host == self.own
+    }
+
+    /// The relay and the direct peers.
+    pub(crate) fn above(&self) -> Vec<ShortId> {
+        self.direct.iter().copied().chain(self.relay).collect()
+    }
+
+    fn is_above(&self, peer: ShortId) -> bool {
+        self.relay == Some(peer) || self.direct.contains(&peer)
+    }
+
+    pub(crate) fn is_target(&self, peer: ShortId) -> bool {
+        self.is_above(peer) || self.clients.contains_key(&peer)
+    }
+
+    /// Whether the changes from this peer go to any other.
+    pub(crate) fn passes_on(&self, peer: ShortId) -> bool {
+        !self.clients.is_empty() || !self.is_above(peer)
+    }
+
+    /// The peers that get any pushes, with the nearest first.
+    pub(crate) fn peers(&self) -> &[ShortId] {
+        &self.peers
+    }
+}
