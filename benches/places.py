@@ -29,7 +29,10 @@ class Process:
     """A program that answers lines with JSON."""
 
     def __init__(self, machine: Machine, words: list[str], zone: str = "") -> None:
-        variables = {"PLASMID_SEEDS": f"{SERVER},10.9.0.2", "PLASMID_SECRETS": "5a" * 16 + "c3" * 16}
+        variables = {
+            "PLASMID_SEEDS": f"{SERVER},10.9.0.2",
+            "PLASMID_SECRETS": "5a" * 16 + "c3" * 16,
+        }
         variables |= {"PLASMID_ZONE": zone} if zone else {}
         self.machine, pipe = machine, subprocess.PIPE
         self.child = subprocess.Popen(
@@ -142,7 +145,9 @@ def delivery(size: int, workers: int, zones: int) -> None:
     for writers in 1, len(ours):
         for rate in RATES:
             runs = [run(ours, writers, rate) + run(redis, writers, rate)[2:] for _ in range(RUNS)]
-            *copies, median, slow, its_median, its_slow = map(statistics.median, zip(*runs, strict=True))
+            *copies, median, slow, its_median, its_slow = map(
+                statistics.median, zip(*runs, strict=True)
+            )
             ratios = median / its_median, slow / its_slow
             is_met = max(copies) <= 2 and most <= 100 and ratios[0] <= 1.5 and ratios[1] <= 3
             fleet = f"{size} x {workers}", zones, most, writers, rate
@@ -213,7 +218,14 @@ def clients(members: int, visitors: int) -> None:
     again = sum(map(accepted, machines)) - before
     linked, verdicts = map(sum, zip(*(host.ask("") for host in hosts), strict=True))
     is_met = (again, linked, verdicts) == (0, members + visitors, 0)
-    row(members, visitors, again, verdicts, servers[0].resident() / 1e6, "met" if is_met else "MISSED")
+    row(
+        members,
+        visitors,
+        again,
+        verdicts,
+        servers[0].resident() / 1e6,
+        "met" if is_met else "MISSED",
+    )
 
 
 def idle(size: int, workers: int) -> None:

@@ -1192,7 +1192,7 @@ PLASMID_API void plasmid_counters_free(plasmid_counters *counters);
  * before use: `plasmid_stats stats = {0};`.
  */
 typedef struct {
-  /** The number of open outbound connections on which a peer has answered. */
+  /** The number of peers with which the node has a working connection. */
   uint64_t peers;
   /** The number of completed rounds. */
   uint64_t rounds;
@@ -2281,6 +2281,10 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  *   7527: on all interfaces with a secret, and otherwise on loopback.
  * - `advertise` (text, only for nodes): The address that peers connect to, if the node cannot
  *   detect it.
+ * - `zone` (text, only for nodes): The zone of this machine, such as `eu-west-1a`. A change enters
+ *   each zone once.
+ * - `gateway` (flag, only for nodes): Prefer this node for passing changes on to other machines and
+ *   zones. The agent does so by default. Default: off.
  * - `secrets` (list): The secrets of the cluster. The first one seals messages, and any of them
  *   opens one.
  * - `secrets_file` (path): A file with one secret on each line, of at most 64 KiB. These follow the

@@ -75,6 +75,10 @@
  * @property {string} [listen] The address to listen on. By default, the first free port from 7527:
  *   on all interfaces with a secret, and otherwise on loopback.
  * @property {string} [advertise] The address that peers connect to, if the node cannot detect it.
+ * @property {string} [zone] The zone of this machine, such as `eu-west-1a`. A change enters each
+ *   zone once.
+ * @property {boolean} [gateway] Prefer this node for passing changes on to other machines and
+ *   zones. The agent does so by default. Default: `false`.
  * @property {string} [dataDir] A directory that keeps the shared keys. All processes of a machine
  *   can use the same one.
  * @property {number} [failureTimeout] How long this node can be frozen or unreachable before the
@@ -96,6 +100,7 @@
  * @property {number} sharedKeys
  * @property {number} memoryBytes
  * @property {number} peers
+ * @property {number} dismissedConnections
  * @property {number} problems
  * @property {number} rounds
  * @property {number} bytesIn

@@ -79,6 +79,15 @@ def test_members_have_an_id_a_state_and_an_address(cluster: str) -> None:
         assert members == {"a": ("alive", a.address), "b": ("alive", None)}
 
 
+def test_members_have_a_machine_and_a_zone(cluster: str) -> None:
+    with plasmid.Node(cluster, "a", zone="eu-1a") as a, plasmid.Node(cluster, "b"):
+        wait_until(lambda: len(a.members()) == 2)
+        first, second = a.members()
+        assert (first.zone, second.zone, len(first)) == ("eu-1a", None, 3)
+        assert first.machine is not None
+        assert first.machine == second.machine
+
+
 def test_a_program_follows_changes(cluster: str) -> None:
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b") as b:
         a["load"], a["name"] = 1, "a"

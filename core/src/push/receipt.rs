@@ -229,7 +229,7 @@ mod tests {
         let members = Vec::from([16, 32]);
         let question =
             Question { number: 7, wants_round: false, wants_store: true, members, is_same: true };
-        let slip = Slip { question: Some(question), receipt: Some(receipt), doubts: Vec::new() };
+        let slip = Slip { question: Some(question), receipt: Some(receipt), ..Slip::default() };
         assert_eq!(carry(&slip, &a, &b), slip);
         a.set_shared(b"flag", b"on", None).expect("a small write");
         assert_eq!(carry(&slip, &a, &b).question.map(|question| question.is_same), Some(false));

@@ -7,6 +7,7 @@
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
+//! fetching                       it receives that state from another machine, which takes a while
 //! limit value_bytes 100          this limit of the node differs from the default
 //! stopped                        the node was closed, and keeps its state in a file
 //! ```
@@ -72,6 +73,7 @@ pub(crate) struct Card {
     pub(crate) place: Place,
     pub(crate) liveness: Lines,
     pub(crate) phase: Phase,
+    pub(crate) is_fetching: bool,
     /// The names and values of the node's limits that differ from the defaults.
     pub(crate) limits: Vec<(String, u64)>,
 }
@@ -92,6 +94,7 @@ impl Card {
                     card.limits.extend(value.parse().map(|value| (name.to_owned(), value)));
                 }
                 ["starting"] => card.phase = Phase::Starting,
+                ["fetching"] => card.is_fetching = true,
                 ["searched"] => card.phase = Phase::Searched,
                 ["unseeded"] => card.phase = Phase::Unseeded,
                 _ => {
@@ -116,6 +119,7 @@ impl Card {
             text.push_str("stopped\n");
         }
         text.push_str(self.phase.line());
+        text.extend(self.is_fetching.then_some("fetching\n"));
         for (name, value) in &self.limits {
             let _ = writeln!(text, "limit {name} {value}");
         }

@@ -23,6 +23,7 @@ mod closing;
 mod confirmations;
 mod deadlines;
 mod diagnose;
+mod download;
 mod hand_over;
 mod identity;
 pub(crate) mod io;
@@ -331,6 +332,7 @@ impl Engine {
         self.compensate_for_pause(now);
         self.look_up_seeds(now);
         self.close_timed_out(now);
+        self.review_download(now);
         self.follow_members(now)?;
         self.tick(now)?;
         // A node whose new id is not stored yet gets neither ready nor any connection.

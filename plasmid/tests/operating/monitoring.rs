@@ -142,3 +142,14 @@ fn a_failure_timeout_outside_of_its_range_is_refused() {
         assert_eq!(error, format!("failure_timeout_ms is {ms}, but {range}"));
     }
 }
+
+#[test]
+fn a_node_shows_its_zone_and_refuses_an_invalid_one() {
+    let node = builder("zone").id("a").zone("eu-west-1a").gateway(true).start().expect("a node");
+    assert_eq!(node.place("a").expect("a node").zone(), Some("eu-west-1a"));
+    assert!(node.report().expect("a node").contains(r#""zone":"eu-west-1a""#));
+    for name in ["eu west", "a\nopen", "\u{1b}[2J", &"a".repeat(64)] {
+        let error = builder("zone").zone(name).start().expect_err("an invalid name").to_string();
+        assert!(error.starts_with("zone is ") && !error.contains(char::is_control), "{error}");
+    }
+}

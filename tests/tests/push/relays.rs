@@ -167,3 +167,36 @@ fn push_from_leaves_the_need_for_a_round_to_the_initiator() {
     let pusher = link.stream.pusher().expect("enabled");
     assert!(pusher.take_need_for_round() && !pusher.take_need_for_round());
 }
+
+#[test]
+fn a_notice_is_sent_once_with_all_its_flags() {
+    let mut link = Link::plain(Rounds::Many, Mode::PushPull);
+    [A, B].into_iter().for_each(|end| link.enable(end));
+    for pusher in [link.stream.pusher(), link.exchange.pusher()] {
+        pusher.expect("enabled").offer_receipts(false);
+    }
+    link.round();
+    for bit in 0..4 {
+        let mut notice = plasmid_core::Notice::default();
+        [notice.wants_guard, notice.is_warning, notice.is_full, notice.is_spare] =
+            [0, 1, 2, 3].map(|flag| flag == bit);
+        notice.path = (0..20 * bit).rev().collect();
+        for pushes in [1, 0] {
+            link.stream.pusher().expect("enabled").notify(notice.clone());
+            assert_eq!(link.settle().len(), pushes);
+        }
+        notice.path.truncate(32);
+        assert_eq!(link.exchange.pusher().expect("enabled").take_notice(), Some(notice));
+    }
+}
+
+#[test]
+fn a_relay_passes_over_the_changes_of_some_peers() {
+    let mut link = Link::agreed();
+    link.hosts[B].relay_all_but([short("x")].into());
+    for mut origin in ["x", "y"].map(|id| host(id, Config::default())) {
+        set(&mut origin, "k", "v");
+        tell(&mut link, &mut origin);
+    }
+    assert_eq!(relay(&mut link, |_| true), ["y"]);
+}

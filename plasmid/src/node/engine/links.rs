@@ -25,7 +25,8 @@ const MIN_SPEED: u32 = 4_000;
 /// A node that is receiving a long message sends a sign of life at this interval.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A first round whose bytes have been arriving for this long is a download of a large state.
+/// A first round whose bytes have been arriving for this long is a download of a large state. So is
+/// one with a message that is half full.
 const DOWNLOAD_AFTER: Duration = Duration::from_millis(200);
 
 /// An inbound connection is closed after being idle for this long. In the largest group, each
@@ -162,6 +163,8 @@ impl Engine {
             _ => {}
         }
         let is_first_round = link.is_outbound() && link.rounds() == 0;
+        let is_long = first_byte_at + DOWNLOAD_AFTER <= now.uptime
+            || link.unanswered_bytes > MESSAGE_BYTES / 2;
         // Any program can listen on a local port, and must not keep this node from its seeds.
         let is_node = link.peer().is_some() || !link.ends.remote.ip().is_loopback();
         if is_busy && link.sent_at + PROGRESS_INTERVAL <= now.uptime {
@@ -173,28 +176,8 @@ impl Engine {
             }
             self.push_on(id, now);
         }
-        if is_first_round && is_node && first_byte_at + DOWNLOAD_AFTER <= now.uptime {
+        if is_first_round && is_node && is_long {
             self.download_only_on(id, now);
-        }
-    }
-
-    /// Gives up all other first rounds of a node that is alone. They would bring the same state.
-    fn download_only_on(&mut self, id: LinkId, now: Now) {
-        if !self.peers.is_alone(now.uptime) {
-            return;
-        }
-        self.peers.download = Some(id);
-        let is_other = |link: &Link| link.is_outbound() && link.rounds() == 0;
-        let others = self.links.iter().filter(|(other, link)| **other != id && is_other(link));
-        for other in others.map(|(other, _)| *other).collect::<Vec<_>>() {
-            self.close(other, CloseReason::Abandoned, now);
-        }
-    }
-
-    fn end_download(&mut self, id: LinkId, now: Duration) {
-        if self.peers.download.take_if(|download| *download == id).is_some() {
-            self.peers.reconsider();
-            self.roster.schedule_scan(now);
         }
     }
 
@@ -263,7 +246,6 @@ impl Engine {
         }
         self.stats.rounds += 1;
         self.peers.on_synced(now.uptime);
-        self.end_download(id, now.uptime);
         self.note_sync(id);
         self.note_stored_by_round(id);
         if self.lifecycle.on_met_peer() {
@@ -355,7 +337,6 @@ impl Engine {
     pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Now) {
         let Some(link) = self.remove(id) else { return };
         self.must_plan = true;
-        self.end_download(id, now.uptime);
         if reason == CloseReason::Abandoned {
             return self.peers.on_abandoned(id);
         }

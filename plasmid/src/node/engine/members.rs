@@ -85,7 +85,7 @@ impl Engine {
         let (addresses, phase) = (self.own_addresses.addresses(), self.peers.phase);
         let liveness = self.liveness.lines(&self.roster);
         let card = Card { addresses, accepts_pushes: true, phase, liveness, ..Card::default() };
-        let card = Card { place: self.place.clone(), ..card };
+        let card = Card { place: self.place.clone(), is_fetching: self.is_fetching(), ..card };
         if self.purpose == Purpose::Member && self.own_card.update(&self.host, card)? {
             self.storage.on_own_change();
         }

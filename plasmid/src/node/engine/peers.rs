@@ -116,8 +116,8 @@ pub(crate) struct Peers {
     pub(super) phase: Phase,
     /// Whether a node on another machine has answered at the address of a seed.
     pub(super) has_remote_seed: bool,
-    /// The connection on which a large state is arriving at a node that is alone. No other
-    /// connection is opened meanwhile, because it would bring the same state again.
+    /// The connection on which a large state is arriving. No other connection is opened
+    /// meanwhile, because it would bring the same state again.
     pub(super) download: Option<LinkId>,
     pub(super) focus: Focus,
     pacer: Pacer,

@@ -65,6 +65,11 @@ impl Search {
         is_open
     }
 
+    /// A part of the state must not pass for all of it, so the seeds get their time again.
+    pub(super) const fn on_download_ended(&mut self, now: Duration) {
+        self.started_at = now;
+    }
+
     pub(super) fn on_synced(&mut self, member: Vec<u8>, phase: Phase) {
         self.synced.insert(member, phase);
     }

@@ -63,8 +63,8 @@ impl Fleet {
         cluster.set_zones(zones);
         cluster.nodes.iter_mut().for_each(|it| it.place.is_preferred = rng.u8(..100) < preferred);
         let story = vec![format!(
-            "SEED={seed}: {size} nodes, {per_machine} on a machine, {zones} zones, {servers} servers, \
-             {nat} % behind NAT, {deaf} % without a port, a delay of {:?}, \
+            "SEED={seed}: {size} nodes, {per_machine} on a machine, {zones} zones, \
+             {servers} servers, {nat} % behind NAT, {deaf} % without a port, a delay of {:?}, \
              mixed timeouts: {has_timeouts}",
             cluster.network.delay
         )];

@@ -60,7 +60,7 @@ pub(super) struct Network {
     pub(super) delay: Duration,
     /// The least one between two zones.
     pub(super) zone_delay: Duration,
-    /// The bytes per second that each direction of a connection carries.
+    /// The bytes per second that each direction of a connection between machines carries.
     pub(super) bandwidth: u32,
     /// The time that a DNS lookup takes.
     pub(super) lookup_time: Duration,
@@ -143,6 +143,10 @@ impl Network {
         let is_open = !self.machines[to].has_firewall && !self.machines[to].is_behind_nat;
         let has_path = self.can_reach(from, to) && self.can_reach(to, from);
         (is_open && (has_path || self.rejects(from, to))).then_some(to)
+    }
+
+    pub(super) const fn bandwidth(&self, from: usize, to: usize) -> u32 {
+        if from == to { BANDWIDTH } else { self.bandwidth }
     }
 
     pub(super) fn latency(&self, from: usize, to: usize) -> Duration {

@@ -208,6 +208,49 @@ fn a_new_node_takes_the_state_from_its_nearest_peer() {
 }
 
 #[test]
+fn workers_that_start_together_fetch_a_large_state_once() {
+    for is_killed in [false, true] {
+        let mut cluster = plan(2, 6, 2, 1);
+        (cluster.network.bandwidth, cluster.network.records) = (500_000, Some(vec![0]));
+        cluster.start(0);
+        (0..2_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
+        cluster.advance(SECOND);
+        cluster.follow();
+        for at in 6..12 {
+            cluster.start(at);
+            cluster.advance(5 * MS);
+        }
+        cluster.advance(10 * SECOND);
+        is_killed.then(|| cluster.exit(6));
+        let are_ready = |it: &Cluster| it.running().iter().all(|at| it.answer(*at).is_some());
+        assert!(cluster.run_until(60 * SECOND, are_ready), "killed: {is_killed}");
+        assert!(
+            cluster
+                .running()
+                .iter()
+                .all(|at| (0..2_000).all(|n| cluster.has_flag(*at, &n.to_string())))
+        );
+        assert!(
+            cluster.record.failed.iter().all(|id| is_killed && id == b"node-6"),
+            "{:?}",
+            cluster.record.accusations
+        );
+        let sent = cluster.mailbox(0).stats().network.bytes_out;
+        assert!(
+            sent < if is_killed { 32_000_000 } else { 16_000_000 },
+            "killed: {is_killed}: {sent}"
+        );
+    }
+}
+
+#[test]
+fn workers_that_do_not_listen_use_the_listener_of_their_machine() {
+    let mut cluster = plan(4, 3, 1, 1);
+    cluster.nodes.iter_mut().for_each(|node| node.port = node.port.filter(|it| *it == 7527));
+    check_once(&mut start(cluster), 100, 4 * MS);
+}
+
+#[test]
 fn distance_does_not_limit_the_throughput() {
     let mut cluster = plan(2, 1, 2, 1);
     cluster.network.zone_delay = 100 * MS;

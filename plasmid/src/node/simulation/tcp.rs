@@ -118,7 +118,7 @@ impl Cluster {
         let len = segment.len() as u32;
         let earliest = self.now + self.network.latency(from, to);
         let start = side.segments.back().map_or(earliest, |(last, _)| earliest.max(*last));
-        let arrival = start + Duration::from_secs(1) * len / self.network.bandwidth;
+        let arrival = start + Duration::from_secs(1) * len / self.network.bandwidth(from, to);
         side.segments.push_back((arrival, segment));
         side.is_blocked |= side.is_full();
         let (at, is_first, is_blocked) = (side.at, side.segments.len() == 1, side.is_blocked);

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use fastrand::Rng;
 
-use crate::node::card::Cause;
 use crate::node::card::tag::Tag;
+use crate::node::card::{Cause, Phase};
 use crate::node::engine::liveness::contacts::Contacts;
 use crate::node::engine::liveness::doubt::{Doubt, Evidence};
 use crate::node::engine::liveness::hearsay::{Chain, Reports};
@@ -116,9 +116,15 @@ impl Doubts {
         let silence = times::SILENCE + Duration::from_secs(members.clone().count() as u64);
         let (struck, vouched) =
             (LazyCell::new(|| facts.struck_machines(now)), facts.chain.vouched());
+        // The cards of a machine do not get out while one of its nodes fetches the state for all.
+        let starting = members.clone().filter(|(_, it)| it.card.phase == Phase::Starting);
+        let starting = starting.filter(|(index, _)| facts.chain.covers(*index));
+        let fetching = BTreeSet::from_iter(starting.map(|(_, it)| it.position.machine()));
         for (index, member) in members {
-            let is_presumed =
-                !member.takes_part() && now < facts.roster.silent_since(member) + silence;
+            let is_waiting = member.card.phase == Phase::Starting
+                && fetching.contains(&member.position.machine());
+            let is_presumed = is_waiting
+                || !member.takes_part() && now < facts.roster.silent_since(member) + silence;
             let (is_covered, reported) = (facts.chain.covers(index), facts.reports.about(member));
             let mut doubt = before.remove(&member.tag);
             let answered = doubt.take_if(|doubt| doubt.life != member.life);

@@ -37,8 +37,8 @@ impl Peers {
         address.map(Step::Connect)
     }
 
-    /// Chooses the next address to connect to. Due probes come first, and then the local ports
-    /// and seeds that have not answered. A node that is alone then tries all known addresses. Any other
+    /// Chooses the next address to connect to. Due probes come first, and then the local ports and
+    /// seeds that have not answered. A node that is alone then tries all known addresses. Any other
     /// node calls the members that it needs, and periodically a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
