@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from machines import Machine, shell
+from namespaces import Machine, shell
 
 SITUATION, SYSTEM, BENCH = sys.argv[1:]
 SEED = "10.9.0.1"

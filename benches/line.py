@@ -11,7 +11,7 @@ import sys
 import threading
 import time
 
-from machines import shell
+from namespaces import shell
 
 TUNSETIFF, IFF_TAP, IFF_NO_PI = 0x400454CA, 0x2, 0x1000
 

@@ -15,7 +15,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from machines import Machine, shell
+from namespaces import Machine, shell
 
 BENCH = sys.argv[1]
 SERVER = "10.9.0.1"

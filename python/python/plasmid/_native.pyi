@@ -80,6 +80,8 @@ class _Options(TypedDict, total=False):
     change_records: int
 
 class _NodeOptions(TypedDict, total=False):
+    zone: str | None
+    gateway: bool | None
     secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
     relaxed: bool
@@ -158,6 +160,9 @@ class Node(Generic[T]):
     - `listen`: The address to listen on. By default, the first free port from 7527: on all
       interfaces with a secret, and otherwise on loopback.
     - `advertise`: The address that peers connect to, if the node cannot detect it.
+    - `zone`: The zone of this machine, such as `eu-west-1a`. A change enters each zone once.
+    - `gateway`: Prefer this node for passing changes on to other machines and zones. The agent does
+      so by default. Default: False.
     - `data_dir`: A directory that keeps the shared keys. All processes of a machine can use the
       same one.
     - `path`: A file that keeps the whole state of one process.
