@@ -21,7 +21,7 @@ impl Engine {
         let unverified = || self.inbound().filter(|(_, link)| link.rounds() == 0);
         let oldest = unverified().next().map(|(id, _)| id);
         if let Some(oldest) = oldest.filter(|_| unverified().count() >= LOBBY) {
-            self.remove(oldest);
+            self.remove(oldest, now);
         }
         if self.inbound().count() >= self.max_inbound.saturating_add(LOBBY) {
             self.dismiss_surplus(now);
@@ -33,6 +33,8 @@ impl Engine {
         let mut exchange = self.host.exchange(Rounds::Many)?;
         exchange.enable_push()?;
         self.add(id, Endpoint::Responder(exchange), ends, now);
+        let is_held = self.peers.download.is_some() && !ends.is_local();
+        self.links.entry(id).and_modify(|link| link.holds.is_downloading = is_held);
         Ok(())
     }
 
@@ -87,7 +89,7 @@ impl Engine {
     }
 
     fn remove_parted(&mut self, id: LinkId, now: Now) -> Option<Link> {
-        let link = self.remove(id)?;
+        let link = self.remove(id, now)?;
         let is_last = link.member().is_some_and(|peer| !self.peers.linked.contains(peer));
         if let Some(tag) = link.tag().filter(|_| is_last) {
             self.liveness.on_parted(tag, now.uptime);

@@ -24,8 +24,7 @@ impl Engine {
     /// Whether this node is new, and receives a large state from another machine.
     pub(super) fn is_fetching(&self) -> bool {
         let link = self.peers.download.and_then(|id| self.links.get(&id));
-        !self.peers.phase.is_settled()
-            && link.is_some_and(|it| it.ends.local.ip() != it.ends.remote.ip())
+        !self.peers.phase.is_settled() && link.is_some_and(|it| !it.ends.is_local())
     }
 
     /// The connection to the oldest sibling that fetches the state, if it is older than this node.
@@ -53,6 +52,7 @@ impl Engine {
         };
         if self.peers.download.take_if(|id| !self.links.get(id).is_some_and(goes_on)).is_some() {
             self.lifecycle.search.on_download_ended(now.uptime);
+            self.release(now, |holds, _| std::mem::take(&mut holds.is_downloading));
             self.peers.reconsider();
             self.roster.schedule_scan(now.uptime);
         }

@@ -116,6 +116,13 @@ pub(crate) struct Ends {
     pub(crate) remote: SocketAddr,
 }
 
+impl Ends {
+    /// Whether the connection stays on this machine.
+    pub(crate) fn is_local(self) -> bool {
+        self.local.ip() == self.remote.ip()
+    }
+}
+
 /// Something that has happened outside of the engine.
 #[derive(Debug)]
 pub(crate) enum Event<'a> {

@@ -67,6 +67,8 @@ pub(super) struct Wishes {
     pub(super) group: Vec<ShortId>,
     /// The peers to call back once, which shows that their machines take calls.
     pub(super) unproven: Vec<ShortId>,
+    /// Whether the node has no relay, although several members rank above it.
+    pub(super) is_adrift: bool,
 }
 
 #[derive(Debug, Default)]
@@ -252,6 +254,7 @@ impl Layout {
         Wishes {
             relays: candidates.chain(others).collect(),
             group: plan.group.iter().copied().filter(|it| plan.preference(*it).is_some()).collect(),
+            is_adrift: self.path.is_empty() && plan.relays.len() > 1,
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }
     }

@@ -69,11 +69,13 @@ pub(super) struct Holds {
     pub(super) is_id_in_doubt: bool,
     /// The answer would confirm a write, which this request has yet to store.
     pub(super) store: Option<u64>,
+    /// The answer would ask for the large state that another connection already brings.
+    pub(super) is_downloading: bool,
 }
 
 impl Holds {
     pub(super) const fn is_any(&self) -> bool {
-        self.is_socket_full || self.is_id_in_doubt || self.store.is_some()
+        self.is_socket_full || self.is_id_in_doubt || self.store.is_some() || self.is_downloading
     }
 }
 

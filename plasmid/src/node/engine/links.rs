@@ -152,6 +152,10 @@ impl Engine {
         let first_byte_at = *link.first_byte_at.get_or_insert(now.uptime);
         // The first messages are small, and get through where the state does not.
         link.is_proven |= rounds > 0 || first_byte_at + PROGRESS_INTERVAL <= now.uptime;
+        // Somebody must watch a new member while it receives a large state.
+        if let Some(peer) = link.member().filter(|_| link.is_proven && link.rounds() == 0) {
+            self.peers.linked.insert(peer.to_vec());
+        }
         // A peer that receives nothing large still pushes, pings, and asks for what it lacks.
         let is_current =
             arrivals.has_round_message && (rounds == 0 || !link.delivery().is_lacking());
@@ -318,7 +322,7 @@ impl Engine {
     }
 
     /// Closes a connection without reporting it anywhere.
-    pub(super) fn remove(&mut self, id: LinkId) -> Option<Link> {
+    pub(super) fn remove(&mut self, id: LinkId, now: Now) -> Option<Link> {
         let link = self.links.remove(&id)?;
         self.questions.remove(&id);
         if link.push_peer.is_some() {
@@ -327,7 +331,9 @@ impl Engine {
         let is_other =
             |other: &Link| other.peer() == link.peer() && other.rounds() > 0 && other.can_check();
         if let Some(peer) = link.member().filter(|_| !self.links.values().any(is_other)) {
-            self.peers.linked.remove(peer);
+            let tag = link.tag().filter(|_| self.peers.linked.remove(peer) && link.rounds() == 0);
+            // The peer may have left the download to a sibling.
+            tag.into_iter().for_each(|tag| self.liveness.on_parted(tag, now.uptime));
         }
         self.actions.push_back(Action::Close(id));
         Some(link)
@@ -335,7 +341,7 @@ impl Engine {
 
     /// Closes a connection, and reports the reason.
     pub(super) fn close(&mut self, id: LinkId, reason: CloseReason, now: Now) {
-        let Some(link) = self.remove(id) else { return };
+        let Some(link) = self.remove(id, now) else { return };
         self.must_plan = true;
         if reason == CloseReason::Abandoned {
             return self.peers.on_abandoned(id);
@@ -352,7 +358,7 @@ impl Engine {
             let mirrored = Ends { local: link.ends.remote, remote: link.ends.local };
             let own = self.links.iter().find(|(_, own)| own.is_outbound() && own.ends == mirrored);
             if let Some((&own, _)) = own {
-                self.remove(own);
+                self.remove(own, now);
                 self.peers.on_self_connection(own);
                 self.note_refused(mirrored.remote, None, now);
             } else {

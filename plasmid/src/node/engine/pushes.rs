@@ -126,6 +126,14 @@ impl Engine {
         if is_any {
             self.layout.choose_now();
             self.probe_relay(now);
+            let relay =
+                self.layout.relay().and_then(|relay| self.links.get(self.carriers.get(&relay)?));
+            if relay.is_some_and(|link| link.is_silent) {
+                // Otherwise the node would try one silent peer after the other.
+                for peer in Vec::from_iter(self.carriers.keys().copied()) {
+                    self.probe(peer, GUARD_INTERVAL, now);
+                }
+            }
         }
     }
 

@@ -55,7 +55,7 @@ impl Socket {
         let socket = SockRef::from(&*self.tcp);
         limit_unsent(&socket, BUFFER_BYTES as u32);
         // Neither a firewall nor any distance is between the nodes of one machine.
-        if ends(&self.tcp).is_ok_and(|ends| ends.local.ip() != ends.remote.ip()) {
+        if ends(&self.tcp).is_ok_and(|ends| !ends.is_local()) {
             let _ = socket.set_tcp_keepalive(&keep_alive(KEEP_ALIVE));
         } else {
             let _ = socket.set_send_buffer_size(BUFFER_BYTES);

@@ -71,10 +71,38 @@ fn a_change_enters_each_machine_and_zone_once() {
     }
 }
 
+/// Checks the connections of each node, and the bytes that it sends in a second.
+fn check_idle(cluster: &mut Cluster) {
+    let stats = |it: &Cluster| {
+        Vec::from_iter(it.running().iter().map(|at| it.mailbox(*at).stats().network))
+    };
+    let before = stats(cluster);
+    cluster.advance(10 * SECOND);
+    let costs =
+        before.iter().zip(stats(cluster)).map(|(a, b)| (b.peers, (b.bytes_out - a.bytes_out) / 10));
+    let [peers, bytes] = <[Vec<u64>; 2]>::from(costs.unzip()).map(|mut all| {
+        all.sort_unstable();
+        (all[all.len() / 2], all[all.len() - 1])
+    });
+    println!("{} idle nodes, median and most: {peers:?} peers, {bytes:?} bytes", before.len());
+    assert!(peers.0 <= 12 && peers.1 <= 100 && bytes.0 < 400 && bytes.1 < 4_000);
+}
+
+#[test]
+fn an_idle_node_costs_about_the_same_at_any_size() {
+    [1, 10].into_iter().for_each(|machines| {
+        let mut cluster = plan(machines, 10, 3, 1);
+        cluster.network.records = Some(vec![0]);
+        check_idle(&mut start(cluster));
+    });
+}
+
 #[test]
 fn a_thousand_nodes_in_three_zones_all_write() {
     if is_deep(1) {
-        check_once(&mut start(plan(125, 8, 3, 1)), 1000, 50 * MS);
+        let mut cluster = start(plan(100, 10, 3, 1));
+        check_idle(&mut cluster);
+        check_once(&mut cluster, 1000, 50 * MS);
     }
 }
 
@@ -209,12 +237,16 @@ fn a_new_node_takes_the_state_from_its_nearest_peer() {
 
 #[test]
 fn workers_that_start_together_fetch_a_large_state_once() {
-    for is_killed in [false, true] {
+    for (is_killed, is_behind_nat) in [(false, false), (false, true), (true, false)] {
         let mut cluster = plan(2, 6, 2, 1);
+        cluster.network.machines[1].is_behind_nat = is_behind_nat;
         (cluster.network.bandwidth, cluster.network.records) = (500_000, Some(vec![0]));
-        cluster.start(0);
+        (0..2).for_each(|at| cluster.start(at));
         (0..2_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
         cluster.advance(SECOND);
+        let sent =
+            |it: &Cluster| (0..2).map(|at| it.mailbox(at).stats().network.bytes_out).sum::<u64>();
+        let before = sent(&cluster);
         cluster.follow();
         for at in 6..12 {
             cluster.start(at);
@@ -235,9 +267,9 @@ fn workers_that_start_together_fetch_a_large_state_once() {
             "{:?}",
             cluster.record.accusations
         );
-        let sent = cluster.mailbox(0).stats().network.bytes_out;
+        let sent = sent(&cluster) - before;
         assert!(
-            sent < if is_killed { 32_000_000 } else { 16_000_000 },
+            sent < if is_killed { 16_000_000 } else { 11_000_000 },
             "killed: {is_killed}: {sent}"
         );
     }

@@ -110,7 +110,9 @@ impl Doubt {
         let (own, was_refused) = (contact.loss(self.life, self.since), self.refused_at.is_some());
         // Without NAT, a refusal would be a loss. With it, only other kills make one likely.
         let is_suspicious = is_killing && !is_covered && self.is_refused(evidence);
-        let is_orphan = evidence.is_orphan && !is_covered && !was_reported && !self.is_heard;
+        let is_sudden = is_killing || now < self.since + times::RECONNECT;
+        let is_orphan =
+            evidence.is_orphan && is_sudden && !is_covered && !was_reported && !self.is_heard;
         let signs = [
             own.map(|loss| (loss.cause, loss.at)),
             // The last words of a dead process can arrive late.

@@ -12,6 +12,9 @@ use crate::node::engine::layout::Wishes;
 use crate::node::engine::peers::Peers;
 use crate::node::engine::roster::{Member, Roster};
 
+/// The number of seeds that a node without a relay calls.
+const SEEDS: usize = 3;
+
 impl Peers {
     /// Takes in the members and their states.
     pub(in crate::node::engine) fn set_members(
@@ -69,6 +72,12 @@ impl Peers {
         let needs = &mut self.needs;
         (needs.relays, needs.group) = (ids(&wishes.relays), ids(&wishes.group));
         (needs.unproven, needs.routed) = (ids(&wishes.unproven), BTreeSet::from_iter(ids(routed)));
+        if wishes.is_adrift {
+            // After a large failure, the seeds are where the survivors find each other.
+            let seeds =
+                roster.members().iter().filter(|it| it.is_up() && self.book.is_seed(&it.id));
+            needs.group.extend(seeds.take(SEEDS).map(|member| member.id.clone()));
+        }
         self.reconsider();
     }
 
