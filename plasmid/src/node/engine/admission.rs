@@ -33,7 +33,8 @@ impl Engine {
         let mut exchange = self.host.exchange(Rounds::Many)?;
         exchange.enable_push()?;
         self.add(id, Endpoint::Responder(exchange), ends, now);
-        let is_held = self.peers.download.is_some() && !ends.is_local();
+        let is_held =
+            self.peers.download.is_some() && !self.peers.phase.is_settled() && !ends.is_local();
         self.links.entry(id).and_modify(|link| link.holds.is_downloading = is_held);
         Ok(())
     }

@@ -11,6 +11,7 @@ impl Engine {
         if self.peers.phase.is_settled() && !self.peers.is_alone(now.uptime) {
             return;
         }
+        self.lifecycle.search.on_download(now.uptime);
         if self.peers.download.replace(id) != Some(id) {
             self.must_plan |= self.roster.schedule_scan(now.uptime);
         }
@@ -51,7 +52,6 @@ impl Engine {
             link.rounds() == 0 || is_searching && has_state
         };
         if self.peers.download.take_if(|id| !self.links.get(id).is_some_and(goes_on)).is_some() {
-            self.lifecycle.search.on_download_ended(now.uptime);
             self.release(now, |holds, _| std::mem::take(&mut holds.is_downloading));
             self.peers.reconsider();
             self.roster.schedule_scan(now.uptime);

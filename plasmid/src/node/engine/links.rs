@@ -235,6 +235,9 @@ impl Engine {
         if link.is_outbound() {
             let first = self.peers.on_round_completed(id, peer, can_push, now.uptime);
             if let Some(address) = first {
+                if self.peers.download == Some(id) {
+                    self.lifecycle.search.on_downloaded();
+                }
                 self.status.problems.seeds.remove(&address.to_string());
                 let is_remote = link.ends.local.ip() != link.ends.remote.ip();
                 self.peers.has_remote_seed |= is_remote && self.peers.book.seeds.contains(&address);

@@ -104,7 +104,6 @@ impl Engine {
             has_answer_of_seed: peers.has_remote_seed
                 || is_local && peers.linked.iter().any(|id| book.is_seed(id)),
             has_shared_keys: self.host.read(|host| host.view().shared_writes().next().is_some())?,
-            is_downloading: peers.download.is_some(),
             is_seed: &|id| book.is_seed(id),
             is_linked: &|id| peers.linked.contains(id),
             refuses: &|id| book.refuses(id),

@@ -19,6 +19,9 @@ use crate::node::card::Phase;
 /// cluster from starting. The next tick then comes within ten seconds.
 const MAX_SEARCH: Duration = Duration::from_secs(9);
 
+/// The longest wait for the rest of a large state, whose sender was there a moment ago.
+const MAX_BREAK: Duration = Duration::from_secs(120);
+
 /// What the other parts of the engine know.
 pub(super) struct Facts<'a> {
     pub(super) has_seeds: bool,
@@ -32,8 +35,6 @@ pub(super) struct Facts<'a> {
     /// Whether a seed has answered that is more than a sibling of this node.
     pub(super) has_answer_of_seed: bool,
     pub(super) has_shared_keys: bool,
-    /// Whether a large state is arriving.
-    pub(super) is_downloading: bool,
     /// Whether a seed leads to this member.
     pub(super) is_seed: &'a dyn Fn(&[u8]) -> bool,
     /// Whether this node has a connection to this member.
@@ -46,6 +47,8 @@ pub(super) struct Facts<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Search {
     started_at: Duration,
+    /// The last time at which a part of a large state has arrived.
+    part_at: Option<Duration>,
     /// The settled members whose whole state this node has received, with their phases.
     synced: BTreeMap<Vec<u8>, Phase>,
     /// The phase of each live member, as of the last scan.
@@ -65,9 +68,13 @@ impl Search {
         is_open
     }
 
-    /// A part of the state must not pass for all of it, so the seeds get their time again.
-    pub(super) const fn on_download_ended(&mut self, now: Duration) {
-        self.started_at = now;
+    pub(super) const fn on_download(&mut self, now: Duration) {
+        self.part_at = Some(now);
+    }
+
+    /// Records that the large state has arrived whole.
+    pub(super) const fn on_downloaded(&mut self) {
+        self.part_at = None;
     }
 
     pub(super) fn on_synced(&mut self, member: Vec<u8>, phase: Phase) {
@@ -124,7 +131,7 @@ impl Search {
             |(id, phase): (&Vec<u8>, &Phase)| *phase == Phase::Ready && (facts.is_linked)(id);
         self.started_at + MAX_SEARCH <= now
             && (facts.has_shared_keys || facts.has_answer_of_seed)
-            && !facts.is_downloading
+            && self.part_at.is_none_or(|at| at + MAX_BREAK <= now)
             && !self.phases.iter().any(is_source)
     }
 }

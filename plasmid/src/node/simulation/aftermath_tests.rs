@@ -127,8 +127,8 @@ fn a_client_that_loses_its_server_calls_one_that_it_could_not_reach_before() {
 
 #[test]
 fn a_frozen_watcher_does_not_hide_a_kill() {
-    with_seeds(10, |seed| {
-        let mut cluster = star(4, 3, 10, seed);
+    with_seeds(30, |seed| {
+        let mut cluster = star(10, 3, 10, seed);
         cluster.pause(1, 20 * SECOND);
         cluster.exit(3);
         cluster.advance(3 * SECOND);

@@ -276,6 +276,21 @@ fn workers_that_start_together_fetch_a_large_state_once() {
 }
 
 #[test]
+fn a_part_of_a_large_state_makes_no_node_ready() {
+    let mut cluster = plan(2, 1, 1, 1);
+    cluster.network.bandwidth = 200_000;
+    cluster.start(0);
+    (0..1_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
+    cluster.start(1);
+    cluster.advance(5 * SECOND);
+    cluster.network.cuts.extend([(0, 1), (1, 0)].map(|pair| (pair, Cut::Drop)));
+    cluster.advance(40 * SECOND);
+    assert_eq!(cluster.answer(1), None);
+    cluster.network.heal();
+    assert!(cluster.run_until(5 * SECOND, |it| it.answer(1).is_some() && has_converged(it)));
+}
+
+#[test]
 fn workers_that_do_not_listen_use_the_listener_of_their_machine() {
     let mut cluster = plan(4, 3, 1, 1);
     cluster.nodes.iter_mut().for_each(|node| node.port = node.port.filter(|it| *it == 7527));

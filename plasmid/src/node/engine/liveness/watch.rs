@@ -204,7 +204,11 @@ impl Watch {
         for index in linked.iter().filter_map(|id| roster.index_of_id(id)).filter(|at| is_up(*at)) {
             let (member, count) = (&roster.members()[index], self.watched.len());
             let (tag, is_next) = (member.tag, self.successors.contains(&member.tag));
-            let is_needed = is_next || count < SUCCESSORS && !chain.covers(index);
+            // Only its peers see the end of a node that takes no calls, and one may be frozen.
+            let is_hidden =
+                |own: &Member| own.card.addresses.is_empty() || !own.is_open && member.is_open;
+            let is_useful = !chain.covers(index) || roster.own().is_some_and(is_hidden);
+            let is_needed = is_next || count < SUCCESSORS && is_useful;
             if self.watched.contains_key(&tag)
                 || count == MAX_HEARD
                 || !is_needed && chain.covers(index)
