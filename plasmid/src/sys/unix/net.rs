@@ -19,10 +19,8 @@ pub(crate) const RESERVES_PORTS: bool = false;
 
 /// The maximum number of a node's inbound connections. They may take half of the open files.
 pub(crate) fn max_inbound() -> usize {
-    // macOS allows 256 open files by default.
-    let least = if cfg!(target_vendor = "apple") { 128 } else { 256 };
-    let files = getrlimit(Resource::RLIMIT_NOFILE).map_or(0, |(soft, _)| soft);
-    usize::try_from(files / 2).unwrap_or(usize::MAX).max(least)
+    let files = getrlimit(Resource::RLIMIT_NOFILE).map_or(1024, |(soft, _)| soft);
+    usize::try_from(files / 2).unwrap_or(usize::MAX)
 }
 
 /// The socket option with which the system probes a connection after each idle period of `time`.
