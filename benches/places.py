@@ -253,7 +253,7 @@ TABLES: dict[Callable[..., None], tuple[str, list[tuple[int, ...]]]] = {
     ),
     gateway: ("fleet, zones, a gateway is, longest delay ms, target", [(4, 6, 1), (6, 4, 3)]),
     distance: ("MB, round trip ms, join s, TCP s, x TCP, target", [(20, 20), (200, 20), (200, 60)]),
-    clients: ("members, visitors, reconnects, verdicts, server MB, target", [(500, 0), (0, 2_000)]),
+    clients: ("members, visitors, reconnects, verdicts, server MB, target", [(200, 0), (0, 2_000)]),
     idle: ("idle fleet, bytes/s of a machine, ms/s of a process, its MB", [(5, 2), (10, 10)]),
 }
 CASES = {case.__name__: case for case in TABLES}

@@ -52,6 +52,9 @@ JAVASCRIPT = {
 
 # In the Rust crates, by the name that Cargo prints.
 RUST = {
+    "members::only_a_dead_member_is_evicted": (
+        "pins the bytes of `members --json`, which may gain fields. test_command.py compares them"
+    ),
     "keys::all_names_the_member_that_has_not_confirmed": (
         "pins a wrong result: that a member which does not listen never confirms a write"
     ),

@@ -183,6 +183,8 @@ impl Liveness {
                 self.killing_until = now + times::KILLING;
             }
             self.judge_soon(now);
+        } else {
+            self.contacts.on_rejected(member.tag, None);
         }
     }
 
