@@ -70,6 +70,7 @@ use crate::node::engine::liveness::Liveness;
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::own_card::OwnCard;
+use crate::node::engine::pace::Strain;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::push_queue::PushQueue;
@@ -125,6 +126,7 @@ pub(crate) struct Engine {
     liveness: Liveness,
     peers: Peers,
     layout: Layout,
+    strain: Strain,
     pushes: PushQueue,
     place: Place,
     lookups: Lookups,
@@ -217,6 +219,7 @@ impl Engine {
             liveness,
             peers,
             layout: Layout::default(),
+            strain: Strain::default(),
             pushes: PushQueue::default(),
             place: setup.place,
             lookups,

@@ -27,6 +27,9 @@ use crate::node::engine::roster::Roster;
 /// The number of better members that a node tries to call, before it makes do with its peers.
 const MAX_CANDIDATES: usize = 8;
 
+/// When many nodes start together, each is a tree. Bridges between all would flood the machine.
+const MAX_BRIDGES: usize = 3;
+
 /// The time in which a change of the tree reaches all paths. Until then, it looks like two trees.
 const SETTLING: Duration = Duration::from_millis(100);
 
@@ -177,7 +180,8 @@ impl Layout {
             let order = (!self.bridges.contains(short), self.plan.distance(*short), *short);
             by_root.entry(root).and_modify(|best| *best = order.min(*best)).or_insert(order);
         }
-        by_root.into_values().map(|(.., short)| short).collect()
+        let best = BTreeSet::from_iter(by_root.into_values()).into_iter().take(MAX_BRIDGES);
+        best.map(|(.., short)| short).collect()
     }
 
     /// Keeps the nodes below this one, and those of the other tree, from building further bridges.

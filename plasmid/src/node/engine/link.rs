@@ -12,7 +12,7 @@ use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
 use crate::node::engine::layout::Peer;
 use crate::node::engine::liveness::times::OVERDUE;
-use crate::node::engine::pace::Pace;
+use crate::node::engine::pace::{Pace, Strain};
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -351,9 +351,9 @@ impl Link {
     }
 
     /// The time at which the peer falls silent, unless it answers.
-    pub(super) fn silent_at(&self) -> Option<Duration> {
+    pub(super) fn silent_at(&self, strain: &Strain) -> Option<Duration> {
         let asked_at = self.asked_at.filter(|_| self.push_peer.is_some() && !self.is_silent);
-        asked_at.map(|at| at + self.pace.patience())
+        asked_at.map(|at| at + self.pace.patience(strain))
     }
 
     /// Updates `client_peers` from the peer's requests.

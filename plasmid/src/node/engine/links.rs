@@ -85,7 +85,8 @@ impl Engine {
         let Some(link) = self.links.get_mut(&id) else { return };
         link.asked_at.get_or_insert(now.uptime);
         link.ping();
-        self.plan_at = self.plan_at.min(link.silent_at().unwrap_or(Duration::MAX).max(now.uptime));
+        self.plan_at =
+            self.plan_at.min(link.silent_at(&self.strain).unwrap_or(Duration::MAX).max(now.uptime));
         self.push_on(id, now);
     }
 
@@ -143,6 +144,9 @@ impl Engine {
         let was_asked =
             (has_replied || arrivals.has_round_message) && link.take_question(now.uptime);
         if was_asked && std::mem::take(&mut link.is_silent) {
+            if link.ends.is_local() {
+                self.strain.on_false_alarm(now.uptime);
+            }
             self.layout.choose_soon(now.uptime);
         }
         self.must_plan |= was_asked;
@@ -235,6 +239,10 @@ impl Engine {
         if link.is_outbound() {
             let first = self.peers.on_round_completed(id, peer, can_push, now.uptime);
             if let Some(address) = first {
+                if !self.peers.phase.is_settled() && link.ends.is_local() {
+                    // The search then skips the ports of the members that this peer knows.
+                    self.roster.scan_now();
+                }
                 if self.peers.download == Some(id) {
                     self.lifecycle.search.on_downloaded();
                 }

@@ -18,6 +18,30 @@ const TURN: Duration = Duration::from_secs(2);
 /// After a quicker turn, a longer message would only take more memory.
 const MIN_TURN: Duration = Duration::from_millis(10);
 
+/// The time for which one false alarm counts, and the most that count together.
+const ALARM_TIME: Duration = Duration::from_secs(5);
+const MAX_ALARMS: u32 = 8;
+
+/// How overloaded this machine is, judged by the siblings that fall silent and then answer. New
+/// routes would only add to the load, so each such alarm after the first doubles all patience.
+#[derive(Debug, Default)]
+pub(super) struct Strain {
+    alarms: u32,
+    eases_at: Duration,
+}
+
+impl Strain {
+    pub(super) fn on_false_alarm(&mut self, now: Duration) {
+        (self.alarms, self.eases_at) = (MAX_ALARMS.min(self.alarms + 1), now + ALARM_TIME);
+    }
+
+    pub(super) fn ease(&mut self, now: Duration) {
+        if self.eases_at <= now {
+            (self.alarms, self.eases_at) = (self.alarms.saturating_sub(1), now + ALARM_TIME);
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Pace {
     /// The longest of the recent times from a question to the next byte.
@@ -31,8 +55,8 @@ impl Pace {
         self.answer = time.min(MAX_ANSWER).max(self.answer / 2);
     }
 
-    pub(super) fn patience(&self) -> Duration {
-        PATIENCE + self.answer * 3 / 2
+    pub(super) fn patience(&self, strain: &Strain) -> Duration {
+        (PATIENCE + self.answer * 3 / 2) * (1 << strain.alarms.saturating_sub(1))
     }
 
     pub(super) const fn on_turn(&mut self, bytes: usize, now: Duration) {

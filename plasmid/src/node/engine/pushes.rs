@@ -111,7 +111,7 @@ impl Engine {
     pub(super) fn guard_relays(&mut self, now: Now) -> Duration {
         let guarded = self.layout.guarded().clone().into_iter();
         let next = guarded.filter_map(|peer| self.probe(peer, GUARD_INTERVAL, now)).min();
-        let silences = self.links.values().filter_map(|link| link.silent_at());
+        let silences = self.links.values().filter_map(|link| link.silent_at(&self.strain));
         silences.chain(next).min().unwrap_or(Duration::MAX)
     }
 
@@ -119,7 +119,7 @@ impl Engine {
     pub(super) fn notice_silence(&mut self, now: Now) {
         let mut is_any = false;
         for link in self.links.values_mut() {
-            if link.silent_at().is_some_and(|at| at <= now.uptime) {
+            if link.silent_at(&self.strain).is_some_and(|at| at <= now.uptime) {
                 (link.is_silent, is_any) = (true, true);
             }
         }
@@ -128,7 +128,7 @@ impl Engine {
             self.probe_relay(now);
             let relay =
                 self.layout.relay().and_then(|relay| self.links.get(self.carriers.get(&relay)?));
-            if relay.is_some_and(|link| link.is_silent) {
+            if relay.is_some_and(|link| link.is_silent && !link.ends.is_local()) {
                 // Otherwise the node would try one silent peer after the other.
                 for peer in Vec::from_iter(self.carriers.keys().copied()) {
                     self.probe(peer, GUARD_INTERVAL, now);

@@ -113,6 +113,7 @@ impl Engine {
         }
         self.behind = self.peers.time_without_round(now.uptime);
         self.peers.review(now.uptime);
+        self.strain.ease(now.uptime);
         self.dismiss_surplus(now);
         // The program can bring changes in by a transport of its own.
         self.pushes.on_arrival();

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::node::engine::address_book::Contact;
-use crate::node::engine::liveness::times::OVERDUE;
+use crate::node::engine::liveness::times::{CHECK, OVERDUE};
 use crate::node::engine::peers::{
     FAILED_INTERVAL, LINGER, LOST_INTERVAL, MAX_SCANNING, MAX_SEARCHING, OutboundState, Peers,
     SEED_INTERVAL, Step,
@@ -63,7 +63,13 @@ impl Peers {
         }
         let is_full = connections.len() >= MAX_SEARCHING;
         let is_local = |at: &SocketAddr| book.local_ports.contains(at);
-        let can_scan = || connecting.iter().filter(|at| is_local(at)).count() < max_scanning;
+        // The answers name the other nodes. Without them, all would connect to each other.
+        let is_awaited = |it: &&OutboundState| it.peer.is_none() && now < it.opened_at + CHECK;
+        let awaited = connections.values().filter(is_awaited).filter(|it| is_local(&it.address));
+        let can_scan = || {
+            let calling = connecting.iter().filter(|at| is_local(at)).count();
+            calling < max_scanning && calling + awaited.clone().count() < MAX_SCANNING
+        };
         let is_first = is_scanning && max_scanning > 1 && can_scan();
         let port = is_first.then(|| book.pending_local_ports().find(is_free)).flatten();
         let seed = || book.seeds_to_try(is_seeking).find(|(seed, at)| *at <= now && is_free(seed));
@@ -131,7 +137,7 @@ impl Peers {
             }
             connection.is_surplus |= connection.needed_at + LINGER <= now;
         }
-        if called.iter().any(|id| !self.linked.contains(*id)) {
+        if !self.phase.is_settled() || called.iter().any(|id| !self.linked.contains(*id)) {
             self.reconsider();
         }
     }

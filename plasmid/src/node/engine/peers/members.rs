@@ -72,7 +72,7 @@ impl Peers {
         let needs = &mut self.needs;
         (needs.relays, needs.group) = (ids(&wishes.relays), ids(&wishes.group));
         (needs.unproven, needs.routed) = (ids(&wishes.unproven), BTreeSet::from_iter(ids(routed)));
-        if wishes.is_adrift {
+        if wishes.is_adrift && !self.book.seeds.is_empty() {
             // After a large failure, the seeds are where the survivors find each other.
             let seeds =
                 roster.members().iter().filter(|it| it.is_up() && self.book.is_seed(&it.id));
