@@ -11,6 +11,7 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{Endpoint, Link};
+use crate::node::engine::links::ROUND_TIMEOUT;
 
 /// The maximum number of inbound connections that have not completed a round, and so may come from
 /// strangers. As many can exceed the capacity for a moment.
@@ -33,8 +34,9 @@ impl Engine {
         let mut exchange = self.host.exchange(Rounds::Many)?;
         exchange.enable_push()?;
         self.add(id, Endpoint::Responder(exchange), ends, now);
-        let is_held =
-            self.peers.download.is_some() && !self.peers.phase.is_settled() && !ends.is_local();
+        let download = self.peers.download.and_then(|id| self.links.get(&id));
+        let is_arriving = download.is_some_and(|it| now.uptime < it.received_at + ROUND_TIMEOUT);
+        let is_held = is_arriving && !self.peers.phase.is_settled() && !ends.is_local();
         self.links.entry(id).and_modify(|link| link.holds.is_downloading = is_held);
         Ok(())
     }
