@@ -1,8 +1,16 @@
 """The members that `Node.members` returns."""
 
-from typing import Generic, Literal, NamedTuple
+from typing import TYPE_CHECKING, Generic, Literal, NamedTuple
 
 from ._change import T
+
+if TYPE_CHECKING:
+    from typing_extensions import disjoint_base
+else:
+
+    def disjoint_base(cls: type) -> type:
+        """Stand in for the mark that only type checkers need."""
+        return cls
 
 
 class _Items(NamedTuple, Generic[T]):
@@ -11,6 +19,7 @@ class _Items(NamedTuple, Generic[T]):
     address: str | None
 
 
+@disjoint_base
 class Member(_Items[T]):
     """A member of a cluster.
 
