@@ -62,6 +62,8 @@ pub(super) struct Network {
     pub(super) zone_delay: Duration,
     /// The bytes per second that each direction of a connection between machines carries.
     pub(super) bandwidth: u32,
+    /// Likewise within one machine.
+    pub(super) local_bandwidth: u32,
     /// The time that a DNS lookup takes.
     pub(super) lookup_time: Duration,
     /// The machines that DNS lists as seeds, or `None` for the first nodes of the cluster.
@@ -97,6 +99,7 @@ impl Network {
             delay: Duration::from_micros(200),
             zone_delay: Duration::ZERO,
             bandwidth: BANDWIDTH,
+            local_bandwidth: BANDWIDTH,
             lookup_time: LOOKUP_TIME,
             records: None,
             drops_pushes: false,
@@ -146,7 +149,7 @@ impl Network {
     }
 
     pub(super) const fn bandwidth(&self, from: usize, to: usize) -> u32 {
-        if from == to { BANDWIDTH } else { self.bandwidth }
+        if from == to { self.local_bandwidth } else { self.bandwidth }
     }
 
     pub(super) fn latency(&self, from: usize, to: usize) -> Duration {
