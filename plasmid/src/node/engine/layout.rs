@@ -147,7 +147,7 @@ impl Layout {
         rounds
     }
 
-    /// Rules 1 and 3. The best comes first.
+    /// Returns the peers that rules 1 and 3 allow as the relay, with the best first.
     fn possible_relays(&self, peers: &Peers<'_>) -> Vec<ShortId> {
         let plan = &self.plan;
         let order = |(&short, peer): (&ShortId, &Peer<'_>)| {
@@ -191,7 +191,7 @@ impl Layout {
         paths.filter(|path| path.last() < self.path.last()).min_by_key(|path| path.last().copied())
     }
 
-    /// Rule 2, and the requests of the peers.
+    /// Finds the direct peers by rule 2, and the clients by their requests.
     fn find_routes(&self, peers: &Peers<'_>) -> Routes {
         let (own, relay) = (self.plan.own(), self.path.first().copied());
         let has_direct = relay.is_some() && self.plan.allows_direct_pushes();

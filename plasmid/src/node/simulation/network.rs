@@ -58,7 +58,7 @@ pub(super) struct Network {
     pub(super) loss: u8,
     /// The one-way latency without faults.
     pub(super) delay: Duration,
-    /// The least one between two zones.
+    /// The minimum one-way latency between two zones.
     pub(super) zone_delay: Duration,
     /// The bytes per second that each direction of a connection between machines carries.
     pub(super) bandwidth: u32,
