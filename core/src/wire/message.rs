@@ -44,7 +44,7 @@ pub(crate) mod tag {
     /// And these, which a host reads when it applies the message and learns from it.
     pub(crate) const LEDGER: u64 = 34;
     pub(crate) const OBJECTIONS: u64 = 36;
-    /// And these, which count only in a push.
+    /// The decoder skips the doubts and the notice too. They count only in a push.
     pub(crate) const DOUBTS: u64 = 38;
     pub(crate) const NOTICE: u64 = 40;
 }

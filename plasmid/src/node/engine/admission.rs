@@ -75,7 +75,7 @@ impl Engine {
         self.part(id, notice, now);
     }
 
-    /// Without the notice, the end of the connection would look like that of the process.
+    /// Sends a notice and closes the connection. Without it, the peer would suspect a crash.
     fn part(&mut self, id: LinkId, notice: Notice, now: Now) {
         self.links.entry(id).and_modify(|link| _ = link.tell(notice, None));
         self.push_on(id, now);

@@ -163,7 +163,7 @@ impl Layout {
         all.into_iter().map(|(_, short)| short).collect()
     }
 
-    /// Rule 4. One bridge to each other tree is enough. All earlier releases count as one tree.
+    /// Chooses one bridge to each other tree, by rule 4. All earlier releases count as one tree.
     fn find_bridges(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let is_root = self.path.is_empty();
         let is_shared = |member: &ShortId| *member == self.plan.own() || self.path.contains(member);

@@ -61,7 +61,7 @@ pub(super) enum Task {
 /// The observations that tests check.
 #[derive(Debug, Default)]
 pub(super) struct Record {
-    /// Whether programs follow the changes of their nodes. Only they fill the other fields.
+    /// Whether programs follow the changes of their nodes. Only then are changes recorded.
     pub(super) is_following: bool,
     /// The ids of the members that any node has marked as suspect or failed.
     pub(super) failed: BTreeSet<Vec<u8>>,
