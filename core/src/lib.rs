@@ -88,7 +88,7 @@ pub use push::pusher::Pusher;
 #[doc(hidden)]
 pub use push::receipt::{Objection, Question, Receipt, Slip};
 #[doc(hidden)]
-pub use push::{notice::Notice, outbox::Source};
+pub use push::{broadcast::Broadcast, notice::Invitation, notice::Notice, outbox::Source};
 pub use replica::member_state::MemberState;
 pub use replica::participant::Participant;
 pub use replica::refusal::Refusal;

@@ -108,11 +108,10 @@ impl Host {
         message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
         let peer = message.sender.short;
         self.state.track_checksums(peer);
-        let is_relayed = self.outbox.is_relaying && !self.outbox.unrelayed.contains(&peer);
         let source = || Source { host: peer, is_push: body(message, tag::PUSH).is_some() };
         Applied {
             peer,
-            source: is_relayed.then(source),
+            source: self.outbox.relays(peer).then(source),
             seed: self.rng.u64(..),
             ..Applied::default()
         }

@@ -8,7 +8,9 @@
 //! 4. [`receipt`] encodes those with which a node has its state confirmed without a round.
 //! 5. [`doubts`] encodes the one that tells a new node which members have failed.
 //! 6. [`notice`] encodes the one with which nodes agree on their layout.
+//! 7. [`broadcast`] builds and applies the pushes that many hosts read.
 
+pub(crate) mod broadcast;
 pub(crate) mod doubts;
 pub(crate) mod notice;
 pub(crate) mod outbox;

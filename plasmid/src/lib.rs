@@ -36,7 +36,7 @@
 //!
 //! The protocol is in the crate [`plasmid_core`], which works without an operating system.
 
-#![forbid(unsafe_code)]
+#![deny(unsafe_code)]
 
 // The documentation of `Host` shows its methods in the order of these modules.
 mod host;

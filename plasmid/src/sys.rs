@@ -9,6 +9,7 @@
 //! | `files` and `fork` | `unix` | `portable` | `portable` |
 //! | `net` and `spawn`, for nodes | `unix` | `windows` | none |
 //! | `poll`, for nodes | Linux: `unix::epoll`. Others: `poll_alone` | `poll_alone` | none |
+//! | `memory`, for nodes | Linux: `unix::memory`. Others: `no_memory` | `no_memory` | none |
 //!
 //! A constant such as `HAS_FILES` states what a platform lacks. So all platforms compile the same
 //! callers, and the linker drops the code that one of them cannot reach.
@@ -22,6 +23,8 @@ compile_error!("the feature `node` needs the sockets and threads of Unix or Wind
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 mod native;
+#[cfg(all(feature = "node", not(target_os = "linux")))]
+pub(crate) mod no_memory;
 // Linux only tests this module.
 #[cfg(all(feature = "node", any(test, not(target_os = "linux"))))]
 #[cfg_attr(target_os = "linux", expect(dead_code, reason = "the tests use a part"))]
@@ -39,6 +42,8 @@ mod windows;
 
 #[cfg(not(all(target_family = "wasm", target_os = "unknown")))]
 pub(crate) use self::native::*;
+#[cfg(all(feature = "node", not(target_os = "linux")))]
+pub(crate) use self::no_memory as memory;
 #[cfg(all(feature = "node", not(target_os = "linux")))]
 pub(crate) use self::poll_alone as poll;
 #[cfg(not(unix))]

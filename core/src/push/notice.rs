@@ -1,8 +1,9 @@
-//! The section in which a node tells a peer where it stands in the layout. The core only carries
-//! it.
+//! The sections in which a node tells a peer where it stands in the layout. The core only carries
+//! them.
 //!
 //! ```text
-//! notice := <flags (Byte)> <ShortId>*
+//! notice     := <flags (Byte)> <ShortId>*
+//! invitation := <ring (8 bytes)> <door (8 bytes)> <password (8 bytes)>
 //! ```
 
 use alloc::vec::Vec;
@@ -25,6 +26,33 @@ pub struct Notice {
     pub is_full: bool,
     /// Whether the sender closes the connection, because it carries no pushes.
     pub is_spare: bool,
+    /// The shared memory that the sender reads, if the receiver is on its machine.
+    pub invitation: Option<Invitation>,
+}
+
+/// Three random numbers, with which a node gets the shared memory of a sibling.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Invitation {
+    /// Identifies the memory.
+    pub ring: u64,
+    /// Names the socket at which the sibling hands it over.
+    pub door: u64,
+    /// Shows at that socket that a member asks.
+    pub password: u64,
+}
+
+impl Invitation {
+    /// Returns the invitation with these fields.
+    pub const fn new(ring: u64, door: u64, password: u64) -> Self {
+        Invitation { ring, door, password }
+    }
+
+    fn read(message: &Message<'_>) -> Option<Self> {
+        let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::INVITATION)?;
+        let mut reader = Reader::new(body);
+        Some(Invitation::new(reader.u64().ok()?, reader.u64().ok()?, reader.u64().ok()?))
+    }
 }
 
 impl Notice {
@@ -37,6 +65,10 @@ impl Notice {
             out.push(flags.into_iter().rfold(0, |byte, is_set| byte << 1 | u8::from(is_set)));
             out.extend(self.path.iter().take(Self::MAX_PATH).flat_map(|it| it.to_be_bytes()));
         });
+        if let Some(Invitation { ring, door, password }) = self.invitation {
+            let bytes = [ring, door, password].map(u64::to_be_bytes);
+            out.section(tag::INVITATION, usize::MAX, 24, |out, _| out.extend(bytes.as_flattened()));
+        }
     }
 
     /// Reads the section of a push. Ignores unknown flags, and all bytes after the path.
@@ -47,6 +79,7 @@ impl Notice {
         let [wants_guard, is_warning, is_full, is_spare] =
             [1, 2, 4, 8].map(|flag| flags & flag > 0);
         let path = core::iter::from_fn(|| reader.u64().ok()).take(Self::MAX_PATH).collect();
-        Some(Notice { path, wants_guard, is_warning, is_full, is_spare })
+        let invitation = Invitation::read(message);
+        Some(Notice { path, wants_guard, is_warning, is_full, is_spare, invitation })
     }
 }

@@ -50,6 +50,11 @@ pub(crate) struct Outbox {
 }
 
 impl Outbox {
+    /// Whether the changes from this peer are recorded.
+    pub(crate) fn relays(&self, peer: ShortId) -> bool {
+        self.is_relaying && !self.unrelayed.contains(&peer)
+    }
+
     pub(crate) fn add(&mut self, item: Item) {
         if !self.is_used {
             return;

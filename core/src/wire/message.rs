@@ -47,6 +47,7 @@ pub(crate) mod tag {
     /// The decoder skips the doubts and the notice too. They count only in a push.
     pub(crate) const DOUBTS: u64 = 38;
     pub(crate) const NOTICE: u64 = 40;
+    pub(crate) const INVITATION: u64 = 42;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -29,7 +29,7 @@ use crate::process::new_process;
 use crate::store::data_dir::DataDir;
 use crate::store::durable_state::Location;
 use crate::sys::poll::CAN_LEND;
-use crate::sys::{spawn, wall_clock};
+use crate::sys::{memory, spawn, wall_clock};
 
 impl Node {
     /// Starts a node. Returns without waiting for other hosts.
@@ -184,6 +184,12 @@ impl NodeBuilder {
         self.option("gateway", is_preferred)
     }
 
+    /// Sets whether this node pushes to the others of its Linux machine through shared memory. By
+    /// default, it does.
+    pub fn shared_memory(self, is_allowed: bool) -> Self {
+        self.option("shared_memory", is_allowed)
+    }
+
     /// Combines the settings with the defaults.
     fn resolve(self) -> Result<(NodeOptions, LaterOptions), Error> {
         let settings = self.settings?;
@@ -198,8 +204,11 @@ impl NodeBuilder {
         let (mut config, state) = (values.config(), values.state().or(state));
         let Values { id, seeds, listen, advertise, data_dir, failure_timeout, .. } = values;
         check_failure_timeout(failure_timeout)?;
-        let place = own_place(values.zone, values.is_gateway)?;
+        let mut place = own_place(values.zone, values.is_gateway)?;
         if self.purpose == Purpose::Member {
+            // All siblings read one push, so it cannot be sealed for only some of them.
+            let is_allowed = !values.avoids_shared_memory && !config.accept_unsealed;
+            place.shares_memory = memory::IS_AVAILABLE && is_allowed;
             let options = NodeOptions { id, seeds, listen, advertise, state, config };
             return Ok((options, LaterOptions { data_dir, failure_timeout, place }));
         }

@@ -43,8 +43,10 @@ mod position;
 mod push_queue;
 mod pushes;
 mod readiness;
+mod ring_link;
 mod roster;
 mod search;
+mod sharing;
 pub(crate) mod storage;
 mod twins;
 mod upkeep;
@@ -74,6 +76,7 @@ use crate::node::engine::pace::Strain;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::push_queue::PushQueue;
+use crate::node::engine::ring_link::RingLink;
 use crate::node::engine::roster::Roster;
 use crate::node::engine::storage::Storage;
 use crate::node::seeds::Seed;
@@ -136,6 +139,7 @@ pub(crate) struct Engine {
     notes: Vec<Note>,
     own_addresses: OwnAddresses,
     links: BTreeMap<LinkId, Link>,
+    ring: Option<RingLink>,
     /// The connection that carries the pushes to each peer. Two nodes can have several.
     carriers: BTreeMap<ShortId, LinkId>,
     max_inbound: usize,
@@ -228,6 +232,7 @@ impl Engine {
             notes: Vec::new(),
             own_addresses,
             links: BTreeMap::new(),
+            ring: None,
             carriers: BTreeMap::new(),
             max_inbound: setup.max_inbound,
             dismissed: 0,
@@ -262,6 +267,12 @@ impl Engine {
             // Bytes go through the host. Its answer is sent back, and a relay pushes news on.
             Event::Received(id, bytes) => self.on_received(id, bytes, now)?,
             Event::Drained => self.pushes.on_drained(self.layout.routes().peers()),
+            // The nodes of a machine push through one ring in shared memory.
+            Event::Rung => self.read_ring(now)?,
+            Event::RingMapped(memory, invitation) => {
+                self.on_ring_mapped(memory, invitation, now)?
+            }
+            Event::RingFailed(error) => self.on_ring_failed(&error),
             // While a socket is full, the changes for it wait in the host's state.
             Event::Blocked(id) => self.on_blocked(id),
             Event::Unblocked(id) => self.on_unblocked(id, now),

@@ -7,6 +7,7 @@ pub(crate) mod listen;
 pub(crate) mod look_up;
 mod port;
 pub(crate) mod shared_loop;
+mod shared_memory;
 mod socket;
 pub(crate) mod storage;
 pub(crate) mod workers;
@@ -25,6 +26,7 @@ use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::close_on_fork::CloseOnFork;
+use crate::node::net::shared_memory::{BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
 use crate::sys::net::REFUSES_SLOWLY;
@@ -38,7 +40,7 @@ const MAX_READS: usize = 16;
 /// The maximum number of connections accepted per iteration, so that open ones are not starved.
 const MAX_ACCEPTED: usize = 16;
 
-/// The only token that is not the id of a connection.
+/// No connection has this id.
 const LISTENER: Token = Token(0);
 
 /// The buffers that each turn reuses.
@@ -63,6 +65,7 @@ pub(crate) struct Driver {
     listener: Option<CloseOnFork<TcpListener>>,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
+    memory: SharedMemory,
     workers: Workers,
     /// Set when the engine has finished.
     ending: Option<Ending>,
@@ -108,6 +111,7 @@ impl Driver {
             listener: listener.map(CloseOnFork::new),
             started: Instant::now(),
             sockets: BTreeMap::new(),
+            memory: SharedMemory::default(),
             workers,
             ending: None,
             has_backlog: false,
@@ -166,6 +170,12 @@ impl Driver {
         for event in &*events {
             match event.token() {
                 LISTENER => self.has_backlog = true,
+                BELL => self.report(Event::Rung)?,
+                DOOR => {
+                    if let Some(event) = self.memory.serve_door(self.poll.registry()) {
+                        self.report(event)?;
+                    }
+                }
                 Token(id) => self.on_ready(id, event, buffer)?,
             }
         }
@@ -201,6 +211,11 @@ impl Driver {
                 Ok(false) => Some(Event::Blocked(id)),
                 Err(_) => Some(Event::Closed(id)),
             },
+            Action::WakeReaders => {
+                self.memory.wake_readers();
+                None
+            }
+            Action::Ring(step) => self.memory.perform(step, self.poll.registry()),
             Action::Connect(id, address) if REFUSES_SLOWLY && port::is_closed(address) => {
                 self.refused.insert(id);
                 None

@@ -76,6 +76,7 @@ impl Node {
             ("id", id),
             ("cluster", cluster),
             ("addresses", addresses(&self.addresses())),
+            ("shared_memory", self.mailbox.status(|status| status.has_ring).to_string()),
             ("stats", object(counters.chain([("refused", object(refused))]))),
             ("members", list(members)),
             ("problems", list(self.problems().into_iter().map(text))),

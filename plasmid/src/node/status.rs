@@ -17,6 +17,8 @@ pub(crate) struct Status {
     pub(crate) problems: Problems,
     /// The addresses on the node's card.
     pub(crate) addresses: Vec<SocketAddr>,
+    /// Whether the node pushes through shared memory.
+    pub(crate) has_ring: bool,
 }
 
 /// How far a node has come in finding its cluster.

@@ -74,6 +74,13 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
                does so by default.",
     },
     OptionInfo {
+        name: "shared_memory",
+        scope: Node,
+        defaults: ("", "on"),
+        setter: Flag(|v, on| v.avoids_shared_memory = !on),
+        text: "On Linux, push to the other nodes of this machine through shared memory.",
+    },
+    OptionInfo {
         name: "secrets",
         scope: Both,
         defaults: ("", ""),

@@ -68,6 +68,7 @@ pub(crate) struct Values {
     pub(crate) advertise: Option<String>,
     pub(crate) zone: Option<String>,
     pub(crate) is_gateway: bool,
+    pub(crate) avoids_shared_memory: bool,
     /// `None` for the default.
     pub(crate) failure_timeout: Option<Duration>,
 }

@@ -5,6 +5,10 @@ pub(crate) mod epoll;
 pub(crate) mod files;
 mod flag;
 pub(crate) mod fork;
+#[cfg(all(feature = "node", target_os = "linux"))]
+mod mapping;
+#[cfg(all(feature = "node", target_os = "linux"))]
+pub(crate) mod memory;
 #[cfg(feature = "node")]
 pub(crate) mod net;
 #[cfg(feature = "node")]

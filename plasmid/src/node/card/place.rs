@@ -5,6 +5,7 @@
 //! zone eu-west-1a                the option `zone`
 //! gateway                        the option `gateway`
 //! open                           a member on another machine has called the node
+//! memory                         the node can push through shared memory
 //! ```
 
 use std::fmt::Write as _;
@@ -24,6 +25,7 @@ pub struct Place {
     pub(crate) zone: Option<String>,
     pub(crate) is_preferred: bool,
     pub(crate) is_open: bool,
+    pub(crate) shares_memory: bool,
 }
 
 impl Place {
@@ -53,6 +55,7 @@ impl Place {
             ["zone", name] if is_zone(name) => self.zone = Some(name.to_owned()),
             ["gateway"] => self.is_preferred = true,
             ["open"] => self.is_open = true,
+            ["memory"] => self.shares_memory = true,
             _ => {}
         }
     }
@@ -67,6 +70,7 @@ impl Place {
         }
         text.extend(self.is_preferred.then_some("gateway\n"));
         text.extend(self.is_open.then_some("open\n"));
+        text.extend(self.shares_memory.then_some("memory\n"));
     }
 }
 

@@ -4,7 +4,10 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use plasmid_core::Invitation;
+
 use crate::error::Error;
+use crate::node::ring::Memory;
 use crate::node::seeds::Seed;
 use crate::node::status::Status;
 
@@ -14,6 +17,18 @@ pub(crate) type LinkId = usize;
 /// The operating system probes a connection that is idle for this long. Some firewalls
 /// forget one after 30 s.
 pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
+
+/// The size of the shared memory of a machine. It holds eight of the longest pushes.
+pub(crate) const RING_BYTES: usize = 2 << 20;
+
+/// A change of the ring that a node uses.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum RingStep {
+    Create,
+    /// Ask a sibling for its ring. There may be no answer.
+    Join(Invitation),
+    Leave,
+}
 
 /// The result of looking up one name or one file.
 #[derive(Debug, Default)]
@@ -124,11 +139,16 @@ impl Ends {
 }
 
 /// Something that has happened outside of the engine.
-#[derive(Debug)]
 pub(crate) enum Event<'a> {
     /// The program has written to the host, or has called `wait_seen`.
     Woken,
     Received(LinkId, &'a [u8]),
+    /// A node has written to the ring.
+    Rung,
+    /// A [`RingStep`] has brought new memory, which replaces any other.
+    RingMapped(Memory, Invitation),
+    /// The system does not let this process share memory.
+    RingFailed(io::Error),
     /// The driver has read from all sockets that were ready.
     Drained,
     /// The socket has not taken all bytes of the last [`Action::Send`]. The driver keeps the rest.
@@ -156,6 +176,9 @@ pub(crate) enum Event<'a> {
 pub(crate) enum Action {
     /// Write these bytes, which are whole frames.
     Send(LinkId, Vec<u8>),
+    /// Make all nodes that have the ring see [`Event::Rung`].
+    WakeReaders,
+    Ring(RingStep),
     Connect(LinkId, SocketAddr),
     /// Close a connection, or abandon an attempt. The driver reports no more events about it.
     Close(LinkId),

@@ -8,6 +8,8 @@
 //! 4. If two peers stay in different trees, their connection becomes a *bridge*.
 //! 5. One *guard* keeps pinging each relay. If that falls silent, the guard warns its clients,
 //!    which ping it too. A silent peer counts for none of the rules.
+//! 6. Siblings that can share memory use the *ring* of their relay, in place of pushes to each
+//!    other. It outlives that relay.
 //!
 //! A round follows each change of these routes, and brings what the old ones have not.
 
@@ -17,11 +19,13 @@ pub(super) mod routes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use plasmid_core::Notice;
 use plasmid_core::wire::ShortId;
+use plasmid_core::{Invitation, Notice};
 
+use crate::node::engine::io::RingStep;
 use crate::node::engine::layout::plan::Plan;
-use crate::node::engine::layout::routes::Routes;
+use crate::node::engine::layout::routes::{RING, Routes};
+use crate::node::engine::position::MACHINE;
 use crate::node::engine::roster::Roster;
 
 /// The number of better members that a node tries to call, before it makes do with its peers.
@@ -59,6 +63,10 @@ impl Peer<'_> {
     fn relay(&self) -> Option<ShortId> {
         self.notice?.path.first().copied()
     }
+
+    fn invitation(&self) -> Option<Invitation> {
+        self.notice?.invitation
+    }
 }
 
 /// The members with which the layout wants connections.
@@ -89,6 +97,9 @@ pub(super) struct Layout {
     guarded: BTreeSet<ShortId>,
     /// The peers whose relays are silent.
     warned: BTreeSet<ShortId>,
+    /// This node's invitation to its ring, and the step towards the right ring.
+    invitation: Option<Invitation>,
+    ring_step: Option<RingStep>,
     /// The times of the next choice, and of the bridges that are missing.
     choose_at: Option<Duration>,
     bridge_at: Option<Duration>,
@@ -99,6 +110,15 @@ impl Layout {
         if self.plan.update(roster, own) {
             self.choose_now();
         }
+    }
+
+    pub(super) const fn set_ring(&mut self, invitation: Option<Invitation>) {
+        self.invitation = invitation;
+        self.choose_now();
+    }
+
+    pub(super) const fn ring_step(&self) -> Option<RingStep> {
+        self.ring_step
     }
 
     pub(super) const fn choose_now(&mut self) {
@@ -137,7 +157,9 @@ impl Layout {
         let routes = self.find_routes(peers);
         let is_whole = relay == self.routes.relay && self.routes.direct.is_subset(&routes.direct);
         rounds.extend(relay.filter(|_| !is_whole));
+        rounds.extend(routes.peers.iter().filter(|peer| self.routes.reads_ring(**peer)));
         self.routes = routes;
+        self.ring_step = self.find_ring_step(peers);
 
         self.guard = relays.get(1).copied().filter(|_| self.plan.group.is_empty());
         self.guarded = self.find_guarded(peers);
@@ -196,26 +218,55 @@ impl Layout {
         let (own, relay) = (self.plan.own(), self.path.first().copied());
         let has_direct = relay.is_some() && self.plan.allows_direct_pushes();
         let is_direct = |peer: &Peer<'_>| has_direct && !peer.is_silent && peer.relay() == relay;
-        let group = self.plan.group.iter().copied();
+        let group = self.plan.mesh();
         let direct = group.filter(|short| peers.get(short).is_some_and(is_direct)).collect();
         let clients = peers.iter().filter_map(|(short, peer)| Some((*short, peer.request?.into())));
         let clients =
             self.bridges.iter().map(|short| (*short, Vec::new())).chain(clients).collect();
         let earlier =
             peers.iter().filter(|(_, it)| it.is_earlier).map(|(short, _)| *short).collect();
-        let routes = Routes { own, relay, direct, clients, earlier, peers: Vec::new() };
+        let on_ring = self.invitation.map(|own| {
+            let reads = |peer: &Peer<'_>| peer.invitation().is_some_and(|it| it.ring == own.ring);
+            peers.iter().filter(|(_, peer)| reads(peer)).map(|(short, _)| *short).collect()
+        });
+        let routes = Routes { own, relay, direct, clients, earlier, on_ring, peers: Vec::new() };
         let used = peers.iter().filter(|(short, it)| it.is_earlier || routes.is_target(**short));
-        let mut peers = Vec::from_iter(used.map(|(short, _)| *short));
+        let mut peers =
+            Vec::from_iter(used.map(|(it, _)| *it).filter(|it| !routes.reads_ring(*it)));
         peers.sort_by_cached_key(|short| (self.plan.distance(*short), relay == Some(*short)));
+        peers.splice(..0, self.invitation.map(|_| RING));
         Routes { peers, ..routes }
     }
 
-    /// Rule 5. In a group, the next in line is the guard, unless the group is the whole cluster.
+    /// Rule 6. A node without a ring takes any, so that a new gateway does not bring a new one.
+    fn find_ring_step(&self, peers: &Peers<'_>) -> Option<RingStep> {
+        let siblings = || peers.iter().filter(|(short, _)| self.plan.shares_memory(**short));
+        let relay = self.routes.relay.filter(|relay| self.plan.distance(*relay) == MACHINE);
+        if siblings().next().is_none() || relay.is_some_and(|it| !self.plan.shares_memory(it)) {
+            return self.invitation.map(|_| RingStep::Leave);
+        }
+        let offer = relay.and_then(|relay| peers[&relay].invitation());
+        if let Some(own) = self.invitation {
+            return offer.filter(|offer| offer.ring != own.ring).map(RingStep::Join);
+        }
+        let any = || siblings().filter(|(_, it)| !it.is_silent).find_map(|(_, it)| it.invitation());
+        let is_gateway = relay.is_none() && siblings().any(|(_, peer)| peer.request.is_some());
+        offer.or_else(any).map(RingStep::Join).or(is_gateway.then_some(RingStep::Create))
+    }
+
+    /// Rule 5. In a group, the next in line is the guard, unless nobody needs the relay.
     fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let Routes { relay, direct, .. } = &self.routes;
-        let is_next = direct.iter().all(|peer| self.plan.preference(*peer).is_none());
-        let is_guard =
-            is_next && !self.plan.group.is_empty() && self.plan.count() > direct.len() + 1;
+        let plan = &self.plan;
+        let stands_by = |peer: &Peer<'_>| !peer.is_silent && peer.relay() == *relay;
+        let mut better = plan.group.iter().filter(|short| plan.preference(**short).is_some());
+        let is_next = !better.any(|short| peers.get(short).is_some_and(stands_by));
+        let is_near = |short| {
+            *relay == Some(short)
+                || direct.contains(&short)
+                || self.invitation.is_some() && plan.shares_memory(short)
+        };
+        let is_guard = is_next && !plan.group.is_empty() && !plan.others().all(is_near);
         let asking = peers.values().filter(|it| it.notice.is_some_and(|notice| notice.wants_guard));
         asking.filter_map(Peer::relay).chain(relay.filter(|_| is_guard)).collect()
     }
@@ -237,6 +288,7 @@ impl Layout {
         let mut notice = Notice::default();
         notice.path = [&self.path[..], &self.beyond].concat();
         notice.wants_guard = self.guard == Some(peer);
+        notice.invitation = self.invitation.filter(|_| self.plan.shares_memory(peer));
         notice.is_warning = self.warned.contains(&peer);
         notice
     }
@@ -257,7 +309,7 @@ impl Layout {
         let others = others.chain(self.path.iter().copied().filter(answers));
         Wishes {
             relays: candidates.chain(others).collect(),
-            group: plan.group.iter().copied().filter(|it| plan.preference(*it).is_some()).collect(),
+            group: plan.mesh().filter(|it| plan.preference(*it).is_some()).collect(),
             is_adrift: self.path.is_empty() && plan.relays.len() > 1,
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }

@@ -92,6 +92,8 @@ impl Engine {
 
     /// Passes received bytes to the host, sends its answer, and passes new changes on.
     pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
+        // A sibling's message can refer to the pushes that it has written before.
+        self.read_ring(now)?;
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
         let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());
@@ -102,7 +104,7 @@ impl Engine {
         let held = link.delivery().held_generation.filter(|_| !self.lifecycle.has_met_peer());
         link.is_visitor = link.is_visitor || rounds == 0 && link.has_visitor(&self.host);
         if arrivals.has_round_news || arrivals.has_push_news {
-            self.notice_shared_changes(id)?;
+            self.notice_shared_changes(Some(id))?;
         }
         if let Err(reason) = received {
             if reason == CloseReason::Refused(plasmid_core::Error::Unsealed) {
@@ -122,8 +124,14 @@ impl Engine {
             self.read_requests(id, now);
         }
         if arrivals.has_round_news || arrivals.has_push_news {
-            self.pass_on(id, arrivals, now);
+            self.pass_on(self.links.get(&id).and_then(|link| link.push_peer));
             self.check_members(now)?;
+        }
+        if arrivals.has_round_news {
+            self.probe_above(now);
+        }
+        if self.links.get(&id).is_some_and(|link| link.rounds() > rounds) {
+            self.retry_ring(now)?;
         }
         self.update_routes(now)?;
         self.must_plan |= !self.lifecycle.is_running();

@@ -9,8 +9,8 @@ use plasmid_core::wire::ShortId;
 use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::layout::routes::RING;
 use crate::node::engine::link::Request;
-use crate::wait::delivery::Arrivals;
 
 /// A guard pings its relay after this much silence.
 const GUARD_INTERVAL: Duration = Duration::from_millis(300);
@@ -24,7 +24,9 @@ impl Engine {
         while self.actions.is_empty()
             && let Some(peer) = self.pushes.pop(now.uptime)
         {
-            if let Some(&id) = self.carriers.get(&peer) {
+            if peer == RING {
+                self.push_to_ring(now);
+            } else if let Some(&id) = self.carriers.get(&peer) {
                 self.push_on(id, now);
             }
         }
@@ -55,19 +57,21 @@ impl Engine {
     }
 
     pub(super) fn push_to_all(&mut self, now: Now) {
+        self.push_to_ring(now);
         Vec::from_iter(self.links.keys().copied()).into_iter().for_each(|id| self.push_on(id, now));
     }
 
-    /// Passes on the changes that a connection has brought.
-    pub(super) fn pass_on(&mut self, id: LinkId, arrivals: Arrivals, now: Now) {
-        let peer = self.links.get(&id).and_then(|link| link.push_peer);
+    /// Passes on the changes that a peer has brought.
+    pub(super) fn pass_on(&mut self, peer: Option<ShortId>) {
         if peer.is_none_or(|peer| self.layout.routes().passes_on(peer)) {
             self.pushes.on_arrival();
         }
         self.must_plan |= self.peers.on_change();
-        if arrivals.has_round_news {
-            self.layout.routes().above().into_iter().for_each(|it| _ = self.probe(it, QUIET, now));
-        }
+    }
+
+    /// Looks for the reason why a round has brought what no push has.
+    pub(super) fn probe_above(&mut self, now: Now) {
+        self.layout.routes().above().into_iter().for_each(|it| _ = self.probe(it, QUIET, now));
     }
 
     /// Takes in a peer's notice, and its request to relay.
@@ -146,16 +150,20 @@ impl Engine {
         let before = self.routed_links();
         self.notice_writes(now)?;
         if self.pushes.take_all() {
+            self.push_to_ring(now);
             before.iter().for_each(|id| self.push_on(*id, now));
         }
         let mut rounds = self.choose_carriers();
 
         let peers = self.carriers.iter().map(|(peer, id)| (*peer, self.links[id].for_layout()));
         let peers = BTreeMap::from_iter(peers);
+        let ring_step = self.layout.ring_step();
         rounds.extend(self.layout.choose(&peers, now.uptime));
         let routes = self.layout.routes();
-        self.peers.set_layout(self.layout.wishes(&peers), routes.peers(), &self.roster);
-        let last_stops = routes.above().into_iter().filter(|peer| !routes.passes_on(*peer));
+        let used = Vec::from_iter(routes.peers().iter().copied().chain(routes.readers()));
+        self.peers.set_layout(self.layout.wishes(&peers), &used, &self.roster);
+        let last_stops =
+            routes.above().into_iter().chain([RING]).filter(|peer| !routes.passes_on(*peer));
         self.host.lock().write(|host| host.relay_all_but(last_stops.collect()))?;
 
         let (routed, mut due) = (self.routed_links(), Vec::new());
@@ -174,6 +182,9 @@ impl Engine {
             due.extend((is_told || needs_round || is_new).then_some(*id));
         }
         due.into_iter().for_each(|id| self.push_on(id, now));
+        if self.layout.ring_step() != ring_step {
+            self.take_ring_step();
+        }
         self.must_plan = true;
         Ok(())
     }

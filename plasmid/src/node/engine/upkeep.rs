@@ -49,14 +49,14 @@ impl Engine {
         self.must_plan = true;
     }
 
-    /// Records it if the news on a connection include a shared key.
-    pub(super) fn notice_shared_changes(&mut self, id: LinkId) -> Result<(), Error> {
-        let Some(peer) = self.links.get(&id).and_then(|link| link.peer()) else { return Ok(()) };
+    /// Records it if the news on a connection, or in the ring, include a shared key.
+    pub(super) fn notice_shared_changes(&mut self, id: Option<LinkId>) -> Result<(), Error> {
+        let peer = id.and_then(|id| self.links.get(&id)?.peer());
         let received = self.host.read(|host| {
             let counts = (host.shared_change_count(), host.shared_write_count());
             // Each write of this node adds at most one change.
             let is_received = counts.0 - self.shared_counts.0 > counts.1 - self.shared_counts.1;
-            if is_received {
+            if let Some(peer) = peer.filter(|_| is_received) {
                 self.host.receipts().note_source(host, peer);
             }
             self.shared_counts = counts;
@@ -115,6 +115,7 @@ impl Engine {
         self.peers.review(now.uptime);
         self.strain.ease(now.uptime);
         self.dismiss_surplus(now);
+        self.take_ring_step();
         // The program can bring changes in by a transport of its own.
         self.pushes.on_arrival();
         self.pushes.on_drained(self.layout.routes().peers());

@@ -15,7 +15,7 @@ use crate::node::options::NodeOptions;
 use crate::node::seeds::{FIRST_PORT, Seed};
 use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::network::Network;
-use crate::node::simulation::process::{Node, Socket};
+use crate::node::simulation::process::{Node, SharedRing, Socket};
 
 /// The number of seed nodes. They have the lowest indices.
 pub(super) const SEEDS: usize = 3;
@@ -53,6 +53,10 @@ pub(super) enum Task {
     /// A connection attempt has reached the process with this number at this node.
     Connected(LinkId, Ends, (usize, u64)),
     Refused(LinkId),
+    /// This node asks for the ring with this number.
+    Knock(usize, u64),
+    Mapped(SharedRing),
+    Bell,
     Drained,
     Unblocked(LinkId),
     LookedUp(Seed),
@@ -105,7 +109,11 @@ impl<C> World<C> {
             failure_timeout: None,
             max_inbound: 512,
             machine: at / per_machine,
-            place: Place::on(format!("{seed} {}", at / per_machine).as_bytes()),
+            place: Place {
+                shares_memory: true,
+                ..Place::on(format!("{seed} {}", at / per_machine).as_bytes())
+            },
+            is_confined: false,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(MemoryDisk::default),

@@ -94,7 +94,10 @@ impl Cluster {
         let process = self.process(at);
         match task {
             Task::Wake if process.wakes_at > now => return,
-            Task::Wake => process.wakes_at = Duration::MAX,
+            Task::Wake => {
+                process.wakes_at = Duration::MAX;
+                self.begin_turn(at);
+            }
             Task::Store(job) => {
                 let stored = self.store(at, &job, wall);
                 self.handle(at, Event::Stored(job, stored));
@@ -118,9 +121,22 @@ impl Cluster {
                 process.sockets.remove(&id);
                 self.handle(at, Event::ConnectFailed(id, ErrorKind::ConnectionRefused.into()));
             }
+            Task::Knock(from, ring) => self.answer_knock(at, from, ring),
+            Task::Mapped(ring) if process.ring.as_ref().is_some_and(|it| it.0 == ring.0) => {}
+            Task::Mapped(ring) => {
+                let event = self.enter_ring(at, ring);
+                self.handle(at, event);
+            }
+            Task::Bell => {
+                process.is_rung = false;
+                self.handle(at, Event::Rung);
+                self.begin_turn(at);
+            }
             Task::Drained => {
                 process.is_draining = false;
                 self.handle(at, Event::Drained);
+                // The other nodes of the machine have their turns first.
+                self.process(at).paused_until = self.use_processor(at);
             }
             Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
             Task::LookedUp(seed) => {
@@ -135,6 +151,13 @@ impl Cluster {
             }
         }
         self.perform_actions(at);
+    }
+
+    /// Charges one event to the processor of a node's machine. Returns when that is free again.
+    fn use_processor(&mut self, at: usize) -> Duration {
+        let machine = &mut self.network.machines[self.nodes[at].machine];
+        machine.busy_until = machine.busy_until.max(self.now) + machine.event_time;
+        machine.busy_until
     }
 
     fn store(&mut self, at: usize, job: &Job, wall: Duration) -> Stored {
@@ -174,10 +197,14 @@ impl Cluster {
             (Segment::Close, Some(id)) => self.handle(at, Event::Closed(id)),
             (_, None) => {}
         }
+        self.begin_turn(at);
+        self.perform_actions(at);
+    }
+
+    fn begin_turn(&mut self, at: usize) {
         if !std::mem::replace(&mut self.process(at).is_draining, true) {
             self.schedule_task(TURN, at, Task::Drained);
         }
-        self.perform_actions(at);
     }
 
     fn time(&mut self, at: usize) -> Now {
@@ -185,6 +212,7 @@ impl Cluster {
     }
 
     pub(super) fn handle(&mut self, at: usize, event: Event<'_>) {
+        self.use_processor(at);
         self.call(at, |engine, now| engine.handle(event, now)).expect("an open host");
     }
 
@@ -247,6 +275,12 @@ impl Cluster {
                 let sent = parts.map(|part| self.send(socket, Segment::Data(part.into())));
                 if sent.last() == Some(true) {
                     self.handle(at, Event::Blocked(id));
+                }
+            }
+            Action::WakeReaders => self.wake_readers(at),
+            Action::Ring(step) => {
+                if let Some(event) = self.take_ring_step(at, step) {
+                    self.handle(at, event);
                 }
             }
             Action::Connect(id, address) => {

@@ -62,10 +62,12 @@ impl Fleet {
         let (zones, preferred) = ([1, 1, 2, 3][rng.usize(..4)], [0, 0, 20][rng.usize(..3)]);
         cluster.set_zones(zones);
         cluster.nodes.iter_mut().for_each(|it| it.place.is_preferred = rng.u8(..100) < preferred);
+        let sharing = [100, 100, 70, 0][rng.usize(..4)];
+        cluster.nodes.iter_mut().for_each(|it| it.place.shares_memory = rng.u8(..100) < sharing);
         let story = vec![format!(
             "SEED={seed}: {size} nodes, {per_machine} on a machine, {zones} zones, \
              {servers} servers, {nat} % behind NAT, {deaf} % without a port, a delay of {:?}, \
-             mixed timeouts: {has_timeouts}",
+             mixed timeouts: {has_timeouts}, {sharing} % with shared memory",
             cluster.network.delay
         )];
         let mut fleet = Fleet { cluster, born: 0, sick: Vec::new(), history: Vec::new(), story };
@@ -126,7 +128,7 @@ impl Fleet {
         while self.cluster.now < end && !has_converged(&self.cluster) {
             self.pass(SECOND / 2);
         }
-        self.check(self.cluster.problem().filter(|it| !it.contains("Some(Alive), at Some")));
+        self.check(self.cluster.problem());
         let time = Duration::from_millis(self.cluster.rng.u64(..8_000));
         self.pass(time);
         if time > 5 * SECOND {

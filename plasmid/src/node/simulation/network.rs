@@ -42,6 +42,9 @@ pub(super) struct Machine {
     pub(super) drops_large: bool,
     /// The error of the machine's clock, in seconds.
     pub(super) clock_error: i64,
+    /// The time that its one processor takes for an event, and when it has done all of them.
+    pub(super) event_time: Duration,
+    pub(super) busy_until: Duration,
 }
 
 /// The machines, and the current faults of the network.
@@ -89,6 +92,8 @@ impl Network {
             loss: 0,
             drops_large: false,
             clock_error: 0,
+            event_time: Duration::ZERO,
+            busy_until: Duration::ZERO,
         };
         let mut network = Network {
             machines: vec![machine; count],

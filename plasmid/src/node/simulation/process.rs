@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -32,6 +33,8 @@ pub(super) struct Node {
     pub(super) max_inbound: usize,
     pub(super) machine: usize,
     pub(super) place: Place,
+    /// Whether the system refuses the calls for shared memory.
+    pub(super) is_confined: bool,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
     pub(super) seeds: Vec<Seed>,
@@ -53,6 +56,9 @@ pub(super) struct Node {
 /// One end of a connection: the number of the connection, and 0 for its client or 1 for its server.
 pub(super) type Socket = (u64, usize);
 
+/// The number of a ring, and its memory.
+pub(super) type SharedRing = (u64, Arc<[AtomicU64]>);
+
 /// A running node.
 pub(super) struct Process {
     /// A number that is unique across all nodes and restarts.
@@ -71,6 +77,9 @@ pub(super) struct Process {
     pub(super) engine: Engine,
     /// The open connections, and with `None` the attempts to open one.
     pub(super) sockets: BTreeMap<LinkId, Option<Socket>>,
+    pub(super) ring: Option<SharedRing>,
+    /// Whether the process has yet to notice the bell of its ring.
+    pub(super) is_rung: bool,
     /// The host's counts of changes and of local writes, when they were last looked at.
     pub(super) counts: (u64, u64),
     /// The cursor of the program that follows the host's changes.
@@ -136,6 +145,8 @@ impl Node {
             mailbox,
             engine,
             sockets: BTreeMap::new(),
+            ring: None,
+            is_rung: false,
             counts: (0, 0),
             cursor: None,
             wait: None,

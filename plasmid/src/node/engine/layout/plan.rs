@@ -31,6 +31,7 @@ struct Rank {
     is_starting: bool,
     reach: Reach,
     is_ordinary: bool,
+    lacks_memory: bool,
     generation: u64,
     short: ShortId,
 }
@@ -59,7 +60,13 @@ pub(super) struct Plan {
 impl Plan {
     /// Follows the roster. Returns whether the plan has changed.
     pub(super) fn update(&mut self, roster: &Roster, short: ShortId) -> bool {
-        let visitor = Rank { is_starting: true, generation: u64::MAX, short, ..Rank::default() };
+        let visitor = Rank {
+            is_starting: true,
+            lacks_memory: true,
+            generation: u64::MAX,
+            short,
+            ..Rank::default()
+        };
         let visitor = Seat { rank: visitor, position: roster.position() };
         let seats = seats(roster);
         let own = seats.iter().find(|seat| seat.rank.short == short).copied().unwrap_or(visitor);
@@ -129,9 +136,9 @@ impl Plan {
         self.own.rank.short
     }
 
-    /// The number of other live members.
-    pub(super) fn count(&self) -> usize {
-        self.others.len()
+    /// The other live members.
+    pub(super) fn others(&self) -> impl Iterator<Item = ShortId> {
+        self.others.keys().copied()
     }
 
     pub(super) fn has(&self, member: ShortId) -> bool {
@@ -148,6 +155,24 @@ impl Plan {
         let seat = self.others.get(&peer).map(|(seat, _)| seat);
         let span = seat.map_or(CLUSTER, |seat| seat.position.span(self.own.position));
         [MACHINE, ZONE].into_iter().find(|limit| span <= *limit).unwrap_or(CLUSTER)
+    }
+
+    /// Whether this node and a member can use one ring.
+    pub(super) fn shares_memory(&self, member: ShortId) -> bool {
+        let can_share = |(seat, _): &(Seat, _)| {
+            !seat.rank.lacks_memory && seat.position.is_beside(self.own.position)
+        };
+        !self.own.rank.lacks_memory && self.others.get(&member).is_some_and(can_share)
+    }
+
+    /// The members of the group with which this node wants direct pushes. Siblings need none if
+    /// one of them can use a ring, because their relay serves the other.
+    pub(super) fn mesh(&self) -> impl Iterator<Item = ShortId> {
+        let is_direct = |(seat, _): &(Seat, _)| {
+            !seat.position.is_beside(self.own.position)
+                || seat.rank.lacks_memory && self.own.rank.lacks_memory
+        };
+        self.group.iter().copied().filter(move |it| self.others.get(it).is_some_and(is_direct))
     }
 
     /// Whether a call of this node could show that a member's machine takes calls.
@@ -186,7 +211,8 @@ fn rank(member: &Member) -> Rank {
         Some(_) => Reach::Unproven,
     };
     let (is_starting, is_ordinary) = (!card.phase.is_settled(), !card.place.is_preferred);
-    Rank { is_starting, reach, is_ordinary, generation: *generation, short: *short }
+    let lacks_memory = !card.place.shares_memory;
+    Rank { is_starting, reach, is_ordinary, lacks_memory, generation: *generation, short: *short }
 }
 
 /// Adds the parts of a group to `parts`, each with its span. A new member changes only its own.

@@ -6,12 +6,17 @@
 //! | a push of a client | all targets that are no direct peers of that client |
 //! | this node, or anywhere else | all targets: the relay, the direct peers and the clients |
 //!
+//! The ring stands for all peers that read it. It gets the changes from everywhere else.
+//!
 //! A host passes on only what is new to it, so a cycle costs one copy and no more.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use plasmid_core::Source;
 use plasmid_core::wire::ShortId;
+use plasmid_core::{Broadcast, Source};
+
+/// The ring in shared memory, as a source and as a target.
+pub(crate) const RING: ShortId = Broadcast::PEER;
 
 #[derive(Debug, Default)]
 pub(crate) struct Routes {
@@ -23,7 +28,9 @@ pub(crate) struct Routes {
     pub(super) clients: BTreeMap<ShortId, Vec<ShortId>>,
     /// The peers that know nothing of the layout. They expect this node's own writes.
     pub(super) earlier: BTreeSet<ShortId>,
-    /// All of these peers, with the nearest first.
+    /// The peers that read this node's ring, if it has one.
+    pub(super) on_ring: Option<BTreeSet<ShortId>>,
+    /// The ring, and those of these peers that do not read it, with the nearest first.
     pub(super) peers: Vec<ShortId>,
 }
 
@@ -33,8 +40,11 @@ impl Routes {
         let lists = |client, peer| {
             self.clients.get(&client).is_none_or(|direct| direct.binary_search(&peer).is_ok())
         };
-        if from == to {
+        if from == to || self.reads_ring(to) {
             false
+        } else if to == RING {
+            // A round between readers brings what was too large, which the clients then lack too.
+            !self.reads_ring(from) || !source.is_push && !self.clients.is_empty()
         } else if self.clients.contains_key(&from) {
             // Either end of a broken connection can be the first to notice.
             self.is_target(to) && !(source.is_push && lists(from, to) && lists(to, from))
@@ -43,6 +53,15 @@ impl Routes {
         } else {
             self.is_target(to) || self.is_own(source) && self.earlier.contains(&to)
         }
+    }
+
+    pub(super) fn reads_ring(&self, peer: ShortId) -> bool {
+        self.on_ring.as_ref().is_some_and(|all| all.contains(&peer))
+    }
+
+    /// The targets that get their pushes through the ring, with the relay first.
+    pub(crate) fn readers(&self) -> impl Iterator<Item = ShortId> {
+        self.relay.iter().chain(self.clients.keys()).copied().filter(|it| self.reads_ring(*it))
     }
 
     pub(crate) const fn is_own(&self, source: Source) -> bool {
@@ -64,7 +83,11 @@ impl Routes {
 
     /// Whether the changes from this peer go to any other.
     pub(crate) fn passes_on(&self, peer: ShortId) -> bool {
-        !self.clients.is_empty() || !self.is_above(peer)
+        if peer == RING {
+            return self.peers.len() > 1;
+        }
+        let feeds_ring = self.on_ring.is_some() && !self.reads_ring(peer);
+        feeds_ring || !self.clients.is_empty() || !self.is_above(peer)
     }
 
     /// The peers that get any pushes, with the nearest first.

@@ -1,0 +1,83 @@
+//! Pushes that many hosts read, such as those in shared memory. They carry changes and nothing
+//! else, and no stream belongs to them.
+
+use alloc::vec::Vec;
+
+use crate::exchange::apply::Applied;
+use crate::exchange::terms::{Pushes, StreamTerms, Terms};
+use crate::frame::MAX_STREAM_MESSAGE;
+use crate::host::Host;
+use crate::push::outbox::Source;
+use crate::push::pusher::Pusher;
+use crate::push::section::Features;
+use crate::wire::message::Message;
+use crate::wire::short::ShortId;
+
+/// The pushes of one host to all readers.
+#[derive(Debug)]
+pub struct Broadcast(Pusher);
+
+impl Broadcast {
+    /// Stands for the writer and for all readers, wherever a peer is named.
+    pub const PEER: ShortId = 0;
+
+    /// Starts after all changes so far.
+    pub fn new(host: &mut Host) -> Self {
+        let mut pusher = Pusher::new(host);
+        pusher.on_features(pusher.offer);
+        pusher.on_round_completed();
+        Broadcast(pusher)
+    }
+
+    /// Builds a push with the next changes from the sources that `wants` accepts.
+    pub fn next(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) -> Option<Vec<u8>> {
+        self.0.next(host, stream_terms(), false, wants)
+    }
+
+    /// Whether changes are left for another push.
+    pub fn has_changes(&self, host: &Host) -> bool {
+        self.0.has_changes(host)
+    }
+
+    /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
+    pub fn take_need_for_rounds(&mut self, host: &mut Host) -> bool {
+        let needs_rounds = self.0.needs_round();
+        if needs_rounds {
+            *self = Broadcast::new(host);
+        }
+        needs_rounds
+    }
+
+    /// The terms with which a reader unpacks and decodes a push.
+    pub fn terms(host: &Host) -> Terms {
+        host.view().stream_terms(stream_terms())
+    }
+
+    /// Applies the changes of a push. Returns `false` if some are new, but cannot be applied.
+    pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
+        let source = Source { host: Self::PEER, is_push: true };
+        let mut applied = Applied {
+            peer: push.sender.short,
+            source: host.outbox.relays(Self::PEER).then_some(source),
+            seed: host.rng.u64(..),
+            ..Applied::default()
+        };
+        push.updates().for_each(|updates| host.apply_updates(&updates, &mut applied));
+        !applied.has_skipped
+    }
+}
+
+fn stream_terms() -> StreamTerms {
+    StreamTerms {
+        expected: None,
+        pushes: Pushes::Agreed,
+        offer: Features::default(),
+        message_bytes: (MAX_STREAM_MESSAGE, MAX_STREAM_MESSAGE),
+        asked: None,
+        progress: None,
+        is_pull: false,
+        is_read_only: false,
+        peer: None,
+        accepts_compressed: false,
+    }
+}

@@ -1,0 +1,104 @@
+//! Creates the memory of a ring, asks a sibling for it, and hands it to those who ask.
+//!
+//! Any process of the machine can reach a door. Only members see [invitations](Invitation). So a
+//! request shows the invitation's password, and the answer shows the number of its ring.
+
+use std::io;
+
+use mio::{Registry, Token};
+use plasmid_core::Invitation;
+
+use crate::node::engine::io::{Event, RING_BYTES, RingStep};
+use crate::sys::memory::{Door, Segment};
+
+pub(super) const BELL: Token = Token(usize::MAX - 2);
+pub(super) const DOOR: Token = Token(usize::MAX - 3);
+
+/// The maximum number of datagrams in a turn, so that a stranger cannot starve the connections.
+const MAX_DATAGRAMS: usize = 1024;
+
+#[derive(Debug, Default)]
+pub(super) struct SharedMemory {
+    /// This node's door, and its name.
+    door: Option<(Door, u64)>,
+    /// The memory in use, and this node's invitation to it.
+    current: Option<(Segment, Invitation)>,
+    /// The ring for which this node has asked.
+    wanted: Option<u64>,
+}
+
+impl SharedMemory {
+    pub(super) fn perform(&mut self, step: RingStep, poll: &Registry) -> Option<Event<'static>> {
+        let result = match step {
+            RingStep::Create => self.create(poll).map(Some),
+            RingStep::Join(invitation) => self.ask(invitation, poll).map(|()| None),
+            RingStep::Leave => {
+                self.leave(poll);
+                Ok(None)
+            }
+        };
+        result.unwrap_or_else(|error| Some(Event::RingFailed(error)))
+    }
+
+    pub(super) fn wake_readers(&self) {
+        self.current.iter().for_each(|(segment, _)| segment.wake_readers());
+    }
+
+    /// Answers the requests at the door. Returns an event if the wanted memory has come.
+    pub(super) fn serve_door(&mut self, poll: &Registry) -> Option<Event<'static>> {
+        let ((door, _), mut answer) = (self.door.as_ref()?, None);
+        for datagram in std::iter::from_fn(|| door.receive()).take(MAX_DATAGRAMS) {
+            match (datagram, &self.current) {
+                (([ring, _], Some(segment)), _) if self.wanted == Some(ring) => {
+                    answer = Some((segment, ring));
+                }
+                (([password, sender], None), Some((segment, own))) if password == own.password => {
+                    door.send(sender, [own.ring, own.door], Some(segment));
+                }
+                _ => {}
+            }
+        }
+        let (segment, ring) = answer?;
+        Some(self.enter(segment, ring, poll).unwrap_or_else(Event::RingFailed))
+    }
+
+    fn create(&mut self, poll: &Registry) -> io::Result<Event<'static>> {
+        self.enter(Segment::create(RING_BYTES)?, getrandom::u64()?, poll)
+    }
+
+    fn ask(&mut self, invitation: Invitation, poll: &Registry) -> io::Result<()> {
+        self.wanted = Some(invitation.ring);
+        let (door, name) = self.door(poll)?;
+        door.send(invitation.door, [invitation.password, *name], None);
+        Ok(())
+    }
+
+    fn enter(
+        &mut self,
+        segment: Segment,
+        ring: u64,
+        poll: &Registry,
+    ) -> io::Result<Event<'static>> {
+        self.leave(poll);
+        let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
+        let memory = segment.enter(RING_BYTES, poll, BELL)?;
+        self.current = Some((segment, invitation));
+        Ok(Event::RingMapped(Box::new(memory), invitation))
+    }
+
+    fn leave(&mut self, poll: &Registry) {
+        self.wanted = None;
+        self.current.take().into_iter().for_each(|(segment, _)| segment.leave(poll));
+    }
+
+    /// Opens the door when it is first needed.
+    fn door(&mut self, poll: &Registry) -> io::Result<&(Door, u64)> {
+        match &mut self.door {
+            Some(door) => Ok(door),
+            none => {
+                let name = getrandom::u64()?;
+                Ok(none.insert((Door::open(name, poll, DOOR)?, name)))
+            }
+        }
+    }
+}

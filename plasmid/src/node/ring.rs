@@ -1,0 +1,131 @@
+//! A ring of messages in shared memory, which all nodes of a machine write and read.
+//!
+//! ```text
+//! memory := <reserved> <newest> <word>*
+//! record := <previous> <writer> <length in bytes> <word>*
+//! ```
+//!
+//! A position counts the words since the ring was created, from 1. A writer reserves positions,
+//! fills them, and then makes its record the newest. A reader follows the records back to the last
+//! one that it has seen. Nobody waits, so a process can freeze or die at any step.
+//!
+//! All contents are a valid state. A reader that finds no way back reports a loss, and continues
+//! with the next record. A writer that was frozen for a whole lap damages newer records, so each
+//! message needs a checksum of its own.
+
+use std::ops::{Deref, Range};
+#[cfg(not(loom))]
+use std::sync::atomic;
+
+use atomic::Ordering::{Acquire, Relaxed, Release};
+use atomic::{AtomicU64, fence};
+#[cfg(loom)]
+use loom::sync::atomic;
+
+/// The indices of the last reserved position, of that of the newest record, and of the records.
+const RESERVED: usize = 0;
+const NEWEST: usize = 1;
+const RECORDS: usize = 2;
+
+/// The number of words that precede the message in a record.
+const HEAD: u64 = 3;
+
+/// The memory of a ring. It is all zeros at first.
+pub(crate) type Memory = Box<dyn Deref<Target = [AtomicU64]> + Send>;
+
+/// One node's access to a ring.
+pub(crate) struct Ring {
+    memory: Memory,
+    /// A random number that marks the records of this node.
+    writer: u64,
+    /// The position of the newest record at the last read.
+    seen: u64,
+}
+
+/// A private copy of the messages that other nodes have written since the last read.
+#[derive(Debug, Default)]
+pub(crate) struct Batch {
+    bytes: Vec<u8>,
+    /// The newest comes first.
+    messages: Vec<Range<usize>>,
+    /// Whether earlier messages may be missing.
+    pub(crate) has_loss: bool,
+}
+
+impl Batch {
+    /// The messages, with the oldest first.
+    pub(crate) fn messages(&self) -> impl Iterator<Item = &[u8]> {
+        self.messages.iter().rev().map(|range| &self.bytes[range.clone()])
+    }
+}
+
+impl Ring {
+    /// Starts to read after the newest record.
+    pub(crate) fn new(memory: Memory, writer: u64) -> Self {
+        Ring { seen: memory[NEWEST].load(Acquire), memory, writer }
+    }
+
+    /// Adds a message. One that is larger than the ring is a loss for the readers.
+    pub(crate) fn write(&self, message: &[u8]) {
+        let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
+        let at = self.memory[RESERVED].fetch_add(HEAD + len.div_ceil(8), Relaxed).wrapping_add(1);
+        // The stores of the last lap must precede these.
+        let mut previous = newest.load(Acquire);
+        // A reader that sees any of these stores must also see the reservation.
+        fence(Release);
+        let (whole, rest) = message.as_chunks::<8>();
+        let last = rest.iter().rfold(0, |word, byte| word << 8 | u64::from(*byte));
+        let body = whole.iter().map(|bytes| u64::from_le_bytes(*bytes));
+        let body = body.chain((!rest.is_empty()).then_some(last));
+        self.store(at, [previous, self.writer, len].into_iter().chain(body));
+        while let Err(other) = newest.compare_exchange(previous, at, Release, Relaxed) {
+            previous = other;
+            self.store(at, [previous].into_iter());
+        }
+    }
+
+    /// Returns what is new, or `None` if nobody has written. It copies at most one lap.
+    pub(crate) fn read(&mut self) -> Option<Batch> {
+        let mut at = self.memory[NEWEST].load(Acquire);
+        let seen = Some(std::mem::replace(&mut self.seen, at)).filter(|seen| *seen != at)?;
+        let (mut batch, mut left) = (Batch::default(), self.capacity());
+        while at != seen
+            && let Some(previous) = self.copy(at, &mut left, &mut batch)
+        {
+            at = previous;
+        }
+        Some(Batch { has_loss: at != seen, ..batch })
+    }
+
+    /// Adds the record at a position to `batch`, and subtracts its words from `left`. Returns the
+    /// position of the previous one, or `None` if the record is invalid or overwritten.
+    fn copy(&self, at: u64, left: &mut u64, batch: &mut Batch) -> Option<u64> {
+        let mut words = self.words_from(at).map(|word| word.load(Relaxed));
+        let (previous, writer, len) = (words.next()?, words.next()?, words.next()?);
+        *left = left.checked_sub(HEAD + len.div_ceil(8))?;
+        let (start, len) = (batch.bytes.len(), usize::try_from(len).ok()?);
+        if writer != self.writer {
+            batch.bytes.resize(start + len.next_multiple_of(8), 0);
+            let targets = batch.bytes[start..].as_chunks_mut().0.iter_mut();
+            targets.zip(words).for_each(|(bytes, word)| *bytes = word.to_le_bytes());
+        }
+        fence(Acquire);
+        let is_intact = self.memory[RESERVED].load(Relaxed).wrapping_sub(at) < self.capacity();
+        batch.messages.extend((is_intact && writer != self.writer).then_some(start..start + len));
+        is_intact.then_some(previous)
+    }
+
+    fn store(&self, at: u64, values: impl Iterator<Item = u64>) {
+        values.zip(self.words_from(at)).for_each(|(value, word)| word.store(value, Relaxed));
+    }
+
+    /// One lap of words, from a position on.
+    fn words_from(&self, at: u64) -> impl Iterator<Item = &AtomicU64> {
+        let (before, after) = self.memory[RECORDS..].split_at((at % self.capacity()) as usize);
+        after.iter().chain(before)
+    }
+
+    fn capacity(&self) -> u64 {
+        (self.memory.len() - RECORDS) as u64
+    }
+}

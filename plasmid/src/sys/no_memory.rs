@@ -1,0 +1,40 @@
+//! Shared memory on the systems that have none. No value of these types can exist.
+
+use std::io;
+use std::sync::atomic::AtomicU64;
+
+use mio::{Registry, Token};
+
+pub(crate) const IS_AVAILABLE: bool = false;
+
+#[derive(Debug)]
+pub(crate) enum Segment {}
+
+impl Segment {
+    pub(crate) fn create(_: usize) -> io::Result<Self> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub(crate) fn enter(&self, _: usize, _: &Registry, _: Token) -> io::Result<Vec<AtomicU64>> {
+        match *self {}
+    }
+
+    pub(crate) fn leave(self, _: &Registry) {}
+
+    pub(crate) fn wake_readers(&self) {}
+}
+
+#[derive(Debug)]
+pub(crate) enum Door {}
+
+impl Door {
+    pub(crate) fn open(_: u64, _: &Registry, _: Token) -> io::Result<Self> {
+        Err(io::ErrorKind::Unsupported.into())
+    }
+
+    pub(crate) fn send(&self, _: u64, _: [u64; 2], _: Option<&Segment>) {}
+
+    pub(crate) fn receive(&self) -> Option<([u64; 2], Option<Segment>)> {
+        match *self {}
+    }
+}

@@ -1,0 +1,52 @@
+//! Maps a file in memory that other processes write too.
+
+#![expect(unsafe_code, reason = "no safe interface maps memory")]
+
+use std::ops::Deref;
+use std::os::fd::BorrowedFd;
+use std::sync::atomic::AtomicU64;
+use std::{io, ptr, slice};
+
+use rustix::fs::{SealFlags, fcntl_get_seals, fstat};
+use rustix::mm::{MapFlags, ProtFlags, mmap, munmap};
+
+#[derive(Debug)]
+pub(crate) struct Mapping {
+    start: *mut AtomicU64,
+    bytes: usize,
+}
+
+// SAFETY: The mapping belongs to the process, not to a thread, and holds only atomics.
+unsafe impl Send for Mapping {}
+
+impl Mapping {
+    /// Fails unless the file has this size for good. An access beyond its end would be fatal.
+    pub(super) fn new(file: BorrowedFd<'_>, bytes: usize) -> io::Result<Self> {
+        let is_sealed = fcntl_get_seals(file)?.contains(SealFlags::SHRINK);
+        if !is_sealed || usize::try_from(fstat(file)?.st_size) != Ok(bytes) {
+            return Err(io::Error::other("the memory can shrink, or has another size"));
+        }
+        let access = ProtFlags::READ | ProtFlags::WRITE;
+        let flags = MapFlags::SHARED | MapFlags::POPULATE;
+        // SAFETY: The kernel chooses a free address, so the mapping replaces nothing.
+        let start = unsafe { mmap(ptr::null_mut(), bytes, access, flags, file, 0) }?;
+        Ok(Mapping { start: start.cast(), bytes })
+    }
+}
+
+impl Deref for Mapping {
+    type Target = [AtomicU64];
+
+    fn deref(&self) -> &[AtomicU64] {
+        // SAFETY: The pages are aligned and writable, and stay mapped until `drop`. The seal keeps
+        // the file behind them. An atomic can have any bits, and others may change it at any time.
+        unsafe { slice::from_raw_parts(self.start, self.bytes / size_of::<AtomicU64>()) }
+    }
+}
+
+impl Drop for Mapping {
+    fn drop(&mut self) {
+        // SAFETY: This is the range that `new` has mapped, and no reference to it outlives `self`.
+        let _ = unsafe { munmap(self.start.cast(), self.bytes) };
+    }
+}
