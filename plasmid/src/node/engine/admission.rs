@@ -13,19 +13,22 @@ use crate::node::engine::io::{Action, Ends, LinkId, Now};
 use crate::node::engine::link::{Endpoint, Link};
 use crate::node::engine::links::ROUND_TIMEOUT;
 
-/// The maximum number of inbound connections that have not completed a round, and so may come from
-/// strangers. As many can exceed the capacity for a moment.
+/// The maximum number of inbound connections that have brought no valid message, and so may come
+/// from strangers. As many can exceed the capacity for a moment.
 const LOBBY: usize = 64;
 
 impl Engine {
     pub(super) fn on_accepted(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
-        let unverified = || self.inbound().filter(|(_, link)| link.rounds() == 0);
-        let oldest = unverified().next().map(|(id, _)| id);
-        if let Some(oldest) = oldest.filter(|_| unverified().count() >= LOBBY) {
-            self.remove(oldest, now);
-        }
-        if self.inbound().count() >= self.max_inbound.saturating_add(LOBBY) {
+        let is_full = |it: &Engine| it.inbound().count() >= it.max_inbound.saturating_add(LOBBY);
+        if is_full(self) {
             self.dismiss_surplus(now);
+        }
+        let unknown = || self.inbound().filter(|(_, link)| link.peer().is_none());
+        let crowding = unknown().next().filter(|_| unknown().count() >= LOBBY);
+        // A stranger can also repeat a member's first message.
+        let unverified = self.inbound().find(|(_, link)| link.rounds() == 0);
+        if let Some((oldest, _)) = crowding.or(unverified.filter(|_| is_full(self))) {
+            self.remove(oldest, now);
         }
         if self.identity.is_renaming() {
             self.actions.push_back(Action::Close(id));

@@ -48,7 +48,6 @@ use plasmid_core::MemberState;
 use crate::node::card::tag::Tag;
 use crate::node::card::{Cause, Lines};
 use crate::node::engine::liveness::contacts::{Contacts, Refusal};
-use crate::node::engine::liveness::doubt::Doubt;
 use crate::node::engine::liveness::doubts::Doubts;
 use crate::node::engine::liveness::hearsay::{Chain, Reports};
 use crate::node::engine::liveness::heritage::Heritage;
@@ -149,7 +148,9 @@ impl Liveness {
 
     /// Records that the other end has closed a connection with a member.
     pub(super) fn on_closed(&mut self, member: Tag, is_last: bool, now: Duration) {
-        if now < self.awake_at + times::GIVING_UP && !self.awake_at.is_zero() {
+        // A live member gives up on a node that was paused, or that it does not hear.
+        let was_paused = now < self.awake_at + times::GIVING_UP && !self.awake_at.is_zero();
+        if was_paused || self.doubts.get(member).is_some_and(|it| it.is_long_silence(now)) {
             return;
         }
         if is_last {
@@ -228,10 +229,7 @@ impl Liveness {
 
     /// Returns the lives that have failed or are in doubt, each with the time that it has left.
     pub(super) fn bequest(&self, now: Duration) -> impl Iterator<Item = (Tag, Duration)> {
-        let doubts = self.doubts.iter().map(|(_, doubt)| doubt).filter(|doubt| !doubt.is_heard());
-        let left = move |doubt: &Doubt| doubt.ends_at().saturating_sub(now).max(DELAY);
-        let failed = self.verdicts.iter().map(|(_, verdict)| (verdict.life, Duration::ZERO));
-        failed.chain(doubts.map(move |doubt| (doubt.life, left(doubt))))
+        heritage::bequest(&self.doubts, &self.verdicts, now)
     }
 
     fn judge_soon(&mut self, now: Duration) {

@@ -7,6 +7,7 @@ pub(crate) mod focus;
 mod members;
 mod needs;
 mod rounds;
+mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -23,16 +24,13 @@ use crate::node::engine::liveness::times::RECONNECT;
 use crate::node::engine::pacer::Pacer;
 use crate::node::engine::peers::focus::Focus;
 use crate::node::engine::peers::needs::Needs;
+use crate::node::engine::peers::scan::Scan;
 
 /// The number of outbound connections at which a node that is alone opens no further ones.
 const MAX_SEARCHING: usize = 10;
 
 /// The maximum number of concurrent connection attempts.
 const MAX_CONNECTING: usize = 64;
-
-/// The maximum number of those while the node scans the local ports. Each takes a descriptor that
-/// the program may need.
-const MAX_SCANNING: usize = 8;
 
 /// A connection is closed when nothing has needed it for this long.
 const LINGER: Duration = Duration::from_secs(3);
@@ -120,6 +118,7 @@ pub(crate) struct Peers {
     /// meanwhile, because it would bring the same state again.
     pub(super) download: Option<LinkId>,
     pub(super) focus: Focus,
+    scan: Scan,
     pacer: Pacer,
     /// The time of the last complete round with a member.
     synced_at: Duration,
@@ -146,6 +145,7 @@ impl Peers {
             has_remote_seed: false,
             download: None,
             focus: Focus::default(),
+            scan: Scan::default(),
             pacer: Pacer::new(),
             synced_at: Duration::ZERO,
             last_contact_at: None,
@@ -218,6 +218,7 @@ impl Peers {
     /// Registers a newly established outbound connection.
     pub(crate) fn on_connected(&mut self, id: LinkId, address: SocketAddr, now: Duration) {
         self.connecting.remove(&address);
+        self.scan.on_accepted();
         let connection = OutboundState {
             address,
             peer: None,
@@ -236,6 +237,7 @@ impl Peers {
     /// Records a failed connection attempt.
     pub(crate) fn on_connect_failed(&mut self, address: SocketAddr, error: ErrorKind) {
         self.connecting.remove(&address);
+        self.scan.on_failed();
         let is_refused = error == ErrorKind::ConnectionRefused;
         self.book.on_failed(address, if is_refused { Outcome::Refused } else { Outcome::Silent });
         self.reconsider();

@@ -90,6 +90,11 @@ impl Doubt {
         self.uncovered_at.is_some_and(|at| at + times::adoption(member, false) <= now)
     }
 
+    /// Whether nobody has heard the member for longer than a watcher would wait.
+    pub(super) fn is_long_silence(&self, now: Duration) -> bool {
+        self.uncovered_at.is_some_and(|at| at.max(self.since) + times::MAX_PATIENCE <= now)
+    }
+
     /// The deadline as of the last evidence.
     pub(super) const fn ends_at(&self) -> Duration {
         self.ends_at

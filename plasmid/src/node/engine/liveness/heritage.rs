@@ -4,7 +4,25 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::node::card::tag::Tag;
+use crate::node::engine::liveness::doubt::Doubt;
+use crate::node::engine::liveness::doubts::Doubts;
 use crate::node::engine::liveness::times;
+use crate::node::engine::liveness::verdicts::Verdicts;
+
+/// The least time that a life in doubt has left. Zero would mean that it has failed.
+const MIN_LEFT: Duration = Duration::from_millis(2);
+
+/// Returns what this node hands over to a peer.
+pub(super) fn bequest(
+    doubts: &Doubts,
+    verdicts: &Verdicts,
+    now: Duration,
+) -> impl Iterator<Item = (Tag, Duration)> {
+    let doubts = doubts.iter().map(|(_, doubt)| doubt).filter(|doubt| !doubt.is_heard());
+    let left = move |doubt: &Doubt| doubt.ends_at().saturating_sub(now).max(MIN_LEFT);
+    let failed = verdicts.iter().map(|(_, verdict)| (verdict.life, Duration::ZERO));
+    failed.chain(doubts.map(move |doubt| (doubt.life, left(doubt))))
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Heritage {

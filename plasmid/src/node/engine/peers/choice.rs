@@ -4,10 +4,11 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use crate::node::engine::address_book::Contact;
-use crate::node::engine::liveness::times::{CHECK, OVERDUE};
+use crate::node::engine::liveness::times::OVERDUE;
+use crate::node::engine::peers::scan::{MAX_SCANNING, SCAN_PATIENCE};
 use crate::node::engine::peers::{
-    FAILED_INTERVAL, LINGER, LOST_INTERVAL, MAX_SCANNING, MAX_SEARCHING, OutboundState, Peers,
-    SEED_INTERVAL, Step,
+    FAILED_INTERVAL, LINGER, LOST_INTERVAL, MAX_SEARCHING, OutboundState, Peers, SEED_INTERVAL,
+    Step,
 };
 
 impl Peers {
@@ -28,6 +29,8 @@ impl Peers {
                 // A node without peers checks often for addresses whose backoff has expired.
                 let next =
                     if self.is_alone(now) { now + self.book.first_backoff / 4 } else { next };
+                let next =
+                    if self.phase.is_settled() { next } else { next.min(now + SCAN_PATIENCE) };
                 // A seed that is due now has an attempt in progress.
                 let seeds = self.book.seeds_to_try(self.is_seeking(now)).map(|(_, at)| at);
                 let next = seeds.filter(|at| *at > now).fold(next, Duration::min);
@@ -63,12 +66,12 @@ impl Peers {
         }
         let is_full = connections.len() >= MAX_SEARCHING;
         let is_local = |at: &SocketAddr| book.local_ports.contains(at);
-        // The answers name the other nodes. Without them, all would connect to each other.
-        let is_awaited = |it: &&OutboundState| it.peer.is_none() && now < it.opened_at + CHECK;
-        let awaited = connections.values().filter(is_awaited).filter(|it| is_local(&it.address));
         let can_scan = || {
-            let calling = connecting.iter().filter(|at| is_local(at)).count();
-            calling < max_scanning && calling + awaited.clone().count() < MAX_SCANNING
+            let calling = connecting.iter().filter(|at| is_local(at));
+            let awaited = connections.values().filter(|it| it.peer.is_none());
+            let open = awaited.map(|it| &it.address).filter(|at| is_local(at));
+            let ages = open.chain(calling.clone()).map(|at| now.saturating_sub(book.tried_at(*at)));
+            calling.count() < max_scanning && self.scan.has_room(ages)
         };
         let is_first = is_scanning && max_scanning > 1 && can_scan();
         let port = is_first.then(|| book.pending_local_ports().find(is_free)).flatten();

@@ -1,0 +1,34 @@
+//! Paces the scan of the local ports.
+//!
+//! The first answer names the other nodes. Nodes that start together would otherwise all connect
+//! to each other. So the scan widens only over closed ports and over programs that stay silent.
+
+use std::time::Duration;
+
+/// The maximum number of ports at a time. Each takes a descriptor that the program may need.
+pub(super) const MAX_SCANNING: usize = 8;
+
+/// Each such wait for an answer lets the scan take one more port.
+pub(super) const SCAN_PATIENCE: Duration = Duration::from_millis(200);
+
+#[derive(Debug, Default)]
+pub(super) struct Scan {
+    /// The calls that have failed since the last one that a program has accepted.
+    failures: usize,
+}
+
+impl Scan {
+    pub(super) const fn on_accepted(&mut self) {
+        self.failures = 0;
+    }
+
+    pub(super) const fn on_failed(&mut self) {
+        self.failures += 1;
+    }
+
+    /// Whether another port can be tried, given the ages of the calls that have no answer yet.
+    pub(super) fn has_room(&self, ages: impl Iterator<Item = Duration>) -> bool {
+        let young = ages.filter(|age| *age < SCAN_PATIENCE).count();
+        young <= self.failures && young < MAX_SCANNING
+    }
+}
