@@ -245,6 +245,7 @@ impl Doubt {
         (self.closed_at, self.refused_at) = (self.closed_at.map(later), self.refused_at.map(later));
         (self.since, self.checks) = (later(self.since), None);
         self.uncovered_at = self.uncovered_at.map(later);
+        self.unreported_at = self.unreported_at.map(later);
         self.limit = self.limit.saturating_add(pause);
     }
 
