@@ -133,20 +133,6 @@ impl Log {
         }
     }
 
-    /// Makes `entry` the only entry. A small log keeps its memory if the size stays the same.
-    pub(crate) fn replace_all(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
-        if let EntryStore::Small(small) = &mut self.store
-            && small.len() == entry.bytes.len()
-            && matches!(entry.body, Body::One(_))
-        {
-            small.copy_from_slice(entry.bytes);
-            self.tally = Tally::default();
-            return self.tally.add(entry);
-        }
-        *self = Log::default();
-        self.append(entry, false, hasher);
-    }
-
     /// Reserves capacity for `entries` more entries with a total of `len` bytes.
     pub(crate) fn reserve(&mut self, entries: usize, len: usize, hasher: &KeyHasher) {
         match &mut self.store {
@@ -256,12 +242,6 @@ impl Log {
             Body::Card(card) => Some(card),
             _ => None,
         }
-    }
-
-    /// Returns the oldest entry.
-    #[inline]
-    pub(crate) fn first(&self) -> Option<Entry<'_>> {
-        After::new(&self.store, 0).next()
     }
 
     /// Returns the entries above `version`, in version order.

@@ -26,7 +26,6 @@ use crate::exchange::vouch::Vouching;
 use crate::host::Host;
 use crate::push::outbox::{Item, Source};
 use crate::push::receipt::{Slip, body};
-use crate::replica::copy::Replica;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message, tag};
@@ -139,11 +138,12 @@ impl Host {
         applied: &mut Applied,
     ) -> bool {
         let short = updates.short(self.state.cluster);
-        let before = self.state.at(short).map(Replica::reached);
+        let before = self.state.held(short).map(|held| held.reached());
         let is_complete = apply::apply(&mut self.state, updates, applied);
-        if let Some(copy) = self.state.at(short).filter(|copy| Some(copy.reached()) != before) {
-            let held = before.filter(|before| before.0 == copy.generation).map_or(0, |held| held.1);
-            let version = if copy.shared().is_some() { copy.max_version } else { held };
+        if let Some(copy) = self.state.held(short).filter(|copy| Some(copy.reached()) != before) {
+            let (generation, newest) = copy.reached();
+            let held = before.filter(|before| before.0 == generation).map_or(0, |held| held.1);
+            let version = if copy.is_key() { newest } else { held };
             self.outbox.add(Item { short, source, version });
         }
         is_complete

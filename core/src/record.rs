@@ -27,8 +27,8 @@ use alloc::vec::Vec;
 use crate::error::Error;
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
-use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
+use crate::replica::held::Held;
 use crate::replica::status::Status;
 use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
@@ -79,7 +79,7 @@ pub(crate) struct ProcessInfo<'a> {
 pub(crate) enum Record<'a> {
     Own(OwnChange<'a>),
     Clock(Clock),
-    /// The header of a stored copy. The caller decodes the body with [`Replica::read`].
+    /// The header of a stored copy. The caller decodes the body with `Stored::read`.
     Copy,
     /// The header of the list of deadlines. The caller decodes the body with [`Expiry::read`].
     Deadlines,
@@ -178,7 +178,7 @@ impl<'a> Record<'a> {
 }
 
 /// Appends the record of a copy.
-pub(crate) fn put_copy(out: &mut Vec<u8>, copy: &Replica) {
+pub(crate) fn put_copy(out: &mut Vec<u8>, copy: Held<'_>) {
     Record::Copy.put(out);
     copy.put(out);
 }
@@ -186,8 +186,10 @@ pub(crate) fn put_copy(out: &mut Vec<u8>, copy: &Replica) {
 /// Appends the records of the ledger, or of its changes since `mark`.
 pub(crate) fn put_ledger(out: &mut Vec<u8>, view: &View, mark: Option<LedgerMark>) {
     if let Some(ledger) = view.stored_ledger(mark) {
-        put_copy(out, &ledger);
-        put_copy(out, &view.ledger_end());
+        for copy in [ledger, view.ledger_end()] {
+            Record::Copy.put(out);
+            out.extend(copy);
+        }
     }
 }
 

@@ -1,9 +1,11 @@
 //! The copies that a host holds of every participant's state, its own included.
 //!
-//! A [`Replica`](copy::Replica) is one copy. All changes go through [`State`](state::State).
-//! Readers and outgoing messages use the read-only [`View`](view::View).
+//! A [`Replica`](copy::Replica) is one copy. The shared keys have a [store](key_store) of their
+//! own. All changes go through [`State`](state::State). Readers and outgoing messages use the
+//! read-only [`View`](view::View).
 
 mod alive;
+mod blocks;
 pub(crate) mod catch_up;
 pub(crate) mod change;
 pub(crate) mod clock;
@@ -15,8 +17,11 @@ pub(crate) mod extras;
 pub(crate) mod forget;
 pub(crate) mod former;
 pub(crate) mod fragments;
+pub(crate) mod held;
 pub(crate) mod id;
 pub(crate) mod journal;
+mod key_changes;
+mod key_store;
 pub(crate) mod ledger;
 pub(crate) mod losses;
 pub(crate) mod member_state;

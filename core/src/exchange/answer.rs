@@ -16,6 +16,7 @@ use crate::exchange::terms::{Pushes, StreamTerms, Terms};
 use crate::exchange::vouch::Vouching;
 use crate::log::checksum::Checksum;
 use crate::push::section::{Features, Push};
+use crate::replica::held::Held;
 use crate::replica::view::View;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
 use crate::wire::message::{Kind, Message, More, Writer, tag};
@@ -67,7 +68,7 @@ impl View {
         let is_simple = (copy.gc_version..copy.max_version).contains(&held);
         let updates = is_simple.then(|| copy.sendable_after(held))?;
         let (short, payload) = (self.own_short(), Payload::Updates(held));
-        let missing = Missing { short, copy, payload, updates, partial: None };
+        let missing = Missing { short, copy: Held::Map(copy), payload, updates, partial: None };
         (missing.len() <= MAX_SYN_DELTA_LEN).then_some(missing)
     }
 }
@@ -172,7 +173,7 @@ pub(crate) struct AnswerBuilder<'a, 'm> {
     /// The updates that the peer lacks.
     pub(crate) missing: Vec<Missing<'a>>,
     /// The request of this host.
-    pub(crate) request: Request<'a>,
+    pub(crate) request: Request,
     pub(crate) vouching: Vouching,
 }
 
@@ -191,7 +192,7 @@ impl AnswerBuilder<'_, '_> {
             // A visitor that outlives its cluster must not bring the old state into the next one.
             self.missing.retain(|Missing { copy, payload, .. }| {
                 matches!(payload, Payload::HeaderOnly(EVICTED))
-                    || copy.shared().is_some_and(|write| write.writer == view.id())
+                    || copy.write().is_some_and(|write| write.writer == view.id())
             });
         }
         let asked = terms.stream.and_then(|stream| self.ask_for_rest(view, stream));
@@ -323,7 +324,7 @@ struct Draft<'a> {
     time_ms: Option<u64>,
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
-    request: Request<'a>,
+    request: Request,
     vouching: Vouching,
 }
 

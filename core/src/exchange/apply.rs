@@ -17,6 +17,7 @@ use crate::replica::catch_up;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::excess::Excess;
 use crate::replica::fragments;
+use crate::replica::held::Held;
 use crate::replica::state::{OtherUsage, State};
 use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
@@ -65,9 +66,9 @@ pub(crate) fn apply(
         applied.is_news |= state.journal.changes() != before;
         return finish(state, updates, outcome);
     }
-    let before = state.at(short).map(progress);
+    let before = progress(state, short);
     let outcome = apply_with_retries(state, updates, short, applied);
-    applied.is_news |= match (before, state.at(short).map(progress)) {
+    applied.is_news |= match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
@@ -85,11 +86,16 @@ fn finish(state: &mut State, updates: &ParticipantDelta<'_>, outcome: Outcome) -
     outcome == Outcome::Complete
 }
 
-/// Returns `(((generation, version), checked_to), bytes received of a partial update)`.
-fn progress(copy: &Replica) -> (((u64, u64), u64), usize) {
-    let checked_to = copy.catch_up().map_or(0, |catch_up| catch_up.checked_to);
-    let partial = copy.extras.partial.as_ref().map_or(0, |partial| partial.len());
-    ((copy.reached(), checked_to), partial)
+/// `(((generation, version), checked_to), bytes received of a partial update)`
+type Progress = (((u64, u64), u64), usize);
+
+fn progress(state: &State, short: ShortId) -> Option<Progress> {
+    let (reached, catch_up, partial) = match state.held(short)? {
+        Held::Map(copy) => (copy.reached(), copy.catch_up(), copy.extras.partial.as_deref()),
+        key => (key.reached(), None, state.partial(short)),
+    };
+    let checked_to = catch_up.map_or(0, |catch_up| catch_up.checked_to);
+    Some(((reached, checked_to), partial.map_or(0, |partial| partial.len())))
 }
 
 /// The maximum number of partially received updates that one message can displace. An honest
@@ -200,7 +206,8 @@ fn accept(
         return Err(if is_own { Outcome::Complete } else { Outcome::Skipped });
     }
     let copy = state.at(short);
-    let is_collision = copy.is_some_and(|copy| *copy.id != *updates.id);
+    let is_collision =
+        copy.map_or_else(|| state.shared.get(short).is_some(), |it| *it.id != *updates.id);
     if is_collision || state.is_too_far_ahead(updates.generation) {
         return Err(Outcome::Skipped);
     }
@@ -364,7 +371,13 @@ impl Target<'_> {
 
     /// Adds a fragment of the next update, and appends the update once it is complete.
     fn apply_fragment(&mut self, fragment: &Fragment<'_>) -> Outcome {
-        let partial = match add_fragment(self.copy, fragment, self.settings.config, self.others) {
+        if fragment.version <= self.copy.max_version {
+            return Outcome::Complete;
+        }
+        let (config, others) = (self.settings.config, self.others);
+        let added =
+            self.copy.extras.change(|it| add_fragment(&mut it.partial, fragment, config, others));
+        let partial = match added {
             Ok(Some(partial)) => partial,
             Ok(None) => return Outcome::Complete,
             Err(outcome) => return outcome,
@@ -377,72 +390,4 @@ impl Target<'_> {
 }
 
 #[cfg(test)]
-mod tests {
-    use alloc::sync::Arc;
-    use alloc::vec::Vec;
-
-    use super::*;
-    use crate::wire::delta::{Delta, Trailer, put_header};
-    use crate::wire::{entry, varint};
-
-    /// Encodes a delta with the first update of participant `id`.
-    fn first_update(id: &[u8]) -> Vec<u8> {
-        let mut body = Vec::new();
-        put_header(&mut body, id, 1, 0);
-        varint::put_prefixed(&mut body, 5, |out| entry::put_set(out, 1, b"k", b"v"));
-        Trailer::bare(1).put(&mut body);
-        body
-    }
-
-    /// Applies the first update of `id`. Returns `(is_news, is_complete)`.
-    fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
-        let body = first_update(id);
-        let delta = Delta::decode(&body).expect("a valid encoding");
-        let mut applied = Applied::default();
-        let is_complete = delta.participants().all(|updates| apply(state, &updates, &mut applied));
-        (applied.is_news, is_complete)
-    }
-
-    fn state(id: &[u8]) -> State {
-        State::new(Replica::new(id, 1), 1, Arc::default(), 1)
-    }
-
-    const NEWS: (bool, bool) = (true, true);
-    const NO_NEWS: (bool, bool) = (false, true);
-    const SKIPPED: (bool, bool) = (false, false);
-
-    /// A real collision is too expensive to find, so the test stores a copy under another id's
-    /// short id.
-    #[test]
-    fn the_second_of_two_ids_with_one_short_id_is_skipped() {
-        let mut state = state(b"me");
-        let short = state.short(b"second");
-        state.insert(short, Replica::new(b"first", 1));
-        assert_eq!(receive(&mut state, b"second"), SKIPPED);
-        assert!(state.copy(b"second").is_none());
-        let first = state.at(short).expect("the first copy remains");
-        assert_eq!((&*first.id, first.max_version, first.log.keys()), (&b"first"[..], 0, 0));
-    }
-
-    #[test]
-    fn another_id_with_the_short_id_of_the_host_is_skipped() {
-        let mut state = state(b"second");
-        state.change_own(|own, _| own.id = b"me"[..].into());
-        assert_eq!(receive(&mut state, b"second"), SKIPPED);
-        assert_eq!((state.count(), state.own().max_version), (1, 0));
-    }
-
-    #[test]
-    fn updates_of_the_host_itself_are_ignored() {
-        let mut state = state(b"me");
-        assert_eq!(receive(&mut state, b"me"), NO_NEWS);
-        assert_eq!((state.count(), state.own().max_version), (1, 0));
-    }
-
-    #[test]
-    fn an_update_is_news_once() {
-        let mut state = state(b"me");
-        assert_eq!(receive(&mut state, b"other"), NEWS);
-        assert_eq!(receive(&mut state, b"other"), NO_NEWS);
-    }
-}
+mod tests;

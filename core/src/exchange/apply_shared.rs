@@ -2,8 +2,8 @@
 //! host verifies neither the writer nor the sender.
 
 use crate::exchange::fragment::{Outcome, add_fragment};
-use crate::replica::copy::Replica;
 use crate::replica::fragments;
+use crate::replica::shared::SharedKey;
 use crate::replica::state::State;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::{Entry, Op};
@@ -24,11 +24,6 @@ pub(super) fn apply_shared(
     }
 }
 
-/// Whether another key has the same short id as `key`. `held` is the copy with that short id.
-fn is_other_key(held: Option<&Replica>, key: &[u8]) -> bool {
-    held.is_some_and(|held| !held.is_shared_key(key))
-}
-
 /// Applies a complete (unfragmented or reassembled) write.
 fn apply_write(
     state: &mut State,
@@ -40,10 +35,8 @@ fn apply_write(
     let Some(write @ SharedValue { writer, value, end_ms }) = SharedValue::of(entry) else {
         return Outcome::Skipped;
     };
-    let held = state.at(short);
-    if is_other_key(held, key) {
-        return Outcome::Skipped;
-    }
+    let Ok(held) = state.replaced_by(short, key) else { return Outcome::Skipped };
+    let (held, new) = (held.as_ref(), SharedKey::new(key, entry.bytes));
     if held.is_some_and(|held| !held.loses_to(entry)) {
         return Outcome::Complete;
     }
@@ -51,14 +44,14 @@ fn apply_write(
         state.view_mut().ledger.object(peer, objection);
         return Outcome::Complete;
     }
-    if !state.would_remember_shared(short, entry) {
-        if held.is_none_or(|held| held.max_version < entry.version) {
+    if !state.would_remember_shared(short, entry.version, &write) {
+        if held.is_none_or(|held| held.version < entry.version) {
             state.note_missed(entry.version, &write);
         }
         return Outcome::Complete;
     }
     let fits = state.config.limits.check_op(Op { key, value });
-    if let Err(error) = fits.and_then(|()| state.check_shared_limits(held, key, entry)) {
+    if let Err(error) = fits.and_then(|()| state.check_shared_limits(held, &new, &write)) {
         return error.into();
     }
     let overruled = held.and_then(|held| state.overruled(held, entry.version, writer));
@@ -66,7 +59,7 @@ fn apply_write(
         return Outcome::Skipped;
     }
     state.note_overruled(overruled);
-    state.put_shared(short, key, entry, &write);
+    state.put_shared(short, &new, &write);
     if end_ms > 0 {
         state.note_arrival(entry.version, short);
     }
@@ -83,22 +76,23 @@ fn apply_fragment(
     peer: ShortId,
 ) -> Outcome {
     let writer = SharedValue::writer_in(fragment.bytes).filter(|_| fragment.offset == 0);
-    if is_other_key(state.at(short), key) || state.refuses(fragment.version, writer) {
+    let Ok(held) = state.replaced_by(short, key) else { return Outcome::Skipped };
+    let held = held.map(|held| held.gossiped_version());
+    if state.refuses(fragment.version, writer) {
         return Outcome::Skipped;
     }
-    if state.at(short).is_none() {
+    if held.is_none() {
         if !state.can_start_partial() {
             return Outcome::FragmentLimit;
         }
-        state.insert(short, Replica::new_shared(key));
+        state.store_key(short, &SharedKey::new(key, &[]), |_| {});
     }
-    let added = state.change_quietly(short, |copy, settings, others| {
-        let held = copy.extras.partial.as_ref().map(|partial| partial.version());
-        if held.is_some_and(|held| held < fragment.version) {
-            // A newer write makes the partially received one obsolete.
-            copy.extras.clear(|extras| extras.partial = None);
-        }
-        add_fragment(copy, fragment, settings.config, others)
+    let added = state.change_partial_key(short, |partial, config, others| {
+        // A newer write makes the partially received one obsolete.
+        partial.take_if(|partial| partial.version() < fragment.version);
+        // A write with the same version can still win by its tie-breaker.
+        let is_new = held <= Some(fragment.version);
+        is_new.then(|| add_fragment(partial, fragment, config, others))
     });
     let outcome = match added {
         Some(Ok(Some(partial))) => {
@@ -118,6 +112,7 @@ mod tests {
 
     use super::*;
     use crate::config::{Config, Limits};
+    use crate::replica::copy::Replica;
     use crate::wire::bounds::MAX_VERSION;
     use crate::wire::short::shared_short_id;
 
@@ -150,10 +145,13 @@ mod tests {
         let mut state = state(Limits::default());
         for (time, value) in [(1, b"one"), (2, b"two"), (3, b"six")] {
             write(&mut state, KEY, time, Some(value));
-            let copy = state.shared_copy(KEY).expect("the key was written");
-            let entry = copy.shared_entry().expect("the key was written");
+            let copy = state.shared_key(KEY).expect("the key was written");
+            let entry = copy.entry().expect("the key was written");
             assert_eq!(copy.order(), (entry.version, crate::wire::shared::tie(KEY, &entry)));
-            assert_eq!(copy.clone().order(), copy.order());
+            assert_eq!(
+                state.view().clone().shared_key(KEY).expect("a clone").order(),
+                copy.order()
+            );
         }
     }
 
@@ -174,7 +172,7 @@ mod tests {
     fn the_second_of_two_keys_with_one_short_id_is_skipped() {
         let mut state = state(Limits::default());
         let short = shared_short_id(state.cluster, KEY);
-        state.insert(short, Replica::new_shared(b"first"));
+        state.store_key(short, &SharedKey::new(b"first", &[]), |_| {});
         assert_eq!(write(&mut state, KEY, 1, Some(b"on")), Outcome::Skipped);
     }
 

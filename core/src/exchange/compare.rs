@@ -10,6 +10,8 @@ use crate::exchange::decide::{Payload, PeerCopy, can_help, decide, is_in_sync};
 use crate::exchange::sample::Sample;
 use crate::replica::catch_up::Sendable;
 use crate::replica::copy::Replica;
+use crate::replica::held::Held;
+use crate::replica::shared::SharedKey;
 use crate::replica::view::View;
 use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};
@@ -27,7 +29,7 @@ pub(crate) struct Comparison<'a> {
     /// The updates that the peer lacks, in the order of the peer's request.
     pub(crate) missing: Vec<Missing<'a>>,
     /// The participants whose updates this host lacks, sorted by short id.
-    pub(crate) wants: Vec<Wanted<'a>>,
+    pub(crate) wants: Vec<Wanted>,
     pub(crate) summary: Summary,
 }
 
@@ -64,7 +66,7 @@ pub(crate) enum Coverage {
 #[derive(Clone, Debug)]
 pub(crate) struct Missing<'a> {
     pub(crate) short: ShortId,
-    pub(crate) copy: &'a Replica,
+    pub(crate) copy: Held<'a>,
     pub(crate) payload: Payload,
     /// The updates that the peer lacks.
     pub(crate) updates: Sendable<'a>,
@@ -78,16 +80,24 @@ impl<'a> Missing<'a> {
     pub(crate) fn after(short: ShortId, copy: &'a Replica, held: u64) -> Option<Self> {
         let theirs = PeerCopy { reached: Some((copy.generation, held)), ..PeerCopy::default() };
         let payload = decide(copy, &theirs)?;
-        Some(Missing { short, copy, payload, updates: copy.sendable_after(held), partial: None })
+        Some(Missing {
+            short,
+            copy: Held::Map(copy),
+            payload,
+            updates: copy.sendable_after(held),
+            partial: None,
+        })
     }
 }
 
 /// A participant whose updates this host lacks.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Wanted<'a> {
+pub(crate) struct Wanted {
     pub(crate) line: WantLine,
-    /// The local copy, if it has the same generation as the peer's copy.
-    pub(crate) copy: Option<&'a Replica>,
+    /// Whether the host has the shared key, or a copy in the same generation as the peer's.
+    pub(crate) is_held: bool,
+    /// Whether the subject is known to be a participant.
+    pub(crate) is_map: bool,
 }
 
 type PeekableLines<'m, T> = Peekable<core::iter::Flatten<core::option::IntoIter<Lines<'m, T>>>>;
@@ -141,7 +151,7 @@ impl<'a> Comparer<'a, '_> {
     fn participant(
         &mut self,
         short: ShortId,
-        copy: Option<&'a Replica>,
+        copy: Option<Held<'a>>,
         reached: Option<(u64, u64)>,
         distance: impl Fn(ShortId) -> u64,
     ) {
@@ -157,9 +167,11 @@ impl<'a> Comparer<'a, '_> {
                 .map(|line| (line.version, line.len)),
             is_owner: short == self.peer,
         };
-        if let Some(copy) = copy.filter(|copy| copy.is_shared) {
-            return self.shared(short, copy, &theirs);
-        }
+        let copy = match copy {
+            Some(Held::Key(key)) => return self.shared(short, key, &theirs),
+            Some(Held::Map(copy)) => Some(copy),
+            None => None,
+        };
         if is_in_sync(copy, &theirs) {
             return;
         }
@@ -174,14 +186,14 @@ impl<'a> Comparer<'a, '_> {
                 |copy: &&Replica| reached.is_some_and(|theirs| theirs.0 == copy.generation);
             let copy = copy.filter(is_same);
             let line = WantLine { short, from: copy.map_or(0, |copy| copy.max_version) };
-            self.found.wants.push(Wanted { line, copy });
+            self.found.wants.push(Wanted { line, is_held: copy.is_some(), is_map: copy.is_some() });
         }
     }
 
     /// Compares one shared key. The key is sent if the local write wins, and requested if the
     /// peer's write wins.
-    fn shared(&mut self, short: ShortId, copy: &'a Replica, theirs: &PeerCopy) {
-        let order = copy.compare(theirs.reached, self.is_sketch);
+    fn shared(&mut self, short: ShortId, key: SharedKey<'a>, theirs: &PeerCopy) {
+        let (copy, order) = (Held::Key(key), key.compare(theirs.reached, self.is_sketch));
         self.found.summary.differences += usize::from(order != Ordering::Equal);
         match order {
             Ordering::Greater => self.found.missing.push(Missing {
@@ -193,7 +205,7 @@ impl<'a> Comparer<'a, '_> {
             }),
             Ordering::Less => {
                 let line = WantLine { short, from: 0 };
-                self.found.wants.push(Wanted { line, copy: Some(copy) });
+                self.found.wants.push(Wanted { line, is_held: true, is_map: false });
             }
             Ordering::Equal => {}
         }
@@ -212,7 +224,13 @@ impl<'a> Comparer<'a, '_> {
         // The peer's partial update cannot be continued if it belongs to an older generation.
         let is_older = theirs.reached.is_some_and(|theirs| theirs.0 < copy.generation);
         let partial = theirs.partial.filter(|_| !is_older);
-        self.found.missing.push(Missing { short, copy, payload, updates, partial });
+        self.found.missing.push(Missing {
+            short,
+            copy: Held::Map(copy),
+            payload,
+            updates,
+            partial,
+        });
     }
 
     /// Compares every participant that the digest lists, and every local copy in `part`, a subrange
@@ -230,7 +248,7 @@ impl<'a> Comparer<'a, '_> {
             self.participant(short, copy, reached, distance);
         };
         while let Some(line) = lines.next_if(|line| distance(line.short) < distance(part.first)) {
-            compare(line.short, view.at(line.short), Some(line));
+            compare(line.short, view.held(line.short), Some(line));
         }
         for (short, copy) in view.in_range(part) {
             while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
@@ -238,7 +256,7 @@ impl<'a> Comparer<'a, '_> {
             }
             compare(short, Some(copy), lines.next_if(|line| line.short == short));
         }
-        lines.for_each(|line| compare(line.short, view.at(line.short), Some(line)));
+        lines.for_each(|line| compare(line.short, view.held(line.short), Some(line)));
         // The wants can be out of order, because the range of a digest can wrap around.
         self.found.wants.sort_unstable_by_key(|wanted| wanted.line.short);
         let summary = &mut self.found.summary;
@@ -270,7 +288,7 @@ impl<'a> Comparer<'a, '_> {
         let mut ahead = peeled.differences.iter().copied().peekable();
         for short in shorts {
             let by = ahead.next_if(|ahead| ahead.short == short).unwrap_or_default();
-            let copy = view.at(short);
+            let copy = view.held(short);
             let Ok(reached) = add_difference(copy, by) else {
                 is_complete = false;
                 continue;
@@ -298,7 +316,7 @@ impl<'a> Comparer<'a, '_> {
     /// Finds the updates that the peer requests.
     fn want(&mut self, want: Want<'_>) {
         for WantLine { short, from } in want.lines() {
-            let Some(copy) = self.view.at(short) else {
+            let Some(copy) = self.view.held(short) else {
                 continue;
             };
             let reached = match from {
@@ -306,10 +324,10 @@ impl<'a> Comparer<'a, '_> {
                 // Assume that the peer has an older generation, so that the answer announces the
                 // current generation.
                 0 if copy.reached().1 == 0 || short == self.peer => {
-                    copy.generation.checked_sub(1).map(|older| (older, 0))
+                    copy.reached().0.checked_sub(1).map(|older| (older, 0))
                 }
                 0 => None,
-                from => Some((copy.generation, from)),
+                from => Some((copy.reached().0, from)),
             };
             self.participant(short, Some(copy), reached, |short| short);
         }
@@ -350,8 +368,8 @@ impl<'a> Comparer<'a, '_> {
 ///
 /// Returns `Ok(None)` if the peer has no copy, and `Err` if the result is invalid, which means that
 /// the difference was not decoded correctly.
-fn add_difference(copy: Option<&Replica>, by: Difference) -> Result<Option<(u64, u64)>, ()> {
-    let (generation, version) = copy.map_or((0, 0), Replica::numbers);
+fn add_difference(copy: Option<Held<'_>>, by: Difference) -> Result<Option<(u64, u64)>, ()> {
+    let (generation, version) = copy.map_or((0, 0), |copy| copy.numbers());
     let generation = generation.checked_add_signed(by.generation);
     let version = version.checked_add_signed(by.version);
     match generation.zip(version) {

@@ -65,7 +65,7 @@ const MAX_HEARD_CANDIDATES: usize = 16;
 pub(crate) fn describe(
     out: &mut Writer,
     view: &View,
-    request: &Request<'_>,
+    request: &Request,
     peer: Option<(ShortId, u64)>,
     rng: &mut Rng,
     is_stream: bool,
@@ -120,7 +120,7 @@ pub(crate) fn put_acked(out: &mut Writer, copy: Option<&Replica>) {
 /// message from it.
 #[derive(Debug)]
 pub struct Opening {
-    pub(crate) request: Request<'static>,
+    pub(crate) request: Request,
     /// The version of this host's own map that the peer is known to have. The Syn includes the
     /// later updates, so that a change arrives with the first message.
     pub(crate) held: Option<u64>,
@@ -131,7 +131,7 @@ pub struct Opening {
 
 /// The part of a message that asks the peer for updates.
 #[derive(Clone, Debug)]
-pub(crate) enum Request<'a> {
+pub(crate) enum Request {
     /// No request.
     Nothing,
     /// A sketch with at least `cells` cells. A complete digest is sent instead if it is at most
@@ -142,10 +142,10 @@ pub(crate) enum Request<'a> {
     /// A digest that starts at this short id, to continue a round on a stream.
     Rest(ShortId),
     /// A want for these participants.
-    Want(Vec<Wanted<'a>>),
+    Want(Vec<Wanted>),
 }
 
-impl Request<'_> {
+impl Request {
     /// Chooses the request that answers a Syn whose sketch could not be decoded.
     ///
     /// The request is normally a sketch four times as large, or a digest if the sketch cannot grow.
@@ -204,7 +204,7 @@ impl Request<'_> {
         Some(match self {
             Request::Nothing => return None,
             Request::Want(wanted) if wanted.is_empty() => return None,
-            Request::Want(wanted) => want(wanted, rng, space),
+            Request::Want(wanted) => want(view, wanted, rng, space),
             Request::Sketch { cells, digest_factor } => sketch(view, *cells, *digest_factor, space)
                 .unwrap_or_else(|| digest(rng, usize::MAX)),
             Request::Digest(max_len) => digest(rng, *max_len),
@@ -230,9 +230,8 @@ fn sketch(
     let (_, cells) = view.sketch(size).filter(|_| view.config.digests != Digests::Plain)?;
     let mut lines = RequestSections::new(tag::SKETCH, space);
     let cells = |out: &mut Vec<u8>| cells.iter().for_each(|cell| cell.put(out));
-    let unfinished = view.unfinished.iter().filter_map(|short| Some((*short, view.at(*short)?)));
     let fits = lines.add(None, cells)
-        && unfinished.into_iter().all(|(short, copy)| lines.add(Some((short, copy)), |_| {}));
+        && view.unfinished.iter().all(|short| lines.add(Some((*short, view)), |_| {}));
     fits.then_some(lines)
 }
 
@@ -274,12 +273,12 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
     let mut lines = RequestSections::new(tag::DIGEST, space.saturating_sub(range_len));
     let mut before = digest::LineCodec::start(range);
     let mut end = None;
-    let is_listed = |copy: &Replica| copy.withheld.is_none() || copy.is_unfinished();
-    for (short, copy) in view.in_range(range).filter(|(_, copy)| is_listed(copy)) {
-        let (generation, max_version) = copy.line();
+    for (short, copy) in view.in_range(range) {
+        let unfinished = || view.unfinished.contains(&short).then_some((0, 0));
+        let Some((generation, max_version)) = copy.line().or_else(unfinished) else { continue };
         let mut next = before;
         let line = DigestLine { short, generation, max_version };
-        if !lines.add(Some((short, copy)), |out| next.put(out, &line)) {
+        if !lines.add(Some((short, view)), |out| next.put(out, &line)) {
             end = Some(short);
             break;
         }
@@ -291,12 +290,12 @@ fn digest_of(view: &View, range: Range, space: usize) -> (RequestSections, Optio
 }
 
 /// Encodes a want for as many of `wanted` as fit into `space` bytes.
-fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
-    let write = |wanted: &[Wanted<'_>]| {
+fn want(view: &View, wanted: &[Wanted], rng: &mut Rng, space: usize) -> RequestSections {
+    let write = |wanted: &[Wanted]| {
         let (mut lines, mut before) =
             (RequestSections::new(tag::WANT, space), want::LineCodec::default());
-        let fits = |wanted: &&Wanted<'_>| {
-            let copy = wanted.copy.map(|copy| (wanted.line.short, copy));
+        let fits = |wanted: &&Wanted| {
+            let copy = wanted.is_held.then_some((wanted.line.short, view));
             let mut next = before;
             let fits = lines.add(copy, |out| next.put(out, &wanted.line));
             before = if fits { next } else { before };
@@ -312,7 +311,7 @@ fn want(wanted: &[Wanted<'_>], rng: &mut Rng, space: usize) -> RequestSections {
     // Not all fit. Start at a random participant, so that none is starved.
     let start = random::below(rng, wanted.len());
     let some = wanted[start..].iter().chain(&wanted[..start]).take(count.max(1));
-    let mut some: Vec<Wanted<'_>> = some.copied().collect();
+    let mut some: Vec<Wanted> = some.copied().collect();
     some.sort_unstable_by_key(|wanted| wanted.line.short);
     write(&some).0
 }
@@ -346,15 +345,15 @@ impl RequestSections {
 
     /// Calls `line` to extend the body, and adds the catch-up and fragment lines of `copy`, if any.
     /// Rolls back and returns `false` if the result does not fit.
-    fn add(&mut self, copy: Option<(ShortId, &Replica)>, line: impl FnOnce(&mut Vec<u8>)) -> bool {
+    fn add(&mut self, copy: Option<(ShortId, &View)>, line: impl FnOnce(&mut Vec<u8>)) -> bool {
         let RequestSections { body, catch_up, fragments, space, .. } = self;
         let before = (body.len(), catch_up.len(), fragments.len());
         line(body);
-        if let Some((short, copy)) = copy.filter(|(_, copy)| copy.is_unfinished()) {
-            if let Some(progress) = copy.catch_up() {
+        if let Some((short, view)) = copy.filter(|(short, view)| view.unfinished.contains(short)) {
+            if let Some(progress) = view.at(short).and_then(Replica::catch_up) {
                 CatchUpLine { short, catch_up: progress }.put(catch_up);
             }
-            if let Some(partial) = &copy.extras.partial {
+            if let Some(partial) = view.partial(short) {
                 let (version, len) = (partial.version(), partial.len() as u64);
                 FragmentLine { short, version, len }.put(fragments);
             }

@@ -1,10 +1,9 @@
-//! Adds a fragment of a large update to the copy of a participant or of a shared key.
+//! Adds a fragment of a large update to those of a participant or of a shared key.
 
 use alloc::sync::Arc;
 
 use crate::config::Config;
 use crate::error::{Error, Limit};
-use crate::replica::copy::Replica;
 use crate::replica::fragments::{self, PARTIAL_UPDATE_COST, PartialUpdate};
 use crate::replica::state::OtherUsage;
 use crate::wire::delta::Fragment;
@@ -33,19 +32,14 @@ impl From<Error> for Outcome {
     }
 }
 
-/// Adds a fragment of the copy's next update. Returns the reassembled update once it is complete,
-/// or `Err` if the fragment would exceed a limit.
+/// Adds a fragment of a new update. Returns the reassembled update once it is complete, or
+/// `Err` if the fragment would exceed a limit.
 pub(super) fn add_fragment(
-    copy: &mut Replica,
+    partial: &mut Option<Arc<PartialUpdate>>,
     fragment: &Fragment<'_>,
     config: &Config,
     others: &OtherUsage,
 ) -> Result<Option<Arc<PartialUpdate>>, Outcome> {
-    // For a shared key, a write with the same version can still win by its tie-breaker.
-    let held = copy.gossiped_version();
-    if fragment.version < held || fragment.version == held && !copy.is_shared {
-        return Ok(None);
-    }
     let limits = &config.limits;
     let max_len = limits.fragment_bytes.saturating_sub(PARTIAL_UPDATE_COST as u64);
     let space = fragments::Capacity {
@@ -53,15 +47,11 @@ pub(super) fn add_fragment(
         max_update_bytes: limits.message_bytes.min(max_len),
         refusals: others.refusals,
     };
-    match copy.extras.change(|extras| fragments::add(&mut extras.partial, fragment, space)) {
+    match fragments::add(partial, fragment, space) {
         fragments::Reassembly::Full => return Err(Outcome::FragmentLimit),
         fragments::Reassembly::TooLarge => return Err(Outcome::Exceeds(Limit::MessageBytes)),
         fragments::Reassembly::Ignored => return Ok(None),
         fragments::Reassembly::Added => {}
     }
-    let is_whole = |partial: &Arc<PartialUpdate>| partial.whole().is_some();
-    if !copy.extras.partial.as_ref().is_some_and(is_whole) {
-        return Ok(None);
-    }
-    Ok(copy.extras.change(|extras| extras.partial.take()))
+    Ok(partial.take_if(|partial| partial.whole().is_some()))
 }

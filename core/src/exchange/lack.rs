@@ -22,7 +22,8 @@ pub struct Lack {
 
 impl Lack {
     pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
-        let (to, is_shared) = (copy.max_version, copy.is_shared);
+        let (copy, is_shared) = (copy.head(), copy.is_key());
+        let to = copy.max_version;
         match *payload {
             _ if is_shared => Some(Lack { subject: (*short, to), from: 0, to, is_shared }),
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => {
@@ -52,7 +53,7 @@ impl View {
     /// Returns the id of the participant with this short id, or the shared key and its writer.
     #[doc(hidden)]
     pub fn subject(&self, short: ShortId) -> Option<(&[u8], Option<&[u8]>)> {
-        let copy = self.at(short)?;
-        Some((&copy.id, copy.shared().map(|write| write.writer)))
+        let copy = self.held(short)?;
+        Some((copy.head().id, copy.write().map(|write| write.writer)))
     }
 }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use crate::exchange::compare::Missing;
 use crate::exchange::decide::Payload;
 use crate::log::scan::Quota;
-use crate::replica::copy::Replica;
+use crate::replica::held::Head;
 use crate::wire::delta::{Fragment, Trailer, put_header};
 use crate::wire::entry::Entry;
 use crate::wire::keep;
@@ -46,7 +46,7 @@ impl<'a> Missing<'a> {
 
     /// An upper bound on the size of the participant delta without updates.
     fn head_len(&self) -> usize {
-        HEAD_LEN + self.copy.id.len()
+        HEAD_LEN + self.copy.head().id.len()
     }
 
     /// A tighter upper bound than [`head_len`](Missing::head_len). Breadth order uses it, because
@@ -55,9 +55,9 @@ impl<'a> Missing<'a> {
         let Payload::Updates(from) = self.payload else {
             return self.head_len();
         };
-        let Replica { id, generation, max_version, gc_version, horizon, .. } = self.copy;
-        let to = (*max_version).max(from);
-        let numbers = [*generation, from, to, *gc_version, to.max(*horizon), to.max(*horizon)];
+        let Head { id, generation, max_version, gc_version, horizon } = self.copy.head();
+        let to = max_version.max(from);
+        let numbers = [generation, from, to, gc_version, to.max(horizon), to.max(horizon)];
         // 7 = 2 bytes for the id's length + 4 for the entries' length + 1 for the flags.
         numbers.into_iter().map(varint::len).sum::<usize>() + id.len() + 7
     }
@@ -112,17 +112,17 @@ impl<'a> Missing<'a> {
         keep: &EncodedKeepList,
     ) -> Option<(Fit, usize)> {
         let start = out.len();
-        let copy = self.copy;
+        let copy = self.copy.head();
         let from = match self.payload {
             Payload::HeaderOnly(to) => {
-                put_header(out, &copy.id, copy.generation, 0);
+                put_header(out, copy.id, copy.generation, 0);
                 varint::put(out, 0);
                 Trailer::bare(to).put(out);
                 return (out.len() - start <= space.bytes).then_some((Fit::All, 0));
             }
             Payload::Updates(from) | Payload::WithKeepList { from, .. } => from,
         };
-        put_header(out, &copy.id, copy.generation, from);
+        put_header(out, copy.id, copy.generation, from);
         let all = copy.max_version.max(from);
         let horizon = copy.horizon.max(all);
         let keep_list = &keep.list;
@@ -132,7 +132,7 @@ impl<'a> Missing<'a> {
             horizon,
             keep: keep_list,
             fragment: None,
-            is_shared: copy.is_shared,
+            is_shared: self.copy.is_key(),
         };
 
         // Measure the trailer first, to know the space for updates. Allow for the horizon, which is
@@ -197,7 +197,7 @@ impl<'a> Missing<'a> {
     }
 
     fn put_fragment(&self, out: &mut Vec<u8>, entry: &Entry<'a>, offset: usize, len: usize) {
-        let copy = self.copy;
+        let copy = self.copy.head();
         let (from, keep) = match self.payload {
             // The peer requires a keep list, but an empty one is enough.
             Payload::WithKeepList { from, catch_up, is_required: true } => {
@@ -212,7 +212,7 @@ impl<'a> Missing<'a> {
             offset: offset as u64,
             bytes: &entry.bytes[offset..offset + len],
         };
-        put_header(out, &copy.id, copy.generation, from);
+        put_header(out, copy.id, copy.generation, from);
         varint::put(out, 0);
         let horizon = copy.horizon.max(copy.max_version);
         let trailer = Trailer {
@@ -221,7 +221,7 @@ impl<'a> Missing<'a> {
             horizon,
             keep: &keep,
             fragment: Some(fragment),
-            is_shared: copy.is_shared,
+            is_shared: self.copy.is_key(),
         };
         trailer.put(out);
     }

@@ -6,7 +6,7 @@
 //! any order.
 
 use crate::exchange::compare::Missing;
-use crate::replica::copy::Replica;
+use crate::replica::held::Held;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message};
@@ -105,7 +105,7 @@ impl Truncation {
     }
 
     /// Whether `copy` has reached the truncation point, possibly with updates from another peer.
-    fn is_held_by(&self, copy: Option<&Replica>) -> bool {
+    fn is_held_by(&self, copy: Option<Held<'_>>) -> bool {
         self.to > 0 && copy.is_some_and(|copy| copy.reached() >= (self.generation, self.to))
     }
 }
@@ -138,7 +138,7 @@ impl Position {
             }
             _ => {
                 let truncation = Truncation::of(message)?;
-                let is_held = truncation.is_held_by(view.at(truncation.short));
+                let is_held = truncation.is_held_by(view.held(truncation.short));
                 Position::after_truncation(asked, truncation, is_news || is_held)
             }
         }

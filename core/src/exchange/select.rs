@@ -52,7 +52,7 @@ pub(crate) struct Order {
 
 impl Order {
     fn is_first(&self, missing: &Missing<'_>) -> bool {
-        self.shared_first && missing.copy.is_shared
+        self.shared_first && missing.copy.is_key()
     }
 }
 

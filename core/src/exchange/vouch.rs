@@ -56,7 +56,7 @@ impl Vouching {
         if message.kind != Kind::Syn || !view.shares_ledger() || is_visitor {
             return Vouching { objections, ..Vouching::default() };
         }
-        let mut missing = found.missing.iter().filter_map(|missing| missing.copy.shared());
+        let mut missing = found.missing.iter().filter_map(|missing| missing.copy.write());
         let has_page = found.summary.coverage == Coverage::Complete
             && !view.ledger.is_doubtful
             && !missing.any(|write| write.is_permanent());
@@ -115,7 +115,6 @@ impl State {
 impl Comparison<'_> {
     /// Whether the peer has no write of a shared key that this host lacks.
     pub(crate) fn lacks_no_shared_key(&self) -> bool {
-        self.summary.coverage == Coverage::Complete
-            && self.wants.iter().all(|wanted| wanted.copy.is_some_and(|copy| !copy.is_shared))
+        self.summary.coverage == Coverage::Complete && self.wants.iter().all(|wanted| wanted.is_map)
     }
 }

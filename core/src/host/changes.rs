@@ -13,8 +13,10 @@ use crate::host::cursor::{Cursor, Progress, Start};
 use crate::host::read_ahead::{Position, ReadAhead};
 use crate::log::subject::Subject;
 use crate::replica::copy::Replica;
+use crate::replica::held::Held;
 use crate::replica::journal::{CopyState, Forgotten, ForgottenKind};
 use crate::replica::member_state::MemberState;
+use crate::replica::shared::SharedKey;
 use crate::replica::state::State;
 use crate::replica::status::Status;
 use crate::wire::digest::Range;
@@ -170,25 +172,21 @@ impl<'a> Page<'a, '_> {
         }
         match self.pass.from {
             Start::Position(position) => {
-                let changed =
+                let mut changed =
                     state.journal.between((position, self.pass.to), self.first(), self.limit);
-                let known = changed.filter_map(|(short, before)| {
-                    let copy = state.shown(state.at(short)?);
-                    Some((short, copy, Report::since(copy, before)))
-                });
-                self.participants(known)
+                changed.find_map(|(short, before)| {
+                    self.add(short, state.held(short)?, |copy| Report::since(copy, before))
+                })
             }
             Start::Stale(position) => {
-                let changed = self.rest().filter(move |(_, copy)| copy.changed_at > position);
-                self.participants(changed.map(|(short, copy)| {
-                    let copy = state.shown(copy);
-                    (short, copy, Report::all(copy, ParticipantEvent::Replace))
-                }))
+                let mut changed = self.rest().filter(|(_, held)| held.changed_at() > position);
+                changed.find_map(|(short, held)| {
+                    self.add(short, held, |copy| Report::all(copy, ParticipantEvent::Replace))
+                })
             }
-            Start::Nothing => self.participants(self.rest().map(|(short, copy)| {
-                let copy = state.shown(copy);
-                (short, copy, Report::all(copy, ParticipantEvent::Join))
-            })),
+            Start::Nothing => self.rest().find_map(|(short, held)| {
+                self.add(short, held, |copy| Report::all(copy, ParticipantEvent::Join))
+            }),
         }
     }
 
@@ -198,7 +196,7 @@ impl<'a> Page<'a, '_> {
     }
 
     /// Iterates over the copies from where the previous page stopped.
-    fn rest(&self) -> impl Iterator<Item = (ShortId, &'a Replica)> + use<'a> {
+    fn rest(&self) -> impl Iterator<Item = (ShortId, Held<'a>)> + use<'a> {
         let range = Range { first: self.first(), last: ShortId::MAX };
         self.state.in_range(range)
     }
@@ -243,12 +241,20 @@ impl<'a> Page<'a, '_> {
         self.filter.participant.is_none_or(|wanted| *wanted == *id)
     }
 
-    /// Adds the changes of each participant. Returns where to resume if the page fills up.
-    fn participants(
+    /// Adds the changes of a map or a key. Returns where to resume if the page fills up.
+    fn add(
         &mut self,
-        mut all: impl Iterator<Item = (ShortId, &'a Replica, Report)>,
+        short: ShortId,
+        held: Held<'a>,
+        plan: impl Fn(&Replica) -> Report,
     ) -> Option<Progress> {
-        all.find_map(|(short, copy, report)| self.participant(short, copy, report))
+        match held {
+            Held::Map(copy) => {
+                let copy = self.state.shown(copy);
+                self.participant(short, copy, plan(copy))
+            }
+            Held::Key(key) => self.shared(short, &key),
+        }
     }
 
     /// Adds the changes of one participant. Returns where to resume if the page fills up.
@@ -258,9 +264,6 @@ impl<'a> Page<'a, '_> {
         copy: &'a Replica,
         report: Report,
     ) -> Option<Progress> {
-        if copy.is_shared {
-            return self.shared(short, copy);
-        }
         if !self.wants(&copy.id) {
             return None;
         }
@@ -322,15 +325,15 @@ impl<'a> Page<'a, '_> {
     }
 
     /// Adds the change of one shared key. Returns where to resume if the page is already full.
-    fn shared(&mut self, short: ShortId, copy: &'a Replica) -> Option<Progress> {
+    fn shared(&mut self, short: ShortId, copy: &SharedKey<'a>) -> Option<Progress> {
         if self.pass.progress.is_some_and(|progress| progress.short == short) {
             return None;
         }
         if self.list.len() >= self.limit && short > 0 {
             return Some(Progress { short: short - 1, version: u64::MAX, ..Progress::default() });
         }
-        let (key, version) = (&*copy.id, copy.max_version);
-        let shared = copy.shared()?;
+        let (key, version) = (copy.key, copy.version);
+        let shared = copy.write()?;
         // Deleted keys are not reported to a new reader.
         let is_new = matches!(self.pass.from, Start::Nothing);
         if self.wants(shared.writer) && self.has_prefix(key) {

@@ -29,9 +29,9 @@ pub(crate) struct Durable {
     pub(crate) is_starting: bool,
     /// The encoded records that the next `persist::unsaved` call returns.
     waiting: Vec<u8>,
-    /// The shared keys that were written, and are not stored yet. Always empty if the host is
-    /// relaxed.
-    pub(crate) shared: BTreeMap<Box<[u8]>, Replica>,
+    /// The entries of the shared keys that were written, and are not stored yet. Always empty if
+    /// the host is relaxed.
+    pub(crate) shared: BTreeMap<Box<[u8]>, Vec<u8>>,
     /// The number of changes queued so far. The first `stored` of them are stored.
     pub(crate) made: u64,
     pub(crate) stored: u64,

@@ -188,8 +188,11 @@ impl Host {
         if self.is_read_only() {
             return Err(Error::Store);
         }
-        let before = self.state.at(self.state.short(id));
-        if before.is_some_and(|copy| copy.status == Status::Present || *copy.id != *id) {
+        let short = self.state.short(id);
+        let before = self.state.at(short);
+        if before.is_some_and(|copy| copy.status == Status::Present || *copy.id != *id)
+            || self.state.shared.get(short).is_some()
+        {
             return Err(Error::Conflict);
         }
         let before = before.map_or(0, |copy| copy.generation);

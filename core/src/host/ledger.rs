@@ -17,8 +17,8 @@ impl Host {
 
     /// Sets a value aside to which a peer has objected.
     pub(crate) fn accept_objection(&mut self, Objection { key, version, span }: Objection) {
-        let held = self.state.at(key).filter(|copy| copy.gossiped_version() == version);
-        let Some((copy, write)) = held.and_then(|copy| Some((copy, copy.shared()?))) else {
+        let held = self.state.shared.get(key).filter(|copy| copy.gossiped_version() == version);
+        let Some((copy, write)) = held.and_then(|copy| Some((copy, copy.write()?))) else {
             return;
         };
         if !write.is_permanent() {
@@ -29,7 +29,7 @@ impl Host {
         let (lowest, highest) = self.state.own_writes.versions.unwrap_or_default();
         let is_own = write.writer == self.id() && (lowest..=highest).contains(&version);
         if is_own && (span.0 < lowest || highest < span.1) {
-            let (name, value) = (copy.id.to_vec(), write.value.map(<[u8]>::to_vec));
+            let (name, value) = (copy.key.to_vec(), write.value.map(<[u8]>::to_vec));
             let now = self.state.shared_time();
             if self.write_shared_above(span.1, &name, value.as_deref(), 0, now).is_ok() {
                 // The new version is in the time of the earlier process.

@@ -158,7 +158,7 @@ impl PeerRecords {
         participants: usize,
         changes: u64,
         terms: &Terms,
-    ) -> Request<'static> {
+    ) -> Request {
         self.rounds += 1;
         let recent = changes.saturating_sub(self.settled).min(CHANGES_PER_CELL * MAX_CELLS as u64);
         self.settled = changes - recent / 2;
@@ -187,7 +187,7 @@ mod tests {
     use crate::replica::copy::Replica;
     use crate::replica::state::State;
 
-    fn open(peers: &mut PeerRecords) -> Request<'static> {
+    fn open(peers: &mut PeerRecords) -> Request {
         let host = State::new(Replica::new(b"a", 1), 1, Arc::default(), 1);
         peers.next_request(1, 0, &host.datagram_terms(0).expect("a budget of 0 is valid"))
     }
@@ -223,7 +223,7 @@ mod tests {
     #[test]
     fn digests_are_sent_periodically() {
         let mut peers = PeerRecords::new(0);
-        let is_digest = |request: &Request<'_>| matches!(request, Request::Digest(DIGEST_LEN));
+        let is_digest = |request: &Request| matches!(request, Request::Digest(DIGEST_LEN));
         let digests = (0..10 * DIGEST_EVERY).map(|_| open(&mut peers)).filter(is_digest).count();
         assert_eq!(digests, 10);
     }

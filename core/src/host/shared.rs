@@ -10,11 +10,11 @@ use crate::host::Host;
 use crate::host::stamp::version_at;
 use crate::push::outbox::{Item, Source};
 use crate::record::put_copy;
-use crate::replica::copy::{Replica, Withheld};
+use crate::replica::held::Held;
 use crate::replica::refusal::Refusal;
-use crate::replica::remembered::Retention;
+use crate::replica::shared::{SharedKey, Withheld};
 use crate::wire::bounds::{MAX_ID_BYTES, MAX_VERSION};
-use crate::wire::entry::{Entry, Op};
+use crate::wire::entry::Op;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::shared_short_id;
 
@@ -90,8 +90,9 @@ impl Host {
     /// arrived yet, if they were written before the time `until`.
     fn delete_shared_until(&mut self, key: &[u8], until: Duration) -> Result<Option<u64>, Error> {
         let now = self.write_time();
-        let held = self.written_shared(key, self.state.shared_copy(key));
-        let end_ms = held.and_then(Replica::shared).map_or(0, |held| held.end_ms);
+        let held = self.written_shared(key, self.state.shared_key(key));
+        let held = held.as_ref();
+        let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.end_ms);
         let (remembered, max) = (&self.state.remembered, self.config().remembered);
         if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
             // Hosts forget the oldest delete first, so an old time must not make this one the next.
@@ -102,8 +103,8 @@ impl Host {
         let floor = remembered.floor(end_ms, max);
         let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
-            && held.map_or(0, Replica::gossiped_version).max(floor) < version_at(until);
-        if is_possible || held.is_some_and(Replica::is_set_aside) {
+            && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
+        if is_possible || held.is_some_and(SharedKey::is_set_aside) {
             self.write_shared(key, None, end_ms, now.min(until))?;
         }
         Ok(None)
@@ -193,12 +194,17 @@ impl Host {
 
     /// Returns the newest write of a shared key: either the visible one, `shown`, or an unsaved
     /// one.
-    fn written_shared<'a>(&'a self, key: &[u8], shown: Option<&'a Replica>) -> Option<&'a Replica> {
-        let written = self.durable.as_ref().and_then(|durable| durable.shared.get(key));
+    fn written_shared<'a>(
+        &'a self,
+        key: &'a [u8],
+        shown: Option<SharedKey<'a>>,
+    ) -> Option<SharedKey<'a>> {
+        let entry = self.durable.as_ref().and_then(|durable| durable.shared.get(key));
+        let Some(written) = entry.map(|entry| SharedKey::new(key, entry)) else { return shown };
         // Ignore an unsaved write that is too far ahead because the clock has been set back since.
-        let written = written.filter(|copy| self.state.too_far_ahead(copy.max_version).is_none());
+        let written = Some(written).filter(|copy| self.state.too_far_ahead(copy.version).is_none());
         // A peer may have sent a write that is newer than the unsaved one.
-        let order = |copy: &&Replica| (copy.withheld != Some(Withheld::Ahead), copy.max_version);
+        let order = |copy: &SharedKey<'_>| (copy.withheld != Some(Withheld::Ahead), copy.version);
         written.into_iter().chain(shown).max_by_key(order)
     }
 
@@ -226,12 +232,14 @@ impl Host {
             return Err(Error::Store);
         }
         let short = shared_short_id(self.state.cluster, key);
-        let shown = self.state.at(short);
+        let Ok(shown) = self.state.replaced_by(short, key) else {
+            let max = self.config().limits.shared_keys;
+            return Err(Error::Limit { limit: Limit::SharedKeys, value: u64::MAX, max });
+        };
         let (held, config) = (self.written_shared(key, shown), self.config());
         let is_permanent = value.is_some() && end_ms == 0;
-        if is_permanent
-            && !held.and_then(Retention::of).is_some_and(|retention| retention.is_permanent())
-        {
+        let counted = held.filter(|held| held.withheld.is_none()).and_then(|held| held.write());
+        if is_permanent && !counted.is_some_and(|write| write.is_permanent()) {
             let count = self.state.remembered.permanent + 1;
             Limit::SharedKeys.check(count, 0, config.limits.shared_keys)?;
         }
@@ -243,7 +251,7 @@ impl Host {
         } else {
             self.state.remembered.floor(end_ms, config.remembered)
         };
-        let stamp = self.stamp(now, held, floor, value.is_none())?;
+        let stamp = self.stamp(now, held.as_ref(), floor, value.is_none())?;
 
         let mut bytes = Vec::new();
         let written = SharedValue { writer: self.id(), end_ms, value };
@@ -257,8 +265,8 @@ impl Host {
             return self.write_shared_above(floor, key, value, end_ms, now);
         }
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
-        let entry = Entry::stored(&bytes, 0);
-        self.state.check_shared_limits(shown, key, &entry)?;
+        let new = SharedKey::new(key, &bytes);
+        self.state.check_shared_limits(shown.as_ref(), &new, &written)?;
         if self.is_untimed() {
             // With a file, the write outlives this process, which could not warn of it later.
             self.state.losses.untimed.add(value.is_some() && end_ms > 0 || self.durable.is_some());
@@ -267,16 +275,14 @@ impl Host {
         state.note_own_write(version);
         state.shared_writes += 1;
         if let Some(durable) = durable {
-            let mut copy = Replica::new_shared(key);
-            copy.set_shared_entry(&entry, &state.hasher);
-            durable.push(|out| put_copy(out, &copy));
+            durable.push(|out| put_copy(out, Held::Key(new)));
             if !durable.is_relaxed() {
-                durable.shared.insert(key.into(), copy);
+                durable.shared.insert(key.into(), bytes);
                 return Ok(version);
             }
         }
-        let Some(write) = SharedValue::of(&entry) else { return Ok(version) };
-        state.put_shared(short, key, &entry, &write);
+        let Some(write) = new.write() else { return Ok(version) };
+        state.put_shared(short, &new, &write);
         outbox.add(Item { short, source: Source::own(state.own_short()), version });
         Ok(version)
     }

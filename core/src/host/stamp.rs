@@ -11,7 +11,7 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::replica::copy::Replica;
+use crate::replica::shared::SharedKey;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::shared::{HASH_BITS, Stamp, time_of};
 
@@ -42,15 +42,15 @@ impl Host {
     pub(super) fn stamp(
         &self,
         now: Duration,
-        held: Option<&Replica>,
+        held: Option<&SharedKey<'_>>,
         floor: u64,
         is_delete: bool,
     ) -> Result<Stamp, Error> {
         // A write always wins over the one that its writer has seen, even if that is from a host
         // whose clock is ahead.
-        let held = held.filter(|held| self.state.too_far_ahead(held.max_version).is_none());
-        let seen = held.map_or(0, |held| held.max_version);
-        let is_own = held.and_then(Replica::shared).is_some_and(|held| held.writer == self.id());
+        let held = held.filter(|held| self.state.too_far_ahead(held.version).is_none());
+        let seen = held.map_or(0, |held| held.version);
+        let is_own = held.and_then(SharedKey::write).is_some_and(|held| held.writer == self.id());
         let is_burst = is_own && BURST_LEAD_MS.contains(&time_of(seen).saturating_sub(millis(now)));
         let exact = version_at(now);
         let (lowest, bits) = if floor >= exact || self.state.time_source.is_none() && !is_burst {

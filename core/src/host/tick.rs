@@ -90,7 +90,7 @@ impl Host {
         }
         self.record_clock();
         if let Some(durable) = &mut self.durable {
-            for copy in ahead.into_iter().filter_map(|short| self.state.at(short)) {
+            for copy in ahead.into_iter().filter_map(|short| self.state.held(short)) {
                 durable.push(|out| put_copy(out, copy));
             }
         }

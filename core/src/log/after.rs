@@ -3,41 +3,60 @@
 
 use alloc::vec::Vec;
 
+use crate::log::index::Index;
 use crate::log::scan::{Prefix, Quota, entry_at};
-use crate::log::store::EntryStore;
+use crate::log::store::{EntryStore, position_in};
 use crate::wire::entry::Entry;
+
+#[derive(Clone, Copy, Debug)]
+enum Store<'a> {
+    Small(&'a [u8]),
+    Large(&'a Index),
+}
 
 /// Iterator over the entries of a log above some version, in version order.
 #[derive(Clone, Debug)]
 pub(crate) struct After<'a> {
-    store: &'a EntryStore,
+    store: Store<'a>,
     /// The location of the next entry: a position in the index, or a byte offset in a small log.
     at: usize,
 }
 
 impl<'a> After<'a> {
     pub(super) fn new(store: &'a EntryStore, at: usize) -> Self {
+        let store = match store {
+            EntryStore::Small(small) => Store::Small(small),
+            EntryStore::Large(index) => Store::Large(index),
+        };
         After { store, at }
+    }
+
+    /// Iterates over valid entries that belong to no log.
+    pub(crate) const fn of(entries: &'a [u8]) -> Self {
+        After { store: Store::Small(entries), at: 0 }
     }
 
     /// Moves the iterator to the first entry above `version`.
     pub(crate) fn skip_to(&mut self, version: u64) {
-        self.at = self.store.position(version);
+        self.at = match self.store {
+            Store::Large(index) => index.position(version),
+            Store::Small(small) => position_in(small, version),
+        };
     }
 
     /// The number of remaining entries.
     pub(crate) fn remaining(&self) -> usize {
         match self.store {
-            EntryStore::Large(index) => index.count(self.at),
-            EntryStore::Small(_) => self.clone().count(),
+            Store::Large(index) => index.count(self.at),
+            Store::Small(_) => self.clone().count(),
         }
     }
 
     /// An upper bound for the number of remaining entries, which is quick to compute.
     pub(crate) fn max_remaining(&self) -> usize {
         match self.store {
-            EntryStore::Large(index) => index.max_count(self.at),
-            EntryStore::Small(_) => self.remaining(),
+            Store::Large(index) => index.max_count(self.at),
+            Store::Small(_) => self.remaining(),
         }
     }
 
@@ -45,15 +64,15 @@ impl<'a> After<'a> {
     /// removed entries have left.
     pub(crate) fn len(&self) -> usize {
         match self.store {
-            EntryStore::Large(index) => index.len_from(self.at),
-            EntryStore::Small(small) => small.len() - self.at,
+            Store::Large(index) => index.len_from(self.at),
+            Store::Small(small) => small.len() - self.at,
         }
     }
 
     /// Measures the longest prefix of the remaining entries that fits into `quota`.
     pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.store {
-            EntryStore::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
+            Store::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
             _ => Prefix::of(self.clone(), quota),
         }
     }
@@ -61,8 +80,8 @@ impl<'a> After<'a> {
     /// Appends the next `len` bytes of entries to `out`. `len` must end at an entry boundary.
     pub(crate) fn copy(&self, len: usize, out: &mut Vec<u8>) {
         match self.store {
-            EntryStore::Large(index) => index.copy(self.at, len, out),
-            EntryStore::Small(small) => out.extend_from_slice(&small[self.at..self.at + len]),
+            Store::Large(index) => index.copy(self.at, len, out),
+            Store::Small(small) => out.extend_from_slice(&small[self.at..self.at + len]),
         }
     }
 }
@@ -73,12 +92,12 @@ impl<'a> Iterator for After<'a> {
     #[inline]
     fn next(&mut self) -> Option<Entry<'a>> {
         match self.store {
-            EntryStore::Small(small) => {
+            Store::Small(small) => {
                 let entry = (self.at < small.len()).then(|| entry_at(small, self.at))?;
                 self.at += entry.bytes.len();
                 Some(entry)
             }
-            EntryStore::Large(index) => {
+            Store::Large(index) => {
                 self.at = index.skip_holes(self.at)? + 1;
                 Some(index.entry(self.at - 1))
             }

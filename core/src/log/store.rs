@@ -49,12 +49,14 @@ impl EntryStore {
         match self {
             EntryStore::Large(index) => index.position(version),
             EntryStore::Small(_) if version == 0 => 0,
-            EntryStore::Small(small) => {
-                let above = Scan::new(small).find(|(_, held)| held.version > version);
-                above.map_or(small.len(), |(at, _)| at)
-            }
+            EntryStore::Small(small) => position_in(small, version),
         }
     }
+}
+
+/// Returns the offset of the first entry above `version` in the bytes of a small log.
+pub(super) fn position_in(small: &[u8], version: u64) -> usize {
+    Scan::new(small).find(|(_, held)| held.version > version).map_or(small.len(), |(at, _)| at)
 }
 
 /// Returns the newest entry about `subject` in the bytes of a small log, and its offset.

@@ -8,6 +8,7 @@ use crate::persist::saving::stored_view;
 use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
 use crate::replica::clock::Clock;
 use crate::replica::copy::Replica;
+use crate::replica::held::Held;
 use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::short::ShortId;
@@ -57,7 +58,7 @@ impl Checkpoint {
             let process = ProcessInfo { cluster, id, nonce: *nonce, is_relaxed: *is_relaxed };
             Record::Process(process).put(&mut next);
         }
-        put_copy(&mut next, view.own());
+        put_copy(&mut next, Held::Map(view.own()));
         if let Some(clock) = view.clock {
             Record::Clock(clock).put(&mut next);
         }
@@ -92,9 +93,11 @@ struct CopySummary {
 }
 
 impl CopySummary {
-    fn of(copy: &Replica) -> Self {
-        let Replica { gc_version, .. } = *copy;
-        let (is_plain, is_set_aside) = (copy.is_plain(), copy.is_set_aside());
+    fn of(copy: Held<'_>) -> Self {
+        let (gc_version, is_plain, is_set_aside) = match copy {
+            Held::Map(map) => (map.gc_version, map.is_plain(), false),
+            Held::Key(key) => (0, false, key.is_set_aside()),
+        };
         CopySummary { reached: copy.reached(), gc_version, is_plain, is_set_aside }
     }
 
@@ -128,7 +131,7 @@ impl StoredCopies {
     pub fn update(&mut self, view: &View) -> Vec<u8> {
         let mut out = Vec::new();
         self.summaries.retain(|short, _| {
-            let is_known = view.at(*short).is_some();
+            let is_known = view.held(*short).is_some();
             if !is_known {
                 Record::Forgotten(*short).put(&mut out);
             }
@@ -136,9 +139,11 @@ impl StoredCopies {
         });
         for (short, copy) in view.all_others() {
             let now = CopySummary::of(copy);
-            match self.summaries.insert(short, now) {
-                Some(before) if before == now => {}
-                Some(before) if now.continues(&before) => put_growth(&mut out, copy, before),
+            match (self.summaries.insert(short, now), copy) {
+                (Some(before), _) if before == now => {}
+                (Some(before), Held::Map(copy)) if now.continues(&before) => {
+                    put_growth(&mut out, copy, before)
+                }
                 _ => put_copy(&mut out, copy),
             }
         }

@@ -13,10 +13,10 @@ use crate::host::durable::{Durable, Written};
 use crate::record::{Growth, ProcessInfo, Record};
 use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
-use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
 use crate::replica::id::Id;
 use crate::replica::state::State;
+use crate::replica::stored::Stored;
 use crate::replica::view::View;
 use crate::wire::entries::Entries;
 use crate::wire::entry::Body;
@@ -220,9 +220,8 @@ impl Recovery {
                     identity.earlier_nonces.drain(..last);
                 }
             }
-            Record::Copy => {
-                let copy = Replica::read(reader, state.settings())?;
-                if !copy.is_shared && *copy.id == *state.own().id {
+            Record::Copy => match Stored::read(reader, state.settings())? {
+                Stored::Map(copy) if *copy.id == *state.own().id => {
                     if self.has_own {
                         // A relaxed host was renamed, and stored the map of the other process with
                         // its old id before the `Rename` record. Skip that copy. Peers will send it
@@ -232,18 +231,17 @@ impl Recovery {
                     self.has_own = true;
                     return state.adopt_own(copy);
                 }
-                let short = state.short_of(&copy);
-                if state.at(short).is_some_and(|other| *other.id != *copy.id) {
-                    // Two ids have the same short id. The host must have forgotten the earlier one
-                    // before it stored this one.
-                    state.remove(short);
+                stored => {
+                    if let Some((short, id)) = stored.name(state.cluster)
+                        && state.held(short).is_some_and(|other| other.head().id != id)
+                    {
+                        // Two ids have the same short id. The host must have forgotten the earlier
+                        // one before it stored this one.
+                        state.remove(short);
+                    }
+                    state.adopt(stored)?;
                 }
-                if copy.is_shared {
-                    state.adopt_shared(&copy);
-                } else {
-                    state.adopt(copy)?;
-                }
-            }
+            },
             Record::Deadlines => {
                 let max_version = state.own().max_version;
                 state.view_mut().expiry = Expiry::read(reader, max_version)?.into();

@@ -6,9 +6,11 @@ use crate::host::Host;
 use crate::push::outbox::{Item, Source};
 use crate::record::Record;
 use crate::replica::change::OwnChange;
-use crate::replica::copy::Replica;
+use crate::replica::shared::SharedKey;
+use crate::replica::stored::Stored;
 use crate::replica::view::View;
 use crate::wire::reader::Reader;
+use crate::wire::short::shared_short_id;
 
 /// Records that the program must store atomically, and then pass to [`saved`] or [`put_back`].
 #[derive(Debug)]
@@ -55,13 +57,15 @@ pub fn saved(host: &mut Host, unsaved: Unsaved) {
                 durable.is_starting &= !matches!(change, OwnChange::Start { .. });
             }
             Record::Copy => {
-                let Ok(copy) = Replica::read(&mut reader, state.settings()) else { return };
-                let is_last = |last: &Replica| last.max_version == copy.max_version;
-                if durable.shared.get(&*copy.id).is_some_and(is_last) {
-                    durable.shared.remove(&*copy.id);
+                let Ok(Stored::Key(new)) = Stored::read(&mut reader, state.settings()) else {
+                    return;
+                };
+                let is_last = |last: &Vec<u8>| SharedKey::new(new.key, last).version == new.version;
+                if durable.shared.get(new.key).is_some_and(is_last) {
+                    durable.shared.remove(new.key);
                 }
-                state.adopt_shared(&copy);
-                let (short, version) = (state.short_of(&copy), copy.max_version);
+                state.adopt_shared(&new);
+                let (short, version) = (shared_short_id(state.cluster, new.key), new.version);
                 outbox.add(Item { short, source: Source::own(state.own_short()), version });
             }
             _ => {}

@@ -6,7 +6,8 @@ use alloc::vec::Vec;
 use crate::error::Error;
 use crate::host::Host;
 use crate::record::{Record, put_copy, put_ledger};
-use crate::replica::copy::Replica;
+use crate::replica::held::Held;
+use crate::replica::stored::Stored;
 use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::reader::Reader;
@@ -25,14 +26,10 @@ impl SharedPosition {
     }
 }
 
-fn has_write(copy: &Replica) -> bool {
-    copy.is_shared && copy.max_version > 0
-}
-
 /// Returns the records of all shared keys, including deleted ones, in groups. The last group can
 /// be the host's record of the values that were replaced, which keeps them from returning.
 pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
-    let mut copies = view.shared_copies().filter(|(_, copy)| has_write(copy));
+    let mut copies = view.shared_keys().filter(|(_, copy)| copy.version > 0);
     let mut ledger = Vec::new();
     put_ledger(&mut ledger, view, None);
     let keys = core::iter::from_fn(move || {
@@ -40,7 +37,7 @@ pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
         while out.len() < GROUP_BYTES
             && let Some((_, copy)) = copies.next()
         {
-            put_copy(&mut out, copy);
+            put_copy(&mut out, Held::Key(copy));
         }
         (!out.is_empty()).then_some(out)
     });
@@ -56,8 +53,8 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
     let (from, to) = (position.0, SharedPosition::now(host));
     let mut out = Vec::new();
     for (short, _) in host.state.journal.between((from, to.0), 0, usize::MAX) {
-        if let Some(copy) = host.state.at(short).filter(|copy| has_write(copy)) {
-            put_copy(&mut out, copy);
+        if let Some(copy) = host.state.shared.get(short).filter(|copy| copy.version > 0) {
+            put_copy(&mut out, Held::Key(copy));
         }
     }
     put_ledger(&mut out, host.view(), Some(position.1));
@@ -89,12 +86,11 @@ fn adopt(host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
     let mut reader = Reader::new(records);
     while !reader.is_empty() {
         let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
-        let copy =
-            is_copy.then(|| Replica::read(&mut reader, host.state.settings())).transpose()?;
-        let copy =
-            copy.filter(has_write).ok_or(Error::Malformed("a record is not a shared key"))?;
-        if is_whole || !copy.is_ledger() {
-            host.state.adopt_shared(&copy);
+        match is_copy.then(|| Stored::read(&mut reader, host.state.settings())).transpose()? {
+            Some(Stored::Key(key)) if key.version > 0 => host.state.adopt_shared(&key),
+            Some(Stored::Ledger(record)) if is_whole => host.state.adopt_ledger(&record),
+            Some(Stored::Ledger(_)) => {}
+            _ => return Err(Error::Malformed("a record is not a shared key")),
         }
     }
     Ok(())

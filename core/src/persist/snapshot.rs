@@ -11,8 +11,8 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::persist::saving::stored_view;
 use crate::replica::clock::Clock;
-use crate::replica::copy::Replica;
 use crate::replica::expiry::Expiry;
+use crate::replica::stored::Stored;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::checksum::crc32c;
@@ -37,7 +37,7 @@ pub fn snapshot(view: &View) -> Vec<u8> {
     varint::put(&mut out, (1 + view.all_others().count() + ledger.iter().len()) as u64);
     view.own().put(&mut out);
     view.all_others().for_each(|(_, copy)| copy.put(&mut out));
-    ledger.iter().for_each(|ledger| ledger.put(&mut out));
+    out.extend(ledger.unwrap_or_default());
     view.expiry.put(&mut out);
     let crc = crc32c(&out);
     out.extend_from_slice(&crc.to_le_bytes());
@@ -114,7 +114,9 @@ impl Host {
         if is_any_cluster {
             host.state.view_mut().adopt_cluster(cluster);
         }
-        let own = Replica::read(&mut reader, host.state.settings())?;
+        let Stored::Map(own) = Stored::read(&mut reader, host.state.settings())? else {
+            return Err(MALFORMED);
+        };
         if cluster != host.state.cluster {
             return Err(Error::Foreign);
         }
@@ -128,15 +130,11 @@ impl Host {
         host.state.change_own(|own, _| own.generation = own.generation.max(process.generation));
         host.reset_instance_id();
         for _ in 1..count {
-            let copy = Replica::read(&mut reader, host.state.settings())?;
-            if !copy.is_ledger() && host.state.at(host.state.short_of(&copy)).is_some() {
+            let stored = Stored::read(&mut reader, host.state.settings())?;
+            if stored.name(cluster).is_some_and(|(short, _)| host.state.held(short).is_some()) {
                 return Err(MALFORMED);
             }
-            if copy.is_shared {
-                host.state.adopt_shared(&copy);
-            } else {
-                host.state.adopt(copy)?;
-            }
+            host.state.adopt(stored)?;
         }
         let max_version = host.state.own().max_version;
         host.state.view_mut().expiry = Arc::new(Expiry::read(&mut reader, max_version)?);

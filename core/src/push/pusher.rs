@@ -20,7 +20,8 @@ use crate::push::notice::Notice;
 use crate::push::outbox::{Item, Outbox, Source};
 use crate::push::receipt::{Question, Receipt, Slip};
 use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
-use crate::replica::copy::Replica;
+use crate::replica::held::Held;
+use crate::replica::shared::SharedKey;
 use crate::replica::view::View;
 use crate::wire::delta::{Trailer, put_header};
 use crate::wire::message::{Kind, Writer, tag};
@@ -375,17 +376,15 @@ fn put_outbox(
     let mut written = BTreeMap::new();
     for Item { short, source, version } in outbox.since(*position).ok_or(NeedsRound)? {
         let before = out.len();
-        let fits = match wants(source).then(|| view.at(short)).flatten() {
+        let fits = match wants(source).then(|| view.held(short)).flatten() {
             None => true,
             // Only the first fragments of the key have arrived.
-            Some(copy) if copy.is_shared && copy.max_version == 0 => true,
+            Some(Held::Key(key)) if key.version == 0 => true,
             // If the key was written again, a later item stands for it.
-            Some(copy) if copy.is_shared => {
-                copy.max_version != version || put_shared(out, copy, &mut free)
-            }
+            Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
             // An earlier item covers this one, unless a new generation has restarted the versions.
             Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
-            Some(copy) => {
+            Some(Held::Map(copy)) => {
                 written.insert(short, version);
                 Missing::after(short, copy, version)
                     .is_none_or(|missing| missing.put(out, &mut free) == Fit::All)
@@ -401,15 +400,14 @@ fn put_outbox(
 }
 
 /// Appends the write of a shared key, and subtracts it from `free`. Returns whether it fits.
-fn put_shared(out: &mut Vec<u8>, copy: &Replica, free: &mut Quota) -> bool {
-    let (start, entry) = (out.len(), copy.log.after(0));
+fn put_shared(out: &mut Vec<u8>, key: &SharedKey<'_>, free: &mut Quota) -> bool {
+    let (start, entry) = (out.len(), key.bytes);
     if entry.len() > free.bytes {
         return false;
     }
-    put_header(out, &copy.id, 0, 0);
-    varint::put(out, entry.len() as u64);
-    entry.copy(entry.len(), out);
-    Trailer { is_shared: true, ..Trailer::bare(copy.max_version) }.put(out);
+    put_header(out, key.key, 0, 0);
+    varint::put_bytes(out, entry);
+    Trailer { is_shared: true, ..Trailer::bare(key.version) }.put(out);
     let rest = free.bytes.checked_sub(out.len() - start).zip(free.entries.checked_sub(1));
     rest.map(|(bytes, entries)| *free = Quota { bytes, entries }).is_some()
 }

@@ -1,5 +1,7 @@
 //! Records the signs of life of participants in their copies.
 
+use alloc::sync::Arc;
+
 use crate::replica::evidence::Evidence;
 use crate::replica::state::State;
 use crate::replica::status::Status;
@@ -30,7 +32,7 @@ impl State {
     pub(crate) fn set_evidence(&mut self, short: ShortId, evidence: Evidence) {
         // Skip the write if nothing changed, to avoid a needless copy-on-write.
         if self.at(short).is_some_and(|copy| copy.extras.evidence != Some(evidence))
-            && let Some(copy) = self.view_mut().others.get_mut(short)
+            && let Some(copy) = self.view_mut().others.get_mut(short).map(Arc::make_mut)
         {
             copy.extras.change(|extras| extras.evidence = Some(evidence));
         }

@@ -196,6 +196,11 @@ pub(crate) struct Sendable<'a> {
 }
 
 impl<'a> Sendable<'a> {
+    /// Iterates over valid entries that belong to no log.
+    pub(crate) const fn of(entries: &'a [u8]) -> Self {
+        Sendable { after: After::of(entries), suspects: None }
+    }
+
     /// Returns the next entry without advancing the iterator.
     pub(crate) fn first(&self) -> Option<Entry<'a>> {
         self.clone().next()

@@ -11,7 +11,6 @@ use crate::log::subject::Subject;
 use crate::replica::extras::LazyExtras;
 use crate::replica::id::Id;
 use crate::replica::status::Status;
-use crate::replica::tie_cache::TieCache;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
@@ -23,7 +22,7 @@ use crate::wire::keep::CatchUp;
 pub(crate) const COPY_COST: usize = 220;
 
 /// The approximate size of a stored copy in bytes, without its id and its entries.
-const COPY_LEN: usize = 24;
+pub(super) const COPY_LEN: usize = 24;
 
 /// The size of one or more copies, in memory and on disk.
 #[derive(Clone, Copy, Debug, Default)]
@@ -55,28 +54,12 @@ pub(crate) struct Settings<'a> {
     pub(crate) hasher: &'a KeyHasher,
 }
 
-/// The reason why a host stores a shared key, but does not gossip it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Withheld {
-    /// The key has not expired, but too many keys with a TTL were written after it.
-    Displaced,
-    /// The time of the write is too far ahead of the host's clock.
-    Ahead,
-    /// The value is set aside: a write that hosts have forgotten has replaced it.
-    Dead,
-}
-
 /// One copy of a participant's state. A large log is copy-on-write, so cloning is cheap.
 #[derive(Clone, Debug)]
 pub(crate) struct Replica {
     pub(crate) id: Id,
     pub(crate) generation: u64,
     pub(crate) status: Status,
-    /// Whether this is a shared key instead of a participant. Its id is the key.
-    pub(crate) is_shared: bool,
-    /// Set if this is a shared key that the host treats as absent when it gossips.
-    pub(crate) withheld: Option<Withheld>,
-    pub(crate) tie: TieCache,
     /// The copy holds every update up to this version, or one that replaced it.
     pub(crate) max_version: u64,
     /// The copy is compacted up to this version, so it has no tombstones up to here.
@@ -96,9 +79,6 @@ impl Replica {
             id: id.into(),
             generation,
             status: Status::Present,
-            is_shared: false,
-            withheld: None,
-            tie: TieCache::default(),
             max_version: 0,
             gc_version: 0,
             horizon: 0,
@@ -122,7 +102,7 @@ impl Replica {
     /// never written contributes (0, 0), because it is not gossiped.
     pub(crate) const fn numbers(&self) -> Numbers {
         let (generation, version) = self.reached();
-        if version == 0 || self.withheld.is_some() { (0, 0) } else { (generation, version) }
+        if version == 0 { (0, 0) } else { (generation, version) }
     }
 
     /// The progress of the catch-up after a missed compaction, if one is running.
@@ -141,10 +121,9 @@ impl Replica {
         self.log.checksum().filter(|_| is_complete).map_or(0, |checksum| checksum.0)
     }
 
-    /// Whether this is the ordinary case: a present participant (not a shared key), with no
-    /// catch-up and no suspects.
+    /// Whether this is the ordinary case: a present participant, with no catch-up and no suspects.
     pub(crate) fn is_plain(&self) -> bool {
-        self.status == Status::Present && self.extras.missed.is_none() && !self.is_shared
+        self.status == Status::Present && self.extras.missed.is_none()
     }
 
     /// The oldest generation that the current map continues without a reset. Readers that last saw
@@ -211,11 +190,6 @@ impl Replica {
     /// The size of the copy.
     pub(crate) fn cost(&self) -> Cost {
         let stored = COPY_LEN + self.id.len() + self.log.len();
-        // Deleted shared keys do not count towards `state_bytes`. A full host must still accept
-        // them, or peers would resend them forever.
-        if self.shared().is_some_and(|shared| shared.value.is_none()) {
-            return Cost { memory: 0, stored };
-        }
         Cost { memory: COPY_COST + self.id.len() + self.log.memory(), stored }
     }
 

@@ -8,7 +8,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
-use crate::replica::copy::{Replica, Withheld};
+use crate::replica::shared::Withheld;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
@@ -23,14 +23,9 @@ pub(crate) struct Retention {
 }
 
 impl Retention {
-    pub(crate) fn new(version: u64, shared: &SharedValue<'_>) -> Self {
+    pub(crate) fn new(version: u64, shared: &SharedValue<'_>, withheld: Option<Withheld>) -> Self {
         let has_value = shared.value.is_some();
-        Retention { version, end_ms: shared.end_ms, has_value, withheld: None }
-    }
-
-    pub(crate) fn of(copy: &Replica) -> Option<Self> {
-        let retention = Retention::new(copy.max_version, &copy.shared()?);
-        Some(Retention { withheld: copy.withheld, ..retention })
+        Retention { version, end_ms: shared.end_ms, has_value, withheld }
     }
 
     /// Whether the key has a value and no TTL, and is gossiped. Hosts never forget such a key.

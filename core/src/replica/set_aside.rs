@@ -6,8 +6,8 @@
 use alloc::format;
 use alloc::string::String;
 
-use crate::replica::copy::{Replica, Withheld};
 use crate::replica::ledger::OwnWrites;
+use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::State;
 use crate::replica::view::View;
 use crate::wire::ledger::{Objection, Span};
@@ -34,11 +34,11 @@ impl View {
     pub(crate) fn objection(
         &self,
         key: ShortId,
-        held: Option<&Replica>,
+        held: Option<&SharedKey<'_>>,
         version: u64,
         write: &SharedValue<'_>,
     ) -> Option<Objection> {
-        match held.map(|held| (held.withheld, held.max_version)) {
+        match held.map(|held| (held.withheld, held.version)) {
             _ if !write.is_permanent() => None,
             Some((Some(Withheld::Dead), dead)) if version <= dead => {
                 Some(Objection { key, version, span: (version, version) })
@@ -128,13 +128,13 @@ impl State {
 
     /// Sets a permanent value aside.
     pub(crate) fn set_aside(&mut self, key: ShortId) {
-        self.change(key, |copy, _, _| copy.withheld = Some(Withheld::Dead));
+        self.mark_key(key, Some(Withheld::Dead), true);
     }
 
     /// Describes the keys that are set aside, if there are any.
     pub(crate) fn set_aside_problem(&self) -> Option<String> {
         let (count, newest) = self.remembered.dead()?;
-        let key = self.at(newest)?.id.escape_ascii();
+        let key = self.shared.get(newest)?.key.escape_ascii();
         let keys = match count {
             1 => format!("1 shared key, '{key}', is"),
             _ => format!("{count} shared keys, such as '{key}', are"),
@@ -182,9 +182,11 @@ impl<'a> Successor<'a> {
     /// The ledger need not record that a process overwrites its own value. The span that will cover
     /// the new value covers the old one too.
     #[inline]
-    pub(super) fn follows(&self, held: &Replica) -> Succession {
-        let (version, is_permanent) = (held.max_version, self.write.is_permanent());
-        let old = held.shared().filter(|old| old.is_permanent() && held.withheld.is_none());
+    pub(super) fn follows(&self, held: Option<&SharedKey<'_>>) -> Succession {
+        let (version, is_permanent) =
+            (held.map_or(0, |held| held.version), self.write.is_permanent());
+        let old = held.filter(|held| held.withheld.is_none()).and_then(SharedKey::write);
+        let old = old.filter(SharedValue::is_permanent);
         let is_same_writer = old.as_ref().is_some_and(|old| old.writer == self.write.writer);
         let is_renewal =
             is_same_writer && is_permanent && self.own.is_none_or(|(_, since)| since <= version);

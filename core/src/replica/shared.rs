@@ -1,71 +1,82 @@
 //! One shared key. Every host may write it, and the newest write wins at every host.
 //!
-//! A shared key is stored like the copy of a participant with a single entry. So digests, sketches,
-//! fragments and files treat it like any other copy. Its version contains the time of the write.
+//! In messages and files, a shared key looks like a participant with a single entry. Its version
+//! contains the time of the write.
 
 use core::cmp::Ordering;
 
-use crate::log::index::KeyHasher;
-use crate::replica::copy::{Replica, Withheld};
+use crate::log::memory::Size;
+use crate::replica::copy::{COPY_COST, COPY_LEN, Cost};
 use crate::replica::tie_cache::TieCache;
 use crate::wire::entry::Entry;
+use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, tie};
 
-impl Replica {
-    /// Creates the copy of a shared key, without an entry.
-    pub(crate) fn new_shared(key: &[u8]) -> Self {
-        Replica { is_shared: true, ..Replica::new(key, 0) }
+/// The reason why a host stores a shared key, but does not gossip it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Withheld {
+    /// The key has not expired, but too many keys with a TTL were written after it.
+    Displaced,
+    /// The time of the write is too far ahead of the host's clock.
+    Ahead,
+    /// The value is set aside: a write that hosts have forgotten has replaced it.
+    Dead,
+}
+
+/// A shared key and its newest write. No history is kept, because each host sees other writes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SharedKey<'a> {
+    pub(crate) key: &'a [u8],
+    /// The valid entry of the write. It is empty while the first one arrives in fragments.
+    pub(crate) bytes: &'a [u8],
+    /// The version of that entry, or 0.
+    pub(crate) version: u64,
+    /// Set if the host treats the key as absent when it gossips.
+    pub(crate) withheld: Option<Withheld>,
+    /// The journal position of the key's latest record.
+    pub(crate) changed_at: u64,
+    pub(super) tie: Option<&'a TieCache>,
+}
+
+impl<'a> SharedKey<'a> {
+    #[inline]
+    pub(crate) fn new(key: &'a [u8], bytes: &'a [u8]) -> Self {
+        let version = Reader::new(bytes).varint().unwrap_or(0);
+        SharedKey { key, bytes, version, withheld: None, changed_at: 0, tie: None }
     }
 
-    /// Returns whether this copy stores the shared key `key`.
-    pub(crate) fn is_shared_key(&self, key: &[u8]) -> bool {
-        self.is_shared && *self.id == *key
-    }
-
-    /// Returns whether this is a shared key whose value is set aside.
     pub(crate) const fn is_set_aside(&self) -> bool {
         matches!(self.withheld, Some(Withheld::Dead))
     }
 
-    /// Replaces the entry of this shared key. No history is kept, because each host sees a
-    /// different subset of the writes.
-    pub(crate) fn set_shared_entry(&mut self, entry: &Entry<'_>, hasher: &KeyHasher) {
-        self.log.replace_all(entry, hasher);
-        self.tie = TieCache::default();
-        if self.withheld.take().is_some() {
-            // The new entry can be older than the withheld one.
-            self.horizon = 0;
-        }
-        self.advance_to(entry.version);
+    pub(crate) fn entry(&self) -> Option<Entry<'a>> {
+        (self.version > 0).then(|| Entry::stored(self.bytes, 0))
     }
 
-    /// The entry of this shared key. `None` if it has not fully arrived, or if the copy is not a
-    /// shared key.
-    pub(crate) fn shared_entry(&self) -> Option<Entry<'_>> {
-        if self.is_shared { self.log.first() } else { None }
+    /// The writer, the expiry time and the value.
+    #[inline]
+    pub(crate) fn write(&self) -> Option<SharedValue<'a>> {
+        SharedValue::in_valid(self.bytes, self.version)
     }
 
-    /// The decoded [`shared_entry`](Replica::shared_entry): its writer, expiry time and value.
-    pub(crate) fn shared(&self) -> Option<SharedValue<'_>> {
-        SharedValue::of(&self.shared_entry()?)
-    }
-
-    /// The (version, tie-breaker) of this shared key. Of two writes, the one with the greater pair
-    /// wins.
+    /// The (version, tie-breaker). Of two writes, the one with the greater pair wins.
     pub(crate) fn order(&self) -> (u64, u64) {
-        let compute = || self.shared_entry().map_or(0, |entry| tie(&self.id, &entry));
-        (self.max_version, self.tie.get_or(compute))
+        let compute = || self.entry().map_or(0, |entry| tie(self.key, &entry));
+        (self.version, self.tie.map_or_else(compute, |cache| cache.get_or(compute)))
     }
 
-    /// The version of this shared key as peers know it: 0 if the key is withheld.
+    /// The version as peers know it: 0 if the key is withheld.
     pub(crate) const fn gossiped_version(&self) -> u64 {
-        if self.withheld.is_some() { 0 } else { self.max_version }
+        if self.withheld.is_some() { 0 } else { self.version }
     }
 
-    /// Returns whether `entry` wins over the write that this shared key holds.
+    /// Returns whether `entry` wins over this write.
     pub(crate) fn loses_to(&self, entry: &Entry<'_>) -> bool {
         // The tie-breakers are hashes of the whole values, and are rarely needed.
-        let by_tie = || self.order().1.cmp(&tie(&self.id, entry));
+        let by_tie = || match self.bytes == entry.bytes {
+            true => Ordering::Equal,
+            false => self.order().1.cmp(&tie(self.key, entry)),
+        };
         self.gossiped_version().cmp(&entry.version).then_with(by_tie).is_lt()
     }
 
@@ -74,24 +85,24 @@ impl Replica {
     /// a sketch has no tie-breakers.
     pub(crate) fn compare(&self, theirs: Option<(u64, u64)>, is_sketch: bool) -> Ordering {
         match theirs {
-            _ if self.withheld.is_some() => 0.cmp(&theirs.map_or(0, |(_, version)| version)),
-            Some((tie, version)) if version == self.max_version && !is_sketch => {
+            Some((tie, version))
+                if version == self.version && !is_sketch && self.withheld.is_none() =>
+            {
                 self.order().1.cmp(&tie)
             }
-            theirs => self.max_version.cmp(&theirs.map_or(0, |(_, version)| version)),
+            theirs => self.gossiped_version().cmp(&theirs.map_or(0, |(_, version)| version)),
         }
     }
 
-    /// The two numbers in this copy's digest line: (generation, version), or (tie-breaker, version)
-    /// for a shared key.
-    pub(crate) fn line(&self) -> (u64, u64) {
-        if self.withheld.is_some() {
-            return (0, 0);
+    /// The size of the key. All releases must agree on what fits, so it counts like a participant.
+    pub(crate) fn cost(&self, write: Option<&SharedValue<'_>>) -> Cost {
+        let stored = COPY_LEN + self.key.len() + self.bytes.len();
+        // Deleted shared keys do not count towards `state_bytes`. A full host must still accept
+        // them, or peers would resend them forever.
+        if write.is_some_and(|write| write.value.is_none()) {
+            return Cost { memory: 0, stored };
         }
-        if self.is_shared {
-            let (version, tie) = self.order();
-            return (tie, version);
-        }
-        self.reached()
+        let entry = Size { len: self.bytes.len(), entries: 1, keys: 1, batches: 0 };
+        Cost { memory: COPY_COST + self.key.len() + entry.memory(), stored }
     }
 }

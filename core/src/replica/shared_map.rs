@@ -4,18 +4,17 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use crate::error::{Error, Limit};
-use crate::log::memory::Size;
 use crate::log::subject::Update;
-use crate::replica::copy::{COPY_COST, Replica, Settings, Withheld};
+use crate::replica::held::Held;
 use crate::replica::losses::Overruled;
 use crate::replica::refusal::Refusal;
 use crate::replica::remembered::Retention;
 use crate::replica::set_aside::Successor;
-use crate::replica::state::{OtherUsage, State};
+use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::state::State;
 use crate::replica::time_source::TimeSource;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_VERSION;
-use crate::wire::entry::Entry;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::{ShortId, shared_short_id};
 
@@ -30,10 +29,28 @@ const MIN_AHEAD_MS: u64 = 1000;
 /// The same for a host without a node. Its clock lags, because only ticks set it.
 const MAX_TICK_LAG_MS: u64 = 10_000;
 
+/// Something else has the short id of a key. The probability is 2⁻⁶⁰ for each pair.
+pub(crate) struct Collision;
+
 impl View {
-    /// Returns the copy of a shared key, even if the key is deleted or has expired.
-    pub(crate) fn shared_copy(&self, key: &[u8]) -> Option<&Replica> {
-        self.at(shared_short_id(self.cluster, key)).filter(|copy| copy.is_shared_key(key))
+    /// Returns a shared key, even if it is deleted or has expired.
+    #[inline]
+    pub(crate) fn shared_key(&self, key: &[u8]) -> Option<SharedKey<'_>> {
+        self.shared.get(shared_short_id(self.cluster, key)).filter(|held| held.key == key)
+    }
+
+    /// Returns what a write of `key`, which has this short id, would replace.
+    #[inline]
+    pub(crate) fn replaced_by(
+        &self,
+        short: ShortId,
+        key: &[u8],
+    ) -> Result<Option<SharedKey<'_>>, Collision> {
+        match self.held(short) {
+            Some(Held::Key(held)) if held.key == key => Ok(Some(held)),
+            Some(_) => Err(Collision),
+            None => Ok(None),
+        }
     }
 
     /// The current wall-clock time, for shared keys. A host without a clock uses the time of the
@@ -49,7 +66,7 @@ impl View {
     }
 
     /// Returns the value of a shared key. `None` if the key was deleted, or has expired.
-    pub(crate) fn shared_value<'a>(&self, copy: &'a Replica) -> Option<&'a [u8]> {
+    pub(crate) fn shared_value<'a>(&self, copy: &SharedKey<'a>) -> Option<&'a [u8]> {
         self.shared_value_at(copy, || self.shared_now())
     }
 
@@ -57,28 +74,28 @@ impl View {
     /// TTL needs the time.
     pub(crate) fn shared_value_at<'a>(
         &self,
-        copy: &'a Replica,
+        copy: &SharedKey<'a>,
         now: impl FnOnce() -> u64,
     ) -> Option<&'a [u8]> {
         // A program that sets the clock itself vouches for it. A node must also work on a machine
         // that starts with a wrong clock.
         let is_hidden = copy.withheld == Some(Withheld::Ahead) && self.time_source.is_none()
             || copy.is_set_aside();
-        let write = copy.shared().filter(|_| !is_hidden)?;
+        let write = copy.write().filter(|_| !is_hidden)?;
         write.value.filter(|_| write.end_ms == 0 || now() < write.end_ms)
     }
 
     /// Returns the value of a shared key.
     pub fn get_shared(&self, key: &[u8]) -> Option<&[u8]> {
-        self.shared_value(self.shared_copy(key)?)
+        self.shared_value(&self.shared_key(key)?)
     }
 
     /// All shared keys that have a value, sorted by key.
     pub fn shared_entries(&self) -> Vec<Update<'_>> {
         let now = self.shared_now();
-        let all = self.shared_copies().filter_map(|(_, copy)| {
-            let value = Some(self.shared_value_at(copy, || now)?);
-            Some(Update { version: copy.max_version, key: &copy.id, value })
+        let all = self.shared_keys().filter_map(|(_, copy)| {
+            let value = Some(self.shared_value_at(&copy, || now)?);
+            Some(Update { version: copy.version, key: copy.key, value })
         });
         let mut all: Vec<Update<'_>> = all.collect();
         all.sort_unstable_by_key(|entry| entry.key);
@@ -88,7 +105,7 @@ impl View {
     /// The number of shared keys that have a value.
     pub fn shared_len(&self) -> usize {
         let now = self.shared_now();
-        self.shared_copies().filter_map(|(_, copy)| self.shared_value_at(copy, || now)).count()
+        self.shared_keys().filter_map(|(_, copy)| self.shared_value_at(&copy, || now)).count()
     }
 
     /// Whether `version` is in the range of the versions of shared writes so far.
@@ -112,34 +129,18 @@ impl State {
     pub(crate) fn put_shared(
         &mut self,
         short: ShortId,
-        key: &[u8],
-        entry: &Entry<'_>,
+        new: &SharedKey<'_>,
         write: &SharedValue<'_>,
     ) {
         self.shared_changes += 1;
-        self.put(short, key, entry, write, None);
+        self.put(short, new, write);
     }
 
-    fn put(
-        &mut self,
-        short: ShortId,
-        key: &[u8],
-        entry: &Entry<'_>,
-        write: &SharedValue<'_>,
-        withheld: Option<Withheld>,
-    ) {
-        let successor = Successor::new(self, entry.version, write);
-        let hold = |copy: &mut Replica, settings: Settings<'_>, _: &OtherUsage| {
-            let found = successor.follows(copy);
-            copy.set_shared_entry(entry, settings.hasher);
-            copy.withheld = withheld;
-            found
-        };
-        let found = self.change(short, hold).or_else(|| {
-            self.insert(short, Replica::new_shared(key));
-            self.change(short, hold)
-        });
-        found.into_iter().for_each(|found| self.note_succession(short, entry.version, found));
+    fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
+        let successor = Successor::new(self, new.version, write);
+        let mut found = successor.follows(None);
+        self.store_key(short, new, |old| found = successor.follows(Some(old)));
+        self.note_succession(short, new.version, found);
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if self.clock.is_none() {
             self.note_expiries();
@@ -149,30 +150,22 @@ impl State {
 
     /// Applies a write of a shared key from the store, unless the host has a newer one. A peer may
     /// have sent that one while the disk was busy.
-    pub(crate) fn adopt_shared(&mut self, stored: &Replica) {
-        let short = self.short_of(stored);
-        let Some((entry, write)) = stored.shared_entry().zip(stored.shared()) else {
+    pub(crate) fn adopt_shared(&mut self, stored: &SharedKey<'_>) {
+        let short = shared_short_id(self.cluster, stored.key);
+        let (Some(write), Ok(held)) = (stored.write(), self.replaced_by(short, stored.key)) else {
             return;
         };
-        if stored.is_ledger() {
-            return self.adopt_ledger(stored);
-        }
-        let held = self.at(short);
-        if stored.is_set_aside() || self.objection(short, held, entry.version, &write).is_some() {
-            let is_wanted =
-                |held: &Replica| held.is_shared_key(&stored.id) && held.order() <= stored.order();
-            if held.is_none_or(is_wanted) {
-                self.put(short, &stored.id, &entry, &write, Some(Withheld::Dead));
+        let held = held.as_ref();
+        if stored.is_set_aside() || self.objection(short, held, stored.version, &write).is_some() {
+            if held.is_none_or(|held| held.order() <= stored.order()) {
+                self.put(short, &SharedKey { withheld: Some(Withheld::Dead), ..*stored }, &write);
             }
             return;
         }
         // The clock may have been set back since either write was made.
-        let is_ahead = |copy: &Replica| self.too_far_ahead(copy.max_version).is_some();
+        let is_ahead = |copy: &SharedKey<'_>| self.too_far_ahead(copy.version).is_some();
         let is_withheld = is_ahead(stored);
         if let Some(held) = held {
-            if !held.is_shared_key(&stored.id) {
-                return;
-            }
             let is_absent = !held.is_set_aside() && (held.withheld.is_some() || is_ahead(held));
             let is_wanted = if is_withheld {
                 held.order() <= stored.order()
@@ -180,29 +173,30 @@ impl State {
                 is_absent || held.order() < stored.order()
             };
             if !is_wanted {
-                let winner = held.shared().map_or(&[][..], |held| held.writer);
-                let overruled = self.overruled(stored, held.max_version, winner);
+                let winner = held.write().map_or(&[][..], |held| held.writer);
+                let overruled = self.overruled(stored, held.version, winner);
                 return self.note_overruled(overruled);
             }
         }
-        self.put(short, &stored.id, &entry, &write, is_withheld.then_some(Withheld::Ahead));
+        let withheld = is_withheld.then_some(Withheld::Ahead);
+        self.put(short, &SharedKey { withheld, ..*stored }, &write);
     }
 
     /// Returns the details if `lost` is a write of this process, and loses to a write of `winner`
     /// only because the clock of `winner` is ahead.
     pub(crate) fn overruled(
         &self,
-        lost: &Replica,
+        lost: &SharedKey<'_>,
         version: u64,
         winner: &[u8],
     ) -> Option<Overruled> {
         let time = time_of(version);
         let is_own = self.shared_writes > 0
             && self.clock.is_some()
-            && time >= time_of(lost.max_version) + MIN_AHEAD_MS
-            && lost.shared().is_some_and(|lost| lost.writer == self.id());
+            && time >= time_of(lost.version) + MIN_AHEAD_MS
+            && lost.write().is_some_and(|lost| lost.writer == self.id());
         let ahead_ms = is_own.then(|| time.saturating_sub(self.shared_now()))?;
-        let details = || Overruled { key: lost.id.to_vec(), winner: winner.into(), ahead_ms };
+        let details = || Overruled { key: lost.key.to_vec(), winner: winner.into(), ahead_ms };
         let min_ms = if self.time_source.is_some() { MIN_AHEAD_MS } else { MAX_TICK_LAG_MS };
         (ahead_ms >= min_ms).then(details)
     }
@@ -234,21 +228,17 @@ impl State {
         }
     }
 
-    /// Checks that replacing `held` with `entry` stays within `state_bytes`. A delete, or a value
+    /// Checks that replacing `held` with `new` stays within `state_bytes`. A delete, or a value
     /// that does not grow, always fits.
     pub(crate) fn check_shared_limits(
         &self,
-        held: Option<&Replica>,
-        key: &[u8],
-        entry: &Entry<'_>,
+        held: Option<&SharedKey<'_>>,
+        new: &SharedKey<'_>,
+        write: &SharedValue<'_>,
     ) -> Result<(), Error> {
-        if held.is_some_and(|held| !held.is_shared_key(key)) {
-            // Another key has the same short id. The probability is 2⁻⁶⁰ for each pair of keys.
-            return Limit::SharedKeys.check(u64::MAX, 0, self.config.limits.shared_keys);
-        }
-        let held = held.map_or(0, |held| held.cost().memory);
-        let needed = COPY_COST + key.len() + Size::of(entry).memory();
-        if needed <= held || SharedValue::of(entry).is_none_or(|shared| shared.value.is_none()) {
+        let held = held.map_or(0, |held| held.cost(held.write().as_ref()).memory);
+        let needed = new.cost(Some(write)).memory;
+        if needed <= held {
             return Ok(());
         }
         let all = (self.others_cost.memory - held + needed) as u64;
@@ -257,20 +247,21 @@ impl State {
 
     /// Returns whether this write of a shared key would be kept, rather than forgotten immediately
     /// as too old.
-    pub(crate) fn would_remember_shared(&self, short: ShortId, entry: &Entry<'_>) -> bool {
-        let retention = SharedValue::of(entry).map(|shared| Retention::new(entry.version, &shared));
-        retention.is_some_and(|retention| {
-            self.remembered.would_keep(short, retention, self.config.remembered)
-        })
+    pub(crate) fn would_remember_shared(
+        &self,
+        short: ShortId,
+        version: u64,
+        write: &SharedValue<'_>,
+    ) -> bool {
+        let retention = Retention::new(version, write, None);
+        self.remembered.would_keep(short, retention, self.config.remembered)
     }
 
-    /// Removes the copy of a shared key if it has neither an entry nor a partial update.
+    /// Removes a shared key if it has neither an entry nor a partial update.
     pub(crate) fn remove_empty_shared(&mut self, short: ShortId) {
-        let is_empty = |copy: &Replica| {
-            copy.is_shared && copy.max_version == 0 && copy.extras.partial.is_none()
-        };
-        if self.at(short).is_some_and(is_empty) {
-            self.remove(short);
+        let is_empty = self.shared.get(short).is_some_and(|held| held.version == 0);
+        if is_empty && !self.partial_keys.contains_key(&short) {
+            self.remove_key(short);
         }
     }
 
@@ -283,7 +274,7 @@ impl State {
             return;
         }
         for short in self.remembered.expiring_between(before, now) {
-            self.change(short, |_, _, _| {});
+            self.mark_key(short, self.shared.get(short).and_then(|held| held.withheld), true);
         }
     }
 

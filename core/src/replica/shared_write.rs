@@ -1,6 +1,6 @@
 //! Read access to the writes of shared keys, for tools that need more than the values.
 
-use crate::replica::copy::Replica;
+use crate::replica::shared::SharedKey;
 use crate::replica::view::View;
 use crate::wire::shared::{SharedValue, time_of};
 
@@ -22,23 +22,23 @@ pub struct SharedWrite<'a> {
     pub end_ms: Option<u64>,
 }
 
-fn write_of(copy: &Replica) -> Option<SharedWrite<'_>> {
-    let SharedValue { writer, end_ms, value } = copy.shared()?;
-    let (version, end_ms) = (copy.max_version, Some(end_ms).filter(|end_ms| *end_ms > 0));
-    Some(SharedWrite { key: &copy.id, value, writer, version, time_ms: time_of(version), end_ms })
+fn write_of(copy: SharedKey<'_>) -> Option<SharedWrite<'_>> {
+    let SharedValue { writer, end_ms, value } = copy.write()?;
+    let (version, end_ms) = (copy.version, Some(end_ms).filter(|end_ms| *end_ms > 0));
+    Some(SharedWrite { key: copy.key, value, writer, version, time_ms: time_of(version), end_ms })
 }
 
 impl View {
     /// Returns the newest write of a shared key.
     #[doc(hidden)]
     pub fn shared_write(&self, key: &[u8]) -> Option<SharedWrite<'_>> {
-        write_of(self.shared_copy(key).filter(|copy| !copy.is_set_aside())?)
+        write_of(self.shared_key(key).filter(|copy| !copy.is_set_aside())?)
     }
 
     /// Returns the newest write of each shared key, in no particular order.
     #[doc(hidden)]
     pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
-        self.shared_copies()
+        self.shared_keys()
             .filter(|(_, copy)| !copy.is_set_aside())
             .filter_map(|(_, copy)| write_of(copy))
     }
@@ -46,7 +46,7 @@ impl View {
     /// Returns the values that are set aside, in no particular order.
     #[doc(hidden)]
     pub fn set_aside_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {
-        self.shared_copies()
+        self.shared_keys()
             .filter(|(_, copy)| copy.is_set_aside())
             .filter_map(|(_, copy)| write_of(copy))
     }

@@ -12,11 +12,12 @@ use crate::replica::copy::{COPY_COST, Cost, Replica, Settings};
 use crate::replica::excess::Excess;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::{CopyState, Journal};
+use crate::replica::key_store::KeyStore;
 use crate::replica::ledger::{Ledger, OwnWrites};
 use crate::replica::losses::Losses;
 use crate::replica::member_state::MemberState;
 use crate::replica::refusal::Refusals;
-use crate::replica::remembered::{Remembered, Retention};
+use crate::replica::remembered::Remembered;
 use crate::replica::status::Status;
 use crate::replica::table::Table;
 use crate::replica::view::View;
@@ -54,11 +55,11 @@ impl OtherUsage {
 /// A [`View`], to which it dereferences, plus the bookkeeping that is needed to change it.
 #[derive(Debug)]
 pub(crate) struct State {
-    view: View,
+    pub(super) view: View,
     /// The size of the copies of all other participants and of all shared keys.
     pub(crate) others_cost: Cost,
     /// The total memory of all partial updates, in bytes.
-    fragment_bytes: usize,
+    pub(super) fragment_bytes: usize,
     /// The copies that have a partial update.
     with_partial: BTreeSet<ShortId>,
     refusals: u64,
@@ -98,7 +99,8 @@ impl State {
                 own_short,
                 others: Table::default(),
                 former: Arc::default(),
-                shared: Table::default(),
+                shared: KeyStore::default(),
+                partial_keys: Arc::default(),
                 newest_shared: 0,
                 ledger: Ledger::default(),
                 refusals: Refusals::default(),
@@ -171,8 +173,8 @@ impl State {
         }
     }
 
-    /// Calls `change` on the copy of another participant or of a shared key, and records the change
-    /// in the journal. Returns `None` if there is no such copy.
+    /// Calls `change` on the copy of another participant, and records the change in the journal.
+    /// Returns `None` if there is no such copy.
     pub(crate) fn change<R>(
         &mut self,
         short: ShortId,
@@ -198,50 +200,24 @@ impl State {
         is_reported: bool,
         change: impl FnOnce(&mut Replica, Settings<'_>, &OtherUsage) -> R,
     ) -> Option<R> {
-        let View {
-            others,
-            shared,
-            newest_shared,
-            config,
-            hasher,
-            unfinished,
-            full_sketch,
-            former,
-            ..
-        } = &mut self.view;
+        let mut others = self.usage();
+        let View { others: copies, config, hasher, full_sketch, former, .. } = &mut self.view;
         let settings = Settings { config, hasher };
-        let copy = match others.get_mut(short) {
-            Some(copy) => copy,
-            None => shared.get_mut(short)?,
-        };
+        let copy = Arc::make_mut(copies.get_mut(short)?);
         if is_reported {
             let shown = former.get(&short).map_or(&*copy, |(_, former)| former);
             copy.changed_at = self.journal.note(short, copy.changed_at, CopyState::of(shown));
         }
         let partial_cost =
             |copy: &Replica| copy.extras.partial.as_deref().map(PartialUpdate::memory);
-        let mut others = OtherUsage {
-            cost: self.others_cost,
-            fragment_bytes: self.fragment_bytes,
-            refusals: self.refusals,
-        };
         others.cost -= copy.cost();
         others.fragment_bytes -= partial_cost(copy).unwrap_or(0);
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
-        let retention = Retention::of(copy);
         let result = change(copy, settings, &others);
-        if copy.is_shared {
-            self.remembered.change(short, retention, Retention::of(copy));
-            *newest_shared = copy.max_version.max(*newest_shared);
-        }
 
         self.others_cost = others.cost;
         self.others_cost += copy.cost();
-        self.fragment_bytes = others.fragment_bytes + partial_cost(copy).unwrap_or(0);
-        set_member(&mut self.with_partial, short, partial_cost(copy).is_some());
-        if copy.is_unfinished() != unfinished.contains(&short) {
-            set_member(Arc::make_mut(unfinished), short, copy.is_unfinished());
-        }
+        self.fragment_bytes = others.fragment_bytes;
         if let Some(full_sketch) = full_sketch.as_mut().filter(|_| copy.numbers() != numbers_before)
         {
             Arc::make_mut(full_sketch).change(short, numbers_before, copy.numbers());
@@ -255,36 +231,52 @@ impl State {
                 self.departed.insert((copy.generation, short));
             }
         }
-        if !former.is_empty() {
+        let (partial, is_unfinished) = (partial_cost(copy), copy.is_unfinished());
+        self.add_partial(short, partial, is_unfinished);
+        if !self.former.is_empty() {
             self.handle_return(short);
         }
         Some(result)
     }
 
-    /// Adds an empty copy: of another participant, or of a shared key.
+    pub(super) const fn usage(&self) -> OtherUsage {
+        let State { others_cost: cost, fragment_bytes, refusals, .. } = *self;
+        OtherUsage { cost, fragment_bytes, refusals }
+    }
+
+    /// Records the memory of a partial update, or that there is none.
+    #[inline]
+    pub(super) fn add_partial(
+        &mut self,
+        short: ShortId,
+        memory: Option<usize>,
+        is_unfinished: bool,
+    ) {
+        self.fragment_bytes += memory.unwrap_or(0);
+        set_member(&mut self.with_partial, short, memory.is_some());
+        if is_unfinished != self.unfinished.contains(&short) {
+            set_member(Arc::make_mut(&mut self.view.unfinished), short, is_unfinished);
+        }
+    }
+
+    /// Adds an empty copy of another participant. Its short id must be free.
     pub(crate) fn insert(&mut self, short: ShortId, empty: Replica) {
         let changed_at = self.journal.note(short, 0, CopyState::UNKNOWN);
         let copy = Replica { changed_at, ..empty };
         self.others_cost += copy.cost();
-        self.member_changes += u64::from(!copy.is_shared);
-        let View { others, shared, .. } = &mut self.view;
-        if copy.is_shared { shared } else { others }.insert(short, copy);
+        self.member_changes += 1;
+        self.view.others.get_or_insert(short, || Arc::new(copy));
     }
 
     /// Removes another participant or a shared key, without a record in the journal.
     pub(crate) fn remove(&mut self, short: ShortId) {
-        let View { others, shared, .. } = &mut self.view;
-        let Some(copy) = others.remove(short).or_else(|| shared.remove(short)) else {
-            return;
+        let Some(copy) = self.view.others.remove(short) else {
+            return self.remove_key(short);
         };
         self.forget_former(short);
-        self.remembered.change(short, Retention::of(&copy), None);
         self.others_cost -= copy.cost();
         self.fragment_bytes -= copy.extras.partial.as_ref().map_or(0, |partial| partial.memory());
-        self.with_partial.remove(&short);
-        if self.view.unfinished.contains(&short) {
-            Arc::make_mut(&mut self.view.unfinished).remove(&short);
-        }
+        self.add_partial(short, None, false);
         if let Some(full_sketch) = &mut self.view.full_sketch {
             Arc::make_mut(full_sketch).change(short, copy.numbers(), (0, 0));
         }
@@ -301,9 +293,9 @@ impl State {
             }
             return false;
         }
-        let copy = self.at(short);
+        let copy = self.held(short);
         let is_newer =
-            copy.is_none_or(|copy| *copy.id == *id && copy.reached() < (generation, EVICTED));
+            copy.is_none_or(|copy| copy.head().id == id && copy.reached() < (generation, EVICTED));
         if !is_newer || (copy.is_none() && !self.would_remember(generation, short)) {
             return false;
         }
@@ -359,7 +351,7 @@ impl State {
     /// displace any other.
     pub(crate) fn discard_partial(&mut self, short: ShortId) -> bool {
         self.refusals += 1;
-        let partial = |short| self.at(short).and_then(|copy| copy.extras.partial.as_deref());
+        let partial = |short| self.partial(short);
         let rank = |short| (partial(short).map_or(0, PartialUpdate::len), Reverse(short));
         let threshold = MAX_REFUSALS * self.with_partial.len() as u64;
         let is_idle = |short: &ShortId| {
@@ -374,11 +366,13 @@ impl State {
         let shared = others.clone().filter(|other| is_crowded && self.shared.get(*other).is_some());
         let shared = shared.min_by_key(|other| rank(*other));
         let victim = others.clone().find(is_idle).or(smaller).or(shared);
-        if let Some(victim) = victim {
+        if let Some(victim) = victim.filter(|victim| self.partial_keys.contains_key(victim)) {
+            self.change_partial_key(victim, |partial, _, _| *partial = None);
+            self.remove_empty_shared(victim);
+        } else if let Some(victim) = victim {
             self.change_quietly(victim, |copy, _, _| {
                 copy.extras.clear(|extras| extras.partial = None);
             });
-            self.remove_empty_shared(victim);
         }
         victim.is_some()
     }

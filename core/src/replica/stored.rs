@@ -8,14 +8,18 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::replica::copy::{Replica, Settings, Withheld};
+use crate::replica::copy::{Replica, Settings};
 use crate::replica::extras::MissedCompaction;
+use crate::replica::held::Held;
+use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::State;
 use crate::replica::status::Status;
 use crate::replica::suspects::Suspects;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
 use crate::wire::reader::Reader;
+use crate::wire::shared::SharedValue;
+use crate::wire::short::{ShortId, shared_short_id, short_id};
 use crate::wire::varint;
 
 /// The value of the status byte that marks a copy as a shared key.
@@ -24,7 +28,73 @@ const SHARED: u8 = 3;
 /// The stored generation of a shared key that is set aside. Earlier releases ignore it.
 const SET_ASIDE: u64 = 1;
 
+/// The stored generation of a record of [the ledger](super::stored_ledger).
+pub(super) const LEDGER: u64 = 2;
+
 const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
+
+/// What a stored copy stands for.
+pub(crate) enum Stored<'a> {
+    Map(Replica),
+    Key(SharedKey<'a>),
+    Ledger(SharedKey<'a>),
+}
+
+impl<'a> Stored<'a> {
+    pub(crate) fn read(reader: &mut Reader<'a>, settings: Settings<'_>) -> Result<Self, Error> {
+        let (id, generation) = (reader.id()?, reader.generation()?);
+        if reader.rest().first() != Some(&SHARED) {
+            return Replica::new(id, generation).read_rest(reader, settings).map(Stored::Map);
+        }
+        let (_status, max_version) = (reader.byte()?, reader.version()?);
+        let (gc_version, horizon) = (reader.version()?, reader.version()?);
+        let (catch_up, suspects) = (reader.byte()?, reader.varint()?);
+        let key = SharedKey::new(id, reader.slice()?);
+        // A shared key has a single entry, or none if only fragments of it have arrived.
+        let mut entries = Reader::new(key.bytes);
+        let write = match max_version {
+            0 => None,
+            _ => Some(SharedValue::of(&Entry::read(&mut entries)?).ok_or(MALFORMED)?),
+        };
+        let is_plain = (gc_version, catch_up, suspects) == (0, 0, 0);
+        if !is_plain || horizon.max(key.version) > max_version || !entries.is_empty() {
+            return Err(MALFORMED);
+        }
+        let is_dead = generation == SET_ASIDE && write.is_some_and(|write| write.is_permanent());
+        Ok(match generation {
+            LEDGER => Stored::Ledger(key),
+            _ => Stored::Key(SharedKey { withheld: is_dead.then_some(Withheld::Dead), ..key }),
+        })
+    }
+
+    /// The short id and the id of a participant or a key.
+    pub(crate) fn name(&self, cluster: u64) -> Option<(ShortId, &[u8])> {
+        match self {
+            Stored::Map(copy) => Some((short_id(cluster, &copy.id), &copy.id)),
+            Stored::Key(SharedKey { key, .. }) => Some((shared_short_id(cluster, key), key)),
+            Stored::Ledger(_) => None,
+        }
+    }
+}
+
+impl Held<'_> {
+    pub(crate) fn put(&self, out: &mut Vec<u8>) {
+        match self {
+            Held::Map(copy) => copy.put(out),
+            Held::Key(key) => put_key(out, key, if key.is_set_aside() { SET_ASIDE } else { 0 }),
+        }
+    }
+}
+
+pub(super) fn put_key(out: &mut Vec<u8>, key: &SharedKey<'_>, generation: u64) {
+    varint::put_bytes(out, key.key);
+    varint::put(out, generation);
+    out.push(SHARED);
+    varint::put(out, key.version);
+    // A key has no compaction, no horizon, no catch-up and no suspects.
+    out.extend([0; 4]);
+    varint::put_bytes(out, key.bytes);
+}
 
 impl Status {
     pub(crate) fn read(reader: &mut Reader<'_>) -> Result<Self, Error> {
@@ -41,8 +111,8 @@ impl Replica {
     pub(crate) fn put(&self, out: &mut Vec<u8>) {
         varint::put(out, self.id.len() as u64);
         out.extend_from_slice(&self.id);
-        varint::put(out, if self.is_set_aside() { SET_ASIDE } else { self.generation });
-        out.push(if self.is_shared { SHARED } else { self.status as u8 });
+        varint::put(out, self.generation);
+        out.push(self.status as u8);
         for version in [self.max_version, self.gc_version, self.horizon] {
             varint::put(out, version);
         }
@@ -61,14 +131,9 @@ impl Replica {
         self.log.after(0).copy(self.log.len(), out);
     }
 
-    pub(crate) fn read(reader: &mut Reader<'_>, settings: Settings<'_>) -> Result<Self, Error> {
-        let mut copy = Replica::new(reader.id()?, reader.generation()?);
-        copy.is_shared = reader.rest().first() == Some(&SHARED);
-        if copy.is_shared {
-            reader.byte()?;
-        } else {
-            copy.status = Status::read(reader)?;
-        }
+    /// Reads all fields after the generation.
+    fn read_rest(self, reader: &mut Reader<'_>, settings: Settings<'_>) -> Result<Self, Error> {
+        let mut copy = Replica { status: Status::read(reader)?, ..self };
         let (max_version, gc_version, horizon) =
             (reader.version()?, reader.version()?, reader.version()?);
         let catch_up = match reader.byte()? {
@@ -107,21 +172,8 @@ impl Replica {
             Status::Left => copy.max_version == max_version && max_version > 0,
             Status::Evicted => copy.max_version == 0,
         };
-        // A shared key has a single entry, or none if only fragments of it have arrived.
-        let is_one_write = match copy.log.after(0).count() {
-            0 => max_version == 0 && !keeps,
-            1 => copy.shared().is_some() && !keeps,
-            _ => false,
-        };
-        if gc_version > max_version
-            || !ends
-            || (is_gone && keeps)
-            || (copy.is_shared && !is_one_write)
-        {
+        if gc_version > max_version || !ends || (is_gone && keeps) {
             return Err(MALFORMED);
-        }
-        if copy.generation == SET_ASIDE && copy.shared().is_some_and(|write| write.is_permanent()) {
-            (copy.generation, copy.withheld) = (0, Some(Withheld::Dead));
         }
         copy.max_version = max_version;
         copy.mark_compacted(gc_version);
@@ -144,12 +196,22 @@ impl State {
         Ok(())
     }
 
+    /// Takes in anything that was stored, except the host's own copy.
+    pub(crate) fn adopt(&mut self, stored: Stored<'_>) -> Result<(), Error> {
+        match stored {
+            Stored::Map(copy) => self.adopt_other(copy)?,
+            Stored::Key(key) => self.adopt_shared(&key),
+            Stored::Ledger(record) => self.adopt_ledger(&record),
+        }
+        Ok(())
+    }
+
     /// Replaces the copy of another participant with one that was stored. Refuses a copy that has
     /// the short id of another participant.
-    pub(crate) fn adopt(&mut self, stored: Replica) -> Result<(), Error> {
+    fn adopt_other(&mut self, stored: Replica) -> Result<(), Error> {
         let short = self.short(&stored.id);
-        match self.at(short) {
-            Some(other) if *other.id != *stored.id || short == self.own_short() => {
+        match self.held(short) {
+            Some(other) if *other.head().id != *stored.id || short == self.own_short() => {
                 return Err(MALFORMED);
             }
             Some(_) => {}

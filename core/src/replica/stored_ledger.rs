@@ -6,11 +6,11 @@
 
 use alloc::vec::Vec;
 
-use crate::replica::copy::Replica;
+use crate::replica::shared::SharedKey;
 use crate::replica::state::State;
+use crate::replica::stored::{LEDGER, put_key};
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_ID_BYTES;
-use crate::wire::entry::Entry;
 use crate::wire::ledger::Span;
 use crate::wire::reader::Reader;
 use crate::wire::shared::{SharedValue, Stamp};
@@ -18,20 +18,11 @@ use crate::wire::varint;
 
 const KEY: &[u8] = b"\0plasmid-ledger";
 
-/// The generation of a record of the ledger.
-const LEDGER: u64 = 2;
-
 /// The state of a ledger that a store has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LedgerMark {
     changes: u64,
     forgotten: u64,
-}
-
-impl Replica {
-    pub(crate) const fn is_ledger(&self) -> bool {
-        self.is_shared && self.generation == LEDGER
-    }
 }
 
 impl View {
@@ -43,7 +34,7 @@ impl View {
 
     /// Returns the ledger, or its changes since `mark`, if there is anything to store. It must
     /// follow the keys in the store, because it promises that they are there.
-    pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Replica> {
+    pub(crate) fn stored_ledger(&self, mark: Option<LedgerMark>) -> Option<Vec<u8>> {
         if !self.shares_ledger() || mark == Some(self.ledger_mark()) {
             return None;
         }
@@ -56,21 +47,21 @@ impl View {
 
     /// Returns a delete to follow [`stored_ledger`](View::stored_ledger). An earlier release then
     /// keeps and gossips a few bytes instead of the spans.
-    pub(crate) fn ledger_end(&self) -> Replica {
+    pub(crate) fn ledger_end(&self) -> Vec<u8> {
         self.ledger_record(2, None)
     }
 
-    fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Replica {
+    fn ledger_record(&self, version: u64, value: Option<&[u8]>) -> Vec<u8> {
         let (mut bytes, stamp) = (Vec::new(), Stamp { lowest: version, bits: 0 });
         // An earlier release can have gossiped such a record, and a snapshot has no key twice.
         let mut key = KEY.to_vec();
-        while key.len() < MAX_ID_BYTES && self.shared_copy(&key).is_some() {
+        while key.len() < MAX_ID_BYTES && self.shared_key(&key).is_some() {
             key.push(b'+');
         }
         SharedValue { writer: b"-", end_ms: 1, value }.put(&mut bytes, &key, stamp);
-        let mut copy = Replica { generation: LEDGER, ..Replica::new_shared(&key) };
-        copy.set_shared_entry(&Entry::stored(&bytes, 0), &self.hasher);
-        copy
+        let mut out = Vec::new();
+        put_key(&mut out, &SharedKey::new(&key, &bytes), LEDGER);
+        out
     }
 }
 
@@ -81,8 +72,8 @@ impl State {
         self.view_mut().ledger.inherit(forgotten, spans.into_iter());
     }
 
-    pub(super) fn adopt_ledger(&mut self, stored: &Replica) {
-        let value = stored.shared().and_then(|write| write.value);
+    pub(crate) fn adopt_ledger(&mut self, stored: &SharedKey<'_>) {
+        let value = stored.write().and_then(|write| write.value);
         let mut reader = Reader::new(value.unwrap_or_default());
         if let Ok(forgotten) = reader.version() {
             self.inherit_ledger(forgotten, Span::all(reader));

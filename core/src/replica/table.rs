@@ -1,108 +1,129 @@
-//! The table of copies: a map sorted by short id, stored in copy-on-write chunks.
+//! A table of copies or of shared keys: a map sorted by short id, stored in copy-on-write chunks.
 //!
-//! Cloning the table increments one reference count for each chunk. The first write to a copy after
-//! that clones the copy and its chunk, which is a list of pointers.
+//! Cloning the table increments one reference count for each chunk. The first write to a row after
+//! that clones its chunk, so rows must be small.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::slice;
 
 use crate::read_count;
-use crate::replica::copy::Replica;
 use crate::wire::short::ShortId;
 
 /// The maximum number of copies in a chunk. With smaller chunks, cloning the table takes longer.
 /// With larger ones, the first write after a clone takes longer.
 const MAX_CHUNK: usize = 128;
 
-type Row = (ShortId, Arc<Replica>);
+type Row<T> = (ShortId, T);
 
 /// A run of consecutive rows of the table.
 #[derive(Clone, Debug)]
-struct Chunk {
+struct Chunk<T> {
     /// The short id of the first row, cached so that a search for a chunk need not dereference
     /// `rows`.
     first: ShortId,
     /// The copies, sorted by short id. There is at least one.
-    rows: Arc<Vec<Row>>,
+    rows: Arc<Vec<Row<T>>>,
 }
 
 /// A sorted map from short id to copy that is cheap to clone.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Table {
-    chunks: Vec<Chunk>,
+#[derive(Clone, Debug)]
+pub(crate) struct Table<T> {
+    chunks: Vec<Chunk<T>>,
     len: usize,
 }
 
-impl Table {
+impl<T> Default for Table<T> {
+    fn default() -> Self {
+        Table { chunks: Vec::new(), len: 0 }
+    }
+}
+
+impl<T: Clone> Table<T> {
     pub(crate) const fn len(&self) -> usize {
         self.len
     }
 
-    pub(crate) fn get(&self, short: ShortId) -> Option<&Replica> {
+    pub(crate) fn get(&self, short: ShortId) -> Option<&T> {
         read_count::add(1);
         let (chunk, row) = self.locate(short)?;
         Some(&self.chunks[chunk].rows[row].1)
     }
 
-    /// Returns the copy with this short id for mutation. If a clone of the table shares the copy,
-    /// the copy is cloned first.
-    pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut Replica> {
+    pub(crate) fn get_mut(&mut self, short: ShortId) -> Option<&mut T> {
         let (chunk, row) = self.locate(short)?;
-        Some(Arc::make_mut(&mut Arc::make_mut(&mut self.chunks[chunk].rows)[row].1))
+        Some(&mut Arc::make_mut(&mut self.chunks[chunk].rows)[row].1)
     }
 
     /// Returns the indices of the chunk and the row of `short`.
+    #[inline]
+    fn locate(&self, short: ShortId) -> Option<(usize, usize)> {
+        let (chunk, row) = self.search(short)?;
+        (self.chunks[chunk].rows.get(row)?.0 == short).then_some((chunk, row))
+    }
+
+    /// Like [`locate`](Table::locate), but also returns where a new row belongs.
     ///
     /// Short ids are hashes, so a row is near the position that its short id suggests. Walking from
     /// there reads one or two cache lines of a large table, and a binary search five.
     #[inline]
-    fn locate(&self, short: ShortId) -> Option<(usize, usize)> {
+    fn search(&self, short: ShortId) -> Option<(usize, usize)> {
         let chunk = self.chunk(short);
         let Chunk { first, rows } = self.chunks.get(chunk)?;
-        let end = self.chunks.get(chunk + 1).map_or(ShortId::MAX, |next| next.first);
-        let (offset, span) = (short.checked_sub(*first)? >> 32, (end - first) >> 32);
+        // A new host receives the rows in their order, so its last chunk ends early.
+        let end = self
+            .chunks
+            .get(chunk + 1)
+            .map_or_else(|| short.max(rows[rows.len() - 1].0), |next| next.first);
+        let (offset, span) = (short.saturating_sub(*first) >> 32, (end - first) >> 32);
         let guess = (offset * rows.len() as u64 / (span + 1)) as usize;
         let row = if rows[guess].0 <= short {
-            guess + rows[guess..].iter().position(|row| row.0 >= short)?
+            guess + rows[guess..].iter().take_while(|row| row.0 < short).count()
         } else {
-            rows[..guess].iter().rposition(|row| row.0 <= short)?
+            guess - rows[..guess].iter().rev().take_while(|row| row.0 >= short).count()
         };
-        (rows[row].0 == short).then_some((chunk, row))
+        Some((chunk, row))
     }
 
-    /// Inserts a copy. It replaces the one that had this short id.
-    pub(crate) fn insert(&mut self, short: ShortId, copy: Replica) {
-        let row = (short, Arc::new(copy));
-        let at = self.chunk(short);
-        let Some(chunk) = self.chunks.get_mut(at) else {
-            self.chunks.push(Chunk { first: short, rows: Arc::new(Vec::from([row])) });
-            self.len += 1;
-            return;
-        };
-        let rows = Arc::make_mut(&mut chunk.rows);
-        match find(rows, short) {
-            Ok(position) => rows[position] = row,
-            Err(position) => {
-                if rows.len() == rows.capacity() {
-                    // Grow in small steps instead of doubling, because spare capacity adds up over
-                    // very many copies.
-                    rows.reserve_exact(MAX_CHUNK / 8);
-                }
-                rows.insert(position, row);
-                self.len += 1;
+    /// Returns the row of `short`, and whether `new` has just created it.
+    pub(crate) fn get_or_insert(
+        &mut self,
+        short: ShortId,
+        new: impl FnOnce() -> T,
+    ) -> (&mut T, bool) {
+        let (mut at, mut row) = self.search(short).unwrap_or_else(|| {
+            self.chunks.push(Chunk { first: short, rows: Arc::new(Vec::with_capacity(1)) });
+            (0, 0)
+        });
+        let is_new = self.chunks[at].rows.get(row).is_none_or(|row| row.0 != short);
+        if is_new && self.chunks[at].rows.len() == MAX_CHUNK {
+            self.split(at);
+            if row > MAX_CHUNK / 2 {
+                (at, row) = (at + 1, row - MAX_CHUNK / 2);
             }
         }
-        chunk.first = rows[0].0;
-        if rows.len() > MAX_CHUNK {
-            let upper = rows.split_off(rows.len() / 2);
-            rows.shrink_to_fit();
-            let first = upper[0].0;
-            self.chunks.insert(at + 1, Chunk { first, rows: Arc::new(upper) });
+        let Chunk { first, rows } = &mut self.chunks[at];
+        let rows = Arc::make_mut(rows);
+        if is_new {
+            if rows.len() == rows.capacity() {
+                // Grow in small steps instead of doubling, because spare capacity adds up over very
+                // many copies.
+                rows.reserve_exact(MAX_CHUNK / 8);
+            }
+            rows.insert(row, (short, new()));
+            (*first, self.len) = (short.min(*first), self.len + 1);
         }
+        (&mut rows[row].1, is_new)
     }
 
-    pub(crate) fn remove(&mut self, short: ShortId) -> Option<Arc<Replica>> {
+    fn split(&mut self, at: usize) {
+        let rows = Arc::make_mut(&mut self.chunks[at].rows);
+        let upper = rows.split_off(MAX_CHUNK / 2);
+        rows.shrink_to_fit();
+        self.chunks.insert(at + 1, Chunk { first: upper[0].0, rows: Arc::new(upper) });
+    }
+
+    pub(crate) fn remove(&mut self, short: ShortId) -> Option<T> {
         let at = self.chunk(short);
         let position = find(&self.chunks.get(at)?.rows, short).ok()?;
         let rows = Arc::make_mut(&mut self.chunks[at].rows);
@@ -154,7 +175,7 @@ impl Table {
 
     /// Returns the copies from `first` to `last`, both included. If `first` is above `last`, there
     /// are none.
-    pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_> {
+    pub(crate) fn range(&self, first: ShortId, last: ShortId) -> Rows<'_, T> {
         let at = self.chunk(first);
         let mut chunks = self.chunks.get(at..).unwrap_or_default().iter();
         let rows =
@@ -163,25 +184,25 @@ impl Table {
     }
 }
 
-fn find(rows: &[Row], short: ShortId) -> Result<usize, usize> {
+fn find<T>(rows: &[Row<T>], short: ShortId) -> Result<usize, usize> {
     rows.binary_search_by_key(&short, |(short, _)| *short)
 }
 
 /// Returns the index of `short` in `rows`, or the index at which it would be inserted.
-fn position(rows: &[Row], short: ShortId) -> usize {
+fn position<T>(rows: &[Row<T>], short: ShortId) -> usize {
     find(rows, short).unwrap_or_else(|position| position)
 }
 
 /// Iterator over the copies in a range.
 #[derive(Clone, Debug)]
-pub(crate) struct Rows<'a> {
-    rows: slice::Iter<'a, Row>,
-    chunks: slice::Iter<'a, Chunk>,
+pub(crate) struct Rows<'a, T> {
+    rows: slice::Iter<'a, Row<T>>,
+    chunks: slice::Iter<'a, Chunk<T>>,
     last: ShortId,
 }
 
-impl<'a> Iterator for Rows<'a> {
-    type Item = (ShortId, &'a Replica);
+impl<'a, T> Iterator for Rows<'a, T> {
+    type Item = (ShortId, &'a T);
 
     fn next(&mut self) -> Option<Self::Item> {
         read_count::add(1);
@@ -203,6 +224,15 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
+    use crate::replica::copy::Replica;
+
+    type Table = super::Table<Replica>;
+
+    impl Table {
+        fn insert(&mut self, short: ShortId, new: Replica) {
+            *self.get_or_insert(short, || copy(0)).0 = new;
+        }
+    }
 
     fn copy(generation: u64) -> Replica {
         Replica::new(b"x", generation)
@@ -231,7 +261,7 @@ mod tests {
         assert!(chunks.iter().all(|chunk| chunk.rows.len() <= MAX_CHUNK));
         // Adjacent small chunks must have been merged.
         let is_large_enough =
-            |pair: &[Chunk]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
+            |pair: &[Chunk<_>]| pair[0].rows.len() + pair[1].rows.len() > MAX_CHUNK / 2;
         assert!(chunks.windows(2).all(is_large_enough), "{}", chunks.len());
     }
 
@@ -289,15 +319,15 @@ mod tests {
 
     #[test]
     fn a_write_after_a_clone_duplicates_one_row_and_its_chunk() {
-        let mut table = Table::default();
-        (0..1_000).for_each(|short| table.insert(short, copy(1)));
+        let mut table = super::Table::default();
+        (0..1_000).for_each(|short| _ = table.get_or_insert(short, || Arc::new(copy(1))));
         let clone = table.clone();
-        table.get_mut(500).expect("the copy was inserted").generation = 2;
+        Arc::make_mut(table.get_mut(500).expect("the copy was inserted")).generation = 2;
         let shared = table.chunks.iter().zip(&clone.chunks);
         let others = shared.filter(|(ours, theirs)| !Arc::ptr_eq(&ours.rows, &theirs.rows));
         assert_eq!(others.count(), 1);
         let pairs = table.range(0, ShortId::MAX).zip(clone.range(0, ShortId::MAX));
-        let copied = pairs.filter(|((_, ours), (_, theirs))| !core::ptr::eq(*ours, *theirs));
+        let copied = pairs.filter(|((_, ours), (_, theirs))| !Arc::ptr_eq(ours, theirs));
         assert_eq!(copied.map(|((short, _), _)| short).collect::<Vec<_>>(), [500]);
     }
 }

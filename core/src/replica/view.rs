@@ -15,16 +15,20 @@ use crate::random;
 use crate::replica::clock::Clock;
 use crate::replica::copy::{Replica, Settings};
 use crate::replica::expiry::{Deadlines, Expiry};
+use crate::replica::fragments::PartialUpdate;
+use crate::replica::held::Held;
+use crate::replica::key_store::KeyStore;
 use crate::replica::ledger::Ledger;
 use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
+use crate::replica::shared::SharedKey;
 use crate::replica::table::Table;
 use crate::replica::time_source::TimeSource;
 use crate::sketch::FullSketch;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
-use crate::wire::short::{ShortId, shared_short_id, short_id};
+use crate::wire::short::{ShortId, short_id};
 use crate::wire::sketch::Cell;
 
 /// The latest generation time that a host without a clock initially accepts: the year 4199. This is
@@ -64,12 +68,13 @@ pub struct View {
     /// The host's own copy. It is not in the table, because most calls read or write it.
     pub(super) own: Replica,
     pub(super) own_short: ShortId,
-    pub(super) others: Table,
+    pub(super) others: Table<Arc<Replica>>,
     /// The former copies of recently evicted participants, each with the end of its grace period.
     /// Until then, readers see them instead of the copies in `others`.
     pub(super) former: Arc<BTreeMap<ShortId, (u64, Replica)>>,
-    /// The shared keys.
-    pub(super) shared: Table,
+    pub(crate) shared: KeyStore,
+    /// The writes of shared keys of which only some fragments have arrived.
+    pub(super) partial_keys: Arc<BTreeMap<ShortId, Arc<PartialUpdate>>>,
     /// The highest version of any shared key so far.
     pub(super) newest_shared: u64,
     pub(crate) ledger: Ledger,
@@ -159,7 +164,7 @@ impl View {
         if self.former.is_empty() {
             return copy;
         }
-        self.former.get(&self.short_of(copy)).map_or(copy, |(_, former)| former)
+        self.former.get(&self.short(&copy.id)).map_or(copy, |(_, former)| former)
     }
 
     /// The host's clock: the time since 1970, which never goes back. `None` before the first
@@ -205,14 +210,10 @@ impl View {
         short_id(self.cluster, id)
     }
 
-    /// Returns the short id of a copy, which can be a shared key.
-    pub(crate) fn short_of(&self, copy: &Replica) -> ShortId {
-        if copy.is_shared { shared_short_id(self.cluster, &copy.id) } else { self.short(&copy.id) }
-    }
-
     /// Iterates over the copies of all other participants, and then over the shared keys.
-    pub(crate) fn all_others(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
-        self.others().chain(self.shared_copies())
+    pub(crate) fn all_others(&self) -> impl Iterator<Item = (ShortId, Held<'_>)> {
+        let maps = self.others().map(|(short, copy)| (short, Held::Map(copy)));
+        maps.chain(self.shared_keys().map(|(short, key)| (short, Held::Key(key))))
     }
 
     pub(crate) const fn own_short(&self) -> ShortId {
@@ -237,12 +238,24 @@ impl View {
         self.at(self.short(id)).filter(|copy| *copy.id == *id)
     }
 
-    /// Returns the copy with the given short id: of a participant, or of a shared key.
+    /// Returns the copy of the participant with the given short id.
     pub(crate) fn at(&self, short: ShortId) -> Option<&Replica> {
         if short == self.own_short {
             return Some(&self.own);
         }
-        self.others.get(short).or_else(|| self.shared.get(short))
+        self.others.get(short).map(Arc::as_ref)
+    }
+
+    /// Returns the participant or the shared key with the given short id. No two have the same.
+    #[inline]
+    pub(crate) fn held(&self, short: ShortId) -> Option<Held<'_>> {
+        self.at(short).map(Held::Map).or_else(|| self.shared.get(short).map(Held::Key))
+    }
+
+    /// Returns the partly received update of a participant or of a shared key.
+    pub(crate) fn partial(&self, short: ShortId) -> Option<&PartialUpdate> {
+        let of_map = self.at(short).and_then(|copy| copy.extras.partial.as_ref());
+        of_map.or_else(|| self.partial_keys.get(&short)).map(Arc::as_ref)
     }
 
     /// The number of participants that the host knows, its own included.
@@ -284,8 +297,8 @@ impl View {
     fn between(&self, first: ShortId, last: ShortId) -> impl Iterator<Item = (ShortId, &Replica)> {
         let own = self.own_short;
         let has_own = first <= own && own <= last;
-        let below = self.others.range(first, last.min(own));
-        let above = self.others.range(first.max(own), last);
+        let below = self.others.range(first, last.min(own)).map(|(short, copy)| (short, &**copy));
+        let above = self.others.range(first.max(own), last).map(|(short, copy)| (short, &**copy));
         below.chain(has_own.then_some((own, &self.own))).chain(above)
     }
 
@@ -296,11 +309,11 @@ impl View {
 
     /// The copies of all other participants, sorted by short id.
     pub(crate) fn others(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
-        self.others.range(0, ShortId::MAX)
+        self.others.range(0, ShortId::MAX).map(|(short, copy)| (short, &**copy))
     }
 
     /// The shared keys, sorted by short id.
-    pub(crate) fn shared_copies(&self) -> impl Iterator<Item = (ShortId, &Replica)> {
+    pub(crate) fn shared_keys(&self) -> impl Iterator<Item = (ShortId, SharedKey<'_>)> {
         self.shared.range(0, ShortId::MAX)
     }
 
@@ -314,7 +327,7 @@ impl View {
     }
 
     /// Like [`participants_in`](View::participants_in), but includes shared keys.
-    pub(crate) fn in_range(&self, range: Range) -> impl Iterator<Item = (ShortId, &Replica)> {
+    pub(crate) fn in_range(&self, range: Range) -> impl Iterator<Item = (ShortId, Held<'_>)> {
         around(range, |first, last| {
             merge(self.between(first, last), self.shared.range(first, last))
         })
@@ -349,10 +362,10 @@ impl View {
 
 /// Iterates over a range that may wrap around the ring of short ids. `between` returns the copies
 /// of a range that does not wrap.
-fn around<'a, I: Iterator<Item = (ShortId, &'a Replica)>>(
+fn around<I: Iterator>(
     Range { first, last }: Range,
     between: impl Fn(ShortId, ShortId) -> I,
-) -> impl Iterator<Item = (ShortId, &'a Replica)> {
+) -> impl Iterator<Item = I::Item> {
     let wraps = first > last;
     let head = between(first, if wraps { ShortId::MAX } else { last });
     head.chain(wraps.then(|| between(0, last)).into_iter().flatten())
@@ -360,14 +373,15 @@ fn around<'a, I: Iterator<Item = (ShortId, &'a Replica)>>(
 
 /// Merges two iterators that are sorted by short id.
 fn merge<'a>(
-    a: impl Iterator<Item = (ShortId, &'a Replica)>,
-    b: impl Iterator<Item = (ShortId, &'a Replica)>,
-) -> impl Iterator<Item = (ShortId, &'a Replica)> {
-    let (mut a, mut b) = (a.peekable(), b.peekable());
-    core::iter::from_fn(move || match (a.peek(), b.peek()) {
-        (Some(next), Some(other)) if other.0 < next.0 => b.next(),
-        (None, _) => b.next(),
-        _ => a.next(),
+    maps: impl Iterator<Item = (ShortId, &'a Replica)>,
+    keys: impl Iterator<Item = (ShortId, SharedKey<'a>)>,
+) -> impl Iterator<Item = (ShortId, Held<'a>)> {
+    let (mut maps, mut keys) = (maps.peekable(), keys.peekable());
+    core::iter::from_fn(move || match (maps.peek(), keys.peek()) {
+        (map, Some(key)) if map.is_none_or(|map| key.0 < map.0) => {
+            keys.next().map(|(short, key)| (short, Held::Key(key)))
+        }
+        _ => maps.next().map(|(short, copy)| (short, Held::Map(copy))),
     })
 }
 

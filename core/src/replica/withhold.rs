@@ -6,8 +6,8 @@
 
 use alloc::vec::Vec;
 
-use crate::replica::copy::Withheld;
 use crate::replica::journal::ForgottenKind;
+use crate::replica::shared::Withheld;
 use crate::replica::state::State;
 use crate::wire::short::ShortId;
 
@@ -19,11 +19,12 @@ impl State {
         while let Some((version, short)) = self.remembered.surplus(max) {
             let ledger = &mut self.view_mut().ledger;
             ledger.forgotten = ledger.forgotten.max(version);
-            let is_live = self.at(short).is_some_and(|copy| self.shared_value(copy).is_some());
+            let is_live =
+                self.shared.get(short).is_some_and(|copy| self.shared_value(&copy).is_some());
             self.losses.dropped.count += u64::from(is_live);
             // Without a clock, a withheld key might never expire.
             if is_live && self.clock.is_some() {
-                self.change_quietly(short, |copy, _, _| copy.withheld = Some(Withheld::Displaced));
+                self.mark_key(short, Some(Withheld::Displaced), false);
             } else {
                 self.forget(short);
             }
@@ -35,17 +36,17 @@ impl State {
 
     /// Removes a shared key, and records its removal for the change feed.
     fn forget(&mut self, short: ShortId) {
-        let Some(copy) = self.view().at(short) else {
+        let Some(copy) = self.view().shared.get(short) else {
             return;
         };
         let changed_at = copy.changed_at;
-        if self.shared_value_at(copy, || self.feed_ms).is_some() {
-            let writer = copy.shared().map_or_else(Vec::new, |shared| shared.writer.to_vec());
-            let key = copy.id.to_vec();
+        if self.shared_value_at(&copy, || self.feed_ms).is_some() {
+            let writer = copy.write().map_or_else(Vec::new, |shared| shared.writer.to_vec());
+            let key = copy.key.to_vec();
             self.journal.note_forgotten(&writer, 0, ForgottenKind::Shared(key.into()));
         }
         self.journal.note_forgotten_shared(changed_at);
-        self.remove(short);
+        self.remove_key(short);
     }
 
     /// Withholds the shared keys whose write time is too far ahead of the host's clock, and returns
@@ -54,13 +55,13 @@ impl State {
         if self.too_far_ahead(self.newest_shared).is_none() {
             return Vec::new();
         }
-        let ahead = self.shared_copies().filter(|(_, copy)| {
+        let ahead = self.shared_keys().filter(|(_, copy)| {
             matches!(copy.withheld, None | Some(Withheld::Displaced))
-                && self.too_far_ahead(copy.max_version).is_some()
+                && self.too_far_ahead(copy.version).is_some()
         });
         let ahead: Vec<ShortId> = ahead.map(|(short, _)| short).collect();
         for short in &ahead {
-            self.change(*short, |copy, _, _| copy.withheld = Some(Withheld::Ahead));
+            self.mark_key(*short, Some(Withheld::Ahead), true);
         }
         ahead
     }
@@ -70,7 +71,7 @@ impl State {
         while let Some((version, short)) = self.remembered.first_ahead()
             && self.too_far_ahead(version).is_none()
         {
-            self.change(short, |copy, _, _| copy.withheld = None);
+            self.mark_key(short, None, true);
         }
         self.forget_shared();
     }
@@ -84,6 +85,6 @@ impl State {
         self.remembered.first_ahead().is_some()
             && self.time_source.is_some()
             && self.at(peer).is_none()
-            && self.at(short).is_some_and(|copy| copy.withheld == Some(Withheld::Ahead))
+            && self.shared.get(short).is_some_and(|copy| copy.withheld == Some(Withheld::Ahead))
     }
 }

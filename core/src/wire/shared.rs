@@ -49,6 +49,13 @@ impl<'a> SharedValue<'a> {
         SharedValue::read(stored(entry)?)
     }
 
+    /// Like [`of`](SharedValue::of), for the bytes of an entry that it has accepted before.
+    #[inline]
+    pub(crate) fn in_valid(entry: &'a [u8], version: u64) -> Option<Self> {
+        let body = Reader::new(entry.get(varint::len(version) + 1..)?).slice().ok()?;
+        SharedValue::read(body.get(varint::prefixed_len(ENTRY_KEY.len())..)?)
+    }
+
     /// Whether the write sets a value without a TTL.
     pub(crate) const fn is_permanent(&self) -> bool {
         self.value.is_some() && self.end_ms == 0
@@ -65,6 +72,7 @@ impl<'a> SharedValue<'a> {
         reader.id().ok()
     }
 
+    #[inline]
     fn read(bytes: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let has_value = reader.byte().ok()?;

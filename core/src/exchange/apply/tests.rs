@@ -1,0 +1,68 @@
+
+use alloc::sync::Arc;
+use alloc::vec::Vec;
+
+use super::*;
+use crate::wire::delta::{Delta, Trailer, put_header};
+use crate::wire::{entry, varint};
+
+/// Encodes a delta with the first update of participant `id`.
+fn first_update(id: &[u8]) -> Vec<u8> {
+    let mut body = Vec::new();
+    put_header(&mut body, id, 1, 0);
+    varint::put_prefixed(&mut body, 5, |out| entry::put_set(out, 1, b"k", b"v"));
+    Trailer::bare(1).put(&mut body);
+    body
+}
+
+/// Applies the first update of `id`. Returns `(is_news, is_complete)`.
+fn receive(state: &mut State, id: &[u8]) -> (bool, bool) {
+    let body = first_update(id);
+    let delta = Delta::decode(&body).expect("a valid encoding");
+    let mut applied = Applied::default();
+    let is_complete = delta.participants().all(|updates| apply(state, &updates, &mut applied));
+    (applied.is_news, is_complete)
+}
+
+fn state(id: &[u8]) -> State {
+    State::new(Replica::new(id, 1), 1, Arc::default(), 1)
+}
+
+const NEWS: (bool, bool) = (true, true);
+const NO_NEWS: (bool, bool) = (false, true);
+const SKIPPED: (bool, bool) = (false, false);
+
+/// A real collision is too expensive to find, so the test stores a copy under another id's
+/// short id.
+#[test]
+fn the_second_of_two_ids_with_one_short_id_is_skipped() {
+    let mut state = state(b"me");
+    let short = state.short(b"second");
+    state.insert(short, Replica::new(b"first", 1));
+    assert_eq!(receive(&mut state, b"second"), SKIPPED);
+    assert!(state.copy(b"second").is_none());
+    let first = state.at(short).expect("the first copy remains");
+    assert_eq!((&*first.id, first.max_version, first.log.keys()), (&b"first"[..], 0, 0));
+}
+
+#[test]
+fn another_id_with_the_short_id_of_the_host_is_skipped() {
+    let mut state = state(b"second");
+    state.change_own(|own, _| own.id = b"me"[..].into());
+    assert_eq!(receive(&mut state, b"second"), SKIPPED);
+    assert_eq!((state.count(), state.own().max_version), (1, 0));
+}
+
+#[test]
+fn updates_of_the_host_itself_are_ignored() {
+    let mut state = state(b"me");
+    assert_eq!(receive(&mut state, b"me"), NO_NEWS);
+    assert_eq!((state.count(), state.own().max_version), (1, 0));
+}
+
+#[test]
+fn an_update_is_news_once() {
+    let mut state = state(b"me");
+    assert_eq!(receive(&mut state, b"other"), NEWS);
+    assert_eq!(receive(&mut state, b"other"), NO_NEWS);
+}

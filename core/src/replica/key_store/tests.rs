@@ -1,0 +1,67 @@
+use alloc::collections::BTreeMap;
+use alloc::vec::Vec;
+
+use fastrand::Rng;
+
+use super::*;
+
+type Contents = BTreeMap<ShortId, (Vec<u8>, Vec<u8>, Option<Withheld>, u64)>;
+
+fn contents(store: &KeyStore) -> Contents {
+    let all = store.range(0, ShortId::MAX);
+    all.map(|(short, it)| (short, (it.key.into(), it.bytes.into(), it.withheld, it.changed_at)))
+        .collect()
+}
+
+/// Makes a random change to both.
+fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64) {
+    let key = rng.u16(..600).to_be_bytes();
+    let (short, withheld) = (shared_short_id(1, &key), WITHHELD[rng.usize(..4)]);
+    match rng.u8(..8) {
+        0 | 1 => {
+            store.remove(short);
+            oracle.remove(&short);
+        }
+        2 => {
+            store.mark(short, withheld, step);
+            oracle.entry(short).and_modify(|held| (held.2, held.3) = (withheld, step));
+        }
+        _ => {
+            let len = [0, 90, 90, 90, rng.usize(..300), rng.usize(..3_000)][rng.usize(..6)];
+            let bytes = [step as u8].repeat(if step.is_multiple_of(5_000) { 70_000 } else { len });
+            let old = oracle.insert(short, (key.into(), bytes.clone(), withheld, step));
+            store.put(short, &SharedKey { withheld, ..SharedKey::new(&key, &bytes) }, |held| {
+                assert_eq!(held.map(|held| held.bytes.to_vec()), old.map(|old| old.1));
+                step
+            });
+        }
+    }
+    store.tidy(1);
+}
+
+#[test]
+fn the_store_is_a_map_whose_clones_stay_as_they_were() {
+    let (mut store, mut oracle, mut rng) =
+        (KeyStore::default(), Contents::new(), Rng::with_seed(1));
+    let mut clones = Vec::new();
+    for step in 0..20_000 {
+        change(&mut store, &mut oracle, &mut rng, step);
+        if step % 1_000 == 999 {
+            clones.push((store.clone(), oracle.clone()));
+        }
+    }
+    assert!(clones.iter().all(|(clone, was)| contents(clone) == *was));
+}
+
+#[test]
+fn the_memory_follows_the_keys() {
+    let (mut store, mut oracle, mut rng) =
+        (KeyStore::default(), Contents::new(), Rng::with_seed(2));
+    (0..20_000).for_each(|step| change(&mut store, &mut oracle, &mut rng, step));
+    for short in oracle.keys() {
+        store.remove(*short);
+        store.tidy(1);
+        let used: usize = store.range(0, ShortId::MAX).map(|(_, key)| len(&key)).sum();
+        assert!(store.blocks.capacity() <= used * 7 / 3 + (16 << 10), "{used}");
+    }
+}
