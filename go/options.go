@@ -31,6 +31,8 @@ type Options struct {
 	Zone string
 	// Gateway prefers this node for passing changes on to other machines and zones.
 	Gateway bool
+	// NoSharedMemory makes a node on Linux push to the others of its machine over TCP.
+	NoSharedMemory bool
 
 	// Secrets come from [NewSecret]. The first one seals messages, and any of them opens one.
 	Secrets []string
@@ -74,6 +76,9 @@ func (o *Options) byName() map[string]string {
 	maps.DeleteFunc(all, func(_, text string) bool { return text == "" })
 	if o.Gateway {
 		all["gateway"] = "on"
+	}
+	if o.NoSharedMemory {
+		all["shared_memory"] = "off"
 	}
 	if o.Relaxed {
 		all["relaxed"] = "on"

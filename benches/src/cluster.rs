@@ -69,8 +69,12 @@ impl Cluster {
     /// Starts `count` members, and waits until they have all discovered each other.
     fn start(&mut self, count: usize) -> Result<Value, Box<dyn Error>> {
         let start = Instant::now();
-        for _ in 0..count {
+        for number in 0..count {
             self.members.add()?;
+            if self.system == System::Serf {
+                // An agent can miss the joins in a burst, and then learns of them a minute later.
+                sleep(if number == 0 { 5 * PAUSE } else { 2 * PAUSE });
+            }
         }
         // Redis has no membership, so each client reports only its own join.
         let witnesses = if let System::Redis = self.system { 1 } else { count };

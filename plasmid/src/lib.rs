@@ -115,3 +115,8 @@ pub use crate::watch::{Watch, WatchItem};
 #[doc(hidden)]
 #[allow(deprecated)]
 pub use crate::deprecated::{ChangeKind, Checkpoint, Kept, Recovery, Turns, Unsaved, wire};
+
+// The fuzzer needs the ring.
+#[cfg(feature = "node")]
+#[doc(hidden)]
+pub use crate::node::ring::Ring;

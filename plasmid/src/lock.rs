@@ -4,12 +4,15 @@
 //! waiting thread wakes up, and so starve it. This lock makes contending threads queue.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{LockResult, Mutex, PoisonError, RwLock, RwLockWriteGuard, TryLockError};
+use std::sync::{
+    Arc, LockResult, Mutex, OnceLock, PoisonError, RwLock, RwLockWriteGuard, TryLockError, Weak,
+};
 use std::thread;
 
 use plasmid_core::Host;
 
 use crate::error::Error;
+use crate::wait::event_loop::EventLoop;
 use crate::wait::listeners::Listeners;
 
 /// A core host behind a fair read-write lock. Changes to the host wake its listeners.
@@ -24,6 +27,8 @@ pub(crate) struct Lock {
     pub(crate) changes: Listeners,
     /// Woken only by local writes.
     pub(crate) writes: Listeners,
+    /// The loop of the host's node, which readers and writers can run themselves.
+    pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
 }
 
 impl Lock {
@@ -34,6 +39,19 @@ impl Lock {
             next: Mutex::new(()),
             changes: Listeners::new(),
             writes: Listeners::new(),
+            event_loop: OnceLock::new(),
+        }
+    }
+
+    /// The node's event loop, while it runs.
+    pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
+        self.event_loop.get()?.upgrade()
+    }
+
+    #[inline(never)]
+    fn on_written(&self) {
+        if !self.event_loop().is_some_and(|event_loop| event_loop.push_writes()) {
+            self.writes.wake();
         }
     }
 
@@ -74,7 +92,7 @@ impl Lock {
         let is_written = after.1 != before.1 && self.writes.disarm();
         drop(host);
         if is_written {
-            self.writes.wake();
+            self.on_written();
         }
         if is_news {
             self.changes.wake();

@@ -13,7 +13,7 @@ mod network;
 mod options;
 mod refusals;
 mod report;
-mod ring;
+pub(crate) mod ring;
 mod seeds;
 #[cfg(test)]
 mod simulation;

@@ -1,18 +1,15 @@
 //! The parts of a node that the calls of its host need.
 
+use std::sync::OnceLock;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock, Weak};
 
 use crate::error::Error;
 use crate::store::data_dir::DataDir;
 use crate::sys;
-use crate::wait::event_loop::EventLoop;
 
 /// A host without a node has none of these. A node sets them once, when it starts.
 #[derive(Debug, Default)]
 pub(crate) struct NodeParts {
-    /// The loop that the threads run which wait for changes.
-    pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
     /// The directory that stores each shared write.
     pub(crate) data_dir: OnceLock<DataDir>,
     /// The number of failed attempts to write to the state file or the data directory.
@@ -29,11 +26,6 @@ impl NodeParts {
     #[cfg(feature = "node")]
     pub(crate) fn storage_errors(&self) -> u64 {
         self.storage_errors.load(Ordering::Relaxed)
-    }
-
-    /// The node's event loop, while it runs.
-    pub(crate) fn event_loop(&self) -> Option<Arc<dyn EventLoop>> {
-        self.event_loop.get()?.upgrade()
     }
 
     pub(crate) fn has_data_dir(&self) -> bool {

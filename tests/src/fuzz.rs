@@ -1,7 +1,7 @@
 //! Generators of hostile inputs, and checks of the invariants that must hold after each input.
 //!
 //! The tests in `tests/tests/fuzz` drive the generators with seeded random numbers. `make fuzz`
-//! drives them with libFuzzer, whose targets in `fuzz/` call the four functions below.
+//! drives them with libFuzzer, whose targets in `fuzz/` call the five functions below.
 
 pub mod calls;
 pub mod choices;
@@ -12,6 +12,7 @@ pub mod grammar;
 pub mod host;
 pub mod read_only;
 pub mod seeds;
+pub mod shared_memory;
 pub mod stream;
 
 use self::choices::Choices;
@@ -24,8 +25,8 @@ pub const OWN: &[u8] = b"target";
 pub type Target = fn(&[u8]);
 
 /// All fuzz targets, by name.
-pub const TARGETS: [(&str, Target); 4] =
-    [("message", message), ("stream", stream), ("file", file), ("calls", calls)];
+pub const TARGETS: [(&str, Target); 5] =
+    [("message", message), ("stream", stream), ("file", file), ("calls", calls), ("ring", ring)];
 
 /// Delivers `input` as a datagram, and on a read-only exchange. Its last four bytes seed the
 /// configuration of the receiving host, and are replaced with a valid checksum.
@@ -43,6 +44,11 @@ pub fn message(input: &[u8]) {
 pub fn stream(input: &[u8]) {
     stream::run(&mut Choices::given(input));
     read_only::run(&mut Choices::given(input));
+}
+
+/// Generates writes, reads and damage of a ring in shared memory from `input`.
+pub fn ring(input: &[u8]) {
+    shared_memory::run(&mut Choices::given(input), usize::MAX);
 }
 
 /// Opens `input` as a state file, a snapshot, or the records of a state file.

@@ -23,6 +23,12 @@ bench-command: command ## Times the command, beside `serf members`
 	unshare --map-root-user --net sh -c \
 		'ip link set lo up && $(PYTHON) benches/command.py $(PLASMID_BUILD)/plasmid'
 
+.PHONY: bench-keys
+bench-keys: bench-library ## Compares shared keys with own keys, a hash map and Redis
+	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys benches/peers/c/keys.cpp \
+		-I$(bench_prefix)/include -L$(bench_prefix)/lib -Wl,-rpath,$(bench_prefix)/lib -lplasmid
+	unshare --map-root-user --net sh -c 'ip link set lo up && $(PYTHON) benches/keys.py target/bench/keys'
+
 bench-ours: bench-packages target/bench/ours_c $(if $(NODE),target/bench/addon.node)
 
 bench-packages: $(VENV)/installed $(if $(NODE),js)

@@ -9,7 +9,7 @@ run-suites = tools/make/report $@ $(MAKE) $(overlap) --keep-going $(1)
 # In each list, the longest suites come first, so that the processors finish together.
 suites := test-rust-programs test-rust-simulation test-python test-js test-go test-wasm test-demo docs
 long-suites := test-real-nodes test-simulations test-random test-power test-go-deep \
-	test-python-deep test-fleets check-platforms
+	test-python-deep test-fleets test-loom check-platforms
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python c js rust cluster stored browser go demo fleet directories command agent
 
@@ -202,6 +202,11 @@ test-power: test-programs
 	RUNS=250 $(tests) --test durable nothing_lost
 	KILLS=1000 CUTS=300 $(tests) --features plasmid-tests/fuse --test crash
 
+test-loom:
+	$(CARGO) fmt --check --manifest-path tests/loom/Cargo.toml
+	$(CARGO) clippy -q --manifest-path tests/loom/Cargo.toml --all-targets -- -D warnings
+	$(CARGO) test -q --manifest-path tests/loom/Cargo.toml
+
 test-fleets: test-programs
 	DEEP=1 $(tests) --test fleets
 
@@ -270,7 +275,7 @@ soak: test-programs ## Simulates more seeds and 1,000 nodes, and runs real fault
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.
 FUZZ_SECONDS ?= 900
-fuzz_targets := message stream file calls
+fuzz_targets := message stream file calls ring
 cargo_fuzz := $(or $(shell command -v cargo-fuzz),$(CURDIR)/target/tools/bin/cargo-fuzz)
 
 .PHONY: fuzz fuzz-corpus

@@ -3,46 +3,72 @@
 use std::fs;
 use std::path::Path;
 
-use super::contest::{Load, Outcome, measure, measure_frozen};
+use super::contest::{Contest, Load, Outcome, measure, measure_frozen};
 use super::setup::{Language, Setup, System, positive};
 use super::table::Tables;
 use super::{Result, plot};
 
 const RUNS: usize = 3;
-/// The rates for 10 processes, each with the seconds of one run.
-const SWEEP: [(f64, f64); 5] = [(3.0, 8.0), (20.0, 3.0), (200.0, 1.0), (1e3, 0.7), (5e4, 1.0)];
+/// The numbers of processes and of writers.
+const FLEETS: [(usize, usize); 9] =
+    [(2, 1), (2, 2), (10, 1), (10, 3), (10, 10), (50, 1), (50, 50), (100, 3), (100, 100)];
+/// The rates, each with the seconds of one run. A sweep ends when Redis takes `SATURATED`.
+const SWEEP: [(f64, f64); 6] =
+    [(3.0, 2.0), (200.0, 0.4), (2e3, 0.3), (1e4, 0.3), (5e4, 0.3), (2e5, 0.2)];
+const SATURATED: f64 = 2e6;
+/// About twice the rate at which ten writers saturate two cores.
+const OVERLOAD: f64 = 1e5;
 const FROZEN_SECONDS: f64 = 60.0;
 
 /// Runs all cases, writes the plots to `directory`, and returns the tables.
 pub(crate) fn all_cases(directory: &Path) -> Result<String> {
     let mut tables = Tables::default();
-    for (writers, file) in [(1, "delivery-1-writer.svg"), (10, "delivery-10-writers.svg")] {
-        let plain = Setup { writers, ..Setup::DEFAULT };
-        let secret = Setup { has_secret: true, ..plain };
-        let hidden = Setup { listeners: Some(1), ..plain };
-        let setups = [&all_systems(plain)[..], &both_maps(secret), &both_maps(hidden)].concat();
+    for (processes, writers) in FLEETS {
+        let plain = Setup { processes, writers, ..Setup::DEFAULT };
+        let systems = &all_systems(plain)[..if processes == 10 { 5 } else { 3 }];
+        let mut contest =
+            Contest::start(&[systems, &both_maps(Setup { has_secret: true, ..plain })].concat())?;
         let mut sweep = Vec::new();
         for (rate, seconds) in SWEEP {
-            let outcomes = run(&setups, rate, seconds)?;
+            eprintln!("delivery: processes={processes} writers={writers} rate={rate}");
+            let outcomes = contest.measure(Load { rate, seconds, runs: RUNS });
             tables.add_delivery(rate, &outcomes);
+            let redis = outcomes.iter().find(|one| one.setup.system == System::Redis);
+            let is_last = redis.and_then(|one| one.get("median")).is_none_or(|it| it > SATURATED);
             sweep.push((rate, outcomes));
+            // At the lowest rates, the processes are cold.
+            if is_last && sweep.len() > 2 {
+                break;
+            }
         }
-        fs::write(directory.join(file), plot::svg(&all_systems(plain), &sweep))?;
-        eprintln!("{}", directory.join(file).display());
+        contest.finish()?;
+        let file = directory.join(format!("delivery-{writers}-of-{processes}.svg"));
+        fs::write(file, plot::svg(systems, &sweep))?;
     }
     for language in [Language::Python, Language::JavaScript] {
         let [own, shared, redis, ..] = all_systems(Setup { language, ..Setup::DEFAULT });
         tables.add_delivery(200.0, &run(&[own, shared, redis], 200.0, 1.5)?);
     }
-    let large = all_systems(Setup { processes: 50, ..Setup::DEFAULT });
-    tables.add_delivery(100.0, &run(&large, 100.0, 1.5)?);
 
     let filled = |size| both_maps(Setup { processes: 2, size, is_filled: true, ..Setup::DEFAULT });
     tables.add_calls(&run(&[filled(10_000), filled(100_000)].concat(), 5e4, 1.5)?);
 
-    for setup in both_maps(Setup::DEFAULT) {
+    for (processes, rate) in [(10, 1e4), (20, 2e3), (50, 2e3)] {
+        let busy = Setup {
+            processes,
+            writers: processes,
+            size: 10_000,
+            is_filled: true,
+            ..Setup::DEFAULT
+        };
+        tables.add_calls(&run(&both_maps(busy), rate, 0.5)?);
+    }
+
+    let overloaded = both_maps(Setup { processes: 12, writers: 10, ..Setup::DEFAULT });
+    let tight = both_maps(Setup::DEFAULT).map(|setup| (setup, f64::INFINITY));
+    for (setup, rate) in tight.into_iter().chain(overloaded.map(|setup| (setup, OVERLOAD))) {
         eprintln!("delivery: {}, one frozen reader ...", setup.label());
-        tables.add_frozen(&measure_frozen(setup, FROZEN_SECONDS)?);
+        tables.add_frozen(&measure_frozen(setup, rate, FROZEN_SECONDS)?);
     }
     Ok(tables.to_string())
 }
@@ -89,19 +115,15 @@ pub(crate) fn one_case(systems: &str, options: &[&str]) -> Result<()> {
     let setups = systems.split(',').map(setup_of).collect::<Result<Vec<_>>>()?;
     let mut tables = Tables::default();
     if is_frozen {
-        let is_scheduled = options.iter().any(|o| o.starts_with("rate=") || o.starts_with("runs="));
+        let has_rate = options.iter().any(|option| option.starts_with("rate="));
+        let rate = if has_rate { load.rate } else { f64::INFINITY };
         match setups[..] {
-            [
-                setup @ Setup {
-                    system: System::Plasmid, language: Language::Rust, writers: 1, ..
-                },
-            ] if setup.processes >= 3 && !is_scheduled => {
-                tables.add_frozen(&measure_frozen(setup, load.seconds)?);
+            [setup @ Setup { system: System::Plasmid, language: Language::Rust, .. }]
+                if setup.processes >= setup.writers + 2 && load.runs == 1 =>
+            {
+                tables.add_frozen(&measure_frozen(setup, rate, load.seconds)?);
             }
-            _ => {
-                let needs = "only plasmid in Rust, one writer, 3 or more processes";
-                return Err(format!("frozen takes {needs}, and neither rate nor runs").into());
-            }
+            _ => return Err("frozen takes only plasmid in Rust, two readers and one run".into()),
         }
     } else {
         let outcomes = measure(&setups, load)?;

@@ -1,6 +1,6 @@
 //! What a member needs from a system: a way to write, and a thread that hands over what it reads.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write as _;
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -42,8 +42,8 @@ pub(super) struct Received {
     pub(super) samples: Vec<Sample>,
     /// Whether samples are dropped, so that they take no memory.
     pub(super) drops_samples: bool,
-    /// The time of the newest write.
-    pub(super) newest: u64,
+    /// The time of the newest write of each writer, since samples are dropped.
+    pub(super) newest: BTreeMap<u64, u64>,
     /// The ids of the members that were reported as failed.
     pub(super) failed: BTreeSet<String>,
 }
@@ -67,8 +67,10 @@ impl Inbox {
         if writer != self.member {
             let age = now() - written;
             let mut received = self.lock();
-            received.newest = received.newest.max(written);
-            if !received.drops_samples {
+            if received.drops_samples {
+                let newest = received.newest.entry(writer).or_default();
+                *newest = written.max(*newest);
+            } else {
                 received.samples.push((writer, written, age));
             }
         }

@@ -3,7 +3,7 @@
 //! It prints `"ready"`, and then answers each request with [`Figures`] in JSON:
 //!
 //! * `run START RATE SECONDS`: the writers write in turn, `RATE` times a second in total.
-//! * `frozen START SECONDS`: the writer writes in a tight loop, while the last reader is stopped.
+//! * `frozen START RATE SECONDS`: likewise, while the last reader is stopped.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,7 +17,7 @@ use super::clock::{MILLISECOND, SECOND, now, sleep_until};
 use super::figures::{self, Figures};
 use super::member::Written;
 use super::pipe::Pipe;
-use super::setup::Setup;
+use super::setup::{Language, Setup};
 use super::{Result, programs};
 use crate::requests;
 
@@ -39,7 +39,9 @@ pub(crate) fn serve(setup: &[&str]) -> Result<()> {
         ["run", start, rate, seconds] => {
             Ok(json!(cluster.run(start.parse()?, rate.parse()?, seconds.parse()?)?))
         }
-        ["frozen", start, seconds] => Ok(json!(cluster.frozen(start.parse()?, seconds.parse()?)?)),
+        ["frozen", start, rate, seconds] => {
+            Ok(json!(cluster.frozen(start.parse()?, rate.parse()?, seconds.parse()?)?))
+        }
         _ => Err(format!("unknown request: {words:?}").into()),
     })
 }
@@ -81,6 +83,14 @@ impl Cluster {
         let mut figures = figures::of_run(start, &written, samples);
         let is_complete = has_arrived && total(&written) == count;
         figures.insert("complete".into(), f64::from(is_complete));
+        if self.setup.is_filled && self.setup.language == Language::Rust {
+            let mut costs = Vec::new();
+            for member in &mut self.members {
+                member.send("costs")?;
+                costs.extend(from_str::<Vec<u64>>(&member.answer()?)?);
+            }
+            figures.extend(figures::distribution(costs).get("p99").map(|it| ("cost".into(), *it)));
+        }
         Ok(figures)
     }
 
@@ -126,10 +136,11 @@ impl Cluster {
         }
     }
 
-    fn frozen(&mut self, start: u64, seconds: f64) -> Result<Figures> {
+    fn frozen(&mut self, start: u64, rate: f64, seconds: f64) -> Result<Figures> {
         let frozen_id = (self.members.len() - 1).to_string();
-        let [writer, readers @ .., frozen] = &mut self.members[..] else {
-            return Err("a frozen reader needs a writer".into());
+        let (writers, [readers @ .., frozen]) = self.members.split_at_mut(self.setup.writers)
+        else {
+            return Err("all members write, so none can be frozen".into());
         };
         let length = (seconds * SECOND as f64) as u64;
         let end = start + length;
@@ -137,20 +148,29 @@ impl Cluster {
         for reader in &mut *readers {
             reader.send(&format!("watch {start} {end}"))?;
         }
-        writer.send(&format!("write {start} 0 {} {end}", u64::MAX))?;
+        let period = (SECOND as f64 * writers.len() as f64 / rate) as u64;
+        for writer in &mut *writers {
+            writer.send("watch 0 0")?;
+            writer.answer()?;
+            writer.send(&format!("write {start} {period} {} {end}", u64::MAX))?;
+        }
 
         let mut figures = Figures::new();
         for reading in 0..PERIODS * READINGS {
             sleep_until(start + length * (reading + 1) / (PERIODS * READINGS));
             let readers = readers.iter().map(|reader| ("reader", reader));
-            for (role, member) in readers.chain([("writer", &*writer)]) {
+            for (role, member) in readers.chain(writers.iter().map(|writer| ("writer", writer))) {
                 let peak = figures.entry(format!("{role} {}", reading / READINGS)).or_default();
                 *peak = peak.max(resident(member)?);
             }
         }
-        let [count, ..]: Written = from_str(&writer.answer()?)?;
+        let mut count = 0;
+        for writer in &mut *writers {
+            count += from_str::<Written>(&writer.answer()?)?[0];
+            writer.send("watch 0 0")?;
+        }
         let (mut behind, mut failed) = (Vec::new(), BTreeSet::new());
-        for reader in readers {
+        for reader in readers.iter_mut().chain(writers) {
             let (times, ids): (Vec<u64>, Vec<String>) = from_str(&reader.answer()?)?;
             behind.extend(times);
             failed.extend(ids.into_iter().filter(|id| *id != frozen_id));

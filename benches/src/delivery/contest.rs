@@ -49,32 +49,53 @@ impl Outcome {
     }
 }
 
-/// Measures clusters whose writers follow a schedule.
-pub(super) fn measure(setups: &[Setup], load: Load) -> Result<Vec<Outcome>> {
-    let mut all = start(setups)?;
-    for _ in 0..load.runs {
-        if load.rate <= MAX_INTERLEAVED_RATE {
-            run_together(&mut all, load);
-        } else {
-            all.iter_mut().for_each(|one| run_together(slice::from_mut(one), load));
-        }
+/// Running clusters, which can be measured at one load after the other.
+pub(super) struct Contest(Vec<Contestant>);
+
+impl Contest {
+    pub(super) fn start(setups: &[Setup]) -> Result<Self> {
+        start(setups).map(Contest)
     }
-    all.into_iter().map(Contestant::finish).collect()
+
+    pub(super) fn measure(&mut self, load: Load) -> Vec<Outcome> {
+        for _ in 0..load.runs {
+            if load.rate <= MAX_INTERLEAVED_RATE {
+                run_together(&mut self.0, load);
+            } else {
+                self.0.iter_mut().for_each(|one| run_together(slice::from_mut(one), load));
+            }
+        }
+        let take = |it: &mut Outcome| Outcome { runs: std::mem::take(&mut it.runs), ..*it };
+        self.0.iter_mut().map(|one| take(&mut one.outcome)).collect()
+    }
+
+    pub(super) fn finish(self) -> Result<()> {
+        self.0.into_iter().try_for_each(|one| one.finish().map(drop))
+    }
 }
 
-/// Measures a cluster with a writer in a tight loop, and a frozen reader.
-pub(super) fn measure_frozen(setup: Setup, seconds: f64) -> Result<Outcome> {
+/// Measures clusters whose writers follow a schedule.
+pub(super) fn measure(setups: &[Setup], load: Load) -> Result<Vec<Outcome>> {
+    let mut contest = Contest::start(setups)?;
+    let outcomes = contest.measure(load);
+    contest.finish().map(|()| outcomes)
+}
+
+/// Measures an overloaded cluster with a frozen reader. An infinite rate is a tight loop.
+pub(super) fn measure_frozen(setup: Setup, rate: f64, seconds: f64) -> Result<Outcome> {
     let mut one = start(&[setup])?.remove(0);
-    one.send(&format!("frozen {} {seconds}", now() + LEAD));
+    one.send(&format!("frozen {} {rate} {seconds}", now() + LEAD));
     one.record();
     one.finish()
 }
 
 /// Starts the clusters, and warms them up.
 fn start(setups: &[Setup]) -> Result<Vec<Contestant>> {
-    let mut all = setups.iter().copied().map(Contestant::start).collect::<Result<Vec<_>>>()?;
-    for one in &mut all {
+    let mut all = Vec::new();
+    for setup in setups {
+        let mut one = Contestant::start(*setup)?;
         one.attempt(|cluster| cluster.answer());
+        all.push(one);
     }
     run_together(&mut all, WARM_UP);
     all.iter_mut().for_each(|one| one.outcome.runs.clear());

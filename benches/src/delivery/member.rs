@@ -4,6 +4,7 @@
 //!
 //! * `write START PERIOD COUNT DEADLINE` writes on a schedule, and answers with a [`Written`].
 //! * `take` answers with the samples since the last `take`.
+//! * `costs` answers with the processor time of each write since then, in a `filled` cluster.
 //! * `watch START END` answers with samples of how far the member is behind the writer, and with
 //!   the members that were reported as failed.
 //!
@@ -16,7 +17,7 @@ use std::process;
 use serde_json::{json, to_string};
 
 use super::client::{Client, Inbox, stamp};
-use super::clock::{MILLISECOND, now, sleep_until};
+use super::clock::{MILLISECOND, now, sleep_until, thread_time};
 use super::mesh::Mesh;
 use super::node::NodeClient;
 use super::setup::{Setup, System};
@@ -40,7 +41,14 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
         System::Tcp => Box::new(Mesh::start(&setup, number, inbox.clone())?),
     };
     let value = vec![b'.'; setup.value_bytes];
-    let mut writer = Writer { client, number, value, keys: setup.keys_per_writer(), writes: 0 };
+    let mut writer = Writer {
+        client,
+        number,
+        value,
+        keys: setup.keys_per_writer(),
+        writes: 0,
+        costs: setup.is_filled.then(Vec::new),
+    };
     println!("\"ready\"");
     for line in stdin().lines() {
         let line = line?;
@@ -54,6 +62,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
                 let samples = take(&mut inbox.lock().samples);
                 to_string(&samples)?
             }
+            ("costs", []) => to_string(&writer.costs.as_mut().map(take))?,
             ("watch", &[start, end]) => {
                 let behind = watch(&inbox, start, end);
                 json!([behind, inbox.lock().failed]).to_string()
@@ -73,6 +82,7 @@ struct Writer {
     keys: u64,
     /// The number of writes in all runs. It selects the next key.
     writes: u64,
+    costs: Option<Vec<u64>>,
 }
 
 impl Writer {
@@ -93,7 +103,9 @@ impl Writer {
                 break;
             }
             stamp(&mut self.value, self.number, time);
+            let costs = self.costs.as_mut().map(|costs| (costs, thread_time()));
             self.client.write(&key, &self.value)?;
+            costs.into_iter().for_each(|(costs, before)| costs.push(thread_time() - before));
             let call = now() - time;
             self.writes += 1;
             (count, last, late) = (count + 1, time, late.max(time - due));
@@ -104,12 +116,12 @@ impl Writer {
     }
 }
 
-/// Samples the age of the newest write that this member has read.
+/// Samples the age of the newest write that this member has read, of the writer that lags most.
 fn watch(inbox: &Inbox, start: u64, end: u64) -> Vec<u64> {
     inbox.lock().drops_samples = true;
     let sample = |time| {
         sleep_until(time);
-        let newest = inbox.lock().newest;
+        let newest = inbox.lock().newest.values().min().copied().unwrap_or(0);
         // The writer stops at `end`, so a sample that is late must not count the time after it.
         now().min(end).saturating_sub(newest.max(start))
     };

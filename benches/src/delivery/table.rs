@@ -14,6 +14,8 @@ const MAX_BEHIND: f64 = 100e6;
 const MAX_GROWTH: f64 = 1.1;
 /// The maximum mean time of `set` in a large state, as a multiple of that in a small one.
 const MAX_SET_RATIO: f64 = 1.5;
+/// The maximum processor time of 99 % of the calls of `set`.
+const MAX_SET_COST: f64 = 100e3;
 
 /// Upper limits for figures, as multiples of the same figures of another cluster.
 struct Target {
@@ -22,24 +24,20 @@ struct Target {
 }
 
 /// Returns the target for the delivery in a cluster, if it has one.
-fn target(setup: Setup, rate: f64) -> Option<Target> {
+fn target(setup: Setup) -> Option<Target> {
     if setup.system != System::Plasmid {
         return None;
     }
     let both = |median, p99| vec![("median", median), ("p99", p99)];
-    let plain = Setup { has_secret: false, listeners: None, ..setup };
-    if setup != plain {
-        return Some(Target { baseline: plain, limits: both(1.3, 1.3) });
-    }
-    let limits = match (setup.language, setup.processes) {
-        (Language::Python | Language::JavaScript, _) => vec![("median", 2.0)],
-        (_, 10) if rate <= 1_000.0 => both(1.25, 2.0),
-        (_, 10) if setup.is_shared => both(2.0, 2.0),
-        (_, 10) => both(1.0, 1.0),
-        (_, 50) => vec![("median", 3.0)],
-        _ => return None,
+    let limits = match setup.language {
+        Language::Python | Language::JavaScript => vec![("median", 1.0)],
+        Language::Rust if setup.processes >= 50 && setup.writers == setup.processes => {
+            both(0.6, 1.5)
+        }
+        Language::Rust => both(0.9, 1.5),
     };
-    Some(Target { baseline: Setup { system: System::Redis, is_shared: false, ..setup }, limits })
+    let plain = Setup { is_shared: false, has_secret: false, listeners: None, ..setup };
+    Some(Target { baseline: Setup { system: System::Redis, ..plain }, limits })
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -76,7 +74,7 @@ impl Tables {
                 read.map_or_else(|| absent(one), |read| read + note),
                 time(one, "late"),
             ];
-            row.extend(self.compare(one, target(one.setup, rate), all));
+            row.extend(self.compare(one, target(one.setup), all));
             self.delivery.push(row);
         }
     }
@@ -87,7 +85,16 @@ impl Tables {
         for one in all.iter().filter(|one| one.setup.system == System::Plasmid) {
             let baseline = Setup { size, ..one.setup };
             let target = Target { baseline, limits: vec![("mean call", MAX_SET_RATIO)] };
-            let mut row = vec![one.setup.label(), time(one, "mean call"), time(one, "worst call")];
+            let label = format!("{} processes, {}", one.setup.processes, one.setup.label());
+            let cost = one.get("cost").map(|cost| {
+                format!("{}, {}", time(one, "cost"), self.judge(false, cost <= MAX_SET_COST))
+            });
+            let mut row = vec![
+                label,
+                cost.unwrap_or_default(),
+                time(one, "mean call"),
+                time(one, "worst call"),
+            ];
             row.extend(self.compare(one, (one.setup != baseline).then_some(target), all));
             self.calls.push(row);
         }
@@ -125,7 +132,8 @@ impl Tables {
             let (target, met) = target
                 .map(|(target, is_met)| (target, self.judge(one.is_skipped, is_met)))
                 .unwrap_or_default();
-            self.frozen.push(vec![one.setup.label(), what.to_owned(), result, target, met]);
+            let label = format!("{} writing, {}", one.setup.writers, one.setup.label());
+            self.frozen.push(vec![label, what.to_owned(), result, target, met]);
         };
         add("writes a second", count("rate"), None);
         add("behind, median", time(one, "median"), None);
@@ -181,8 +189,11 @@ impl fmt::Display for Tables {
             "language|processes|writers|rate|system|median|99 %|read|late|ratio|target|met";
         for (header, rows) in [
             (delivery, &self.delivery),
-            ("`set` on a gossiping node|mean|worst|ratio|target|met", &self.calls),
-            ("tight loop, one frozen reader|figure|result|target|met", &self.frozen),
+            (
+                "`set` on a gossiping node|processor, 99 % <= 100 us|mean|worst|ratio|target|met",
+                &self.calls,
+            ),
+            ("overload, one frozen reader|figure|result|target|met", &self.frozen),
         ] {
             if !rows.is_empty() {
                 let mut table = Table::new();
@@ -210,7 +221,7 @@ mod tests {
     #[test]
     fn a_target_needs_both_figures_and_a_complete_run() {
         let mut tables = Tables::default();
-        for ours in [[125., 400., 1.], [126., 400., 1.], [125., 401., 1.], [125., 400., 0.]] {
+        for ours in [[90., 300., 1.], [91., 300., 1.], [90., 301., 1.], [90., 300., 0.]] {
             let all = [outcome(System::Plasmid, ours), outcome(System::Redis, [100., 200., 1.])];
             tables.add_delivery(1_000.0, &all);
         }

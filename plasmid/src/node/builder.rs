@@ -289,7 +289,7 @@ impl NodeBuilder {
         let (shared, background) = shared.map_err(|_| Error::Descriptors)?;
         let shared = Arc::new(shared);
         if CAN_LEND {
-            host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
+            host.lock().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
         }
         let parts = (host.clone(), mailbox.clone());
         let thread = spawn("plasmid", move || shared.run(background, &parts.0, &parts.1));

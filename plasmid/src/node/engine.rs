@@ -394,7 +394,7 @@ impl Engine {
     }
 
     /// Pushes local writes, and schedules rounds for the peers that accept no pushes.
-    fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
+    pub(crate) fn notice_writes(&mut self, now: Now) -> Result<(), Error> {
         let written = self.host.read(|host| host.written_count())?;
         if std::mem::replace(&mut self.written, written) != written {
             self.pushes.on_write(self.layout.routes().peers(), now.uptime);

@@ -150,6 +150,18 @@ impl Driver {
         Ok(self.started + if is_due { Duration::ZERO } else { self.engine.next_at() })
     }
 
+    /// Like [`turn`](Driver::turn), but does nothing except for pushing the local writes.
+    fn push_writes(&mut self) -> Result<Instant, Error> {
+        let now = self.now();
+        self.engine.notice_writes(now)?;
+        while let Some(action) = self.engine.next_push(now) {
+            if let Some(event) = self.perform(action) {
+                self.engine.handle(event, now)?;
+            }
+        }
+        Ok(self.started + self.engine.next_at())
+    }
+
     /// Closes all sockets, and returns the threads that still run.
     fn into_workers(self) -> Workers {
         self.workers

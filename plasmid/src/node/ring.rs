@@ -34,7 +34,7 @@ const HEAD: u64 = 3;
 pub(crate) type Memory = Box<dyn Deref<Target = [AtomicU64]> + Send>;
 
 /// One node's access to a ring.
-pub(crate) struct Ring {
+pub struct Ring {
     memory: Memory,
     /// A random number that marks the records of this node.
     writer: u64,
@@ -44,29 +44,29 @@ pub(crate) struct Ring {
 
 /// A private copy of the messages that other nodes have written since the last read.
 #[derive(Debug, Default)]
-pub(crate) struct Batch {
+pub struct Batch {
     bytes: Vec<u8>,
     /// The newest comes first.
     messages: Vec<Range<usize>>,
     /// Whether earlier messages may be missing.
-    pub(crate) has_loss: bool,
+    pub has_loss: bool,
 }
 
 impl Batch {
     /// The messages, with the oldest first.
-    pub(crate) fn messages(&self) -> impl Iterator<Item = &[u8]> {
+    pub fn messages(&self) -> impl Iterator<Item = &[u8]> {
         self.messages.iter().rev().map(|range| &self.bytes[range.clone()])
     }
 }
 
 impl Ring {
     /// Starts to read after the newest record.
-    pub(crate) fn new(memory: Memory, writer: u64) -> Self {
+    pub fn new(memory: Memory, writer: u64) -> Self {
         Ring { seen: memory[NEWEST].load(Acquire), memory, writer }
     }
 
     /// Adds a message. One that is larger than the ring is a loss for the readers.
-    pub(crate) fn write(&self, message: &[u8]) {
+    pub fn write(&self, message: &[u8]) {
         let (newest, len) = (&self.memory[NEWEST], message.len() as u64);
         let at = self.memory[RESERVED].fetch_add(HEAD + len.div_ceil(8), Relaxed).wrapping_add(1);
         // The stores of the last lap must precede these.
@@ -85,7 +85,7 @@ impl Ring {
     }
 
     /// Returns what is new, or `None` if nobody has written. It copies at most one lap.
-    pub(crate) fn read(&mut self) -> Option<Batch> {
+    pub fn read(&mut self) -> Option<Batch> {
         let mut at = self.memory[NEWEST].load(Acquire);
         let seen = Some(std::mem::replace(&mut self.seen, at)).filter(|seen| *seen != at)?;
         let (mut batch, mut left) = (Batch::default(), self.capacity());

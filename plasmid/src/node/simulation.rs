@@ -29,6 +29,7 @@ mod process;
 mod program;
 mod push_tests;
 mod ready_tests;
+mod ring_tests;
 mod scripts;
 mod tcp;
 mod truth;

@@ -1,4 +1,5 @@
-//! The way in which a thread that waits for a host's changes can receive them itself.
+//! The way in which a thread that waits for a host's changes can receive them itself, and in which
+//! a writer can push its own.
 
 use std::fmt::Debug;
 use std::panic::RefUnwindSafe;
@@ -12,6 +13,9 @@ pub(crate) trait EventLoop: Debug + Send + Sync + RefUnwindSafe {
     /// Runs the loop in this thread until `waker` is woken, `end` passes, or a signal handler has
     /// run. Returns at once if another reader runs it.
     fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome;
+
+    /// Pushes the local writes in this thread, if that is quick. Returns whether it has.
+    fn push_writes(&self) -> bool;
 }
 
 /// The reason why [`EventLoop::run_until`] has returned.

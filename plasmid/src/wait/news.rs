@@ -143,7 +143,7 @@ impl News {
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
         // A forked child must not touch the sockets of its parent.
         let can_run = || timeout != Some(Duration::ZERO) && self.host.check_open().is_ok();
-        while let Some(event_loop) = self.host.node_parts().event_loop().filter(|_| can_run()) {
+        while let Some(event_loop) = self.host.lock().event_loop().filter(|_| can_run()) {
             match event_loop.run_until(&self.waker, end) {
                 Outcome::Woken => return Ok(true),
                 Outcome::Interrupted if until_signal => return Ok(false),
@@ -169,6 +169,13 @@ impl News {
     #[cfg(feature = "node")]
     pub(crate) fn rearm(&self) -> Result<(), Error> {
         self.waker.take();
+        self.arm()
+    }
+
+    /// Requests a wakeup for the next local write. Fails in a forked child.
+    #[cfg(feature = "node")]
+    pub(crate) fn arm(&self) -> Result<(), Error> {
+        self.host.check_process()?;
         self.host.lock().read(|_| self.host.lock().writes.arm())
     }
 

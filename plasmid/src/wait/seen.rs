@@ -154,7 +154,7 @@ impl WaitSeen {
         }
         let waker = self.waiter.waker()?;
         let end = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
-        while let Some(event_loop) = self.host.node_parts().event_loop() {
+        while let Some(event_loop) = self.host.lock().event_loop() {
             if is_done()? {
                 return Ok(true);
             }

@@ -3,5 +3,6 @@
 
 mod helpers;
 mod monitoring;
+mod sharing;
 mod visitors;
 mod watching;

@@ -13,6 +13,7 @@ mod golden;
 mod handle;
 mod hostile;
 mod mutate;
+mod ring;
 mod snapshots;
 mod state;
 mod streams;

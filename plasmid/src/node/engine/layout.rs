@@ -117,6 +117,10 @@ impl Layout {
         self.choose_now();
     }
 
+    pub(super) const fn siblings(&self) -> usize {
+        self.plan.siblings
+    }
+
     pub(super) const fn ring_step(&self) -> Option<RingStep> {
         self.ring_step
     }

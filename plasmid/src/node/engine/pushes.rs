@@ -8,7 +8,7 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{LinkId, Now};
+use crate::node::engine::io::{Action, LinkId, Now};
 use crate::node::engine::layout::routes::RING;
 use crate::node::engine::link::Request;
 
@@ -18,7 +18,24 @@ const GUARD_INTERVAL: Duration = Duration::from_millis(300);
 /// When a round brings what no push has, the peers that are quiet for this long get a ping.
 const QUIET: Duration = Duration::from_secs(2);
 
+/// The number of a ring's readers that one thread wakes in some tens of microseconds.
+const FEW_READERS: usize = 20;
+
 impl Engine {
+    /// Whether a write needs only one push, which wakes few processes, and no wait depends on it.
+    pub(crate) fn is_push_quick(&self) -> bool {
+        self.layout.routes().peers() == [RING]
+            && self.layout.siblings() <= FEW_READERS
+            && self.lifecycle.is_running()
+            && !self.host.waiters().is_any()
+    }
+
+    /// Like [`next_action`](Engine::next_action), but starts no other work that is due.
+    pub(crate) fn next_push(&mut self, now: Now) -> Option<Action> {
+        self.push_next(now);
+        self.actions.pop_front()
+    }
+
     /// Builds scheduled pushes until there is an action.
     pub(super) fn push_next(&mut self, now: Now) {
         while self.actions.is_empty()

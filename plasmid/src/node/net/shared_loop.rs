@@ -1,9 +1,13 @@
-//! Decides which thread runs a node's driver: its background thread, or a waiting reader.
+//! Decides which thread runs a node's driver: its background thread, a waiting reader, or a
+//! writer.
 //!
 //! The background thread waits for deadlines, for local writes, and for the set of all sockets.
 //! While a reader waits for that set, the background thread does not, so a message wakes only the
 //! reader. The reader hands the set back before it returns to the program. A slow program therefore
 //! never delays the node.
+//!
+//! A writer pushes its own change if that takes about as long as waking the background thread. It
+//! leaves a burst of writes to that thread, which combines them.
 //!
 //! On a platform that cannot lend the set, only the background thread runs the driver.
 
@@ -24,6 +28,9 @@ use crate::wait::event_loop::{EventLoop, Outcome};
 use crate::wait::news::News;
 use crate::wait::waker::Waker;
 
+/// A write that follows a push within this time is part of a burst.
+const BURST: Duration = Duration::from_micros(50);
+
 /// A driver that the background thread and one reader take turns to run.
 #[derive(Debug)]
 pub(crate) struct SharedLoop {
@@ -40,6 +47,8 @@ struct State {
     driver: Result<Driver, Error>,
     /// The time at which the background thread wakes up by itself.
     wakes_at: Instant,
+    /// The end of the last turn for local writes.
+    pushed_at: Instant,
 }
 
 impl SharedLoop {
@@ -47,7 +56,11 @@ impl SharedLoop {
     /// too many open files.
     pub(crate) fn new(driver: Driver, news: Arc<News>) -> io::Result<(Self, Background)> {
         let (background, lender) = Background::new(&driver.poll, news.flag())?;
-        let state = Mutex::new(State { driver: Ok(driver), wakes_at: Instant::now() });
+        let state = Mutex::new(State {
+            driver: Ok(driver),
+            wakes_at: Instant::now(),
+            pushed_at: Instant::now(),
+        });
         Ok((SharedLoop { state, news, lender, has_reader: false.into() }, background))
     }
 
@@ -74,7 +87,10 @@ impl SharedLoop {
         let mut causes = Causes::default();
         loop {
             let mut state = self.state();
-            state.wakes_at = state.turn(causes)?;
+            state.wakes_at = state.run(|driver| driver.turn(causes))?;
+            if causes.flag {
+                state.pushed_at = Instant::now();
+            }
             if let Some(ending) = state.driver.as_mut().ok().and_then(|it| it.ending.take()) {
                 let driver = std::mem::replace(&mut state.driver, Err(Error::Closed))?;
                 drop(state);
@@ -103,7 +119,7 @@ impl SharedLoop {
     /// Handles the ready sockets in a reader's thread. Returns whether the driver still runs.
     fn serve_sockets(&self) -> bool {
         let mut state = self.state();
-        let next = state.turn(Causes { flag: false, sockets: true });
+        let next = state.run(|driver| driver.turn(Causes { flag: false, sockets: true }));
         // The background thread must learn of an earlier deadline, and report an error.
         if next.as_ref().map_or(true, |due_at| *due_at < state.wakes_at) {
             drop(state);
@@ -147,9 +163,12 @@ fn finish(ending: Ending, host: &Host, mailbox: &Mailbox) -> (Option<Error>, Opt
 
 impl State {
     /// Runs the driver once, and returns the time at which it is due again. An error stops it.
-    fn turn(&mut self, causes: Causes) -> Result<Instant, Error> {
+    fn run(
+        &mut self,
+        turn: impl FnOnce(&mut Driver) -> Result<Instant, Error>,
+    ) -> Result<Instant, Error> {
         let driver = self.driver.as_mut().map_err(|error| error.clone())?;
-        let next = catch_unwind(AssertUnwindSafe(|| driver.turn(causes)));
+        let next = catch_unwind(AssertUnwindSafe(|| turn(driver)));
         next.unwrap_or(Err(Error::Panicked)).inspect_err(|error| self.driver = Err(error.clone()))
     }
 }
@@ -162,6 +181,17 @@ impl EventLoop for SharedLoop {
         let outcome = self.serve_until(waker, end);
         self.has_reader.store(false, Ordering::Release);
         outcome
+    }
+
+    fn push_writes(&self) -> bool {
+        let Ok(mut state) = self.state.try_lock() else { return false };
+        let is_quick = state.driver.as_ref().is_ok_and(|driver| driver.engine.is_push_quick());
+        if !is_quick || state.pushed_at.elapsed() < BURST || self.news.arm().is_err() {
+            return false;
+        }
+        let next = state.run(Driver::push_writes);
+        state.pushed_at = Instant::now();
+        next.is_ok_and(|due_at| state.wakes_at <= due_at)
     }
 }
 

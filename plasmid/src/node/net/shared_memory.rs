@@ -102,3 +102,6 @@ impl SharedMemory {
         }
     }
 }
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests;

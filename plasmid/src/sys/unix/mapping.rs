@@ -50,3 +50,23 @@ impl Drop for Mapping {
         let _ = unsafe { munmap(self.start.cast(), self.bytes) };
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::os::fd::AsFd as _;
+
+    use rustix::fs::{MemfdFlags, fcntl_add_seals, ftruncate, memfd_create};
+
+    use super::*;
+
+    #[test]
+    fn only_a_file_that_cannot_be_too_short_is_mapped() -> io::Result<()> {
+        let file = memfd_create("test", MemfdFlags::ALLOW_SEALING)?;
+        ftruncate(&file, 4096)?;
+        assert!(Mapping::new(file.as_fd(), 4096).is_err());
+        fcntl_add_seals(&file, SealFlags::SHRINK)?;
+        assert!(Mapping::new(file.as_fd(), 8192).is_err());
+        assert_eq!(Mapping::new(file.as_fd(), 4096)?.len(), 512);
+        Ok(())
+    }
+}

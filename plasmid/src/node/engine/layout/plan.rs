@@ -54,6 +54,8 @@ pub(super) struct Plan {
     pub(super) relays: Vec<ShortId>,
     /// The other members of the one group of which this node is a member, but not the gateway.
     pub(super) group: Vec<ShortId>,
+    /// The number of members with which this node can share memory.
+    pub(super) siblings: usize,
     has_earlier_node: bool,
 }
 
@@ -76,6 +78,7 @@ impl Plan {
         }
         *self = Plan { seats, own, has_earlier_node, ..Plan::default() };
         self.order_relays();
+        self.siblings = self.others().filter(|member| self.shares_memory(*member)).count();
         true
     }
 

@@ -68,7 +68,7 @@ impl Bed {
             Driver::new(engine, mailbox, news.clone(), Some(listener), workers).expect("a poll");
         let (shared, background) = SharedLoop::new(driver, news).expect("a poll");
         let shared = Arc::new(shared);
-        host.node_parts().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
+        host.lock().event_loop.get_or_init(|| Arc::downgrade(&shared) as _);
         let peer = TcpStream::connect(address).expect("a listener");
         Some(Bed { host, shared, background, peer })
     }

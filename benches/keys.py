@@ -1,0 +1,55 @@
+"""Compares shared keys with own keys, and reads with a hash map and with Redis. See README.md.
+
+Usage: keys.py PROGRAM, in a network namespace. The program is built from peers/c/keys.cpp.
+"""
+
+import json
+import statistics
+import subprocess
+import sys
+import time
+
+SIZES = 6_000, 60_000, 600_000
+KINDS = "own", "shared", "map"
+RUNS = 5
+
+# Each figure, its title, and the limit for shared keys as a multiple of another kind.
+FIGURES: list[tuple[str, str, str, float | None]] = [
+    ("memory", "bytes for a key, at its writer", "own", 1.5),
+    ("copy", "the same at a reader", "own", 1.5),
+    ("insert", "insert, ns", "own", 2),
+    ("get", "get of any key, ns", "own", 2),
+    ("join", "a new process has all keys, ms", "own", 2),
+    ("stall", "its longest get meanwhile, ms", "own", None),
+    ("hot", "get of a hot key, ns", "map", 4),
+    ("threads", "the same in 2 threads", "map", 4),
+]
+
+
+def run(kind: str, size: int) -> dict[str, float]:
+    return dict(json.loads(subprocess.check_output([sys.argv[1], kind, str(size)])))
+
+
+def redis_get() -> float:
+    """Returns the microseconds of one GET over loopback."""
+    with subprocess.Popen(["redis-server", "--save", ""], stdout=subprocess.DEVNULL) as server:
+        try:
+            time.sleep(0.5)
+            options = ["-c", "1", "-n", "20000", "-d", "64", "-t", "set,get", "--csv"]
+            lines = subprocess.check_output(["redis-benchmark", *options], text=True).splitlines()
+        finally:
+            server.kill()
+    return 1e6 / float(lines[-1].split('"')[3])
+
+
+print("| keys | figure | own | shared | hash map | ratio | target |\n" + "|---" * 7 + "|")
+for size in SIZES:
+    runs = [{kind: run(kind, size) for kind in KINDS} for _ in range(RUNS)]
+    for figure, title, baseline, limit in FIGURES:
+        kinds = [kind for kind in KINDS if figure in runs[0][kind]]
+        medians = {kind: statistics.median(one[kind][figure] for one in runs) for kind in kinds}
+        cells = [f"{medians[kind]:.1f}" if kind in medians else "" for kind in KINDS]
+        ratio = medians["shared"] / medians[baseline]
+        verdict = "" if limit is None else f"{limit} x: {'met' if ratio <= limit else 'MISSED'}"
+        print(f"| {size} | {title} | {' | '.join(cells)} | {ratio:.2f} x {baseline} | {verdict} |")
+print(f"\nA GET from Redis takes {redis_get():.0f} µs.")

@@ -1,0 +1,65 @@
+use std::sync::atomic::Ordering::Relaxed;
+use std::time::Duration;
+
+use mio::{Events, Poll};
+
+use super::*;
+use crate::node::ring::Memory;
+
+struct Process(SharedMemory, Poll);
+
+impl Process {
+    fn new() -> Self {
+        Process(SharedMemory::default(), Poll::new().expect("a poll"))
+    }
+
+    fn step(&mut self, step: RingStep) -> Option<(Memory, Invitation)> {
+        mapped(self.0.perform(step, self.1.registry()))
+    }
+
+    fn serve(&mut self) -> Option<(Memory, Invitation)> {
+        mapped(self.0.serve_door(self.1.registry()))
+    }
+
+    fn join(&mut self, owner: &mut Process, invitation: Invitation) -> Option<Memory> {
+        self.step(RingStep::Join(invitation));
+        owner.serve();
+        self.serve().map(|(memory, _)| memory)
+    }
+
+    fn hears_bell(&mut self) -> bool {
+        let mut events = Events::with_capacity(4);
+        self.1.poll(&mut events, Some(Duration::ZERO)).expect("a poll");
+        events.iter().any(|event| event.token() == BELL)
+    }
+}
+
+fn mapped(event: Option<Event<'_>>) -> Option<(Memory, Invitation)> {
+    let Event::RingMapped(memory, invitation) = event? else { return None };
+    Some((memory, invitation))
+}
+
+#[test]
+fn siblings_share_the_words_and_the_bell_until_they_leave() {
+    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let (memory, invitation) = owner.step(RingStep::Create).expect("memory");
+    let copy = guest.join(&mut owner, invitation).expect("the same memory");
+    memory[RING_BYTES / 8 - 1].store(7, Relaxed);
+    assert_eq!(copy[RING_BYTES / 8 - 1].load(Relaxed), 7);
+    for _ in 0..2 {
+        owner.0.wake_readers();
+        assert!(guest.hears_bell() && !guest.hears_bell());
+    }
+    guest.step(RingStep::Leave);
+    owner.0.wake_readers();
+    assert!(!guest.hears_bell());
+}
+
+#[test]
+fn both_ends_need_the_numbers_of_the_invitation() {
+    let (mut owner, mut guest) = (Process::new(), Process::new());
+    let Invitation { ring, door, password, .. } = owner.step(RingStep::Create).expect("memory").1;
+    assert!(guest.join(&mut owner, Invitation::new(ring, door, !password)).is_none());
+    assert!(guest.join(&mut owner, Invitation::new(!ring, door, password)).is_none());
+    assert!(guest.join(&mut owner, Invitation::new(ring, door, password)).is_some());
+}

@@ -1,0 +1,113 @@
+//! Tests of nodes that push through the shared memory of their machine. A hop takes 1 ms.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::tcp::Cluster;
+
+const MS: Duration = Duration::from_millis(1);
+
+/// Starts the nodes of one machine in the order of their indices, after `prepare`.
+fn machine(count: usize, seed: u64, prepare: impl Fn(&mut Cluster)) -> Cluster {
+    let mut cluster = Cluster::switched_off(1, count, seed);
+    cluster.network.delay = MS;
+    prepare(&mut cluster);
+    for at in 0..count {
+        cluster.start(at);
+        cluster.advance(MS);
+    }
+    cluster.settle()
+}
+
+/// Lets `nodes` make 200 writes. Returns the longest delay, and the copies of each on connections.
+fn write(cluster: &mut Cluster, nodes: &[usize]) -> (Duration, usize) {
+    cluster.follow();
+    cluster.schedule_writes(nodes, 200, 1);
+    cluster.advance(SECOND + 100 * MS);
+    assert_eq!(cluster.record.latencies.len(), 200 * (nodes.len() - 1));
+    (cluster.latency(100), (cluster.record.copies + 100) / 200)
+}
+
+#[test]
+fn a_write_reaches_any_number_of_siblings_in_one_hop_and_over_no_connection() {
+    for count in [2, 6, 40] {
+        let mut cluster = machine(count, 1, |_| {});
+        assert_eq!(write(&mut cluster, &Vec::from_iter(0..count)), (MS, 0));
+        assert!(cluster.connections.len() <= 4 * count, "{}", cluster.connections.len());
+    }
+}
+
+#[test]
+fn the_ring_outlives_its_gateways_and_a_frozen_one_delays_nobody() {
+    let mut cluster = machine(6, 1, |_| {});
+    let number = cluster.ring(5).expect("a ring").0;
+    cluster.exit(0);
+    assert_eq!(write(&mut cluster, &[1, 2, 3, 4, 5]), (MS, 0));
+    cluster.pause(1, 2 * SECOND);
+    assert_eq!(write(&mut cluster, &[2, 3, 4, 5]), (MS, 0));
+    cluster.nodes[0].place.is_preferred = true;
+    cluster.start(0);
+    cluster.advance(5 * SECOND);
+    assert!((0..6).all(|at| cluster.ring(at).is_some_and(|ring| ring.0 == number)));
+}
+
+#[test]
+fn nodes_without_shared_memory_get_each_push_once() {
+    let mut cluster = machine(6, 1, |it| {
+        (it.nodes[0].is_confined, it.nodes[3].place.shares_memory) = (true, false);
+    });
+    let rings = Vec::from_iter((0..6).filter(|at| cluster.ring(*at).is_some()));
+    let (longest, copies) = write(&mut cluster, &[0, 1, 2, 3, 4, 5]);
+    assert!(rings == [1, 2, 4, 5] && longest < 3 * MS && copies == 2, "{longest:?} {copies}");
+}
+
+#[test]
+fn an_overtaken_reader_catches_up_with_a_busy_writer_and_then_needs_no_rounds() {
+    for frozen in [0, 3] {
+        let mut cluster = machine(4, 1, |_| {});
+        cluster.pause(frozen, SECOND / 2);
+        cluster.schedule_writes(&[2], 10_000, 2);
+        for n in 0..400 {
+            cluster.write_flag(2, &(n % 10).to_string(), 10_000);
+            cluster.advance(MS);
+        }
+        cluster.advance(300 * MS);
+        let rounds = cluster.rounds();
+        cluster.follow();
+        cluster.advance(SECOND + 310 * MS);
+        assert!(cluster.latency(100) <= MS && cluster.rounds() < rounds + 10);
+        assert_eq!(cluster.problem(), None);
+    }
+}
+
+#[test]
+fn a_value_that_fits_into_no_push_arrives_at_once_by_rounds() {
+    let mut cluster = machine(40, 1, |_| {});
+    for writer in [0, 39] {
+        cluster.write_flag(writer, &writer.to_string(), 200_000);
+        cluster.perform_actions(writer);
+        cluster.advance(60 * MS);
+        assert_eq!(cluster.problem(), None);
+    }
+    assert_eq!(write(&mut cluster, &Vec::from_iter(0..40)), (MS, 0));
+}
+
+#[test]
+fn damaged_memory_loses_nothing_and_works_again() {
+    with_seeds(3, |seed| {
+        let mut cluster = machine(4, seed, |_| {});
+        let memory = cluster.ring(0).expect("a ring").1.clone();
+        cluster.follow();
+        cluster.schedule_writes(&[0, 1, 2, 3], 1_000, 1);
+        for _ in 0..100 {
+            cluster.advance(10 * MS);
+            let newest = 2 + memory[1].load(Ordering::Relaxed) as usize % (memory.len() - 2);
+            let at = [0, 1, (newest + cluster.rng.usize(..12)) % memory.len()];
+            memory[at[cluster.rng.usize(..3)]].store(cluster.rng.u64(..), Ordering::Relaxed);
+        }
+        assert!(cluster.run_until(3 * SECOND, has_converged), "{:?}", cluster.problem());
+        assert_eq!(cluster.record.accusations, []);
+        assert_eq!(write(&mut cluster, &[0, 1, 2, 3]), (MS, 0));
+    });
+}
