@@ -294,6 +294,12 @@ impl Host {
         self.outbox.is_relaying = is_relaying;
     }
 
+    /// Stops recording the changes that this host receives, because no peer would get them.
+    #[doc(hidden)]
+    pub const fn relay_nothing(&mut self) {
+        self.outbox.is_relaying = false;
+    }
+
     /// Lets the changes that this host receives be pushed on, unless they come from `peers`.
     #[doc(hidden)]
     pub fn relay_all_but(&mut self, peers: BTreeSet<u64>) {

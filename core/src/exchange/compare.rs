@@ -16,7 +16,7 @@ use crate::replica::view::View;
 use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};
 use crate::wire::bounds::{EVICTED, MAX_GENERATION};
-use crate::wire::digest::{Digest, DigestLine, Range};
+use crate::wire::digest::{Digest, DigestLine};
 use crate::wire::lines::{CatchUpLine, FragmentLine, Lines};
 use crate::wire::message::{Kind, Message};
 use crate::wire::short::ShortId;
@@ -126,7 +126,7 @@ impl<'a> Comparison<'a> {
             found: Comparison::default(),
         };
         if let Some(digest) = message.digest {
-            comparer.digest(digest, sample.part(view, &digest));
+            comparer.digest(digest, sample);
         } else if let Some(sketch) = message.sketch {
             let catch_ups = message.catch_up.into_iter().flatten().map(|line| line.short);
             let unfinished = catch_ups.chain(sample.unfinished(view));
@@ -233,10 +233,11 @@ impl<'a> Comparer<'a, '_> {
         });
     }
 
-    /// Compares every participant that the digest lists, and every local copy in `part`, a subrange
-    /// of the digest's range. If a copy in `part` is not listed, the peer does not have it.
-    fn digest(&mut self, digest: Digest<'_>, part: Range) {
+    /// Compares every participant that the digest lists, and every local copy in a part of the
+    /// digest's range. If a copy in that part is not listed, the peer does not have it.
+    fn digest(&mut self, digest: Digest<'_>, sample: Sample) {
         let (view, range) = (self.view, digest.range);
+        let (mut part, mut key_bytes) = (sample.part(view, &digest), 0);
         let distance = |short| range.distance(short);
         let mut lines = digest.lines().peekable();
         // The state of the peer's copy of this host's map. It counts as version 0 if the digest
@@ -250,11 +251,19 @@ impl<'a> Comparer<'a, '_> {
         while let Some(line) = lines.next_if(|line| distance(line.short) < distance(part.first)) {
             compare(line.short, view.held(line.short), Some(line));
         }
-        for (short, copy) in view.in_range(part) {
+        for (copies, (short, copy)) in view.in_range(part).enumerate() {
+            if sample.is_full(&digest, copies, key_bytes) {
+                part.last = short.wrapping_sub(1);
+                break;
+            }
             while let Some(line) = lines.next_if(|line| distance(line.short) < distance(short)) {
                 compare(line.short, None, Some(line));
             }
-            compare(short, Some(copy), lines.next_if(|line| line.short == short));
+            let line = lines.next_if(|line| line.short == short);
+            if let (Held::Key(SharedKey { key, bytes, withheld: None, .. }), None) = (copy, line) {
+                key_bytes += key.len() + bytes.len();
+            }
+            compare(short, Some(copy), line);
         }
         lines.for_each(|line| compare(line.short, view.held(line.short), Some(line)));
         // The wants can be out of order, because the range of a digest can wrap around.

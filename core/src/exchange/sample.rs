@@ -26,20 +26,28 @@ impl Sample {
         Sample { max_copies: (budget / MIN_PARTICIPANT_DELTA_LEN).max(1), seed, is_stream }
     }
 
+    /// Whether a comparison on a stream has found enough for one answer, after this many copies and
+    /// bytes of missing shared keys. The next message continues where it ends.
+    pub(super) fn is_full(&self, digest: &Digest<'_>, copies: usize, key_bytes: usize) -> bool {
+        self.is_stream
+            && (copies >= digest.len() + self.max_copies
+                || key_bytes / MIN_PARTICIPANT_DELTA_LEN > self.max_copies)
+    }
+
     /// Returns the subrange of the digest's range in which to compare every local copy.
     ///
-    /// The subrange has at most `max_copies` copies, plus one for each byte of the digest. A digest
+    /// For a datagram, it has at most `max_copies` copies, plus one for each byte of the digest. A
     /// line uses several bytes, so the whole range is compared unless the peer lacks most copies.
     pub(super) fn part(&self, view: &View, digest: &Digest<'_>) -> Range {
         let (range, max_copies) = (digest.range, digest.len() + self.max_copies);
-        if view.total() <= max_copies || view.in_range(range).nth(max_copies).is_none() {
+        if self.is_stream
+            || view.total() <= max_copies
+            || view.in_range(range).nth(max_copies).is_none()
+        {
             return range;
         }
-        // On a stream, the next message continues where the subrange ends. In a datagram, the
-        // subrange starts at a random copy, so that none is starved.
-        let random = self.random(view);
-        let is_random = !self.is_stream && range.contains(random);
-        let first = if is_random { random } else { range.first };
+        // The subrange starts at a random copy, so that none is starved.
+        let first = Some(self.random(view)).filter(|it| range.contains(*it)).unwrap_or(range.first);
         let end = view.in_range(Range { first, ..range }).nth(max_copies);
         Range { first, last: end.map_or(range.last, |(end, _)| end.wrapping_sub(1)) }
     }

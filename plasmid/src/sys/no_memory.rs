@@ -7,6 +7,10 @@ use mio::{Registry, Token};
 
 pub(crate) const IS_AVAILABLE: bool = false;
 
+pub(crate) fn is_temporary(_: &io::Error) -> bool {
+    false
+}
+
 #[derive(Debug)]
 pub(crate) enum Segment {}
 

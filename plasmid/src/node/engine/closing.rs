@@ -89,8 +89,10 @@ impl Engine {
         });
         // The first peer can be another new node, with which the writes would soon end.
         let is_one_enough = self.lifecycle.progress().is_joined && !is_unreceived;
+        let is_asking = self.links.values().any(|link| link.asking.is_busy() && !link.is_silent);
         Ok(Facts {
             is_answered,
+            is_parting: is_answered && is_asking && self.silent_member()?.is_none(),
             is_looking: !self.lifecycle.has_searched() && !is_one_enough,
             is_at_risk: is_unreceived || is_last_holder,
             is_unheard: is_awaited && !is_sent,

@@ -7,6 +7,7 @@
 //! |---|---|
 //! | was told a time by `leave` | that time |
 //! | has nothing to lose, and has sent its departure | [`GRACE`] |
+//! | ends together with all its peers, and still compares its state with one | [`GRACE`] |
 //! | may lose something | [`PATIENCE`], up to five times while a large state is in transit |
 
 use std::time::Duration;
@@ -27,6 +28,8 @@ const TRANSIT_BYTES: u64 = 64 << 10;
 pub(super) struct Facts {
     /// Whether enough peers have answered, or no live one is left.
     pub(super) is_answered: bool,
+    /// Whether no peer stays, but one that leaves is about to confirm, and to get its own receipt.
+    pub(super) is_parting: bool,
     /// Whether the node can still find a peer that should get its state.
     pub(super) is_looking: bool,
     /// Whether some shared write may end with this node.
@@ -73,6 +76,7 @@ impl HandOver {
             self.patience = (MAX_WAIT.min(patience + PATIENCE), facts.bytes);
         }
         self.started_at.saturating_add(match self.timeout {
+            timeout if facts.is_parting && !facts.is_looking => GRACE.min(timeout.unwrap_or(GRACE)),
             _ if facts.is_answered && !facts.is_looking => Duration::ZERO,
             Some(timeout) => timeout,
             None if facts.is_at_risk || facts.is_unheard => self.patience.0,

@@ -78,7 +78,7 @@ pub(super) struct Wishes {
     pub(super) group: Vec<ShortId>,
     /// The peers to call back once, which shows that their machines take calls.
     pub(super) unproven: Vec<ShortId>,
-    /// Whether the node has no relay, although several members rank above it.
+    /// Whether the node has no relay, although several members rank above it or are silent.
     pub(super) is_adrift: bool,
 }
 
@@ -314,7 +314,8 @@ impl Layout {
         Wishes {
             relays: candidates.chain(others).collect(),
             group: plan.mesh().filter(|it| plan.preference(*it).is_some()).collect(),
-            is_adrift: self.path.is_empty() && plan.relays.len() > 1,
+            is_adrift: self.path.is_empty()
+                && (plan.relays.len() > 1 || peers.values().any(|peer| peer.is_silent)),
             unproven: peers.keys().copied().filter(|peer| plan.can_prove(*peer)).collect(),
         }
     }

@@ -181,7 +181,10 @@ impl Engine {
         self.peers.set_layout(self.layout.wishes(&peers), &used, &self.roster);
         let last_stops =
             routes.above().into_iter().chain([RING]).filter(|peer| !routes.passes_on(*peer));
-        self.host.lock().write(|host| host.relay_all_but(last_stops.collect()))?;
+        self.host.lock().write(|host| match routes.peers() {
+            [] => host.relay_nothing(),
+            _ => host.relay_all_but(last_stops.collect()),
+        })?;
 
         let (routed, mut due) = (self.routed_links(), Vec::new());
         for (id, link) in &mut self.links {

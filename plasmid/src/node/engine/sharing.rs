@@ -39,6 +39,7 @@ impl Engine {
         self.place.shares_memory = false;
         self.roster.scan_now();
         self.set_ring(None);
+        self.actions.push_back(Action::Ring(RingStep::Leave));
     }
 
     fn set_ring(&mut self, ring: Option<RingLink>) {

@@ -9,7 +9,7 @@ use mio::{Registry, Token};
 use plasmid_core::Invitation;
 
 use crate::node::engine::io::{Event, RING_BYTES, RingStep};
-use crate::sys::memory::{Door, Segment};
+use crate::sys::memory::{Door, Segment, is_temporary};
 
 pub(super) const BELL: Token = Token(usize::MAX - 2);
 pub(super) const DOOR: Token = Token(usize::MAX - 3);
@@ -37,7 +37,7 @@ impl SharedMemory {
                 Ok(None)
             }
         };
-        result.unwrap_or_else(|error| Some(Event::RingFailed(error)))
+        result.unwrap_or_else(failure)
     }
 
     pub(super) fn wake_readers(&self) {
@@ -59,7 +59,7 @@ impl SharedMemory {
             }
         }
         let (segment, ring) = answer?;
-        Some(self.enter(segment, ring, poll).unwrap_or_else(Event::RingFailed))
+        self.enter(segment, ring, poll).map_or_else(failure, Some)
     }
 
     fn create(&mut self, poll: &Registry) -> io::Result<Event<'static>> {
@@ -79,9 +79,9 @@ impl SharedMemory {
         ring: u64,
         poll: &Registry,
     ) -> io::Result<Event<'static>> {
-        self.leave(poll);
         let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
         let memory = segment.enter(RING_BYTES, poll, BELL)?;
+        self.leave(poll);
         self.current = Some((segment, invitation));
         Ok(Event::RingMapped(Box::new(memory), invitation))
     }
@@ -101,6 +101,11 @@ impl SharedMemory {
             }
         }
     }
+}
+
+/// The engine repeats a step that has had no result.
+fn failure(error: io::Error) -> Option<Event<'static>> {
+    (!is_temporary(&error)).then_some(Event::RingFailed(error))
 }
 
 #[cfg(all(test, target_os = "linux"))]

@@ -34,7 +34,7 @@ fn a_write_reaches_any_number_of_siblings_in_one_hop_and_over_no_connection() {
     for count in [2, 6, 40] {
         let mut cluster = machine(count, 1, |_| {});
         assert_eq!(write(&mut cluster, &Vec::from_iter(0..count)), (MS, 0));
-        assert!(cluster.connections.len() <= 4 * count, "{}", cluster.connections.len());
+        assert!(cluster.connections.len() <= 5 * count, "{}", cluster.connections.len());
     }
 }
 

@@ -12,6 +12,7 @@ use mio::{Interest, Registry, Token};
 use nix::sys::resource::{Resource, getrlimit};
 use rustix::event::{EventfdFlags, eventfd};
 use rustix::fs::{MemfdFlags, SealFlags, fcntl_add_seals, ftruncate, memfd_create};
+use rustix::io::Errno;
 use rustix::net::{
     AddressFamily, RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, SendAncillaryBuffer,
     SendAncillaryMessage, SendFlags, SocketAddrUnix, SocketFlags, SocketType,
@@ -21,6 +22,11 @@ use super::fork::Registration;
 use super::mapping::Mapping;
 
 pub(crate) const IS_AVAILABLE: bool = true;
+
+/// Whether the process or the system lacks descriptors, which can pass.
+pub(crate) fn is_temporary(error: &io::Error) -> bool {
+    matches!(Errno::from_io_error(error), Some(Errno::MFILE | Errno::NFILE))
+}
 
 /// The space for the two descriptors of a [`Segment`] in a datagram.
 const CONTROL_BYTES: usize = rustix::cmsg_space!(ScmRights(2));
@@ -81,7 +87,11 @@ impl Door {
         let socket = rustix::net::socket_with(AddressFamily::UNIX, SocketType::DGRAM, flags, None)?;
         rustix::net::bind(&socket, &address(name)?)?;
         poll.register(&mut SourceFd(&socket.as_raw_fd()), token, Interest::READABLE)?;
-        Ok(Door { _closed_on_fork: Registration::new(&socket), socket })
+        let door = Door { _closed_on_fork: Registration::new(&socket), socket };
+        // A sandbox can refuse each of the calls.
+        door.send(name, [0; 2], None);
+        door.receive().ok_or_else(|| io::Error::other("sendmsg or recvmsg has failed"))?;
+        Ok(door)
     }
 
     /// Sends a datagram to another door. It is lost if that one is full or gone.

@@ -127,6 +127,13 @@ impl Doubts {
                 || !member.takes_part() && now < facts.roster.silent_since(member) + silence;
             let (is_covered, reported) = (facts.chain.covers(index), facts.reports.about(member));
             let mut doubt = before.remove(&member.tag);
+            // A node that hears nobody gives no answer, so such a card has been long on its way.
+            let is_outdated = |doubt: &&mut Doubt| {
+                member.card.liveness.hears.is_empty()
+                    && member.previous_life() == Some(doubt.life)
+                    && doubt.is_long_silence(now)
+            };
+            doubt.iter_mut().filter(is_outdated).for_each(|doubt| doubt.life = member.life);
             let answered = doubt.take_if(|doubt| doubt.life != member.life);
             found.refuted += u64::from(answered.is_some_and(|doubt| doubt.was_reported));
             let is_vouched = vouched.contains(&member.life);

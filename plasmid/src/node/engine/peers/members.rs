@@ -1,7 +1,7 @@
 //! Updates the address book from the roster, and takes in the needs for connections.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use plasmid_core::wire::ShortId;
@@ -27,8 +27,12 @@ impl Peers {
         let ports = self.book.local_ports.iter().filter(|_| !self.phase.is_settled());
         let searched: BTreeSet<_> = self.book.seeds.iter().chain(ports).collect();
         let up = roster.members().iter().filter(|member| member.is_up());
-        let addresses = up.flat_map(|member| &member.card.addresses);
-        let known = addresses.filter(|at| searched.contains(at)).copied().collect();
+        let siblings = up.clone().filter(|member| member.position.is_beside(roster.position()));
+        let ports = siblings.flat_map(|member| &member.card.addresses).map(SocketAddr::port);
+        let local = ports.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
+        let local = local.filter(|at| !self.book.seeds.contains(at));
+        let addresses = up.flat_map(|member| &member.card.addresses).copied().chain(local);
+        let known = addresses.filter(|at| searched.contains(at)).collect();
         if known != self.book.known {
             self.book.known = known;
             self.reconsider();
