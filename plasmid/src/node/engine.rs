@@ -377,8 +377,8 @@ impl Engine {
 
     /// Opens and closes connections, and starts rounds.
     fn take_steps(&mut self, now: Now) -> Result<(), Error> {
-        let changes = self.host.read(plasmid_core::Host::change_count)?;
-        while let Some(step) = self.peers.next_step(now.uptime, changes) {
+        let counts = self.host.read(|host| (host.change_count(), host.view().total()))?;
+        while let Some(step) = self.peers.next_step(now.uptime, counts) {
             match step {
                 Step::Connect(address) => self.connect(address, CONNECT_TIMEOUT, now),
                 Step::StartRound(id) => self.start_round(id, now),

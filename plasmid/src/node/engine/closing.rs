@@ -65,6 +65,11 @@ impl Engine {
             || self.host.read(plasmid_core::Host::others_alive)? == 0
             || self.silent_member()?.is_none();
         let facts = self.closing_facts(is_answered)?;
+        if facts.is_parting {
+            // The wait asks only the peers that stay.
+            self.links.keys().for_each(|id| self.peers.request_round(*id));
+            self.plan_at = self.plan_at.min(self.peers.next_at());
+        }
         let Some(hand_over) = self.lifecycle.hand_over() else { return Ok(Duration::MAX) };
         let deadline = hand_over.deadline(&facts, now.uptime);
         let is_saved = self.storage.has_file()
@@ -89,7 +94,8 @@ impl Engine {
         });
         // The first peer can be another new node, with which the writes would soon end.
         let is_one_enough = self.lifecycle.progress().is_joined && !is_unreceived;
-        let is_asking = self.links.values().any(|link| link.asking.is_busy() && !link.is_silent);
+        let mut peers = self.links.values().filter(|it| it.member().is_some() && !it.is_silent);
+        let is_asking = peers.any(|link| is_unreceived || link.asking.is_busy());
         Ok(Facts {
             is_answered,
             is_parting: is_answered && is_asking && self.silent_member()?.is_none(),

@@ -25,8 +25,10 @@ const BUCKET_CAPACITY: Duration = Duration::from_millis(500);
 /// differences apart.
 const FLOOD_CHANGES: u64 = 2_500;
 
-/// In a flood, this many periodic rounds in a row are replaced by pings.
-const MAX_PINGS: u32 = 9;
+/// In a flood, this many periodic rounds in a row are replaced by pings. A round can then
+/// take a line for each key, so each `KEYS_PER_PING` keys add one, up to the second number.
+const PINGS: (usize, usize) = (9, 59);
+const KEYS_PER_PING: usize = 1_000;
 
 /// Each periodic round lets this many later ones go to watched members, where they save a ping. The
 /// others must still reach every connection before it counts as idle.
@@ -42,7 +44,9 @@ pub(crate) struct Pacer {
     /// The host's count of changes: now, and at the last round or ping.
     changes: (u64, u64),
     /// The number of pings since the last round.
-    pings: u32,
+    pings: usize,
+    /// The number of the host's participants and shared keys.
+    keys: usize,
     /// The number of periodic rounds that can be lent.
     lendable: u32,
 }
@@ -54,6 +58,7 @@ impl Pacer {
             regular_at: Duration::ZERO,
             changes: (0, 0),
             pings: 0,
+            keys: 0,
             lendable: 0,
         }
     }
@@ -68,15 +73,15 @@ impl Pacer {
         self.regular_at <= now
     }
 
-    /// Records the host's current count of changes.
-    pub(crate) const fn set_change_count(&mut self, count: u64) {
-        self.changes.0 = count;
+    /// Records the host's current counts of changes and of keys.
+    pub(crate) const fn set_counts(&mut self, counts: (u64, usize)) {
+        (self.changes.0, self.keys) = counts;
     }
 
     /// Whether a ping can stand in for the round that is due.
     pub(crate) fn prefers_ping(&self) -> bool {
         let is_flood = self.changes.0 - self.changes.1 > FLOOD_CHANGES;
-        is_flood && self.pings < MAX_PINGS
+        is_flood && self.pings < PINGS.1.min(PINGS.0 + self.keys / KEYS_PER_PING)
     }
 
     /// Skips a periodic round in favour of one that starts now. Returns `false` if it cannot.

@@ -158,9 +158,9 @@ impl Peers {
     }
 
     /// Returns the next step that is due. Call this until it returns `None`, and then again at
-    /// [`next_at`](Peers::next_at) or after any event. `changes` is the host's count of changes.
-    pub(crate) fn next_step(&mut self, now: Duration, changes: u64) -> Option<Step> {
-        self.pacer.set_change_count(changes);
+    /// [`next_at`](Peers::next_at) or after any event. `counts` are the host's changes and keys.
+    pub(crate) fn next_step(&mut self, now: Duration, counts: (u64, usize)) -> Option<Step> {
+        self.pacer.set_counts(counts);
         let all = &self.connections;
         let unused = || all.iter().find(|(_, one)| one.last_round_at.is_none()).map(|(id, _)| *id);
         self.focus.update(|id| all.contains_key(&id), unused, self.phase.is_settled(), now);

@@ -92,7 +92,7 @@ fn a_node_with_nothing_to_hand_over_closes_at_once_beside_a_frozen_peer() {
 
 #[test]
 fn a_cluster_that_ends_gives_no_warning() {
-    with_seeds(30, |seed| {
+    with_seeds(60, |seed| {
         let mut cluster = Cluster::switched_off(2, 3, seed);
         (0..6).for_each(|at| cluster.start(at));
         let mut cluster = cluster.settle();
