@@ -2285,6 +2285,8 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  *   each zone once.
  * - `gateway` (flag, only for nodes): Prefer this node for passing changes on to other machines and
  *   zones. The agent does so by default. Default: off.
+ * - `shared_memory` (flag, only for nodes): On Linux, push to the other nodes of this machine
+ *   through shared memory. Default: on.
  * - `secrets` (list): The secrets of the cluster. The first one seals messages, and any of them
  *   opens one.
  * - `secrets_file` (path): A file with one secret on each line, of at most 64 KiB. These follow the

@@ -79,6 +79,8 @@
  *   zone once.
  * @property {boolean} [gateway] Prefer this node for passing changes on to other machines and
  *   zones. The agent does so by default. Default: `false`.
+ * @property {boolean} [sharedMemory] On Linux, push to the other nodes of this machine through
+ *   shared memory. Default: `true`.
  * @property {string} [dataDir] A directory that keeps the shared keys. All processes of a machine
  *   can use the same one.
  * @property {number} [failureTimeout] How long this node can be frozen or unreachable before the

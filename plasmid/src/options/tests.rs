@@ -44,7 +44,9 @@ fn every_option_changes_something_of_its_own() {
     let mut seen = Vec::new();
     for option in Settings::options().iter().filter(|option| option.name() != "secrets_file") {
         let text = match option.value_type() {
-            OptionType::Flag if option.host_default() == Some("on") => "off",
+            OptionType::Flag if option.host_default().or(option.node_default()) == Some("on") => {
+                "off"
+            }
             OptionType::Flag => "on",
             OptionType::Choice(words) => words[1],
             OptionType::Secrets => SECRET,

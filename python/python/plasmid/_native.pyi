@@ -82,6 +82,7 @@ class _Options(TypedDict, total=False):
 class _NodeOptions(TypedDict, total=False):
     zone: str | None
     gateway: bool | None
+    shared_memory: bool | None
     secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
     relaxed: bool
@@ -163,6 +164,8 @@ class Node(Generic[T]):
     - `zone`: The zone of this machine, such as `eu-west-1a`. A change enters each zone once.
     - `gateway`: Prefer this node for passing changes on to other machines and zones. The agent does
       so by default. Default: False.
+    - `shared_memory`: On Linux, push to the other nodes of this machine through shared memory.
+      Default: True.
     - `data_dir`: A directory that keeps the shared keys. All processes of a machine can use the
       same one.
     - `path`: A file that keeps the whole state of one process.

@@ -52,7 +52,13 @@ fn state_bytes_counts_the_memory_of_every_kind_of_copy() {
     for (name, messages) in messages::copies() {
         for state_bytes in BYTES {
             let limits = Limits { state_bytes, ..unlimited() };
-            check(name, fill(limits, &messages), state_bytes);
+            // Shared keys count as in all releases, which must agree on what fits. They take less.
+            let percent = match name {
+                "shared keys" => 37,
+                "shared keys with a time to live" => 70,
+                _ => 100,
+            };
+            check(name, fill(limits, &messages), state_bytes * percent / 100);
         }
     }
 }
@@ -72,14 +78,14 @@ fn fragment_bytes_counts_the_memory_of_unfinished_updates() {
 /// Deleted shared keys do not count towards the limits, because hosts must remember them. Their
 /// number is bounded instead: 65,536 without a TTL, and as many with one.
 #[test]
-fn a_deleted_shared_key_uses_250_bytes() {
+fn a_deleted_shared_key_uses_130_bytes() {
     let before = live();
     let mut host = host(b"me", Config::default());
     let messages = messages::deleted();
     for step in 0..700 {
         host.receive(&messages(step), 0).expect("a valid message");
     }
-    check("deleted keys", live() - before, 65_536 * 250);
+    check("deleted keys", live() - before, 65_536 * 130);
 }
 
 /// Calls `set` until the host's own map is full, and checks the heap usage against the limit.

@@ -56,9 +56,10 @@ fn only_the_listed_files_contain_unsafe_code() {
     let word = concat!("un", "safe");
     let marks = [format!("{word} {{"), format!("{word} fn"), format!("{word} impl")];
     check(&sources(), "this code must be safe", |file, line| {
-        // These files cross a foreign function interface, or implement an allocator.
+        // These files cross a foreign function interface, implement an allocator, or map memory.
         let allowed = [
             "ffi/",
+            "plasmid/src/sys/unix/mapping.rs",
             "python/src/exit.rs",
             "python/src/sys/",
             "tests/tests/fuzz/",

@@ -1,3 +1,5 @@
+//! Tests of the updates that a host ignores or skips.
+
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 

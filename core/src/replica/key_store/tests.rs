@@ -1,3 +1,5 @@
+//! Compares the store with a plain map.
+
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 

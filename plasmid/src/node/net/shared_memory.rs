@@ -108,5 +108,5 @@ fn failure(error: io::Error) -> Option<Event<'static>> {
     (!is_temporary(&error)).then_some(Event::RingFailed(error))
 }
 
-#[cfg(all(test, target_os = "linux"))]
+#[cfg(test)]
 mod tests;

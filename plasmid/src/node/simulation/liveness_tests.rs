@@ -14,6 +14,11 @@ fn fleets_keep_all_rules_about_the_states_of_members() {
 }
 
 #[test]
+fn a_deaf_or_isolated_member_with_a_long_timeout_keeps_the_rules() {
+    [2486, 3376, 3466].into_iter().for_each(|seed| search(draw_size(seed), seed));
+}
+
+#[test]
 fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));

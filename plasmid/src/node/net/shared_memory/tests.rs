@@ -1,3 +1,5 @@
+//! Tests of the hand-over, with two ends in one process.
+
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -5,6 +7,8 @@ use mio::{Events, Poll};
 
 use super::*;
 use crate::node::ring::Memory;
+use crate::skip::skip;
+use crate::sys::memory::IS_AVAILABLE;
 
 struct Process(SharedMemory, Poll);
 
@@ -41,6 +45,9 @@ fn mapped(event: Option<Event<'_>>) -> Option<(Memory, Invitation)> {
 
 #[test]
 fn siblings_share_the_words_and_the_bell_until_they_leave() {
+    if !IS_AVAILABLE {
+        return skip("this system shares no memory");
+    }
     let (mut owner, mut guest) = (Process::new(), Process::new());
     let (memory, invitation) = owner.step(RingStep::Create).expect("memory");
     let copy = guest.join(&mut owner, invitation).expect("the same memory");
@@ -57,6 +64,9 @@ fn siblings_share_the_words_and_the_bell_until_they_leave() {
 
 #[test]
 fn both_ends_need_the_numbers_of_the_invitation() {
+    if !IS_AVAILABLE {
+        return skip("this system shares no memory");
+    }
     let (mut owner, mut guest) = (Process::new(), Process::new());
     let Invitation { ring, door, password, .. } = owner.step(RingStep::Create).expect("memory").1;
     assert!(guest.join(&mut owner, Invitation::new(ring, door, !password)).is_none());
