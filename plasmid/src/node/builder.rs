@@ -265,6 +265,7 @@ impl NodeBuilder {
             purpose,
             place,
             own_addresses,
+            port,
             seeds,
             local_ports,
             former: path.as_deref().map(address_file::read).unwrap_or_default(),

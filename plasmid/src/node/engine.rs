@@ -74,6 +74,7 @@ use crate::node::engine::own_addresses::OwnAddresses;
 use crate::node::engine::own_card::OwnCard;
 use crate::node::engine::pace::Strain;
 use crate::node::engine::peers::focus::Focus;
+use crate::node::engine::peers::scan::Scan;
 use crate::node::engine::peers::{Peers, Step};
 use crate::node::engine::push_queue::PushQueue;
 use crate::node::engine::ring_link::RingLink;
@@ -99,6 +100,8 @@ pub(crate) struct Setup {
     pub(crate) purpose: Purpose,
     pub(crate) place: Place,
     pub(crate) own_addresses: OwnAddresses,
+    /// The port on which the node listens.
+    pub(crate) port: Option<u16>,
     pub(crate) seeds: Vec<Seed>,
     /// The loopback addresses at which other nodes on this machine may listen.
     pub(crate) local_ports: Vec<SocketAddr>,
@@ -200,8 +203,11 @@ impl Engine {
         host.tick_at(now.wall)?;
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         let mut peers = Peers::new(rng.fork());
-        peers.focus =
-            if purpose == Purpose::Member { Focus::of_member() } else { Focus::of_visitor() };
+        if purpose == Purpose::Member {
+            (peers.focus, peers.scan) = (Focus::of_member(), Scan::new(setup.port));
+        } else {
+            peers.focus = Focus::of_visitor();
+        }
         peers.book.local_ports = setup.local_ports.into();
         peers.book.add_former(setup.former);
         let mut lookups = Lookups::default();

@@ -4,7 +4,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use fastrand::Rng;
@@ -226,13 +226,20 @@ impl AddressBook {
     }
 
     /// Returns the local ports behind which there may be a node that has not answered.
-    pub(crate) fn pending_local_ports(&self) -> impl Iterator<Item = SocketAddr> {
+    pub(crate) fn pending_local_ports(
+        &self,
+        skips_loopback: bool,
+    ) -> impl Iterator<Item = SocketAddr> {
         let is_pending = |one: &Attempts| match one.outcome {
             _ if one.is_own => false,
             Some(Outcome::Silent) => one.failures < MAX_SILENT_ATTEMPTS,
             outcome => outcome.is_none(),
         };
-        let unknown = self.local_ports.iter().filter(|at| !self.known.contains(at));
+        let all = self
+            .local_ports
+            .iter()
+            .filter(move |at| !skips_loopback || at.ip() != Ipv4Addr::LOCALHOST);
+        let unknown = all.filter(|at| !self.known.contains(at));
         unknown.copied().filter(move |at| self.attempts(at).is_none_or(is_pending))
     }
 

@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::node::engine::hand_over::{Facts, HandOver};
 use crate::node::engine::io::{Action, Ending, Now};
 use crate::node::engine::own_card::ignore_nonfatal;
+use crate::node::engine::peers::scan::Scan;
 use crate::node::engine::{Engine, Purpose};
 use crate::wait::goal::{Goal, Quorum};
 use crate::wait::seen::{Answers, WaitSeen};
@@ -28,6 +29,9 @@ impl Engine {
             true => self.own_card.stop(&self.host),
             false => self.host.lock().write(|host| host.leave().map(drop).map_err(Error::from))?,
         })?;
+        // The sibling that scans for this node may end with it.
+        self.peers.scan = Scan::default();
+        self.peers.reconsider();
         self.lifecycle.begin_closing(HandOver::new(self.storage.request(), timeout));
         Ok(())
     }

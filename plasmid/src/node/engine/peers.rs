@@ -7,7 +7,7 @@ pub(crate) mod focus;
 mod members;
 mod needs;
 mod rounds;
-mod scan;
+pub(crate) mod scan;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
@@ -17,7 +17,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::Phase;
-use crate::node::engine::address_book::AddressBook;
+use crate::node::engine::address_book::{AddressBook, Standing};
 use crate::node::engine::attempts::Outcome;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::liveness::times::RECONNECT;
@@ -118,7 +118,7 @@ pub(crate) struct Peers {
     /// meanwhile, because it would bring the same state again.
     pub(super) download: Option<LinkId>,
     pub(super) focus: Focus,
-    scan: Scan,
+    pub(super) scan: Scan,
     pacer: Pacer,
     /// The time of the last complete round with a member.
     synced_at: Duration,
@@ -190,6 +190,13 @@ impl Peers {
             || !self.has_remote_seed
             || self.is_alone(now)
             || self.book.has_lost_seeds()
+    }
+
+    /// Whether another member scans loopback for this node, which is still searching.
+    pub(crate) fn is_scan_delegated(&self) -> bool {
+        let lower = self.connections.values().filter(|one| self.scan.relies_on(one.address));
+        let mut members = lower.filter_map(|one| self.book.member(one.peer.as_ref()?));
+        !self.phase.is_settled() && members.any(|member| member.standing == Standing::Up)
     }
 
     fn can_connect(&self) -> bool {
@@ -363,6 +370,9 @@ impl Peers {
     /// Whether no address is left to try now, and every attempt has succeeded or failed.
     pub(crate) fn is_discovery_done(&self) -> bool {
         let is_waiting = self.connections.values().any(|connection| connection.peer.is_none());
-        self.connect_at > Duration::ZERO && self.connecting.is_empty() && !is_waiting
+        self.connect_at > Duration::ZERO
+            && self.connecting.is_empty()
+            && !is_waiting
+            && !self.is_scan_delegated()
     }
 }

@@ -15,7 +15,7 @@ fn fleets_keep_all_rules_about_the_states_of_members() {
 
 #[test]
 fn a_deaf_or_isolated_member_with_a_long_timeout_keeps_the_rules() {
-    [2486, 3376, 3466].into_iter().for_each(|seed| search(draw_size(seed), seed));
+    [3376, 3466].into_iter().for_each(|seed| search(draw_size(seed), seed));
 }
 
 #[test]

@@ -38,3 +38,28 @@ fn nodes_that_start_together_on_a_slow_machine_calm_down_and_report_nobody() {
         check_calm(crowd(60, 500, false, seed), 20, 1_200);
     });
 }
+
+#[test]
+fn nodes_that_leave_the_scan_to_a_sibling_find_a_high_port_even_if_it_ends() {
+    for (millis, is_killed) in (0..30).flat_map(|millis| [(millis, false), (millis, true)]) {
+        let mut cluster = Cluster::switched_off(1, 60, 1);
+        cluster.network.delay = SECOND / 1_000;
+        cluster.nodes.iter_mut().for_each(|node| node.seeds.clear());
+        cluster.start(59);
+        cluster.set_flag(59, "sale");
+        cluster.advance(SECOND / 10);
+        (0..3).for_each(|at| cluster.start(at));
+        cluster.advance(Duration::from_millis(millis));
+        if is_killed {
+            cluster.exit(0)
+        } else {
+            cluster.stop(0)
+        }
+        let is_ready = |it: &Cluster, at| it.progress(at).is_settled;
+        for _ in 0..300 {
+            cluster.advance(SECOND / 1_000);
+            assert!((1..3).all(|at| !is_ready(&cluster, at) || cluster.has_flag(at, "sale")));
+        }
+        assert!((1..3).all(|at| is_ready(&cluster, at)), "{millis} ms, killed: {is_killed}");
+    }
+}

@@ -119,6 +119,7 @@ impl Node {
         let setup = Setup {
             own_addresses: OwnAddresses::new(listens_on, None),
             place: self.place.clone(),
+            port: self.port,
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),

@@ -45,7 +45,7 @@ impl Peers {
     /// node calls the members that it needs, and periodically a lost member and a seed.
     fn choose(&mut self, now: Duration) -> Option<SocketAddr> {
         let (is_alone, is_seeking) = (self.is_alone(now), self.is_seeking(now));
-        let is_scanning = !self.phase.is_settled();
+        let (is_scanning, is_delegated) = (!self.phase.is_settled(), self.is_scan_delegated());
         let max_scanning = if self.focus.applies(now) { 1 } else { MAX_SCANNING };
         let Peers { book, connections, connecting, needs, linked, .. } = self;
         let is_free = |at: &SocketAddr| {
@@ -74,7 +74,7 @@ impl Peers {
             calling.count() < max_scanning && self.scan.has_room(ages)
         };
         let is_first = is_scanning && max_scanning > 1 && can_scan();
-        let port = is_first.then(|| book.pending_local_ports().find(is_free)).flatten();
+        let port = is_first.then(|| book.pending_local_ports(is_delegated).find(is_free)).flatten();
         let seed = || book.seeds_to_try(is_seeking).find(|(seed, at)| *at <= now && is_free(seed));
         if let Some(address) = port.or_else(|| Some(seed()?.0)) {
             return Some(address);
@@ -84,8 +84,9 @@ impl Peers {
         } else {
             None
         };
-        let next =
-            next.or_else(|| is_scanning.then(|| book.pending_local_ports().find(is_free))?);
+        let next = next.or_else(|| {
+            is_scanning.then(|| book.pending_local_ports(is_delegated).find(is_free))?
+        });
         let next = next.filter(|at| !is_local(at) || can_scan());
         if next.is_some() || is_alone {
             return next;

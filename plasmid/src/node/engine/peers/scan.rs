@@ -2,7 +2,9 @@
 //!
 //! The first answer names the other nodes. Nodes that start together would otherwise all connect
 //! to each other. So the scan widens only over closed ports and over programs that stay silent.
+//! And a node leaves loopback to a member with a lower port, for whose search it waits anyway.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 /// The maximum number of ports at a time. Each takes a descriptor that the program may need.
@@ -12,12 +14,23 @@ pub(super) const MAX_SCANNING: usize = 8;
 pub(super) const SCAN_PATIENCE: Duration = Duration::from_millis(200);
 
 #[derive(Debug, Default)]
-pub(super) struct Scan {
+pub(crate) struct Scan {
+    /// The members with lower ports scan for this node. By default, nobody does.
+    port: u16,
     /// The calls that have failed since the last one that a program has accepted.
     failures: usize,
 }
 
 impl Scan {
+    pub(crate) fn new(own_port: Option<u16>) -> Self {
+        Scan { port: own_port.unwrap_or(u16::MAX), failures: 0 }
+    }
+
+    /// Whether a live member at this address scans loopback for this node.
+    pub(super) fn relies_on(&self, member: SocketAddr) -> bool {
+        member.ip() == Ipv4Addr::LOCALHOST && member.port() < self.port
+    }
+
     pub(super) const fn on_accepted(&mut self) {
         self.failures = 0;
     }
