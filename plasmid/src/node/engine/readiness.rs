@@ -100,6 +100,7 @@ impl Engine {
             is_rejected: lookup.is_none() && book.do_seeds_reject(),
             pending_seed: lookup.or_else(|| Some(book.pending_seed()?.to_string())),
             has_pending_port: book.pending_local_ports(peers.is_scan_delegated()).next().is_some(),
+            has_delegated_port: book.pending_local_ports(false).next().is_some(),
             has_remote_seed: peers.has_remote_seed,
             has_answer_of_seed: peers.has_remote_seed
                 || is_local && peers.linked.iter().any(|id| book.is_seed(id)),

@@ -8,7 +8,7 @@
 //! | has the state of a ready node, or of a seed that has ended its search | ready |
 //! | has tried all seeds, and has the state of a node that has ended its search | ready |
 //! | has waited for [`MAX_SEARCH`], and holds shared keys or has heard from another seed | ready |
-//! | has tried all seeds and ports, and so has every member that it knows | a founder |
+//! | has tried all seeds and ports, and every member that it knows has searched | a founder |
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -28,6 +28,8 @@ pub(super) struct Facts<'a> {
     /// A seed behind which there may be a node that this one does not know.
     pub(super) pending_seed: Option<String>,
     pub(super) has_pending_port: bool,
+    /// Whether the node leaves some ports to a sibling, which may end before it has tried them.
+    pub(super) has_delegated_port: bool,
     /// Whether every seed has closed the connection without an answer.
     pub(super) is_rejected: bool,
     /// Whether a node on another machine has answered at the address of a seed.
@@ -115,6 +117,9 @@ impl Search {
             **phase != Phase::Searched && ((facts.is_linked)(id) || !(facts.refuses)(id))
         };
         let Some((id, phase)) = self.phases.iter().find(is_open) else {
+            if facts.has_delegated_port {
+                return (Phase::Searched, "a sibling is still trying the local ports".to_owned());
+            }
             return (settled, String::new());
         };
         let reason = match phase {
