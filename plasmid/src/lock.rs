@@ -50,7 +50,10 @@ impl Lock {
 
     #[inline(never)]
     fn on_written(&self) {
-        if !self.event_loop().is_some_and(|event_loop| event_loop.push_writes()) {
+        // A push needs the lock again, and the caller must not wait for it.
+        if self.is_contended()
+            || !self.event_loop().is_some_and(|event_loop| event_loop.push_writes())
+        {
             self.writes.wake();
         }
     }

@@ -162,6 +162,7 @@ impl Layout {
         let is_whole = relay == self.routes.relay && self.routes.direct.is_subset(&routes.direct);
         rounds.extend(relay.filter(|_| !is_whole));
         rounds.extend(routes.peers.iter().filter(|peer| self.routes.reads_ring(**peer)));
+        rounds.extend(self.routes.peers.iter().filter(|peer| routes.reads_ring(**peer)));
         self.routes = routes;
         self.ring_step = self.find_ring_step(peers);
 

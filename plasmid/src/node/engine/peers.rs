@@ -17,7 +17,7 @@ use std::time::Duration;
 use fastrand::Rng;
 
 use crate::node::card::Phase;
-use crate::node::engine::address_book::{AddressBook, Standing};
+use crate::node::engine::address_book::AddressBook;
 use crate::node::engine::attempts::Outcome;
 use crate::node::engine::io::LinkId;
 use crate::node::engine::liveness::times::RECONNECT;
@@ -194,9 +194,9 @@ impl Peers {
 
     /// Whether another member scans loopback for this node, which is still searching.
     pub(crate) fn is_scan_delegated(&self) -> bool {
-        let lower = self.connections.values().filter(|one| self.scan.relies_on(one.address));
-        let mut members = lower.filter_map(|one| self.book.member(one.peer.as_ref()?));
-        !self.phase.is_settled() && members.any(|member| member.standing == Standing::Up)
+        let mut peers =
+            self.connections.values().filter_map(|it| Some((it.peer.as_ref()?, it.address)));
+        !self.phase.is_settled() && peers.any(|(id, address)| self.scan.relies_on(id, address))
     }
 
     fn can_connect(&self) -> bool {

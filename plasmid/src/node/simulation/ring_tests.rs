@@ -4,6 +4,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
+use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
 
 const MS: Duration = Duration::from_millis(1);
@@ -110,4 +111,20 @@ fn damaged_memory_loses_nothing_and_works_again() {
         assert_eq!(cluster.record.accusations, []);
         assert_eq!(write(&mut cluster, &[0, 1, 2, 3]), (MS, 0));
     });
+}
+
+#[test]
+fn a_backlog_on_a_connection_arrives_although_the_ring_replaces_that() {
+    let mut cluster = machine(3, 1, |_| {});
+    cluster.start(2);
+    let is_mapping = |it: &Cluster| {
+        it.queue.values().any(|(_, next)| matches!(next, Happening::In(_, Task::Mapped(_))))
+    };
+    assert!((0..1_000).any(|_| {
+        cluster.advance(MS / 2);
+        is_mapping(&cluster)
+    }));
+    (0..100).for_each(|key| cluster.write_flag(2, &key.to_string(), 10_000));
+    cluster.advance(100 * MS);
+    assert!((0..100).all(|key| cluster.has_flag(1, &key.to_string())));
 }

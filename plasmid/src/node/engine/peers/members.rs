@@ -25,12 +25,19 @@ impl Peers {
         self.set_contacts(roster, failed_at);
         // Without this, all nodes of a machine that start together would connect to each other.
         let ports = self.book.local_ports.iter().filter(|_| !self.phase.is_settled());
-        let searched: BTreeSet<_> = self.book.seeds.iter().chain(ports).collect();
+        let searched: BTreeSet<_> = self.book.seeds.iter().chain(ports.clone()).collect();
         let up = roster.members().iter().filter(|member| member.is_up());
-        let siblings = up.clone().filter(|member| member.position.is_beside(roster.position()));
-        let ports = siblings.flat_map(|member| &member.card.addresses).map(SocketAddr::port);
-        let local = ports.map(|port| SocketAddr::from((Ipv4Addr::LOCALHOST, port)));
-        let local = local.filter(|at| !self.book.seeds.contains(at));
+        // A node that does not own the loopback address of its port must try that for the others.
+        let is_plain = roster
+            .own()
+            .into_iter()
+            .flat_map(on_loopback)
+            .all(|at| !ports.clone().any(|port| *port == at));
+        let is_sibling =
+            |member: &&Member| is_plain && member.position.is_beside(roster.position());
+        let siblings = up.clone().filter(|_| !self.phase.is_settled()).filter(is_sibling);
+        self.scan.siblings = siblings.clone().map(|member| member.id.clone()).collect();
+        let local = siblings.flat_map(on_loopback).filter(|at| !self.book.seeds.contains(at));
         let addresses = up.flat_map(|member| &member.card.addresses).copied().chain(local);
         let known = addresses.filter(|at| searched.contains(at)).collect();
         if known != self.book.known {
@@ -92,6 +99,11 @@ impl Peers {
         }
         (self.needs.successors, self.needs.watched) = (successors, watched);
     }
+}
+
+/// The ports that a member publishes, on 127.0.0.1.
+fn on_loopback(member: &Member) -> impl Iterator<Item = SocketAddr> {
+    member.card.addresses.iter().map(|at| (Ipv4Addr::LOCALHOST, at.port()).into())
 }
 
 /// A starting member connects by itself. Connections to it would all send it the whole state,

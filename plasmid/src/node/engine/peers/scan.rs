@@ -4,6 +4,7 @@
 //! to each other. So the scan widens only over closed ports and over programs that stay silent.
 //! And a node leaves loopback to a member with a lower port, for whose search it waits anyway.
 
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
@@ -17,18 +18,20 @@ pub(super) const SCAN_PATIENCE: Duration = Duration::from_millis(200);
 pub(crate) struct Scan {
     /// The members with lower ports scan for this node. By default, nobody does.
     port: u16,
+    /// The ids of the live members that scan the same loopback interface.
+    pub(super) siblings: BTreeSet<Vec<u8>>,
     /// The calls that have failed since the last one that a program has accepted.
     failures: usize,
 }
 
 impl Scan {
     pub(crate) fn new(own_port: Option<u16>) -> Self {
-        Scan { port: own_port.unwrap_or(u16::MAX), failures: 0 }
+        Scan { port: own_port.unwrap_or(u16::MAX), ..Scan::default() }
     }
 
-    /// Whether a live member at this address scans loopback for this node.
-    pub(super) fn relies_on(&self, member: SocketAddr) -> bool {
-        member.ip() == Ipv4Addr::LOCALHOST && member.port() < self.port
+    /// Whether the member that has answered at this address scans loopback for this node.
+    pub(super) fn relies_on(&self, id: &[u8], at: SocketAddr) -> bool {
+        at.ip() == Ipv4Addr::LOCALHOST && at.port() < self.port && self.siblings.contains(id)
     }
 
     pub(super) const fn on_accepted(&mut self) {
