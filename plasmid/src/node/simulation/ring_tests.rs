@@ -117,14 +117,14 @@ fn damaged_memory_loses_nothing_and_works_again() {
 fn a_backlog_on_a_connection_arrives_although_the_ring_replaces_that() {
     let mut cluster = machine(3, 1, |_| {});
     cluster.start(2);
-    let is_mapping = |it: &Cluster| {
-        it.queue.values().any(|(_, next)| matches!(next, Happening::In(_, Task::Mapped(_))))
-    };
-    assert!((0..1_000).any(|_| {
+    // The memory comes after the rounds of the start.
+    let is_memory = |next: &Happening| matches!(next, Happening::In(_, Task::Mapped(_)));
+    for _ in 0..1_000 {
         cluster.advance(MS / 2);
-        is_mapping(&cluster)
-    }));
+        cluster.queue.retain(|_, (_, next)| !is_memory(next));
+    }
     (0..100).for_each(|key| cluster.write_flag(2, &key.to_string(), 10_000));
-    cluster.advance(100 * MS);
+    cluster.schedule_task(MS / 2, 2, Task::Mapped(cluster.ring(0).expect("a ring").clone()));
+    cluster.advance(60 * MS);
     assert!((0..100).all(|key| cluster.has_flag(1, &key.to_string())));
 }

@@ -90,6 +90,10 @@ impl Doubt {
         self.uncovered_at.is_some_and(|at| at + times::adoption(member, false) <= now)
     }
 
+    pub(super) const fn was_closed(&self) -> bool {
+        self.closed_at.is_some()
+    }
+
     /// Whether nobody has heard the member for longer than a watcher would wait.
     pub(super) fn is_long_silence(&self, now: Duration) -> bool {
         self.uncovered_at.is_some_and(|at| at.max(self.since) + times::MAX_PATIENCE <= now)

@@ -31,6 +31,14 @@ pub(super) struct Facts<'a> {
 }
 
 impl Facts<'_> {
+    /// Whether a member's card lists none but its siblings, of which this node is not one.
+    fn hears_only_its_machine(&self, member: &Member) -> bool {
+        let is_sibling = |it: &Member| it.position.is_beside(member.position);
+        let mut hears = member.card.liveness.hears.iter();
+        !member.position.is_beside(self.roster.position())
+            && hears.all(|tag| self.roster.get(*tag).is_some_and(is_sibling))
+    }
+
     /// The machines on which processes can have ended without a witness: those of the members whose
     /// connections were closed, and of the members that a killed process has watched.
     fn struck_machines(&self, now: Duration) -> BTreeSet<u128> {
@@ -127,9 +135,10 @@ impl Doubts {
                 || !member.takes_part() && now < facts.roster.silent_since(member) + silence;
             let (is_covered, reported) = (facts.chain.covers(index), facts.reports.about(member));
             let mut doubt = before.remove(&member.tag);
-            // A node that hears nobody gives no answer, so such a card has been long on its way.
+            // Small messages can bring a deaf machine a report, and then its answer, at any time.
             let is_outdated = |doubt: &&mut Doubt| {
-                member.card.liveness.hears.is_empty()
+                doubt.was_closed()
+                    && facts.hears_only_its_machine(member)
                     && member.previous_life() == Some(doubt.life)
                     && doubt.is_long_silence(now)
             };
