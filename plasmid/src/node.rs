@@ -70,6 +70,8 @@ pub struct Node {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// Whether seeds may be on other machines.
     allows_remote: bool,
+    /// The addresses at the start, for a child whose fork has found the host locked.
+    first_addresses: Vec<SocketAddr>,
 }
 
 /// A member of the cluster, as returned by [`Node::members`].
@@ -97,7 +99,8 @@ impl Node {
             // Read the card from the host, which does not block after a fork.
             let card =
                 self.host.read(|host| host.view().participant(host.id())?.card().map(Card::parse));
-            return card.ok().flatten().unwrap_or_default().addresses;
+            let addresses = card.map(|card| card.unwrap_or_default().addresses);
+            return addresses.unwrap_or_else(|_| self.first_addresses.clone());
         }
         self.mailbox.status(|status| status.addresses.clone())
     }

@@ -279,6 +279,7 @@ impl NodeBuilder {
         let news = Arc::new(host.own_news()?);
         let now = Now { uptime: Duration::ZERO, wall: wall_clock() };
         let engine = Engine::new(host.clone(), setup, now)?;
+        let first_addresses = engine.reported().addresses.clone();
         let mailbox = Arc::new(Mailbox::new(host.clone(), engine.reported().clone()));
         let notes = notes.into_iter().chain(warnings).map(Note::from).collect();
         for text in mailbox.publish(None, notes, now.wall) {
@@ -295,6 +296,6 @@ impl NodeBuilder {
         let parts = (host.clone(), mailbox.clone());
         let thread = spawn("plasmid", move || shared.run(background, &parts.0, &parts.1));
         let thread = Mutex::new(Some(thread.map_err(|_| Error::Threads)?));
-        Ok(Node { host, mailbox, thread, allows_remote })
+        Ok(Node { host, mailbox, thread, allows_remote, first_addresses })
     }
 }
