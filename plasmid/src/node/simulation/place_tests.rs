@@ -58,12 +58,8 @@ fn check_once(cluster: &mut Cluster, rate: u32, limit: Duration) {
     let (most, sent) = (cluster.latency(99), cluster.record.copies_of.values().max());
     let text = format!("{to_machines:.2} and {to_zones:.2} copies, {most:?}, {sent:?} from one");
     println!("{} nodes: {text}", cluster.nodes.len());
-    // A round repeats the changes that are on their way, and a large fleet has more such rounds.
-    let allowed = if cluster.nodes.len() < 1000 { 1.5 } else { 2.0 };
-    assert!(
-        to_machines < 1.2 && to_zones < allowed && most <= limit && sent <= Some(&64),
-        "{text}"
-    );
+    // A round repeats the changes that are on their way.
+    assert!(to_machines < 1.2 && to_zones < 1.5 && most <= limit && sent <= Some(&64), "{text}");
 }
 
 #[test]
