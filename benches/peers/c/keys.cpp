@@ -1,4 +1,4 @@
-// What a key costs on a node, through C. `keys own|shared|map COUNT` prints one line of JSON.
+// Measures the cost of a key through C. `keys own|shared|map COUNT` prints one line of JSON.
 // `map` is a hash map behind a shared_mutex, and has only the times of reads.
 #include <plasmid.h>
 #include <sys/wait.h>

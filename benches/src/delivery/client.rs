@@ -42,7 +42,7 @@ pub(super) struct Received {
     pub(super) samples: Vec<Sample>,
     /// Whether samples are dropped, so that they take no memory.
     pub(super) drops_samples: bool,
-    /// The time of the newest write of each writer, since samples are dropped.
+    /// The time of the newest write of each writer. The samples may lack it.
     pub(super) newest: BTreeMap<u64, u64>,
     /// The ids of the members that were reported as failed.
     pub(super) failed: BTreeSet<String>,

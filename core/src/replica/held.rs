@@ -1,4 +1,4 @@
-//! What a host holds under one short id. Digests, sketches, deltas and files list both kinds.
+//! A participant's map or a shared key. Digests, sketches, deltas and files list both kinds.
 
 use crate::replica::catch_up::Sendable;
 use crate::replica::copy::Replica;

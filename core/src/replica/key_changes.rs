@@ -11,7 +11,7 @@ use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::{OtherUsage, State};
 use crate::wire::short::ShortId;
 
-/// What one key adds to the totals. The default is that of an absent key.
+/// One key's share of the totals. The default is that of an absent key.
 #[derive(Clone, Copy, Default)]
 struct Share {
     cost: Cost,

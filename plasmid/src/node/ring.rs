@@ -119,7 +119,7 @@ impl Ring {
         values.zip(self.words_from(at)).for_each(|(value, word)| word.store(value, Relaxed));
     }
 
-    /// One lap of words, from a position on.
+    /// Returns each word of the records once, starting at the position `at`.
     fn words_from(&self, at: u64) -> impl Iterator<Item = &AtomicU64> {
         let (before, after) = self.memory[RECORDS..].split_at((at % self.capacity()) as usize);
         after.iter().chain(before)

@@ -259,7 +259,8 @@ impl Layout {
         offer.or_else(any).map(RingStep::Join).or(is_gateway.then_some(RingStep::Create))
     }
 
-    /// Rule 5. In a group, the next in line is the guard, unless nobody needs the relay.
+    /// Returns the relays that this node guards (rule 5). In a group, the next in line guards
+    /// the relay, unless no member needs that relay.
     fn find_guarded(&self, peers: &Peers<'_>) -> BTreeSet<ShortId> {
         let Routes { relay, direct, .. } = &self.routes;
         let plan = &self.plan;

@@ -1,4 +1,4 @@
-//! Creates the memory of a ring, asks a sibling for it, and hands it to those who ask.
+//! Creates the memory of a ring, asks a sibling for it, and hands it to siblings that ask.
 //!
 //! Any process of the machine can reach a door. Only members see [invitations](Invitation). So a
 //! request shows the invitation's password, and the answer shows the number of its ring.

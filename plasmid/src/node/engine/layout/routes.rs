@@ -6,7 +6,7 @@
 //! | a push of a client | all targets that are no direct peers of that client |
 //! | this node, or anywhere else | all targets: the relay, the direct peers and the clients |
 //!
-//! The ring stands for all peers that read it. It gets the changes from everywhere else.
+//! One push into the ring reaches all its readers. The ring gets changes from all other sources.
 //!
 //! A host passes on only what is new to it, so a cycle costs one copy and no more.
 
