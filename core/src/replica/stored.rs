@@ -33,7 +33,7 @@ pub(super) const LEDGER: u64 = 2;
 
 const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");
 
-/// The contents of a stored copy: a participant's map, or a shared key.
+/// The contents of a stored copy: a participant's map, a shared key, or a ledger.
 pub(crate) enum Stored<'a> {
     Map(Replica),
     Key(SharedKey<'a>),
