@@ -130,6 +130,7 @@ impl Engine {
         if arrivals.has_round_news {
             self.probe_above(now);
         }
+        self.probe_carrier(id, now);
         if self.links.get(&id).is_some_and(|link| link.rounds() > rounds) {
             self.retry_ring(now)?;
         }

@@ -20,7 +20,7 @@
 //!    | It has refused both this node and another one | 0.05 s, or six round trips |
 //!
 //! 4. It is alive again after a *trial*: a run of timely answers to pings. They come from the
-//!    member itself, or from the start of a chain that covers it while no card reports it.
+//!    member itself, or from a peer while a chain covers the member and no card reports it.
 //! 5. A new node takes over the doubts and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
 //!
@@ -273,10 +273,9 @@ impl Liveness {
         }
         self.contacts.update(roster, now);
         self.skip_last_updates(roster, now);
-        let watched = Vec::from_iter(self.watch.members());
+        let (watched, linked) = (&Vec::from_iter(self.watch.members()), node.linked);
         let (contacts, turn) = (&self.contacts, times::URGENT_TURNS.mul_f64(self.turn));
-        let facts =
-            verdicts::Facts { roster, contacts, reports: &reports, watched: &watched, turn };
+        let facts = verdicts::Facts { roster, contacts, reports: &reports, watched, linked, turn };
         self.verdicts.review(&facts, &mut self.orders.pings, now);
         let mut changed = self.set_states(roster);
 
@@ -285,7 +284,7 @@ impl Liveness {
         let facts = watch::Facts {
             roster,
             contacts: &self.contacts,
-            linked: node.linked,
+            linked,
             is_reported: &|tag| self.doubts.get(tag).is_some_and(|it| it.report.is_some()),
             turn: &|member| match reports.about(member) {
                 Some(Cause::Refused) => Duration::ZERO,
@@ -377,10 +376,10 @@ impl Liveness {
                 continue;
             };
             let heard_at = self.contacts.get(member.tag).heard_at;
+            let is_covered = chain.covers(index) && reports.about(member) < Some(Cause::Closed);
             match (is_believed, deadline <= now) {
                 _ if heard_at.is_some_and(|at| now < at + times::MAX_PATIENCE) => {}
-                (true, _) if chain.covers(index) && reports.about(member) < Some(Cause::Closed) => {
-                }
+                (true, _) | (false, false) if is_covered => {}
                 (true, true) => self.verdicts.add(member, None, now),
                 (true, false) => self.doubts.open(member, now).limit(deadline),
                 (false, false) => self.doubts.open(member, now).limit(deadline.max(soon)),

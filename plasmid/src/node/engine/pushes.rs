@@ -15,7 +15,7 @@ use crate::node::engine::link::Request;
 /// A guard pings its relay after this much silence.
 const GUARD_INTERVAL: Duration = Duration::from_millis(300);
 
-/// When a round brings what no push has, the peers that are quiet for this long get a ping.
+/// A carrier that is quiet for this long gets a ping when news come by another way.
 const QUIET: Duration = Duration::from_secs(2);
 
 /// The number of a ring's readers that one thread wakes in some tens of microseconds.
@@ -89,6 +89,13 @@ impl Engine {
     /// Looks for the reason why a round has brought what no push has.
     pub(super) fn probe_above(&mut self, now: Now) {
         self.layout.routes().above().into_iter().for_each(|it| _ = self.probe(it, QUIET, now));
+    }
+
+    /// Tests the carrier of a peer that has sent on `id`. The peer may have found the carrier dead.
+    pub(super) fn probe_carrier(&mut self, id: LinkId, now: Now) {
+        if let Some(peer) = self.links.get(&id).and_then(|link| link.push_peer) {
+            self.probe(peer, QUIET, now);
+        }
     }
 
     /// Takes in a peer's notice, and its request to relay.

@@ -19,6 +19,21 @@ fn a_deaf_or_isolated_member_with_a_long_timeout_keeps_the_rules() {
 }
 
 #[test]
+fn the_answers_of_a_sibling_do_not_revive_a_member_behind_a_lossy_network() {
+    search(draw_size(7348), 7348);
+}
+
+#[test]
+fn the_doubts_of_a_node_that_has_lost_its_chain_hasten_no_verdict() {
+    search(draw_size(9261), 9261);
+}
+
+#[test]
+fn both_ends_stop_pushing_on_a_connection_that_one_has_found_dead() {
+    search(draw_size(8260), 8260);
+}
+
+#[test]
 fn a_thousand_nodes_survive_the_search_too() {
     if is_deep(2) {
         with_seeds(1, |seed| search(1000, seed));

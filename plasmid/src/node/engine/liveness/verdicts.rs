@@ -1,6 +1,6 @@
 //! The failed members, and what this node's card says about them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use crate::node::card::Cause;
@@ -41,6 +41,8 @@ pub(super) struct Facts<'a> {
     pub(super) reports: &'a Reports,
     /// The members that this node watches.
     pub(super) watched: &'a [Tag],
+    /// The ids of the members with which this node has a connection.
+    pub(super) linked: &'a BTreeSet<Vec<u8>>,
     /// The time for which other nodes may write a line first.
     pub(super) turn: Duration,
 }
@@ -101,7 +103,7 @@ impl Verdicts {
 
     /// Drops the verdicts of the members that are back, and updates the lines about the others.
     pub(super) fn review(&mut self, facts: &Facts<'_>, pings: &mut Vec<Tag>, now: Duration) {
-        let Facts { roster, contacts, reports, watched, turn } = *facts;
+        let Facts { roster, contacts, reports, watched, linked, turn } = *facts;
         self.review_at = Duration::MAX;
         if self.all.is_empty() {
             return;
@@ -116,6 +118,12 @@ impl Verdicts {
         watched.iter().for_each(|tag| chain.extend(*tag, counts));
         let proof = |tag: &Tag, since| Some((contacts.get(*tag).heard_since(since)?, *tag));
         let first_link = watched.iter().filter_map(|tag| proof(tag, Duration::ZERO)).max();
+        // The answers of a sibling say nothing about the network.
+        let is_remote = |member: &Member| !member.position.is_beside(roster.position());
+        let peers = linked.iter().filter_map(|id| roster.index_of_id(id));
+        let peers = peers.filter(|at| chain.covers(*at)).map(|at| &roster.members()[at]);
+        let remote_link =
+            peers.filter(|it| is_remote(it)).filter_map(|it| proof(&it.tag, Duration::ZERO)).max();
         let vouched = chain.vouched();
         let has_earlier = roster.members().iter().any(|it| it.is_up() && it.is_earlier_node());
         let mut wake_at = |at: Duration| {
@@ -140,7 +148,8 @@ impl Verdicts {
                 && (verdict.is_listed || lines < WITNESSES && wake_at(verdict.list_at + turn));
             verdict.is_asked =
                 verdict.is_listed || verdict.report.or(reports.about(member)).is_some();
-            let path = first_link.filter(|_| is_covered && !verdict.is_asked).or(direct);
+            let link = remote_link.filter(|_| is_remote(member)).or(first_link);
+            let path = link.filter(|_| is_covered && !verdict.is_asked).or(direct);
             let Some((heard_at, peer)) = path else {
                 verdict.trial = None;
                 return true;
