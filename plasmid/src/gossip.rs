@@ -14,6 +14,9 @@ use crate::host::Host;
 /// applied before the lock is released.
 const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 
+/// Longer updates of one participant are applied in parts. Each takes about a millisecond.
+const MAX_PART_BYTES: usize = 256 << 10;
+
 /// The maximum number of participants for the fast path. Comparing this many takes microseconds.
 const FEW_PARTICIPANTS: usize = 64;
 
@@ -125,7 +128,8 @@ impl Host {
             lock.write(|host| {
                 let mut len = 0;
                 while len < SMALL_MESSAGE_BYTES
-                    && let Some(next) = updates.next()
+                    && let Some(next) = updates.peek_mut()
+                    && let Some(next) = next.split_first(MAX_PART_BYTES).or_else(|| updates.next())
                 {
                     host.apply_updates(&next, &mut applied);
                     len += next.entries.byte_len();

@@ -141,6 +141,15 @@ mod tests {
     }
 
     #[test]
+    fn a_host_with_many_keys_has_its_sketch_before_a_peer_asks() {
+        let mut state = state(Limits::default());
+        for key in 0..20_000_u32 {
+            write(&mut state, &key.to_be_bytes(), 5, Some(b"on"));
+        }
+        assert!(state.sketch(1).is_some());
+    }
+
+    #[test]
     fn the_tie_breaker_follows_the_value() {
         let mut state = state(Limits::default());
         for (time, value) in [(1, b"one"), (2, b"two"), (3, b"six")] {

@@ -94,7 +94,7 @@ impl Truncation {
     /// Returns where the delta of `message` was truncated, or `None` if it is complete.
     fn of(message: &Message<'_>) -> Option<Self> {
         let short = message.more?.from?;
-        let last = message.delta.and_then(|delta| delta.participants().last());
+        let last = message.delta.and_then(|delta| delta.last());
         let last = last.filter(|last| last.short(message.cluster) == short);
         Some(match last {
             Some(ParticipantDelta { generation, to, horizon, .. }) => {

@@ -23,6 +23,9 @@ use crate::wire::digest::Range;
 use crate::wire::entry::Entry;
 use crate::wire::short::ShortId;
 
+/// The number of copies that one page examines for a reader that the journal has left behind.
+const MAX_EXAMINED: usize = 1 << 14;
+
 /// A page of changes.
 #[derive(Clone, Debug)]
 pub struct Changes<'a> {
@@ -178,12 +181,13 @@ impl<'a> Page<'a, '_> {
                     self.add(short, state.held(short)?, |copy| Report::since(copy, before))
                 })
             }
-            Start::Stale(position) => {
-                let mut changed = self.rest().filter(|(_, held)| held.changed_at() > position);
-                changed.find_map(|(short, held)| {
-                    self.add(short, held, |copy| Report::all(copy, ParticipantEvent::Replace))
-                })
-            }
+            Start::Stale(position) => self.rest().enumerate().find_map(|(count, (short, held))| {
+                if count > MAX_EXAMINED.max(self.limit) {
+                    return Some(Progress::before(short));
+                }
+                let plan = |copy: &Replica| Report::all(copy, ParticipantEvent::Replace);
+                (held.changed_at() > position).then(|| self.add(short, held, plan))?
+            }),
             Start::Nothing => self.rest().find_map(|(short, held)| {
                 self.add(short, held, |copy| Report::all(copy, ParticipantEvent::Join))
             }),
@@ -286,10 +290,7 @@ impl<'a> Page<'a, '_> {
                 (report, report.after)
             }
             None if self.list.len() >= self.limit && short > 0 => {
-                // The next page starts with this participant.
-                let before =
-                    Progress { short: short - 1, version: u64::MAX, ..Progress::default() };
-                return Some(before);
+                return Some(Progress::before(short));
             }
             None => {
                 self.event(copy, report);
@@ -330,7 +331,7 @@ impl<'a> Page<'a, '_> {
             return None;
         }
         if self.list.len() >= self.limit && short > 0 {
-            return Some(Progress { short: short - 1, version: u64::MAX, ..Progress::default() });
+            return Some(Progress::before(short));
         }
         let (key, version) = (copy.key, copy.version);
         let shared = copy.write()?;

@@ -41,6 +41,13 @@ pub(crate) struct Progress {
     pub(crate) is_whole: bool,
 }
 
+impl Progress {
+    /// Makes the next page start with `short`, which is not 0.
+    pub(crate) fn before(short: ShortId) -> Self {
+        Progress { short: short - 1, version: u64::MAX, ..Progress::default() }
+    }
+}
+
 /// A reader's position in the change feed. The feed is read in *passes*. Each pass visits the
 /// changed copies in short id order, and can span several pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -39,6 +39,13 @@ impl Blocks {
         self.all[block as usize].bytes.as_ref().map_or(&[], |bytes| &bytes[offset.into()..])
     }
 
+    /// Brings the first three cache lines of each record into the cache. The processor waits for
+    /// many independent reads at once.
+    pub(super) fn load(&self, records: impl Iterator<Item = Address>) {
+        let bytes = records.flat_map(|it| [0, 64, 128].map(|offset| self.at(it).get(offset)));
+        core::hint::black_box(bytes.flatten().fold(0, |all, byte| all | byte));
+    }
+
     pub(super) fn at_mut(&mut self, (block, offset): Address) -> &mut [u8] {
         &mut Arc::make_mut(self.all[block as usize].bytes.get_or_insert_default())[offset.into()..]
     }

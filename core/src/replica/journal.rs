@@ -222,7 +222,8 @@ impl Journal {
         &self,
         position: u64,
     ) -> Option<impl Iterator<Item = &Forgotten>> {
-        let since = self.forgotten.iter().filter(move |(at, _)| *at > position);
+        let since =
+            self.forgotten.range(self.forgotten.partition_point(|(at, _)| *at <= position)..);
         (position >= self.forgotten_before.max(self.forgotten_shared))
             .then(|| since.map(|(_, forgotten)| forgotten))
     }

@@ -11,6 +11,9 @@ use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::{OtherUsage, State};
 use crate::wire::short::ShortId;
 
+/// With more keys, building the sketch for the first peer would block the host's readers for long.
+const MAX_UNSKETCHED: usize = 1 << 14;
+
 /// One key's share of the totals. The default is that of an absent key.
 #[derive(Clone, Copy, Default)]
 struct Share {
@@ -53,6 +56,9 @@ impl State {
             self.change_partial_key(short, |partial, _, _| *partial = None);
         }
         self.account(short, before, Share::of(new));
+        if self.shared.len() == MAX_UNSKETCHED {
+            self.track_full_sketch();
+        }
     }
 
     /// Sets whether a key is withheld. With `is_reported`, the change feed shows the key again.

@@ -11,6 +11,9 @@ use crate::wire::short::{ShortId, shared_short_id};
 /// The length of a record without its key and its entry.
 const HEAD_LEN: usize = 6;
 
+/// The number of records that a scan loads together. Their order in memory is that of the writes.
+const LOAD_AHEAD: usize = 32;
+
 const WITHHELD: [Option<Withheld>; 4] =
     [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
 
@@ -50,7 +53,16 @@ impl KeyStore {
         first: ShortId,
         last: ShortId,
     ) -> impl Iterator<Item = (ShortId, SharedKey<'_>)> {
-        self.rows.range(first, last).map(|(short, row)| (short, row.read(&self.blocks)))
+        let (mut rows, mut loaded) = (self.rows.range(first, last), 0);
+        core::iter::from_fn(move || {
+            let (short, row) = rows.next()?;
+            loaded = usize::checked_sub(loaded, 1).unwrap_or_else(|| {
+                let ahead = rows.ahead().iter().take(LOAD_AHEAD);
+                self.blocks.load(ahead.clone().map(|(_, row)| row.address()));
+                ahead.len()
+            });
+            Some((short, row.read(&self.blocks)))
+        })
     }
 
     /// Stores a key. `note` gets the one that it replaces, and returns the new `changed_at`.

@@ -201,6 +201,13 @@ pub(crate) struct Rows<'a, T> {
     last: ShortId,
 }
 
+impl<'a, T> Rows<'a, T> {
+    /// The rows that follow in the current chunk. They can lie beyond the range.
+    pub(crate) fn ahead(&self) -> &'a [Row<T>] {
+        self.rows.as_slice()
+    }
+}
+
 impl<'a, T> Iterator for Rows<'a, T> {
     type Item = (ShortId, &'a T);
 

@@ -151,6 +151,17 @@ impl<'a> ParticipantDelta<'a> {
         Ok(())
     }
 
+    /// Takes off the first entries, with about `len` bytes. The two parts are like the deltas of
+    /// two successive messages. Returns `None` if no entry would be left.
+    #[doc(hidden)]
+    #[inline]
+    pub fn split_first(&mut self, len: usize) -> Option<Self> {
+        let (entries, to) = self.entries.split_first(len)?;
+        let first = ParticipantDelta { entries, to, fragment: None, ..*self };
+        (self.from, self.keep) = (to, None);
+        Some(first)
+    }
+
     /// The short id of the participant, or of the shared key.
     pub(crate) fn short(&self, cluster: u64) -> ShortId {
         if self.is_shared { shared_short_id(cluster, self.id) } else { short_id(cluster, self.id) }
@@ -252,20 +263,26 @@ impl Trailer<'_> {
 #[derive(Clone, Copy, Debug)]
 pub struct Delta<'a> {
     participants: Reader<'a>,
+    /// The last of them.
+    last: Reader<'a>,
 }
 
 impl<'a> Delta<'a> {
     pub(crate) fn decode(body: &'a [u8]) -> Result<Self, Error> {
-        let delta = Delta { participants: Reader::new(body) };
-        let mut reader = delta.participants;
+        let mut reader = Reader::new(body);
         loop {
+            let last = reader;
             let (updates, parts) = ParticipantDelta::read_fields(&mut reader)?;
             updates.check_numbers(parts)?;
             updates.check_entries()?;
             if reader.is_empty() {
-                return Ok(delta);
+                return Ok(Delta { participants: Reader::new(body), last });
             }
         }
+    }
+
+    pub(crate) fn last(&self) -> Option<ParticipantDelta<'a>> {
+        ParticipantDeltas { reader: self.last }.next()
     }
 
     /// Appends the encoded delta to `out`.

@@ -69,6 +69,22 @@ impl<'a> Entries<'a> {
         self
     }
 
+    /// Takes off the entries that start in the first `len` bytes, unless those are all. Returns
+    /// them and their last version.
+    #[inline]
+    pub(super) fn split_first(&mut self, len: usize) -> Option<(Self, u64)> {
+        let (all, most) = (self.bytes(), self.byte_len().checked_sub(len)?);
+        let mut rest = *self;
+        let last = loop {
+            let entry = rest.next().filter(|_| rest.byte_len() > 0)?;
+            if rest.byte_len() <= most {
+                break entry.version;
+            }
+        };
+        *self = rest;
+        Some((Entries::new(&all[..all.len() - rest.byte_len()]), last))
+    }
+
     #[inline(never)]
     fn next_long(&mut self) -> Option<Entry<'a>> {
         Entry::read(&mut self.reader).ok()

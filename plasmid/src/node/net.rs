@@ -29,6 +29,7 @@ use crate::node::net::close_on_fork::CloseOnFork;
 use crate::node::net::shared_memory::{BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
+use crate::sys::memory::Segment;
 use crate::sys::net::REFUSES_SLOWLY;
 use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets};
 use crate::sys::{Causes, wall_clock};
@@ -66,6 +67,9 @@ pub(crate) struct Driver {
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
     memory: SharedMemory,
+    /// The ring whose readers have yet to be woken. A woken reader often takes over the processor,
+    /// so that happens when the driver is unlocked.
+    bell: Option<Arc<Segment>>,
     workers: Workers,
     /// Set when the engine has finished.
     ending: Option<Ending>,
@@ -112,6 +116,7 @@ impl Driver {
             started: Instant::now(),
             sockets: BTreeMap::new(),
             memory: SharedMemory::default(),
+            bell: None,
             workers,
             ending: None,
             has_backlog: false,
@@ -164,6 +169,7 @@ impl Driver {
 
     /// Closes all sockets, and returns the threads that still run.
     fn into_workers(self) -> Workers {
+        self.bell.iter().for_each(|bell| bell.wake_readers());
         self.workers
     }
 
@@ -224,7 +230,7 @@ impl Driver {
                 Err(_) => Some(Event::Closed(id)),
             },
             Action::WakeReaders => {
-                self.memory.wake_readers();
+                self.bell = self.memory.bell();
                 None
             }
             Action::Ring(step) => self.memory.perform(step, self.poll.registry()),

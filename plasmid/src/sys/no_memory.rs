@@ -23,7 +23,7 @@ impl Segment {
         match *self {}
     }
 
-    pub(crate) fn leave(self, _: &Registry) {}
+    pub(crate) fn leave(&self, _: &Registry) {}
 
     pub(crate) fn wake_readers(&self) {}
 }

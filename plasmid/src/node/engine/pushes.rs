@@ -22,12 +22,15 @@ const QUIET: Duration = Duration::from_secs(2);
 const FEW_READERS: usize = 20;
 
 impl Engine {
-    /// Whether a write needs only one push, which wakes few processes, and no wait depends on it.
+    /// Whether a write needs only one push, and no wait depends on it.
     pub(crate) fn is_push_quick(&self) -> bool {
-        self.layout.routes().peers() == [RING]
-            && self.layout.siblings() <= FEW_READERS
+        self.layout.routes().peers().len() == 1
             && self.lifecycle.is_running()
             && !self.host.waiters().is_any()
+    }
+
+    pub(crate) const fn has_few_readers(&self) -> bool {
+        self.layout.siblings() <= FEW_READERS
     }
 
     /// Like [`next_action`](Engine::next_action), but starts no other work that is due.

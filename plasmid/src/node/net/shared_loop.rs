@@ -98,7 +98,7 @@ impl SharedLoop {
                 return Ok(ending);
             }
             let timeout = state.wakes_at.saturating_duration_since(Instant::now());
-            drop(state);
+            unlock(state);
             causes = background.wait(timeout).unwrap_or_else(|error| {
                 // Any error except an interruption by a signal is a bug. Do not spin on it.
                 if error.kind() != ErrorKind::Interrupted {
@@ -121,8 +121,9 @@ impl SharedLoop {
         let mut state = self.state();
         let next = state.run(|driver| driver.turn(Causes { flag: false, sockets: true }));
         // The background thread must learn of an earlier deadline, and report an error.
-        if next.as_ref().map_or(true, |due_at| *due_at < state.wakes_at) {
-            drop(state);
+        let has_news = next.as_ref().map_or(true, |due_at| *due_at < state.wakes_at);
+        unlock(state);
+        if has_news {
             self.news.wake();
         }
         next.is_ok()
@@ -146,6 +147,13 @@ impl SharedLoop {
         }
         Outcome::Other
     }
+}
+
+/// Ends a turn, and wakes the readers of its pushes.
+fn unlock(mut state: MutexGuard<'_, State>) {
+    let bell = state.driver.as_mut().ok().and_then(|driver| driver.bell.take());
+    drop(state);
+    bell.iter().for_each(|bell| bell.wake_readers());
 }
 
 /// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
@@ -191,7 +199,13 @@ impl EventLoop for SharedLoop {
         }
         let next = state.run(Driver::push_writes);
         state.pushed_at = Instant::now();
-        next.is_ok_and(|due_at| state.wakes_at <= due_at)
+        // Readers that are awake see the push already. The background thread wakes a crowd.
+        if state.driver.as_ref().is_ok_and(|it| it.bell.is_some() && !it.engine.has_few_readers()) {
+            return false;
+        }
+        let is_done = next.is_ok_and(|due_at| state.wakes_at <= due_at);
+        unlock(state);
+        is_done
     }
 }
 

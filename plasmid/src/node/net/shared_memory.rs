@@ -4,6 +4,7 @@
 //! request shows the invitation's password, and the answer shows the number of its ring.
 
 use std::io;
+use std::sync::Arc;
 
 use mio::{Registry, Token};
 use plasmid_core::Invitation;
@@ -22,7 +23,7 @@ pub(super) struct SharedMemory {
     /// This node's door, and its name.
     door: Option<(Door, u64)>,
     /// The memory in use, and this node's invitation to it.
-    current: Option<(Segment, Invitation)>,
+    current: Option<(Arc<Segment>, Invitation)>,
     /// The ring for which this node has asked.
     wanted: Option<u64>,
 }
@@ -40,8 +41,8 @@ impl SharedMemory {
         result.unwrap_or_else(failure)
     }
 
-    pub(super) fn wake_readers(&self) {
-        self.current.iter().for_each(|(segment, _)| segment.wake_readers());
+    pub(super) fn bell(&self) -> Option<Arc<Segment>> {
+        self.current.as_ref().map(|(segment, _)| segment.clone())
     }
 
     /// Answers the requests at the door. Returns an event if the wanted memory has come.
@@ -82,7 +83,7 @@ impl SharedMemory {
         let invitation = Invitation::new(ring, self.door(poll)?.1, getrandom::u64()?);
         let memory = segment.enter(RING_BYTES, poll, BELL)?;
         self.leave(poll);
-        self.current = Some((segment, invitation));
+        self.current = Some((Arc::new(segment), invitation));
         Ok(Event::RingMapped(Box::new(memory), invitation))
     }
 

@@ -178,6 +178,34 @@ fn pings_replace_most_rounds_in_a_flood_and_keep_the_connections_open() {
 }
 
 #[test]
+fn the_traffic_of_a_flood_does_not_grow_with_the_keys_that_it_leaves_alone() {
+    let bytes = |idle_keys: u32, rate: u32| {
+        let mut cluster = new_cluster(2, |it| it.network.delay = 15 * HOP);
+        let shared = cluster.host(0).expect("a running node").shared();
+        (0..idle_keys).for_each(|key| _ = shared.set(format!("idle/{key}"), "").expect("space"));
+        cluster.perform_actions(0);
+        cluster.advance(10 * SECOND);
+        let sent =
+            |it: &Cluster| (0..2).map(|at| it.mailbox(at).stats().network.bytes_out).sum::<u64>();
+        let before = sent(&cluster);
+        for step in 0..4_000 {
+            let shared = cluster.host(step as usize % 2).expect("a running node").shared();
+            for write in step * rate / 100..(step + 1) * rate / 100 {
+                shared.set((write % 2_000).to_le_bytes(), "on").expect("an open host");
+            }
+            cluster.perform_actions(step as usize % 2);
+            cluster.advance(10 * HOP);
+        }
+        sent(&cluster) - before
+    };
+    for rate in [200, 2_000, 10_000] {
+        let (few, many) = (bytes(0, rate), bytes(20_000, rate));
+        // A digest of the idle keys has 400 KB.
+        assert!(many < few + 200_000, "{few} and {many} bytes at {rate} writes a second");
+    }
+}
+
+#[test]
 fn a_frozen_node_is_noticed_in_a_flood() {
     let mut cluster = new_cluster(4, |_| {});
     flood(&mut cluster, 2);

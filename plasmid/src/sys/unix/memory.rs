@@ -64,7 +64,7 @@ impl Segment {
     }
 
     /// Closing alone would leave the bell in the poll, because other processes keep it open.
-    pub(crate) fn leave(self, poll: &Registry) {
+    pub(crate) fn leave(&self, poll: &Registry) {
         let _ = poll.deregister(&mut SourceFd(&self.bell.as_raw_fd()));
     }
 

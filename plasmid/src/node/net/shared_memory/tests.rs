@@ -54,11 +54,11 @@ fn siblings_share_the_words_and_the_bell_until_they_leave() {
     memory[RING_BYTES / 8 - 1].store(7, Relaxed);
     assert_eq!(copy[RING_BYTES / 8 - 1].load(Relaxed), 7);
     for _ in 0..2 {
-        owner.0.wake_readers();
+        owner.0.bell().expect("a ring").wake_readers();
         assert!(guest.hears_bell() && !guest.hears_bell());
     }
     guest.step(RingStep::Leave);
-    owner.0.wake_readers();
+    owner.0.bell().expect("a ring").wake_readers();
     assert!(!guest.hears_bell());
 }
 
