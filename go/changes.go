@@ -84,9 +84,16 @@ func (h *Host) follow(ctx context.Context, filter Filter, yield func(Change, err
 		return err
 	}
 	defer feed.free()
+	return readAll(ctx, h.watcher, feed.next, yield)
+}
+
+// readAll yields the items of next, and waits for news when there is none. It ends with the host.
+func readAll[T any](
+	ctx context.Context, w *watcher, next func() (T, bool, error), yield func(T, error) bool,
+) error {
 	for {
-		isLast := h.watcher.isStopped()
-		news, err := h.watcher.next()
+		isLast := w.isStopped()
+		news, err := w.next()
 		if err != nil {
 			return err
 		}
@@ -94,12 +101,12 @@ func (h *Host) follow(ctx context.Context, filter Filter, yield func(Change, err
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			change, ok, err := feed.next()
+			item, ok, err := next()
 			if err != nil {
 				return err
 			} else if !ok {
 				break
-			} else if !yield(change, nil) {
+			} else if !yield(item, nil) {
 				return nil
 			}
 		}

@@ -331,6 +331,43 @@ plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
                                            char *out,
                                            size_t out_cap,
                                            size_t *out_len);
+typedef struct plasmid_live plasmid_live;
+typedef struct plasmid_diffs plasmid_diffs;
+typedef struct plasmid_items plasmid_items;
+typedef struct {
+  plasmid_slice member;
+  plasmid_slice key;
+  plasmid_slice value;
+  plasmid_slice old_value;
+} plasmid_item;
+plasmid_status plasmid_host_live(const plasmid_host *host,
+                                 const char *prefix,
+                                 size_t prefix_len,
+                                 plasmid_live **live);
+plasmid_status plasmid_shared_live(const plasmid_host *host,
+                                   const char *prefix,
+                                   size_t prefix_len,
+                                   plasmid_live **live);
+plasmid_status plasmid_live_entries(const plasmid_live *live, plasmid_items **items);
+plasmid_status plasmid_live_owner(const plasmid_live *live,
+                                  const char *key,
+                                  size_t key_len,
+                                  char *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+plasmid_status plasmid_live_owners(const plasmid_live *live,
+                                   const char *key,
+                                   size_t key_len,
+                                   size_t count,
+                                   plasmid_items **items);
+plasmid_status plasmid_live_diffs(const plasmid_live *live, plasmid_diffs **diffs);
+plasmid_status plasmid_diffs_next(plasmid_diffs *diffs,
+                                  uint64_t timeout_ms,
+                                  plasmid_items **items);
+plasmid_status plasmid_items_next(plasmid_items *items, plasmid_item *item);
+void plasmid_items_free(plasmid_items *items);
+void plasmid_diffs_free(plasmid_diffs *diffs);
+void plasmid_live_free(plasmid_live *live);
 enum { PLASMID_MAX_ID_BYTES = 128 };
 typedef struct plasmid_participants plasmid_participants;
 enum { PLASMID_PARTICIPANT_ANY = 0 };

@@ -1028,8 +1028,8 @@ PLASMID_API void plasmid_members_free(plasmid_members *members);
  *   which it was created have the text. `plasmid_perror` prints it.
  *
  * Threads and signals
- * - Any thread can call any function. Nodes, hosts and configs can be used concurrently. Readers
- *   see each update or batch atomically.
+ * - Any thread can call any function. Nodes, hosts, views and configs can be used concurrently.
+ *   Readers see each update or batch atomically.
  * - Only one thread at a time can use a stream, exchange, batch, receipt or iterator. A concurrent
  *   call returns `PLASMID_BUSY`.
  * - Do not free a handle while another thread is using it.
@@ -1537,6 +1537,114 @@ plasmid_status plasmid_shared_last_refusal(const plasmid_host *host,
                                            void *out,
                                            size_t out_cap,
                                            size_t *out_len);
+
+/*
+ * ---- Live views ---------------------------------------------------------------------------------
+ */
+
+/**
+ * A live view: the current keys with a prefix. Each call sees the host at one moment, so a batch
+ * appears at once. A view is thread-safe, and can outlive its host.
+ */
+typedef struct plasmid_live plasmid_live;
+
+/** A reader of the differences of a view, for one thread at a time. It can outlive the view. */
+typedef struct plasmid_diffs plasmid_diffs;
+
+/** An iterator over the entries, the owners or one difference of a view. */
+typedef struct plasmid_items plasmid_items;
+
+/** One key of a view. The slices stay valid until their iterator is freed. */
+typedef struct {
+  /** The id of the member. It is empty for a shared key. */
+  plasmid_slice member;
+  /** The key, with its prefix. */
+  plasmid_slice key;
+  /** The value. It is absent if a difference removes the key. */
+  plasmid_slice value;
+  /** The earlier value if a difference changes or removes the key. Otherwise it is absent. */
+  plasmid_slice old_value;
+} plasmid_item;
+
+/**
+ * Create a view of the own keys with a prefix, of all members that are alive. Free `*live` with
+ * `plasmid_live_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_host_live(const plasmid_host *host,
+                                 const void *prefix,
+                                 size_t prefix_len,
+                                 plasmid_live **live);
+
+/** Create a view of the shared keys with a prefix. Free `*live` with `plasmid_live_free`. */
+PLASMID_API
+plasmid_status plasmid_shared_live(const plasmid_host *host,
+                                   const void *prefix,
+                                   size_t prefix_len,
+                                   plasmid_live **live);
+
+/** List the view, sorted by member and then by key. Free `*items` with `plasmid_items_free`. */
+PLASMID_API plasmid_status plasmid_live_entries(const plasmid_live *live, plasmid_items **items);
+
+/**
+ * Copy the id of the member that owns `key` to `out`. `key` is any name, such as that of a job.
+ * Rendezvous hashing chooses among the members that have a key in the view. Hosts that see the
+ * same members choose the same one. This is no lock: a partition has an owner on each side.
+ *
+ * Returns `PLASMID_NOT_FOUND` if the view is empty, or is one of shared keys.
+ */
+PLASMID_API
+plasmid_status plasmid_live_owner(const plasmid_live *live,
+                                  const void *key,
+                                  size_t key_len,
+                                  void *out,
+                                  size_t out_cap,
+                                  size_t *out_len);
+
+/**
+ * Like `plasmid_live_owner`, but list up to `count` members, with the owner first. The items have
+ * only a `member`. Free `*items` with `plasmid_items_free`.
+ */
+PLASMID_API
+plasmid_status plasmid_live_owners(const plasmid_live *live,
+                                   const void *key,
+                                   size_t key_len,
+                                   size_t count,
+                                   plasmid_items **items);
+
+/**
+ * Create a reader of the view's differences. Its first difference adds all keys. Free `*diffs`
+ * with `plasmid_diffs_free`.
+ */
+PLASMID_API plasmid_status plasmid_live_diffs(const plasmid_live *live, plasmid_diffs **diffs);
+
+/**
+ * Wait for the next difference, for at most `timeout_ms`. `UINT64_MAX` means no timeout. Signals
+ * do not end the wait. Free `*items` with `plasmid_items_free`, also after an error.
+ *
+ * A difference is never empty, and covers everything since the last one. It has the removed keys
+ * first. An event loop passes a timeout of 0 after each signal of a `plasmid_news`.
+ *
+ * Errors:
+ * - `PLASMID_TIMED_OUT`: the view has not changed.
+ * - `PLASMID_CLOSED`: the host is closed, and the reader has had its last difference.
+ */
+PLASMID_API
+plasmid_status plasmid_diffs_next(plasmid_diffs *diffs,
+                                  uint64_t timeout_ms,
+                                  plasmid_items **items);
+
+/** Get the next item. Returns `PLASMID_NOT_FOUND` at the end. */
+PLASMID_API plasmid_status plasmid_items_next(plasmid_items *items, plasmid_item *item);
+
+/** Free an iterator over items. NULL is allowed. */
+PLASMID_API void plasmid_items_free(plasmid_items *items);
+
+/** Free a reader of differences. NULL is allowed. */
+PLASMID_API void plasmid_diffs_free(plasmid_diffs *diffs);
+
+/** Free a view. NULL is allowed. */
+PLASMID_API void plasmid_live_free(plasmid_live *live);
 
 /*
  * ---- Participants -------------------------------------------------------------------------------

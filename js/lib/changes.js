@@ -1,11 +1,10 @@
 'use strict'
 
-const { setImmediate } = require('node:timers/promises')
-const { checkBytes, checkSignal } = require('./arguments.js')
+const { checkBytes } = require('./arguments.js')
 const { parseJson } = require('./decode.js')
 const { encodeOptionalName } = require('./encoding.js')
-const { throwIfAborted } = require('./errors.js')
 const { native, toBuffer } = require('./native.js')
+const { Reader } = require('./reader.js')
 
 /** @typedef {import('./encoding.js').Encoding} Encoding */
 /** @typedef {import('./handle.js').Handle} Handle */
@@ -113,21 +112,24 @@ function readPage(handle, { cursor, prefix, participant }, limit) {
 /**
  * An async iterator over the changes of a host, returned by `Host.changes`.
  * @template {Encoding} [E='utf8']
+ * @extends {Reader<Change<E>>}
  */
-class Changes {
-  #handle
+class Changes extends Reader {
   #selection
-  #changes
-  #isStopped = false
 
   /**
    * @param {Handle} handle
    * @param {ChangesOptions} options
    */
   constructor(handle, options) {
-    this.#handle = handle
-    this.#selection = checkSelection(options)
-    this.#changes = this.#follow(checkSignal(options.signal))
+    const selection = checkSelection(options)
+    function* read() {
+      const { changes, cursor } = readPage(handle, selection, PAGE_SIZE)
+      yield* changes
+      selection.cursor = cursor
+    }
+    super(handle, read, options.signal)
+    this.#selection = selection
   }
 
   /**
@@ -136,58 +138,6 @@ class Changes {
    */
   get cursor() {
     return this.#selection.cursor
-  }
-
-  /**
-   * @param {AbortSignal} [signal]
-   * @returns {AsyncGenerator<Change<E>, undefined>}
-   */
-  async *#follow(signal) {
-    while (!this.#isStopped) {
-      throwIfAborted(signal)
-      // Check before reading. In the opposite order, a node's thread could write and close between
-      // the read and the check, and that last change would be lost.
-      const isOpen = native.isOpen(this.#handle.host)
-      const { changes, cursor } = readPage(this.#handle, this.#selection, PAGE_SIZE)
-      for (const change of changes) {
-        yield change
-        throwIfAborted(signal)
-      }
-      this.#selection.cursor = cursor
-      // Yield to the event loop between pages.
-      if (changes.length > 0) await setImmediate()
-      else if (isOpen) await this.#handle.news.wait(signal)
-      else return
-    }
-  }
-
-  #stop() {
-    this.#isStopped = true
-    this.#handle.news.wake()
-  }
-
-  next() {
-    return this.#changes.next()
-  }
-
-  /** Stop the iterator, even if it is waiting for a change. */
-  return() {
-    this.#stop()
-    return this.#changes.return(undefined)
-  }
-
-  /** @param {unknown} error */
-  throw(error) {
-    this.#stop()
-    return this.#changes.throw(error)
-  }
-
-  [Symbol.asyncIterator]() {
-    return this
-  }
-
-  async [Symbol.asyncDispose]() {
-    await this.return()
   }
 }
 

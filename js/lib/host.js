@@ -13,6 +13,7 @@ const { Changes, checkSelection, readPage } = require('./changes.js')
 const { encode, encodeName } = require('./encoding.js')
 const { emitChanges } = require('./events.js')
 const { Handle } = require('./handle.js')
+const { Live } = require('./live.js')
 const { Maps } = require('./maps.js')
 const { native, toBuffer } = require('./native.js')
 const { openHost, restoreHost } = require('./options.js')
@@ -292,6 +293,15 @@ class Host extends Maps {
    */
   changes(options = {}) {
     return new Changes(this.#handle, checkOptions(options, [...FEED_OPTIONS, 'signal']))
+  }
+
+  /**
+   * Return a live view of the own keys with a prefix, of all members that are alive.
+   * @param {Word} prefix
+   * @returns {Live<E>}
+   */
+  live(prefix) {
+    return new Live(this.#handle, prefix, false)
   }
 
   /**

@@ -6,6 +6,7 @@ const { Changes } = require('./changes.js')
 const { PlasmidError } = require('./errors.js')
 const { Follower, follow } = require('./follow.js')
 const { Host } = require('./host.js')
+const { Live } = require('./live.js')
 const { native } = require('./native.js')
 const { Node } = require('./node.js')
 const { Publisher } = require('./publish.js')
@@ -32,6 +33,14 @@ const { Exchange, GossipStream } = require('./streams.js')
 /**
  * @template {Encoding} [E='utf8']
  * @typedef {import('./options.js').NodeOptions<E>} NodeOptions
+ */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./live.js').Diff<E>} Diff
+ */
+/**
+ * @template {Encoding} [E='utf8']
+ * @typedef {import('./live.js').LiveEntry<E>} LiveEntry
  */
 /** @typedef {import('./generated.js').Stats} Stats */
 /**
@@ -64,6 +73,7 @@ exports.Exchange = Exchange
 exports.Follower = Follower
 exports.GossipStream = GossipStream
 exports.Host = Host
+exports.Live = Live
 exports.LocalState = LocalState
 exports.Node = Node
 exports.PlasmidError = PlasmidError

@@ -3,6 +3,7 @@
 const { checkInteger, checkOptions } = require('./arguments.js')
 const { decode, decodeAll } = require('./decode.js')
 const { checkEncoding, encode, encodeName } = require('./encoding.js')
+const { Live } = require('./live.js')
 const { native } = require('./native.js')
 
 /** @typedef {import('./encoding.js').Word} Word */
@@ -33,6 +34,15 @@ class SharedMap {
   /** @param {import('./handle.js').Handle} handle */
   constructor(handle) {
     this.#handle = handle
+  }
+
+  /**
+   * Return a live view of the shared keys with a prefix.
+   * @param {Word} prefix
+   * @returns {Live<E>}
+   */
+  live(prefix) {
+    return new Live(this.#handle, prefix, true)
   }
 
   /**

@@ -18,6 +18,7 @@ mod gossip;
 mod handle;
 mod host;
 mod hot;
+mod live;
 #[cfg(not(target_family = "wasm"))]
 mod node;
 mod options;

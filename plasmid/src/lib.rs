@@ -48,6 +48,7 @@ mod gossip;
 mod stream;
 
 mod changes;
+mod live;
 mod publish;
 mod wait;
 mod watch;
@@ -84,6 +85,9 @@ pub use crate::changes::Changes;
 pub use crate::error::kind::ErrorKind;
 pub use crate::error::{Error, FileError, InvalidOption};
 pub use crate::host::Host;
+pub use crate::live::Live;
+pub use crate::live::diff::{Diff, LiveEntry};
+pub use crate::live::diffs::Diffs;
 #[cfg(feature = "node")]
 pub use crate::node::builder::NodeBuilder;
 #[cfg(feature = "node")]

@@ -39,7 +39,7 @@ impl Host {
 /// defaults at startup: they would overwrite the cluster's current values.
 #[derive(Clone, Copy, Debug)]
 pub struct Shared<'a> {
-    host: &'a Host,
+    pub(crate) host: &'a Host,
 }
 
 impl Shared<'_> {

@@ -13,6 +13,7 @@ pub(crate) mod goal;
 pub(crate) mod listeners;
 pub(crate) mod news;
 mod objection;
+pub(crate) mod pause;
 pub(crate) mod receipts;
 pub(crate) mod seen;
 pub(crate) mod waiters;

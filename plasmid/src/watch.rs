@@ -10,7 +10,7 @@ use crate::changes::Changes;
 use crate::error::Error;
 use crate::host::Host;
 use crate::sys::Instant;
-use crate::wait::news::News;
+use crate::wait::pause::Pause;
 
 /// The number of changes that a reader buffers. Each can hold a value of a megabyte.
 const PAGE_SIZE: usize = 64;
@@ -33,8 +33,8 @@ impl Host {
     /// ```
     pub fn watch(&self) -> Watch {
         let (host, prefix) = (self.clone(), Vec::new());
-        let (participant, cursor, page, news) = (None, None, None, None);
-        Watch { host, prefix, participant, cursor, page, position: 0, news, has_failed: false }
+        let (participant, cursor, page, pause) = (None, None, None, Pause::default());
+        Watch { host, prefix, participant, cursor, page, position: 0, pause, has_failed: false }
     }
 }
 
@@ -53,8 +53,7 @@ pub struct Watch {
     page: Option<Arc<Changes>>,
     /// The number of changes of `page` that the program has.
     position: usize,
-    /// Created by the first wait, so a reader that never waits needs no descriptor.
-    news: Option<News>,
+    pause: Pause,
     has_failed: bool,
 }
 
@@ -107,7 +106,7 @@ impl Watch {
     }
 
     /// Returns the next change, or `None` if there is none now. An event loop then waits for a
-    /// [`News`] of the host, which it has created before this call.
+    /// [`News`](crate::News) of the host, which it has created before this call.
     ///
     /// # Errors
     ///
@@ -146,21 +145,9 @@ impl Watch {
     pub fn next_timeout(&mut self, timeout: Duration) -> Result<Option<WatchItem>, Error> {
         let end = Instant::now().checked_add(timeout);
         loop {
-            if let Some(item) = self.try_next()? {
-                return Ok(Some(item));
-            }
-            let left = end.map(|end| end.saturating_duration_since(Instant::now()));
-            if left.is_some_and(|left| left.is_zero()) {
-                return Ok(None);
-            }
-            let news = match &self.news {
-                Some(news) => news,
-                None => self.news.insert(self.host.news()?),
-            };
-            match news.wait(left) {
-                // The next read yields the last changes, and then reports the close.
-                Ok(_) | Err(Error::Closed) => {}
-                Err(error) => return Err(error),
+            let next = self.try_next()?;
+            if next.is_some() || !self.pause.until_news(&self.host, end)? {
+                return Ok(next);
             }
         }
     }

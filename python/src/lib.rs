@@ -17,6 +17,7 @@ mod gossip;
 mod green;
 mod host;
 mod json;
+mod live;
 mod news;
 mod node;
 mod node_log;
@@ -44,6 +45,8 @@ mod _native {
     use crate::batch::Batch;
     #[pymodule_export]
     use crate::host::Host;
+    #[pymodule_export]
+    use crate::live::{Diffs, Live};
     #[pymodule_export]
     use crate::news::News;
     #[pymodule_export]

@@ -16,13 +16,18 @@ pub(crate) struct News {
     pub(crate) news: plasmid::News,
 }
 
+impl News {
+    pub(crate) fn of(host: HostHandle) -> Result<Self, CallError> {
+        let news = catch_panic(|| Ok(host.inner().news()?))?;
+        Ok(News { _host: host, news })
+    }
+}
+
 #[pymethods]
 impl News {
     #[new]
     fn new(host: &Bound<'_, Host>) -> Result<Self, CallError> {
-        let host = host.get().host.clone();
-        let news = catch_panic(|| Ok(host.inner().news()?))?;
-        Ok(News { _host: host, news })
+        News::of(host.get().host.clone())
     }
 
     /// Wait until the host has new changes. Returns False if the timeout expires first.

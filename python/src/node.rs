@@ -47,7 +47,7 @@ use crate::{exit, sys};
 pub(crate) struct Node {
     node: Arc<plasmid::Node>,
     /// The node's host. Dropping the last reference to it closes the node.
-    host: Py<Host>,
+    pub(crate) host: Py<Host>,
 }
 
 #[pymethods]

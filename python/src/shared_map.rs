@@ -37,7 +37,7 @@ use crate::value::Pair;
 /// docs/keys.md.
 #[pyclass(frozen, generic, mapping, module = "plasmid._native")]
 pub(crate) struct SharedMap {
-    host: HostHandle,
+    pub(crate) host: HostHandle,
 }
 
 #[pymethods]

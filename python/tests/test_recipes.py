@@ -17,7 +17,7 @@ import plasmid
 RECIPES = ROOT / "examples" / "recipes"
 
 EVALUATE = """
-import sys, cache, discovery, flags
+import sys, cache, discovery, flags, workers
 it = eval(sys.argv[1])
 for line in sys.stdin:
     print(repr(eval(line)), flush=True)
@@ -193,3 +193,13 @@ def test_parallel_tests_leave_a_development_server_alone(
         assert server.shared == {"flags/sale": True}
         assert server.host.participants(status=None) == ["server"]
     assert [path.name for path in tmp_path.iterdir()] == ["data"]
+
+
+def test_the_shards_and_users_of_a_killed_worker_go_with_it(start: Start) -> None:
+    one, two = start("workers.Workers()"), start("workers.Workers()")
+    one("it.connect('u1'), it.connect('u3'), it.disconnect('u3')")
+    two("it.connect('u1'), it.connect('u2')")
+    wait_until(lambda: one("it.online()") == two("it.online()") == ["u1", "u2"])
+    assert sorted(one("it.shards(64)") + two("it.shards(64)")) == list(range(64))
+    two.kill()
+    wait_until(lambda: one("it.online(), len(it.shards(64))") == (["u1"], 64))

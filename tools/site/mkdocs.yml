@@ -26,6 +26,7 @@ nav:
       - docs/cluster.md
       - docs/lifecycle.md
       - docs/keys.md
+      - docs/live.md
   - Languages:
       - docs/c.md
       - Python: python/README.md

@@ -81,6 +81,17 @@ fn the_loop_with_poll_reads_and_writes() {
 }
 
 #[test]
+fn the_routing_table_follows_a_backend() {
+    let (node, mut command) = beside_a_node(&build("c/routes.c", &[]), "routes");
+    let id = node.host().read(|host| host.id().escape_ascii().to_string()).expect("a host");
+    let member = Member::start(&mut command);
+    node.host().set("address", "10.0.0.7:80").expect("a write");
+    member.expect(&format!("route {id} to 10.0.0.7:80"));
+    node.close().expect("a node");
+    member.expect(&format!("drop {id}"));
+}
+
+#[test]
 fn the_loop_of_libuv_keeps_a_routing_table() {
     if !Path::new("/usr/include/uv.h").exists() {
         return skip("libuv1-dev");

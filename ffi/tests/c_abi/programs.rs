@@ -15,7 +15,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 36] = [
+const PROGRAMS: [(&str, Language); 38] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -30,6 +30,7 @@ const PROGRAMS: [(&str, Language); 36] = [
     ("tests/c/failed.c", C99),
     ("tests/c/fork.c", C99),
     ("tests/c/host.c", C99),
+    ("tests/c/live.c", C99),
     ("tests/c/monitoring.c", C99),
     ("tests/c/news.c", C99),
     ("tests/c/node.c", C99),
@@ -48,6 +49,7 @@ const PROGRAMS: [(&str, Language); 36] = [
     ("tests/c/uninterrupted.c", C99),
     ("tests/c/writes.c", C99),
     ("tests/c/wrapper.cpp", CPP17),
+    ("tests/c/wrapper_of_live.cpp", CPP17),
     ("tests/c/wrapper_of_node.cpp", CPP17),
     ("tests/c/wrapper_of_ranges.cpp", CPP20),
     ("tests/c/wrapper_of_shared.cpp", CPP17),

@@ -15,6 +15,7 @@ several machines.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
 - `Changes` is the iterator that `node.changes()` returns. It yields `Change` objects, with `for` or
   `async for`.
+- `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
 - `Member` is an item of `node.members()`.
 - `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
 - `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
@@ -47,6 +48,10 @@ from ._change import DeleteChange as DeleteChange
 from ._change import ParticipantChange as ParticipantChange
 from ._change import SetChange as SetChange
 from ._changes import Changes as Changes
+from ._live import Diff as Diff
+from ._live import Diffs as Diffs
+from ._live import Live as Live
+from ._live import LiveMembers as LiveMembers
 from ._member import Member as Member
 from ._native import Batch as Batch
 from ._native import DurableState as DurableState

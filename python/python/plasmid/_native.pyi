@@ -13,6 +13,7 @@ from typing_extensions import Buffer, TypeVar, Unpack, deprecated
 from ._answer import Answer
 from ._change import Change, T
 from ._changes import Changes
+from ._live import Live, LiveMembers
 from ._member import Member
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
@@ -34,6 +35,8 @@ __all__ = [
     "Node",
     "SharedMap",
     "Stream",
+    "_Diffs",
+    "_Live",
     "_News",
     "_Watch",
     "__version__",
@@ -283,6 +286,7 @@ class Node(Generic[T]):
     def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
     def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
+    def live(self, prefix: _Key) -> LiveMembers[T]: ...
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, for the members that are alive."""
     def changes(
@@ -858,6 +862,7 @@ class Host(Generic[T]):
         """Return a `dict` from participant id to the newest value of `key`, for all participants
         that have this key.
         """
+    def live(self, prefix: _Key) -> LiveMembers[T]: ...
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Like `get_from_all`, but leave out the members that are suspect, failed or stopped."""
     @overload
@@ -1153,6 +1158,7 @@ class SharedMap(MutableMapping[T, T]):
         Raises `LimitError` if a limit would be exceeded, and `ClosedError` after `Host.close`. In
         both cases, nothing has changed. Raises `StoreError` as `Host.set` does.
         """
+    def live(self, prefix: _Key) -> Live[T, T]: ...
     def delete(self, key: _Key) -> int | None:
         """Delete a key, and return the version of the deletion, or None if the key has no value
         here.
@@ -1353,3 +1359,14 @@ class _Watch(Generic[T]):
     def buffered(self) -> int: ...
     @property
     def cursor(self) -> bytes | None: ...
+
+@final
+class _Live:
+    def find(self, id: _Key, key: _Key) -> list[Any]: ...
+    def copy(self) -> dict[Any, Any]: ...
+    def owners(self, key: _Key, count: int) -> list[Any]: ...
+    def diffs(self) -> tuple[_Diffs, _News]: ...
+
+@final
+class _Diffs:
+    def take(self) -> list[dict[Any, Any]]: ...

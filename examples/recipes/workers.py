@@ -1,0 +1,30 @@
+"""Workers know which users are online, and divide shards and jobs among themselves."""
+
+import plasmid
+
+
+class Workers:
+    """Create one in each worker, after the fork."""
+
+    def __init__(self) -> None:
+        self.node = plasmid.Node.from_env("shop")
+        self.node.wait_ready(timeout=20)  # until then, this worker would own everything
+        self.node["worker"] = True
+        self.workers, self.users = self.node.live("worker"), self.node.live("online/")
+
+    def connect(self, user: str) -> None:
+        self.node[f"online/{user}"] = user
+
+    def disconnect(self, user: str) -> None:
+        del self.node[f"online/{user}"]
+
+    def online(self) -> list[str]:
+        return sorted(set(self.users.values()))
+
+    def owns(self, job: str) -> bool:
+        """Ask just before each run of a job."""
+        return self.workers.owner(job) == self.node.id
+
+    def shards(self, count: int) -> list[int]:
+        """Ask again after each of `self.workers.diffs()`."""
+        return [shard for shard in range(count) if self.owns(f"shard/{shard}")]

@@ -1,0 +1,81 @@
+'use strict'
+
+const { setImmediate } = require('node:timers/promises')
+const { checkSignal } = require('./arguments.js')
+const { throwIfAborted } = require('./errors.js')
+const { native } = require('./native.js')
+
+/**
+ * An async iterator that reads from a host, and waits for its news. It ends with the host.
+ * @template T
+ */
+class Reader {
+  #handle
+  #items
+  #isStopped = false
+
+  /**
+   * @param {import('./handle.js').Handle} handle
+   * @param {() => Iterable<T>} read Returns the next items, or none if there are none now.
+   * @param {AbortSignal} [signal]
+   */
+  constructor(handle, read, signal) {
+    this.#handle = handle
+    this.#items = this.#follow(read, checkSignal(signal))
+  }
+
+  /**
+   * @param {() => Iterable<T>} read
+   * @param {AbortSignal} [signal]
+   * @returns {AsyncGenerator<T, undefined>}
+   */
+  async *#follow(read, signal) {
+    while (!this.#isStopped) {
+      throwIfAborted(signal)
+      // Check before reading. In the opposite order, a node's thread could write and close between
+      // the read and the check, and that last change would be lost.
+      const isOpen = native.isOpen(this.#handle.host)
+      let hasRead = false
+      for (const item of read()) {
+        hasRead = true
+        yield item
+        throwIfAborted(signal)
+      }
+      // Yield to the event loop between pages.
+      if (hasRead) await setImmediate()
+      else if (isOpen) await this.#handle.news.wait(signal)
+      else return
+    }
+  }
+
+  #stop() {
+    this.#isStopped = true
+    this.#handle.news.wake()
+  }
+
+  next() {
+    return this.#items.next()
+  }
+
+  /** Stop the iterator, even if it is waiting for a change. */
+  return() {
+    this.#stop()
+    return this.#items.return(undefined)
+  }
+
+  /** @param {unknown} error */
+  throw(error) {
+    this.#stop()
+    return this.#items.throw(error)
+  }
+
+  [Symbol.asyncIterator]() {
+    return this
+  }
+
+  async [Symbol.asyncDispose]() {
+    await this.return()
+  }
+}
+
+exports.Reader = Reader

@@ -1,0 +1,133 @@
+//! Live views: the current keys with a prefix.
+//!
+//! A view needs no thread. Each read first takes in the changes since the last one, so an idle view
+//! costs writers nothing.
+
+pub(crate) mod diff;
+pub(crate) mod diffs;
+mod follow;
+
+use std::cmp::Reverse;
+use std::fmt;
+use std::sync::{Arc, Mutex};
+
+use plasmid_core::wire::{cluster_hash, short_id};
+
+use crate::error::Error;
+use crate::host::Host;
+use crate::live::diff::LiveEntry;
+use crate::live::diffs::Diffs;
+use crate::live::follow::{Followed, Scope};
+use crate::shared::Shared;
+
+impl Host {
+    /// Returns a live view of the own keys with a prefix, of all members that are alive.
+    ///
+    /// ```
+    /// # use plasmid::{Config, Host};
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = Host::new("a", Config::default())?;
+    /// let workers = host.live("worker")?;
+    /// host.set("worker", "10.0.0.7:80")?;
+    /// assert_eq!(workers.owner("nightly-import")?, Some(b"a".to_vec()));
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Same as [`get`](Host::get).
+    pub fn live(&self, prefix: impl AsRef<[u8]>) -> Result<Live, Error> {
+        Live::new(self, Scope::Members, prefix.as_ref())
+    }
+}
+
+impl Shared<'_> {
+    /// Returns a live view of the shared keys with a prefix.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`Host::get`].
+    pub fn live(&self, prefix: impl AsRef<[u8]>) -> Result<Live, Error> {
+        Live::new(self.host, Scope::Shared, prefix.as_ref())
+    }
+}
+
+/// The current keys with a prefix, returned by [`Host::live`] and [`Shared::live`].
+///
+/// Each call sees the host at one moment, so a batch appears at once. A view is thread-safe, and a
+/// clone is another handle to it. Its methods have the errors of [`Host::get`].
+#[derive(Clone)]
+pub struct Live {
+    host: Host,
+    followed: Arc<Mutex<Followed>>,
+}
+
+#[allow(clippy::missing_errors_doc, reason = "the type documents them")]
+impl Live {
+    fn new(host: &Host, scope: Scope, prefix: &[u8]) -> Result<Self, Error> {
+        let mut followed = Followed::new(scope, prefix);
+        followed.update(host)?;
+        Ok(Live { host: host.clone(), followed: Arc::new(followed.into()) })
+    }
+
+    /// Returns all entries, sorted by member and then by key.
+    pub fn entries(&self) -> Result<Vec<LiveEntry>, Error> {
+        self.read(|followed| followed.entries().collect())
+    }
+
+    /// Returns the value of a shared key. The key includes the prefix.
+    pub fn get(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
+        self.get_from([], key)
+    }
+
+    /// Returns the value of a member's key. The key includes the prefix.
+    pub fn get_from(
+        &self,
+        member: impl AsRef<[u8]>,
+        key: impl AsRef<[u8]>,
+    ) -> Result<Option<Vec<u8>>, Error> {
+        self.read(|followed| Some(followed.get(member.as_ref(), key.as_ref())?.to_vec()))
+    }
+
+    /// Returns the first of the [`owners`](Live::owners) of `key`.
+    pub fn owner(&self, key: impl AsRef<[u8]>) -> Result<Option<Vec<u8>>, Error> {
+        Ok(self.owners(key, 1)?.pop())
+    }
+
+    /// Chooses up to `count` of the members that have a key in this view, by rendezvous hashing.
+    /// `key` is any name, such as that of a job. A view of shared keys has no members.
+    ///
+    /// Hosts that see the same members choose the same ones. **This is no lock:** a partition has
+    /// an owner on each side.
+    pub fn owners(&self, key: impl AsRef<[u8]>, count: usize) -> Result<Vec<Vec<u8>>, Error> {
+        let salt = cluster_hash(key.as_ref());
+        self.read(|followed| {
+            let ranked = followed.members().map(|id| (Reverse(short_id(salt, id)), id));
+            let mut ranked = Vec::from_iter(ranked);
+            ranked.sort_unstable();
+            ranked.into_iter().take(count).map(|(_, id)| id.to_vec()).collect()
+        })
+    }
+
+    /// Returns an iterator over the differences of this view. The first one adds all entries.
+    pub fn diffs(&self) -> Result<Diffs, Error> {
+        self.read(|followed| Diffs::new(self.host.clone(), followed.clone()))
+    }
+
+    fn read<R>(&self, work: impl FnOnce(&Followed) -> R) -> Result<R, Error> {
+        let mut followed = match self.host.check_process() {
+            Ok(()) => self.followed.lock().map_err(|_| Error::Panicked)?,
+            // A lock that was held during the fork is never released.
+            Err(error) => self.followed.try_lock().map_err(|_| error)?,
+        };
+        followed.update(&self.host)?;
+        Ok(work(&followed))
+    }
+}
+
+impl fmt::Debug for Live {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Live").finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,92 @@
+"""Live views, and the provider for OpenFeature."""
+
+import asyncio
+import json
+import subprocess
+import sys
+
+import pytest
+from common import ROOT, exchange
+
+import plasmid
+
+RECIPES = ROOT / "examples" / "recipes"
+
+
+def test_a_view_is_a_mapping_without_the_invalid_values(caplog: pytest.LogCaptureFixture) -> None:
+    host, other = plasmid.Host("a", encoding="json"), plasmid.Host("b")
+    host.shared.update({"flags/a": None, "flags/b": 1, "other": 2})
+    flags = host.shared.live("flags/")
+    diffs = flags.diffs()
+    assert flags == next(diffs).added == {"flags/a": None, "flags/b": 1}
+    assert ("flags/a" in flags, "other" in flags, len(flags)) == (True, False, 2)
+
+    exchange(host, other)
+    other.shared.update({"flags/a": "[1]", "flags/b": "off"})
+    exchange(host, other)
+    host.close()
+    assert list(diffs) == [({}, {"flags/a": (None, [1])}, {"flags/b": 1})]
+    assert (list(flags), flags.get("flags/b", 7)) == (["flags/a"], 7)
+    assert "is not JSON" in caplog.text
+
+
+def test_the_owners_are_those_of_the_vectors() -> None:
+    vectors = json.loads((ROOT / "tests" / "vectors" / "owners.json").read_bytes())
+    host = plasmid.Host("observer")
+    workers = host.live("worker")
+    assert workers.owner("job") is None
+    for name in vectors[0]["owners"]:
+        worker = plasmid.Host(name)
+        worker["worker"] = name
+        exchange(host, worker)
+    for vector in vectors:
+        assert workers.owners(vector["key"], 9) == vector["owners"]
+    assert workers["db", "worker"] == "db"
+    with pytest.raises(TypeError, match="pairs"):
+        workers["db"]  # type: ignore[index]
+
+
+async def test_a_task_sees_a_key_expire_and_a_member_leave(cluster: str) -> None:
+    with plasmid.Node(cluster, "a") as node, plasmid.Node(cluster, "b") as other:
+        own, shared = node.live("").diffs(), node.shared.live("").diffs()
+        other["worker"] = "1"
+        assert (await anext(own)).added == {("b", "worker"): "1"}
+        asyncio.get_running_loop().call_later(0.01, other.close)
+        assert (await anext(own)).removed == {("b", "worker"): "1"}
+        node.shared["banner"] = "on"
+        assert (await anext(shared)).added == {"banner": "on"}
+        node.shared.set("banner", "on", ttl_ms=50)
+        assert (await anext(shared)).removed == {"banner": "on"}
+    assert [diff async for diff in own] == []
+
+
+def test_the_provider_checks_the_type_of_each_flag() -> None:
+    pytest.importorskip("openfeature")
+    from plasmid.openfeature import Provider
+
+    host = plasmid.Host("a", encoding="json")
+    provider = Provider(host, "f/")
+    host.shared.update({"f/on": True, "f/one": 1, "f/text": "x", "f/list": [1]})
+    assert provider.resolve_string_details("text", "").value == "x"
+    assert provider.resolve_object_details("list", {}).value == [1]
+    assert repr(provider.resolve_float_details("one", 0.5).value) == "1.0"
+    for name, code in ("on", "TYPE_MISMATCH"), ("absent", "FLAG_NOT_FOUND"):
+        details = provider.resolve_integer_details(name, 7)
+        assert (details.value, details.error_code and details.error_code.name) == (7, code)
+
+
+@pytest.mark.parametrize(
+    ("name", "line"), [("settings", "{'settings/max': 3} {} {}\n"), ("open_feature", "True\n")]
+)
+def test_an_example_reads_the_cluster(
+    name: str, line: str, cluster: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pytest.importorskip("openfeature")
+    monkeypatch.setenv("PLASMID_CLUSTER", cluster)
+    with plasmid.Node(cluster, encoding="json") as node:
+        node.shared.update({"settings/max": 3, "flags/sale": True})
+        command = [sys.executable, str(RECIPES / f"{name}.py")]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as example:
+            first = example.stdout and example.stdout.readline()
+            example.kill()
+    assert first == line
