@@ -6,6 +6,7 @@
 
 mod access;
 mod address;
+mod backlog;
 mod capacity;
 mod feed;
 mod followers;
@@ -29,6 +30,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread;
+use std::time::Duration;
 
 use plasmid::{Node, NodeBuilder, Settings};
 use serde_json::json;
@@ -129,6 +131,11 @@ async fn supervise(
     work: impl Future<Output = Result<(), Box<dyn Error>>>,
 ) -> Result<(), Box<dyn Error>> {
     let (has_stopped, stopped) = oneshot::channel();
+    thread::Builder::new().name("plasmid-stderr".into()).spawn(|| {
+        loop {
+            backlog::STDERR.write_to(io::stderr());
+        }
+    })?;
     let logged = node.clone();
     let logger = thread::Builder::new()
         .name("plasmid-log".into())
@@ -140,6 +147,7 @@ async fn supervise(
     let closed = node.close();
     // The log ends after the warnings of the close.
     let _ = logger.join();
+    backlog::STDERR.flush(Duration::from_secs(2));
     outcome.and(closed.map_err(Into::into))
 }
 
@@ -204,8 +212,6 @@ fn introduction(
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use super::*;
 
     #[tokio::test]

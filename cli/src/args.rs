@@ -157,6 +157,16 @@ pub(crate) struct Watch {
     /// Skip the current state
     #[arg(long)]
     pub(crate) updates: bool,
+    /// Report a burst once, after this pause, and only if a key has really changed. The command
+    /// then gets lines of JSON on standard input
+    #[arg(long, value_name = "TIME", value_parser = parse_time)]
+    pub(crate) settle: Option<Duration>,
+    /// End a run of the command after this time
+    #[arg(long, value_name = "TIME", value_parser = parse_time, requires = "command")]
+    pub(crate) run_timeout: Option<Duration>,
+    /// Wait for a cluster that has not started yet
+    #[arg(long)]
+    pub(crate) wait: bool,
     /// The command. It gets PLASMID_CHANGE, PLASMID_KEY, PLASMID_VALUE and PLASMID_MEMBER
     #[arg(last = true)]
     pub(crate) command: Vec<OsString>,

@@ -5,8 +5,10 @@ use std::net::{IpAddr, SocketAddr};
 use hyper::StatusCode;
 use hyper::header::{AUTHORIZATION, HOST, HeaderMap, HeaderName, ORIGIN};
 
+use crate::agent::log;
 use crate::agent::reply::Refusal;
 use crate::agent::token::{self, Token};
+use crate::text::quoted;
 
 /// The paths that monitoring systems request. They reveal no ids, keys or values.
 const MONITORING: [&str; 2] = ["/healthz", "/metrics"];
@@ -39,20 +41,20 @@ impl Access {
     pub(super) fn check(&self, path: &str, headers: &HeaderMap) -> Result<(), Refusal> {
         let header = |name: HeaderName| headers.get(name).map(|one| one.to_str().unwrap_or(""));
         let is_monitoring = MONITORING.contains(&path);
-        if is_monitoring && !self.is_loopback {
-            // These are public, and a scraper may use any name for this machine.
+        if is_monitoring && (!self.is_loopback || header(HOST).is_none()) {
+            // These are public. A scraper may use any name for this machine, or none.
             return Ok(());
         }
         let host = header(HOST).unwrap_or("");
         if !self.is_own_host(host) {
             let text = "The agent does not know the name in this URL. Use localhost or an IP \
                         address, or start the agent with --http-host NAME.";
-            return Err(Refusal::new(StatusCode::FORBIDDEN, text));
+            return Err(refuse("host", host, text));
         }
-        if header(ORIGIN).is_some_and(|origin| !self.is_own_origin(origin, host)) {
+        if let Some(origin) = header(ORIGIN).filter(|origin| !self.is_own_origin(origin, host)) {
             let text = "The request comes from the page of another site. If that is your reverse \
                         proxy, start the agent with --http-host NAME.";
-            return Err(Refusal::new(StatusCode::FORBIDDEN, text));
+            return Err(refuse("origin", origin, text));
         }
         let authorization = header(AUTHORIZATION).unwrap_or("");
         if !is_monitoring && self.token.as_ref().is_some_and(|token| !token.is_in(authorization)) {
@@ -84,6 +86,14 @@ impl Access {
     fn is_named(&self, name: &str) -> bool {
         self.names.iter().any(|own| own.eq_ignore_ascii_case(name))
     }
+}
+
+/// A proxy can change these headers, and a browser can hide the answer. So the log has it too.
+fn refuse(header: &str, value: &str, advice: &str) -> Refusal {
+    let value = quoted(format!("{value:.100}").as_bytes());
+    let text = format!("Refused the {header} {value}. {advice}");
+    log::warn(advice, text.clone());
+    Refusal::new(StatusCode::FORBIDDEN, text)
 }
 
 fn without_port(host: &str) -> &str {

@@ -7,7 +7,9 @@ use std::error::Error;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hyper::header::{CONNECTION, HeaderValue, ORIGIN, SEC_WEBSOCKET_PROTOCOL};
+use hyper::header::{
+    CONNECTION, HeaderValue, ORIGIN, SEC_WEBSOCKET_PROTOCOL, SEC_WEBSOCKET_VERSION,
+};
 use hyper::{Request, StatusCode};
 use plasmid::{Host, Publisher};
 use tokio::sync::{Mutex, Semaphore, watch};
@@ -88,6 +90,15 @@ impl Followers {
         let _ = timeout(CLOSE_TIMEOUT, self.is_serving.closed()).await;
     }
 
+    /// The number of followers, for Prometheus.
+    pub(super) fn metrics(&self) -> String {
+        let count = self.publication.max_followers as usize - self.free_places();
+        format!(
+            "# HELP plasmid_followers The followers that are connected to this agent.\n\
+             # TYPE plasmid_followers gauge\nplasmid_followers {count}\n"
+        )
+    }
+
     pub(super) fn free_places(&self) -> usize {
         self.places.available_permits()
     }
@@ -100,6 +111,7 @@ impl Followers {
                 // A careless proxy tunnels all further bytes, which could ask for other routes.
                 let mut reply = refusal.into_reply();
                 reply.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+                reply.headers_mut().insert(SEC_WEBSOCKET_VERSION, 13.into());
                 (reply, None)
             }
         }

@@ -6,7 +6,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use http_body_util::BodyExt as _;
 use hyper::StatusCode;
 use hyper::body::{Body as _, Incoming};
-use hyper::header::{ETAG, HeaderValue, IF_MATCH, IF_NONE_MATCH};
+use hyper::header::{CONTENT_RANGE, ETAG, HeaderValue, IF_MATCH, IF_NONE_MATCH};
 use hyper::http::request::Parts;
 use plasmid::View;
 
@@ -73,6 +73,10 @@ async fn get(
 /// `PUT /shared?key=[&ttl=]`
 pub(super) async fn put(head: &Parts, body: Incoming, state: &State) -> Result<Reply, Refusal> {
     check_writable(state)?;
+    if head.headers.contains_key(CONTENT_RANGE) {
+        let text = "The body must be the whole value, so Content-Range is not allowed.";
+        return Err(Refusal::new(StatusCode::BAD_REQUEST, text));
+    }
     let query = Query::of(&head.uri);
     query.refuse_others(&["key", "ttl"])?;
     let (key, ttl) = (query.required("key")?, Ttl::parse(query.text("ttl").as_deref())?);

@@ -1,12 +1,12 @@
 //! Writes the events of the node, the changes of members and the warnings of the agent to
 //! standard error.
 
-use std::io::{self, Write as _};
 use std::sync::Mutex;
 use std::time::{Duration, UNIX_EPOCH};
 
 use plasmid::{Error, Event, Node, Throttle};
 
+use crate::agent::backlog::STDERR;
 use crate::agent::members::Members;
 use crate::text::harmless;
 
@@ -43,8 +43,7 @@ pub(super) fn warn(subject: &str, text: String) {
 }
 
 fn write(event: &Event) {
-    // The agent also works if nobody reads its log.
-    let _ = io::stderr().write_all(line(event).as_bytes());
+    STDERR.add(&line(event));
 }
 
 /// An event can quote a peer, who must not forge a line or command the terminal.

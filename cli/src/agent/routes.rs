@@ -59,18 +59,20 @@ pub(super) async fn answer(request: Request<Incoming>, site: &Site, purpose: &Pu
     }
     purpose.is_ordinary.store(true, Ordering::Relaxed);
     let result = match site.access.check(request.uri().path(), request.headers()) {
-        Ok(()) => route(request, &site.state).await,
+        Ok(()) => route(request, site).await,
         Err(refusal) => Err(refusal),
     };
     result.unwrap_or_else(Refusal::into_reply)
 }
 
-async fn route(request: Request<Incoming>, state: &Arc<State>) -> Result<Reply, Refusal> {
-    let (head, body) = request.into_parts();
+async fn route(request: Request<Incoming>, site: &Site) -> Result<Reply, Refusal> {
+    let ((head, body), state) = (request.into_parts(), &site.state);
     match (head.method.as_str(), head.uri.path()) {
         ("GET" | "HEAD", "/healthz") => health(state).await,
         ("GET" | "HEAD", "/metrics") => {
-            Ok(reply::whole(PROMETHEUS, state.read(|node| Ok(node.metrics())).await?))
+            let mut text = state.read(|node| Ok(node.metrics())).await?;
+            text.extend(site.followers.as_deref().map(Followers::metrics));
+            Ok(reply::whole(PROMETHEUS, text))
         }
         ("GET" | "HEAD", "/changes") => feed::follow(&head, state).await,
         ("GET" | "HEAD", "/own") => keys::get_own(&head, state).await,

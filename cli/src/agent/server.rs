@@ -121,6 +121,7 @@ async fn serve(mut stream: TcpStream, site: Arc<Site>, purpose: Arc<Purpose>) {
     let _ = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(HEADER_TIMEOUT)
+        .half_close(true)
         .max_buf_size(BUFFER_BYTES)
         .serve_connection(TokioIo::new(&mut stream), service)
         .await;

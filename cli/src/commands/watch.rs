@@ -1,17 +1,22 @@
 //! `plasmid watch`.
 
 mod handler;
+mod runner;
+mod settled;
 
 use std::collections::BTreeSet;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use plasmid::Change;
+use serde_json::Value;
 
 use crate::args::Watch;
+use crate::commands::watch::runner::Runner;
+use crate::commands::watch::settled::Settled;
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
-use crate::text;
 use crate::visit::Visit;
+use crate::{sys, text};
 
 /// The interval at which an idle watch checks its connections.
 const CHECK_INTERVAL: Duration = Duration::from_millis(100);
@@ -21,48 +26,120 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Reports changes until the process is ended. `join` starts a visitor.
 pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Watch) -> Result {
-    follow(out, join()?, args, args.updates)?;
+    sys::pass_signals_on().map_err(|it| Failure::usage(format!("cannot catch signals: {it}")))?;
+    let mut reporter = Reporter { out, args, runner: Runner::new(&args.command, args.run_timeout) };
+    let mut visit = match join() {
+        Err(Failure { code: Code::NoCluster, message }) if args.wait => {
+            tell(&format!("waiting for the cluster: {message}"));
+            search(&join)?
+        }
+        result => result?,
+    };
+    let (mut settled, mut skips_state) = (args.settle.map(Settled::new), args.updates);
     loop {
+        match &mut settled {
+            Some(settled) => reporter.follow_bursts(&visit, settled, skips_state)?,
+            None => reporter.follow(&visit, skips_state)?,
+        }
+        visit.end();
         tell("lost the cluster, and will continue when it is back");
         // The cluster may come back with another state, so only a new visitor sees it correctly.
-        let visit = loop {
-            match join() {
-                Err(Failure { code: Code::NoCluster, .. }) => std::thread::sleep(RETRY_PAUSE),
-                result => break result?,
-            }
-        };
+        (visit, skips_state) = (search(&join)?, false);
         tell("found the cluster again");
-        report(out, args, &Change::Reset)?;
-        follow(out, visit, args, false)?;
+        if settled.is_none() {
+            reporter.report(&Change::Reset)?;
+        }
     }
 }
 
-/// Reports changes until the visitor has lost its last connection.
-fn follow(out: &mut Output, visit: Visit, args: &Watch, skips_state: bool) -> Result {
-    let prefix = args.prefix.as_deref().unwrap_or_default().as_encoded_bytes();
-    let mut changes = visit.host().watch().prefix(prefix);
-    let mut selection = Selection { args, visitor: visit.id()?, owners: BTreeSet::new() };
-    while skips_state && let Some(item) = changes.try_next()? {
-        selection.admits(&item.change());
-    }
+fn search(join: impl Fn() -> Result<Visit>) -> Result<Visit> {
     loop {
-        if changes.buffered() == 0 {
-            out.flush()?;
-        }
-        match changes.next_timeout(CHECK_INTERVAL)? {
-            Some(item) if selection.admits(&item.change()) => report(out, args, &item.change())?,
-            None if visit.node.stats().peers == 0 => break,
-            _ => {}
+        match join() {
+            Err(Failure { code: Code::NoCluster, .. }) => std::thread::sleep(RETRY_PAUSE),
+            result => return result,
         }
     }
-    visit.end();
-    Ok(())
 }
 
-fn report(out: &mut Output, args: &Watch, change: &Change<'_>) -> Result {
-    match args.command.split_first() {
-        Some((program, arguments)) => handler::run(program, arguments, change),
-        None => print(out, change),
+/// Prints changes, or runs the command for them.
+struct Reporter<'a> {
+    out: &'a mut Output,
+    args: &'a Watch,
+    runner: Option<Runner<'a>>,
+}
+
+impl Reporter<'_> {
+    fn prefix(&self) -> &[u8] {
+        self.args.prefix.as_deref().unwrap_or_default().as_encoded_bytes()
+    }
+
+    /// Reports each change, until the visitor has lost its last connection.
+    fn follow(&mut self, visit: &Visit, skips_state: bool) -> Result {
+        let (args, mut changes) = (self.args, visit.host().watch().prefix(self.prefix()));
+        let mut selection = Selection { args, visitor: visit.id()?, owners: BTreeSet::new() };
+        while skips_state && let Some(item) = changes.try_next()? {
+            selection.admits(&item.change());
+        }
+        loop {
+            if changes.buffered() == 0 {
+                self.out.flush()?;
+                sys::reap_orphans();
+            }
+            match changes.next_timeout(CHECK_INTERVAL)? {
+                Some(item) if selection.admits(&item.change()) => self.report(&item.change())?,
+                None if visit.node.stats().peers == 0 => return Ok(()),
+                _ => {}
+            }
+        }
+    }
+
+    /// Like [`follow`](Reporter::follow), but reports the net effect of each burst.
+    fn follow_bursts(
+        &mut self,
+        visit: &Visit,
+        keys: &mut Settled,
+        mut skips_state: bool,
+    ) -> Result {
+        let member = self.args.member.as_ref().map(|id| id.as_encoded_bytes());
+        let (host, news) = (visit.host(), visit.host().news()?);
+        let mut views = vec![host.shared().live(self.prefix())?.diffs()?];
+        if !self.args.shared {
+            views.push(host.live(self.prefix())?.diffs()?);
+        }
+        keys.restart(Instant::now());
+        loop {
+            for view in &mut views {
+                keys.add(view.try_next()?.unwrap_or_default(), member, Instant::now());
+            }
+            if std::mem::take(&mut skips_state) {
+                keys.on_reported();
+            }
+            // A visitor that is cut off sees all members fail. That is no real change.
+            if visit.node.stats().peers == 0 {
+                return Ok(());
+            } else if keys.left(Instant::now()).is_zero() {
+                self.report_burst(&keys.changes())?;
+                keys.on_reported();
+            }
+            sys::reap_orphans();
+            news.wait(Some(keys.left(Instant::now()).min(CHECK_INTERVAL)))?;
+        }
+    }
+
+    fn report(&mut self, change: &Change<'_>) -> Result {
+        match &mut self.runner {
+            Some(runner) => handler::run(runner, change),
+            None => print(self.out, change),
+        }
+    }
+
+    fn report_burst(&mut self, changes: &[Change<'_>]) -> Result {
+        let Some(runner) = self.runner.as_mut().filter(|_| !changes.is_empty()) else {
+            changes.iter().try_for_each(|change| print(self.out, change))?;
+            return self.out.flush();
+        };
+        let lines = String::from_iter(changes.iter().map(|it| text::json(&json(it)) + "\n"));
+        runner.run(runner.command(), lines.into(), &text::count(changes.len(), "change"))
     }
 }
 
@@ -104,22 +181,28 @@ impl Selection<'_> {
 }
 
 fn print(out: &mut Output, change: &Change<'_>) -> Result {
-    let (origin, name) = (change.origin(), change.name().as_bytes());
-    let member = Some(origin.participant).filter(|id| !id.is_empty());
-    if !out.is_json {
-        let owner = if origin.is_shared { Some(&b"shared"[..]) } else { member };
-        let fields = [Some(name), owner, change.key(), change.value()];
-        return out.fields(&fields.into_iter().flatten().collect::<Vec<_>>());
+    if out.is_json {
+        return out.json(&json(change));
     }
+    let owner = if change.origin().is_shared { Some(&b"shared"[..]) } else { member(change) };
+    let fields = [Some(change.name().as_bytes()), owner, change.key(), change.value()];
+    out.fields(&fields.into_iter().flatten().collect::<Vec<_>>())
+}
+
+fn member<'a>(change: &Change<'a>) -> Option<&'a [u8]> {
+    Some(change.origin().participant).filter(|id| !id.is_empty())
+}
+
+fn json(change: &Change<'_>) -> Value {
     let fields = [
-        ("change", Some(name)),
-        ("member", member),
+        ("change", Some(change.name().as_bytes())),
+        ("member", member(change)),
         ("key", change.key()),
         ("value", change.value()),
     ];
     let mut object = text::object(fields.into_iter().filter_map(|(name, it)| Some((name, it?))));
     if change.key().is_some() {
-        object["shared"] = origin.is_shared.into();
+        object["shared"] = change.origin().is_shared.into();
     }
-    out.json(&object)
+    object
 }

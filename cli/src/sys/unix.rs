@@ -34,6 +34,8 @@ pub(crate) fn variable(bytes: &[u8]) -> Option<&OsStr> {
 pub(crate) fn stop_request() -> io::Result<impl Future<Output = ()>> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
+    // Supervisors ask for a reload in this way. The handler outlives its listener.
+    drop(signal(SignalKind::hangup())?);
     Ok(async move {
         tokio::select! {
             _ = interrupt.recv() => {}

@@ -242,6 +242,7 @@ fn followers_have_their_own_limit_and_close_no_other_connection() {
     let _arriving: Vec<_> = (0..150).map(|_| agent.connect(b"")).collect();
     assert_eq!(refusal(&agent, ""), (503, "The server has too many followers.\n".into()));
 
+    assert!(agent.ask("GET /metrics", &[]).text().ends_with("\nplasmid_followers 150\n"));
     page.write_all(b"GET /missing HTTP/1.0\r\nHost: localhost\r\n\r\n").expect("a connection");
     let mut replies = String::new();
     page.read_to_string(&mut replies).expect("text");

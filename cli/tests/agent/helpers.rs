@@ -58,10 +58,14 @@ impl Agent {
         rest.split('/').next().and_then(|port| port.parse().ok()).expect("a port")
     }
 
-    /// Sends a signal, and returns the exit status and the rest of the log.
-    pub(crate) fn stop(&mut self, signal: &str) -> (ExitStatus, String) {
+    pub(crate) fn signal(&self, signal: &str) {
         let kill = format!("kill -{signal} {}", self.child.id());
         assert!(Command::new("sh").args(["-c", &kill]).status().expect("sh").success());
+    }
+
+    /// Sends a signal, and returns the exit status and the rest of the log.
+    pub(crate) fn stop(&mut self, signal: &str) -> (ExitStatus, String) {
+        self.signal(signal);
         let mut log = String::new();
         self.child.stderr.take().expect("a pipe").read_to_string(&mut log).expect("text");
         (self.child.wait().expect("a status"), log)

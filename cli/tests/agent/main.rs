@@ -6,3 +6,4 @@ mod follow;
 mod helpers;
 mod keys;
 mod process;
+mod service;

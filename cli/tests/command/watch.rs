@@ -130,3 +130,63 @@ fn a_lost_cluster_is_reported_and_found_again() {
     cluster.host().shared().set("new", "y").expect("a write");
     assert_eq!(watcher.line(), "set\tshared\tnew\ty");
 }
+
+#[test]
+#[cfg_attr(windows, ignore = "SKIPPED: this needs sh")]
+fn a_settled_watch_waits_for_its_cluster_and_runs_only_for_real_changes() {
+    let (mut cluster, directory) = (Cluster::of(0), tempfile::tempdir().expect("a directory"));
+    let arguments = ["--wait", "--settle", "20ms", "--", "sh", "-c", "echo $(cat)"];
+    let watcher = Watcher::start(&cluster, &arguments);
+    assert!(watcher.message().contains("waiting for the cluster"));
+    cluster.add("m0", |node| node.data_dir(directory.path()));
+    cluster.host().shared().set("k", "on").expect("a write");
+    assert_eq!(watcher.line(), r#"{"change":"set","key":"k","value":"on","shared":true}"#);
+
+    cluster.host().shared().set("k", "on").expect("a write");
+    cluster.nodes.clear();
+    while !watcher.message().contains("lost the cluster") {}
+    cluster.add("m1", |node| node.data_dir(directory.path()));
+    assert!(watcher.message().contains("found the cluster again"));
+    cluster.host().commit(plasmid::Batch::new().set("a", "1").set("b", "2")).expect("a write");
+    let line = watcher.line();
+    assert!(line.matches(r#""member":"m1""#).count() == 2 && !line.contains("true"), "{line}");
+}
+
+#[cfg(unix)]
+#[test]
+fn the_command_gets_a_signal_and_ends_before_the_watch() {
+    use std::os::unix::process::ExitStatusExt as _;
+
+    use nix::sys::signal::{Signal, kill};
+
+    let cluster = Cluster::of(1);
+    let script = "trap 'sleep 0.1; kill -0 $PPID && echo got; exit' TERM; echo runs; \
+                  while kill -0 $PPID; do sleep 0.05; done";
+    let mut watcher = Watcher::start(&cluster, &["--", "sh", "-c", script]);
+    assert_eq!(watcher.line(), "runs");
+    kill(nix::unistd::Pid::from_raw(watcher.child.id() as i32), Signal::SIGTERM).expect("a watch");
+    assert_eq!(watcher.child.wait().expect("a status").signal(), Some(15));
+    assert_eq!(watcher.line(), "got");
+}
+
+#[cfg(unix)]
+#[test]
+fn no_change_is_lost_to_a_command_that_hangs_or_is_being_replaced() {
+    let (cluster, directory) = (Cluster::of(1), tempfile::tempdir().expect("a directory"));
+    let path = directory.path().join("sh");
+    let install = || std::os::unix::fs::symlink("/bin/sh", &path).expect("a link");
+    install();
+    let (program, script) = (path.to_str().expect("text"), "echo $PLASMID_KEY; exec sleep 200");
+    let arguments = ["--shared", "--run-timeout", "2s", "--", program, "-c", script];
+    let watcher = Watcher::start(&cluster, &arguments);
+    cluster.host().shared().set("first", "").expect("a write");
+    assert_eq!(watcher.line(), "first");
+    std::fs::remove_file(&path).expect("a link");
+    cluster.host().shared().set("second", "").expect("a write");
+    for part in ["exceeded --run-timeout", "SIGTERM", "cannot start"] {
+        assert!(watcher.message().contains(part));
+    }
+    install();
+    assert_eq!(watcher.line(), "second");
+    assert!(watcher.message().contains("exceeded --run-timeout"));
+}
