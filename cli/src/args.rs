@@ -23,7 +23,7 @@ pub(crate) struct Program {
     /// Print JSON
     #[arg(long, global = true, display_order = 100)]
     pub(crate) json: bool,
-    /// How long to wait for the cluster, and then for confirmations
+    /// How long to wait without progress: for the cluster, and then for confirmations
     #[arg(long, global = true, display_order = 100, value_name = "TIME")]
     #[arg(default_value = "10s", value_parser = parse_time)]
     pub(crate) timeout: Duration,
@@ -55,6 +55,12 @@ pub(crate) enum Command {
     Delete {
         /// The key
         key: OsString,
+        /// Delete all shared keys that start with KEY
+        #[arg(long)]
+        prefix: bool,
+        /// Only print what would be deleted
+        #[arg(long, requires = "prefix")]
+        dry_run: bool,
         #[command(flatten)]
         quorum: Quorum,
     },
@@ -88,13 +94,8 @@ pub(crate) enum Command {
         #[command(flatten)]
         owner: Owner,
     },
-    /// Set the shared keys of a JSON file, such as {"sale": "on"}
-    Import {
-        /// The file, of at most 256 MiB, or - for standard input
-        file: PathBuf,
-        #[command(flatten)]
-        quorum: Quorum,
-    },
+    /// Set the shared keys of a JSON file, a .env file or an export of Consul
+    Import(Import),
     /// Try each seed and member, and name what is wrong
     Doctor {
         /// Also name the members that lack this shared key
@@ -142,6 +143,42 @@ pub(crate) struct Quorum {
     /// Wait until every live member has confirmed
     #[arg(long)]
     pub(crate) all: bool,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Import {
+    /// The file, of at most 256 MiB, or - for standard input
+    pub(crate) file: PathBuf,
+    #[command(flatten)]
+    pub(crate) reading: Reading,
+    /// Delete the other shared keys: those below --prefix, or else all
+    #[arg(long)]
+    pub(crate) prune: bool,
+    /// Only print what would change
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    #[command(flatten)]
+    pub(crate) quorum: Quorum,
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct Reading {
+    /// Put this before each key, such as flags/
+    // An unset variable in a script must not make --prune delete everything.
+    #[arg(long, value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    prefix: Option<String>,
+    /// Read all objects as nested settings, even those with a field `value`
+    #[arg(long)]
+    pub(crate) nested: bool,
+    /// Store each value as JSON, so that a string keeps its quotes
+    #[arg(long)]
+    pub(crate) keep_types: bool,
+}
+
+impl Reading {
+    pub(crate) fn prefix(&self) -> &[u8] {
+        self.prefix.as_deref().unwrap_or_default().as_bytes()
+    }
 }
 
 #[derive(Args, Debug)]

@@ -1,5 +1,6 @@
 //! The short commands.
 
+pub(crate) mod bulk;
 pub(crate) mod doctor;
 pub(crate) mod inspect;
 pub(crate) mod members;

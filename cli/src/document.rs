@@ -9,7 +9,10 @@
 //! ```
 
 mod decode;
+mod env;
+mod json;
 pub(crate) mod parse;
+mod source;
 
 use serde_json::Value;
 

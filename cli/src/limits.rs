@@ -6,7 +6,7 @@ use plasmid::{Config, Limits};
 
 use crate::entries::Entry;
 use crate::failure::Result;
-use crate::text::quoted;
+use crate::text::{now_ms, quoted};
 use crate::visit::Visit;
 
 /// The size of a shared key. No option raises it.
@@ -92,4 +92,19 @@ impl Bounds {
             Some((at, cause))
         })
     }
+}
+
+/// Returns the index of the first entry that would push a live key out of the gossip, and the
+/// cause. The oldest writes with a TTL go first, also those that have ended.
+pub(crate) fn first_displacing(view: &plasmid::View, entries: &[Entry]) -> Option<(usize, String)> {
+    let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
+    let others = view.shared_writes().filter(|it| it.end_ms.is_some() && !written.contains(it.key));
+    let (others, now_ms, max) = (Vec::from_iter(others), now_ms(), Config::default().remembered);
+    let live = others.iter().filter(|it| it.value.is_some() && it.end_ms > Some(now_ms));
+    let oldest = live.min_by_key(|it| it.version)?;
+    let kept = others.iter().filter(|it| it.version >= oldest.version).count();
+    let mut expiring = entries.iter().enumerate().filter(|(_, it)| it.ttl_ms.is_some());
+    let (at, _) = expiring.nth(max.saturating_sub(kept))?;
+    let key = quoted(oldest.key);
+    Some((at, format!("a cluster gossips at most {max} keys with a TTL, and would drop {key}")))
 }

@@ -31,11 +31,11 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 use plasmid::NodeBuilder;
 
 use crate::args::{Command, Program};
-use crate::commands::{doctor, inspect, members, read, watch, write};
+use crate::commands::{bulk, doctor, inspect, members, read, watch, write};
 use crate::complete::complete_view;
 use crate::failure::{Code, Failure, Result};
 use crate::output::{Output, tell};
-use crate::text::{count, quoted};
+use crate::text::quoted;
 use crate::visit::Visit;
 
 fn main() -> ExitCode {
@@ -74,16 +74,16 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
             let confirmed = write::set(&join_to_write()?, key, &value, ttl, quorum)?;
             write::report(out, &format!("Set {}", quoted(key)), confirmed)
         }
-        Command::Delete { key, quorum } => {
+        Command::Delete { key, prefix: true, dry_run, quorum } => {
+            let prefix = shared_key(&key)?;
+            bulk::delete(out, &join_to_write()?, prefix, dry_run, quorum)
+        }
+        Command::Delete { key, quorum, .. } => {
             let key = shared_key(&key)?;
             let confirmed = write::delete(&join_to_write()?, key, quorum)?;
             write::report(out, &format!("Deleted {}", quoted(key)), confirmed)
         }
-        Command::Import { file, quorum } => {
-            let document = write::load(&file)?;
-            let confirmed = write::import(&join_to_write()?, &file, &document, quorum)?;
-            write::report(out, &format!("Set {}", count(document.entries.len(), "key")), confirmed)
-        }
+        Command::Import(args) => bulk::import(out, join_to_write, &args),
         Command::Watch(args) => watch::run(out, join, &args),
         Command::Members { state } => members::list(out, &join()?, state.as_deref()),
         Command::Evict { member, quorum } => {

@@ -17,13 +17,15 @@ const ERASE: &str = "\r\x1b[K";
 /// A wait with a time limit. Dropping it erases its line.
 pub(crate) struct Progress {
     start: Instant,
+    /// The time from which `timeout` counts.
+    renewed: Instant,
     timeout: Duration,
     is_shown: bool,
 }
 
 impl Progress {
     pub(crate) fn start(timeout: Duration) -> Self {
-        Progress { start: Instant::now(), timeout, is_shown: false }
+        Progress { start: Instant::now(), renewed: Instant::now(), timeout, is_shown: false }
     }
 
     pub(crate) fn elapsed(&self) -> Duration {
@@ -31,7 +33,12 @@ impl Progress {
     }
 
     pub(crate) fn left(&self) -> Duration {
-        self.timeout.saturating_sub(self.elapsed())
+        self.timeout.saturating_sub(self.renewed.elapsed())
+    }
+
+    /// Starts the timeout again, because the wait has made progress.
+    pub(crate) fn renew(&mut self) {
+        self.renewed = Instant::now();
     }
 
     /// The time to wait before the next call of [`show`](Progress::show).
@@ -41,7 +48,7 @@ impl Progress {
 
     pub(crate) fn show(&mut self, activity: &str) {
         if self.elapsed() >= DELAY && io::stderr().is_terminal() && has_capable_terminal() {
-            let (elapsed, timeout) = (self.elapsed().as_secs(), self.timeout.as_secs());
+            let (elapsed, timeout) = (self.renewed.elapsed().as_secs(), self.timeout.as_secs());
             let _ = write!(io::stderr(), "{ERASE}{activity} ({elapsed} of {timeout} s)");
             self.is_shown = true;
         }

@@ -27,6 +27,9 @@ const LIMITS: [(&str, u64); 9] = [
 /// because they may be restarting. A person wants to hear of a wrong secret now.
 const SUSPICION_DELAY: Duration = Duration::from_secs(1);
 
+/// Fewer bytes than this can be idle gossip, and are no progress of a transfer.
+const PROGRESS_BYTES: u64 = 64 << 10;
+
 /// [`NodeBuilder::visitor`], or [`NodeBuilder::courier`] for a command that writes.
 pub(crate) type Role = fn(NodeBuilder) -> NodeBuilder;
 
@@ -73,7 +76,14 @@ impl Visit {
 
     pub(crate) fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
+        // The bytes and the changes at the last progress.
+        let mut arrived = (0, self.host().read(|host| host.change_count())?);
         let cause = loop {
+            let now = (self.node.stats().bytes_in, self.host().read(|host| host.change_count())?);
+            if now.0 >= arrived.0 + PROGRESS_BYTES && now.1 > arrived.1 {
+                arrived = now;
+                progress.renew();
+            }
             if progress.elapsed() > SUSPICION_DELAY
                 && self.node.stats().bytes_in == 0
                 && self.node.is_rejected()
@@ -86,6 +96,15 @@ impl Visit {
                     break "none answers on this machine, and there is no --seed".to_owned();
                 }
                 Ok(false) => break "none answers on this machine or at the seeds".to_owned(),
+                Err(Error::TimedOut(_)) if now.0 >= PROGRESS_BYTES => {
+                    let state = format!("{} KB of the state have arrived", now.0 / 1000);
+                    if progress.left().is_zero() {
+                        let message = format!("{state}, but the rest has not: raise --timeout");
+                        let failure = Failure::new(Code::NoCluster, message);
+                        return Err(failure.with_details(self.node.problems()));
+                    }
+                    progress.show(&state);
+                }
                 Err(Error::TimedOut(cause)) if progress.left().is_zero() => break cause,
                 Err(Error::TimedOut(_)) => progress.show("Joining the cluster"),
                 Err(error) => return Err(error.into()),

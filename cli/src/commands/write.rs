@@ -1,4 +1,4 @@
-//! `plasmid set`, `plasmid delete` and `plasmid import`.
+//! `plasmid set` and `plasmid delete`.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -8,8 +8,6 @@ use serde_json::json;
 
 use crate::args::Quorum;
 use crate::confirm::{Writes, confirm};
-use crate::document::MAX_BYTES;
-use crate::document::parse::{Document, Invalid, parse};
 use crate::entries::Entry;
 use crate::failure::{Code, Failure, Result};
 use crate::input::{self, STDIN};
@@ -36,10 +34,11 @@ pub(crate) fn set(
     };
     let ttl_ms = ttl.map(|ttl| ttl.as_millis() as u64);
     let entries = [Entry { key: key.to_vec(), value, ttl_ms }];
-    match visit.host().read(|host| bounds.first_excess(host.view(), &entries))? {
-        Some((_, cause)) => Err(Failure::usage(cause)),
-        None => confirm(visit, &write(visit, &entries)?, quorum),
+    if let Some((_, cause)) = visit.host().read(|it| bounds.first_excess(it.view(), &entries))? {
+        return Err(Failure::usage(cause));
     }
+    let version = visit.host().change(|host| host.set_shared(key, &entries[0].value, ttl))?;
+    confirm(visit, &Writes::from([(key.to_vec(), version.map_err(Failure::usage)?)]), quorum)
 }
 
 /// Deletes a key. Returns the number of members that have confirmed it.
@@ -54,43 +53,6 @@ pub(crate) fn delete(visit: &Visit, key: &[u8], quorum: Quorum) -> Result<usize>
     let confirmed = confirm(visit, &writes.into_iter().collect(), quorum)?;
     let missing = || Failure::new(Code::No, format!("there is no shared key {}", quoted(key)));
     had_value.then_some(confirmed).ok_or_else(missing)
-}
-
-/// Reads and checks the file of `import`. This needs no cluster.
-pub(crate) fn load(file: &Path) -> Result<Document> {
-    let (name, max) = (input::name(file), MAX_BYTES >> 20);
-    let too_large = || Failure::usage(format!("{name} is larger than {max} MiB: split it"));
-    parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?)
-        .map_err(|error| invalid(file, error))
-}
-
-/// Sets the keys of a document. Returns the number of members that have confirmed them.
-pub(crate) fn import(
-    visit: &Visit,
-    file: &Path,
-    Document { entries, lines }: &Document,
-    quorum: Quorum,
-) -> Result<usize> {
-    let bounds = Bounds::of(visit)?;
-    match visit.host().read(|host| bounds.first_excess(host.view(), entries))? {
-        Some((at, cause)) => Err(invalid(file, (lines[at], cause))),
-        None => confirm(visit, &write(visit, entries)?, quorum),
-    }
-}
-
-fn invalid(file: &Path, (line, cause): Invalid) -> Failure {
-    Failure::usage(format!("{}, line {line}: {cause}\nNothing was imported.", input::name(file)))
-}
-
-fn write(visit: &Visit, entries: &[Entry]) -> Result<Writes> {
-    let writes = visit.host().change(|host| {
-        let writes = entries.iter().map(|Entry { key, value, ttl_ms }| {
-            let version = host.set_shared(key, value, ttl_ms.map(Duration::from_millis));
-            Ok((key.clone(), version.map_err(Failure::usage)?))
-        });
-        writes.collect()
-    });
-    writes?
 }
 
 /// Reports a confirmed change. A script gets only the exit code, unless it asks for JSON.

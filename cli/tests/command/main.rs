@@ -3,6 +3,7 @@
 mod cluster;
 mod doctor;
 mod documents;
+mod imports;
 mod inspect;
 mod keys;
 mod members;

@@ -8,8 +8,9 @@ use plasmid_core::Error::Malformed;
 use crate::error::Error;
 use crate::stream::Exchange;
 
-/// The maximum size of a message to the follower.
-const MAX_CHUNK_BYTES: usize = 64 << 10;
+/// The maximum size of a message to the follower. A WebSocket shows only whole messages, so even a
+/// slow link must carry one within the [timeout](crate::Follower::TIMEOUT).
+const MAX_CHUNK_BYTES: usize = 8 << 10;
 
 /// The number of the follower's messages that may wait. A correct follower sends at most two
 /// without an answer.

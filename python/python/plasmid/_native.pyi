@@ -286,7 +286,10 @@ class Node(Generic[T]):
     def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
     def get(self, key: _Key, default: _D, *, participant: _Key | None = None) -> T | _D: ...
-    def live(self, prefix: _Key) -> LiveMembers[T]: ...
+    def live(self, prefix: _Key) -> LiveMembers[T]:
+        """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
+        alive.
+        """
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, for the members that are alive."""
     def changes(
@@ -862,7 +865,10 @@ class Host(Generic[T]):
         """Return a `dict` from participant id to the newest value of `key`, for all participants
         that have this key.
         """
-    def live(self, prefix: _Key) -> LiveMembers[T]: ...
+    def live(self, prefix: _Key) -> LiveMembers[T]:
+        """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
+        alive.
+        """
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Like `get_from_all`, but leave out the members that are suspect, failed or stopped."""
     @overload
@@ -1158,7 +1164,10 @@ class SharedMap(MutableMapping[T, T]):
         Raises `LimitError` if a limit would be exceeded, and `ClosedError` after `Host.close`. In
         both cases, nothing has changed. Raises `StoreError` as `Host.set` does.
         """
-    def live(self, prefix: _Key) -> Live[T, T]: ...
+    def live(self, prefix: _Key) -> Live[T, T]:
+        """Return a `plasmid.Live`: a read-only mapping of the keys with a prefix, which stays
+        current.
+        """
     def delete(self, key: _Key) -> int | None:
         """Delete a key, and return the version of the deletion, or None if the key has no value
         here.

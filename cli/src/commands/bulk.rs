@@ -1,0 +1,165 @@
+//! `plasmid import` and `plasmid delete --prefix`, which change many keys in confirmed steps.
+//!
+//! So the timeout applies to each step, and a failure can say how far the command has come.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use plasmid::core::Host;
+
+use crate::args::{Import, Quorum};
+use crate::commands::write::report;
+use crate::complete::complete_view;
+use crate::confirm::{Writes, confirm};
+use crate::document::MAX_BYTES;
+use crate::document::parse::{Invalid, parse};
+use crate::entries::{self, Entry};
+use crate::failure::{Code, Failure, Result};
+use crate::input;
+use crate::limits::{Bounds, first_displacing};
+use crate::output::Output;
+use crate::progress::Progress;
+use crate::text::{self, count, quoted};
+use crate::visit::Visit;
+
+/// The sizes of the first and of the largest step, in bytes.
+const STEP_BYTES: (usize, usize) = (64 << 10, 16 << 20);
+
+/// The most keys in a step. The visitor must remember each delete until it is confirmed.
+const STEP_KEYS: usize = 16_384;
+
+/// The bytes that a write needs besides its key and value, roughly.
+const WRITE_BYTES: usize = 64;
+
+#[derive(Clone, Copy)]
+enum Edit<'a> {
+    Set(&'a Entry),
+    Delete(&'a [u8]),
+}
+
+impl Edit<'_> {
+    fn key(&self) -> &[u8] {
+        match self {
+            Edit::Set(entry) => &entry.key,
+            Edit::Delete(key) => key,
+        }
+    }
+
+    fn len(&self) -> usize {
+        WRITE_BYTES + self.key().len() + if let Edit::Set(it) = self { it.value.len() } else { 0 }
+    }
+
+    /// Returns the key, and the version of the write.
+    fn write(&self, host: &mut Host) -> Result<(Vec<u8>, u64)> {
+        let version = match self {
+            Edit::Set(Entry { key, value, ttl_ms }) => {
+                host.set_shared(key, value, ttl_ms.map(Duration::from_millis))
+            }
+            Edit::Delete(key) => host.delete_shared(key).map(Option::unwrap_or_default),
+        };
+        Ok((self.key().to_vec(), version.map_err(Failure::usage)?))
+    }
+}
+
+/// Checks the whole file before it changes anything. `join` starts a visitor.
+pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Import) -> Result {
+    let (file, max) = (&args.file, MAX_BYTES >> 20);
+    let too_large =
+        || Failure::usage(format!("{} is larger than {max} MiB: split it", input::name(file)));
+    let document = parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?, &args.reading);
+    let (document, visit) = (document.map_err(|error| invalid(file, error))?, join()?);
+    let (new, bounds) = (&document.entries, Bounds::of(&visit)?);
+    let excess = visit.host().read(|host| {
+        bounds.first_excess(host.view(), new).or_else(|| first_displacing(host.view(), new))
+    })?;
+    if let Some((at, cause)) = excess {
+        return Err(invalid(file, (document.lines[at], cause)));
+    }
+    let mut gone = if args.prune { keys(&visit, args.reading.prefix())? } else { BTreeSet::new() };
+    new.iter().for_each(|entry| _ = gone.remove(&entry.key));
+    let edits = new.iter().map(Edit::Set).chain(gone.iter().map(|key| Edit::Delete(key)));
+    let edits = Vec::from_iter(edits);
+    if args.dry_run {
+        return print(out, &visit, &edits);
+    }
+    let pruned = if args.prune { format!(" and deleted {}", gone.len()) } else { String::new() };
+    let summary = format!("Set {}{pruned}", count(new.len(), "key"));
+    report(out, &summary, apply(&visit, &edits, args.quorum)?)
+}
+
+pub(crate) fn delete(
+    out: &mut Output,
+    visit: &Visit,
+    prefix: &[u8],
+    is_dry: bool,
+    quorum: Quorum,
+) -> Result {
+    let gone = keys(visit, prefix)?;
+    let edits = Vec::from_iter(gone.iter().map(|key| Edit::Delete(key)));
+    if edits.is_empty() {
+        Err(Failure::new(Code::No, format!("no shared key starts with {}", quoted(prefix))))
+    } else if is_dry {
+        print(out, visit, &edits)
+    } else {
+        let summary = format!("Deleted {}", count(gone.len(), "key"));
+        report(out, &summary, apply(visit, &edits, quorum)?)
+    }
+}
+
+fn invalid(file: &Path, (line, cause): Invalid) -> Failure {
+    Failure::usage(format!("{}, line {line}: {cause}\nNothing was imported.", input::name(file)))
+}
+
+fn keys(visit: &Visit, prefix: &[u8]) -> Result<BTreeSet<Vec<u8>>> {
+    Ok(entries::list(&complete_view(visit)?, None, prefix)?.into_iter().map(|it| it.key).collect())
+}
+
+/// Prints the edits that would change something.
+fn print(out: &mut Output, visit: &Visit, edits: &[Edit<'_>]) -> Result {
+    let view = visit.host().view()?;
+    for edit in edits {
+        let (name, value) = match (*edit, entries::get(&view, None, edit.key())?) {
+            (Edit::Set(new), Some(old)) if *new == old => continue,
+            (Edit::Set(new), old) => (old.map_or("add", |_| "change"), Some(&*new.value)),
+            (Edit::Delete(_), _) => ("delete", None),
+        };
+        let fields = Vec::from_iter([name.as_bytes(), edit.key()].into_iter().chain(value));
+        match out.is_json {
+            true => out.json(&text::object(["change", "key", "value"].into_iter().zip(fields)))?,
+            false => out.fields(&fields)?,
+        }
+    }
+    Ok(())
+}
+
+/// Makes the edits. Returns the number of members that have confirmed them.
+fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
+    let (mut done, mut size, mut progress) = (0, STEP_BYTES.0, Progress::start(visit.timeout));
+    loop {
+        let (start, mut bytes) = (Instant::now(), 0);
+        let fits = |edit: &&Edit<'_>| (bytes < size).then(|| bytes += edit.len()).is_some();
+        let step = Vec::from_iter(edits[done..].iter().take(STEP_KEYS).take_while(fits));
+        let is_last = done + step.len() == edits.len();
+        let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
+        let writes: Result<Writes> = visit.host().change(write)?;
+        // One silent member must not keep the rest of the file from the others.
+        let quorum = Quorum { all: quorum.all && is_last };
+        let confirmed = writes.and_then(|it| confirm(visit, &it, quorum)).map_err(|failure| {
+            let (all, more) = (edits.len(), step.len());
+            Failure { code: Code::NotConfirmed, ..failure }.with_details([format!(
+                "the first {done} of {all} keys are confirmed, and the next {more} may have \
+                 arrived: it is safe to run the command again"
+            )])
+        })?;
+        if is_last {
+            return Ok(confirmed);
+        }
+        done += step.len();
+        progress.renew();
+        progress.show(&format!("{done} of {} keys are confirmed", edits.len()));
+        // A step should take a third of the timeout.
+        let factor = visit.timeout.div_duration_f64(3 * start.elapsed()).min(8.0);
+        size = ((bytes as f64 * factor) as usize).clamp(STEP_BYTES.0, STEP_BYTES.1);
+    }
+}

@@ -1,0 +1,60 @@
+//! Collects the entries of a file in any format, each with its line.
+
+use std::collections::BTreeMap;
+
+use crate::entries::Entry;
+use crate::limits::check_key;
+use crate::text::quoted;
+
+/// The number of keys in a document. This limits the memory for a file of tiny keys.
+pub(super) const MAX_KEYS: usize = 1 << 20;
+
+/// The entries of a document, and the line on which each starts.
+#[derive(Debug, Default)]
+pub(crate) struct Document {
+    pub(crate) entries: Vec<Entry>,
+    pub(crate) lines: Vec<usize>,
+}
+
+/// The slice of the file at which an error starts, and its cause.
+pub(super) type Fault<'a> = (&'a str, String);
+
+pub(super) struct Sink<'a> {
+    prefix: &'a [u8],
+    /// The text from the last entry on, and the line of that entry.
+    rest: (&'a str, usize),
+    seen: BTreeMap<Vec<u8>, usize>,
+    pub(super) document: Document,
+}
+
+impl<'a> Sink<'a> {
+    pub(super) fn new(text: &'a str, prefix: &'a [u8]) -> Self {
+        Sink { prefix, rest: (text, 1), seen: BTreeMap::new(), document: Document::default() }
+    }
+
+    /// Returns the line of a slice of the file. No earlier call has had a later slice.
+    pub(super) fn line(&mut self, place: &'a str) -> usize {
+        let (text, line) = self.rest;
+        let (before, rest) = text.split_at(place.as_ptr().addr() - text.as_ptr().addr());
+        self.rest = (rest, line + before.matches('\n').count());
+        self.rest.1
+    }
+
+    pub(super) fn add(&mut self, place: &'a str, entry: Entry) -> Result<(), Fault<'a>> {
+        let (key, line) = ([self.prefix, &entry.key].concat(), self.line(place));
+        check_key(&key).map_err(|cause| (place, cause))?;
+        if let Some(first) = self.seen.insert(key.clone(), line) {
+            return Err((place, format!("the key {} is in line {first} too", quoted(&key))));
+        }
+        if self.seen.len() > MAX_KEYS {
+            return Err((place, too_many_keys()));
+        }
+        self.document.entries.push(Entry { key, ..entry });
+        self.document.lines.push(line);
+        Ok(())
+    }
+}
+
+pub(super) fn too_many_keys() -> String {
+    format!("a file has at most {MAX_KEYS} keys")
+}
