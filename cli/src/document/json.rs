@@ -40,7 +40,12 @@ struct Item<'a> {
     value: Option<&'a RawValue>,
     value_base64: Option<String>,
     ttl_ms: Option<u64>,
+    #[serde(default, deserialize_with = "not_null")]
     flags: Option<u64>,
+}
+
+fn not_null<'a, D: Deserializer<'a>>(number: D) -> Result<Option<u64>, D::Error> {
+    u64::deserialize(number).map(Some)
 }
 
 pub(super) fn parse_list<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<'a>> {

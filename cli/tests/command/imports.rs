@@ -36,6 +36,7 @@ fn other_input_gets_its_line_and_its_cause() {
         ("{\"a\": {\"value\": 1},\n\"db\": {\"port\": 2}}", "unknown field `port`"),
         ("{\n\"a\": NaN}", "expected value: JSON cannot continue with 'NaN}'"),
         ("[\n{\"key\": \"a\", \"flags\": 4, \"value\": \"\"}]", "a key cannot keep the flags 4"),
+        ("[\n{\"key\": \"a\", \"flags\": null, \"value\": \"\"}]", "invalid type: null"),
         (&deep, "the key has 129 bytes"),
     ] {
         Cluster::of(0).feed("import -", file.as_bytes()).fails(2, &format!("line 2: {cause}"));
