@@ -74,6 +74,8 @@ fn an_import_that_stops_says_how_many_keys_are_confirmed() {
     // The check before the import counts only the bytes of keys and values.
     cluster.add("m0", |node| node.option("state_bytes", 500_000));
     let file = String::from_iter((1_000..4_000).map(|at| format!("{at}={at:060}\n")));
-    cluster.feed("import -", file.as_bytes()).fails(4, " of 3000 keys are confirmed");
-    assert!((1_000..1_512).all(|at| shared(cluster.host(), at.to_string()).is_some()));
+    let ran = cluster.feed("import -", file.as_bytes()).fails(4, " of 3000 keys are confirmed");
+    let done = (1..3_000).find(|done| ran.error.contains(&format!("the first {done} of")));
+    let mut confirmed = (1_000..).take(done.expect("a confirmed step"));
+    assert!(confirmed.all(|at| shared(cluster.host(), at.to_string()).is_some()));
 }
