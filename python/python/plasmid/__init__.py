@@ -8,24 +8,19 @@
         for member in node.members():
             print(member.id, node.get("load", participant=member.id))
 
-Processes with the same cluster name find each other. `help(plasmid.Node)` explains how to connect
-several machines.
+Processes with the same cluster name find each other. `Node` explains how to connect machines.
 
-- `Node` is a member of a cluster. `node.host` is a `Host`, which has more methods.
+- `Node` joins a cluster, and lists each `Member`. `node.host` is a `Host`, which has more methods.
 - `SharedMap` is the type of `node.shared`, a map that every node may write.
-- `Changes` is the iterator that `node.changes()` returns. It yields `Change` objects, with `for` or
-  `async for`.
+- `Changes` is the iterator of `node.changes()`. It yields each `Change` to `for` or `async for`.
 - `Live` and `LiveMembers` are the views that `node.shared.live()` and `node.live()` return.
-- `Member` is an item of `node.members()`.
 - `new_secret` generates the secret of a cluster: `Node("shop", secrets=[secret])`.
 - `plasmid.errors` has the exceptions. Their base class is `plasmid.Error`.
 
 A program with its own transport needs no node. It passes the messages between `Host` objects:
 
-    a = plasmid.Host("a")
-    b = plasmid.Host("b")
+    a, b = plasmid.Host("a"), plasmid.Host("b")
     a["color"] = "red"
-
     message = b.initiate()
     while message:
         message = b.receive(a.receive(message))
