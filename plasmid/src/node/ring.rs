@@ -84,6 +84,11 @@ impl Ring {
         }
     }
 
+    /// The bytes that all nodes have written since the last read, roughly.
+    pub fn unread(&self) -> u64 {
+        self.memory[NEWEST].load(Relaxed).abs_diff(self.seen).saturating_mul(8)
+    }
+
     /// Returns what is new, or `None` if nobody has written. It copies at most one lap.
     pub fn read(&mut self) -> Option<Batch> {
         let mut at = self.memory[NEWEST].load(Acquire);

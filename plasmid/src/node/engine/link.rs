@@ -12,7 +12,7 @@ use crate::node::engine::asking::Asking;
 use crate::node::engine::io::Ends;
 use crate::node::engine::layout::Peer;
 use crate::node::engine::liveness::times::OVERDUE;
-use crate::node::engine::pace::{Pace, Strain};
+use crate::node::engine::pace::{MESSAGE_BYTES, Pace, Strain};
 use crate::stream::{Exchange, Stream};
 use crate::wait::delivery::{Arrivals, Delivery};
 
@@ -207,7 +207,9 @@ impl Link {
     /// Passes received bytes to the host.
     pub(super) fn receive(&mut self, bytes: &[u8], now: Duration) -> Result<(), CloseReason> {
         self.unanswered_bytes += bytes.len();
-        let message_bytes = self.pace.message_bytes(now);
+        // The slow turns of a sibling show load, not distance. Longer messages would add to it.
+        let is_sibling = self.notice.as_ref().is_some_and(|notice| notice.invitation.is_some());
+        let message_bytes = if is_sibling { MESSAGE_BYTES } else { self.pace.message_bytes(now) };
         self.pusher().into_iter().for_each(|pusher| pusher.set_message_bytes(message_bytes));
         self.pass_on(bytes)?;
         (self.received_at, self.sends_notices) = (now, self.has_receipts());

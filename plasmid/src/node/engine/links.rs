@@ -92,8 +92,11 @@ impl Engine {
 
     /// Passes received bytes to the host, sends its answer, and passes new changes on.
     pub(super) fn on_received(&mut self, id: LinkId, bytes: &[u8], now: Now) -> Result<(), Error> {
-        // A sibling's message can refer to the pushes that it has written before.
-        self.read_ring(now)?;
+        // A sibling's message can refer to the pushes that it has written before. A backlog waits
+        // for the bell, or a flood would keep this node from its connections.
+        if self.ring.as_ref().is_some_and(|ring| !ring.has_backlog()) {
+            self.read_ring(now)?;
+        }
         let Some(link) = self.links.get_mut(&id) else { return Ok(()) };
         self.stats.bytes_in += bytes.len() as u64;
         let (rounds, ends, ticket) = (link.rounds(), link.ends, self.host.waiters().ticket());

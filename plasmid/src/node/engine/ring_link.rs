@@ -57,6 +57,11 @@ impl RingLink {
         Ok(Pushed { bytes: push.map_or(0, |push| push.len()), has_more, needs_rounds })
     }
 
+    /// Whether a [`read`](RingLink::read) would take long.
+    pub(super) fn has_backlog(&self) -> bool {
+        self.ring.unread() > RING_BYTES as u64 / 32
+    }
+
     /// Applies the new pushes of the other nodes.
     pub(super) fn read(&mut self, host: &Host) -> Result<Read, Error> {
         let Some(batch) = self.ring.read() else { return Ok(Read::default()) };

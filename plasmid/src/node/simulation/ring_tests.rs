@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use crate::node::engine::io::Event;
 use crate::node::simulation::checks::{SECOND, has_converged, with_seeds};
 use crate::node::simulation::cluster::{Happening, Task};
 use crate::node::simulation::tcp::Cluster;
@@ -79,6 +80,19 @@ fn an_overtaken_reader_catches_up_with_a_busy_writer_and_then_needs_no_rounds() 
         cluster.advance(SECOND + 310 * MS);
         assert!(cluster.latency(100) <= MS && cluster.rounds() < rounds + 10);
         assert_eq!(cluster.problem(), None);
+    }
+}
+
+#[test]
+fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
+    let mut cluster = machine(2, 1, |_| {});
+    for (key, len, is_read) in [("small", 100, true), ("large", 100_000, false)] {
+        cluster.write_flag(0, key, len);
+        cluster.perform_actions(0);
+        cluster.handle(1, Event::Received(usize::MAX, &[]));
+        assert_eq!(cluster.has_flag(1, key), is_read);
+        cluster.advance(2 * MS);
+        assert!(cluster.has_flag(1, key));
     }
 }
 
