@@ -86,9 +86,11 @@ fn an_overtaken_reader_catches_up_with_a_busy_writer_and_then_needs_no_rounds() 
 #[test]
 fn a_connection_waits_for_a_few_pushes_in_the_ring_but_not_for_a_backlog() {
     let mut cluster = machine(2, 1, |_| {});
-    for (key, len, is_read) in [("small", 100, true), ("large", 100_000, false)] {
-        cluster.write_flag(0, key, len);
-        cluster.perform_actions(0);
+    for (key, len, is_read) in [("small", 100, true), ("large", 10_000, false)] {
+        for _ in 0..10 {
+            cluster.write_flag(0, key, len);
+            cluster.perform_actions(0);
+        }
         cluster.handle(1, Event::Received(usize::MAX, &[]));
         assert_eq!(cluster.has_flag(1, key), is_read);
         cluster.advance(2 * MS);
