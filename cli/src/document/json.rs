@@ -49,7 +49,13 @@ fn not_null<'a, D: Deserializer<'a>>(number: D) -> Result<Option<u64>, D::Error>
 }
 
 pub(super) fn parse_list<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<'a>> {
-    for (place, _) in fields(text)? {
+    let items = fields(text)?;
+    // Tools print an empty list for a wrong prefix, and --prune would then delete everything.
+    if items.is_empty() {
+        let cause = "invalid type: sequence, expected an object or a list that is not empty";
+        return Err((text, cause.to_owned()));
+    }
+    for (place, _) in items {
         sink.add(place.get(), item(place).map_err(|cause| (place.get(), cause))?)?;
     }
     Ok(())

@@ -74,9 +74,7 @@ fn an_invalid_file_changes_nothing_and_the_error_names_the_line() {
         let file = [b"{\r\n\"a\": 1,\r\n", third_line, b"\r\n}"].concat();
         cluster.feed("import -", &file).fails(2, &format!("standard input, line 3: {cause}"));
     }
-    cluster
-        .feed("import -", b"[1]")
-        .fails(2, "line 1: invalid type: integer `1`, expected an object");
+    cluster.feed("import -", b"[]").fails(2, "line 1: invalid type: sequence, expected an object");
     assert_eq!(shared(cluster.host(), "a"), None);
 }
 
