@@ -1,6 +1,7 @@
 //! Runs the ring in the interleavings and reorderings that the memory model allows.
 
 #[path = "../../plasmid/src/node/ring.rs"]
+#[expect(dead_code, reason = "`unread` is only an estimate, and has no ordering to check")]
 mod ring;
 
 use std::sync::Arc;
