@@ -8,7 +8,7 @@ fn host(id: &[u8], config: Config) -> Host {
     Host::new(id, Process { generation: 1, nonce: 1, seed: 1 }, config).expect("a valid id")
 }
 
-/// Brings `to` the updates of `from`, in parts of `len` bytes. Returns the number of parts.
+/// Copies one host's updates to another, in parts of `len` bytes. Returns the number of parts.
 fn pull(from: &mut Host, to: &mut Host, len: usize) -> usize {
     let syn = to.initiate(BUDGET).expect("a budget");
     let bytes = from.receive(&syn, BUDGET).expect("a Syn").message.expect("an answer");

@@ -14,7 +14,7 @@ use crate::host::Host;
 /// applied before the lock is released.
 const SMALL_MESSAGE_BYTES: usize = 16 << 10;
 
-/// Longer updates of one participant are applied in parts. Each takes about a millisecond.
+/// The size of the parts in which one participant's updates are applied, each under its own lock.
 const MAX_PART_BYTES: usize = 256 << 10;
 
 /// The maximum number of participants for the fast path. Comparing this many takes microseconds.

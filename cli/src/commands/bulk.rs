@@ -50,7 +50,7 @@ impl Edit<'_> {
         WRITE_BYTES + self.key().len() + if let Edit::Set(it) = self { it.value.len() } else { 0 }
     }
 
-    /// Returns the key, and the version of the write.
+    /// Makes the edit at the host. Returns its key, and the version of the write.
     fn write(&self, host: &mut Host) -> Result<(Vec<u8>, u64)> {
         let version = match self {
             Edit::Set(Entry { key, value, ttl_ms }) => {

@@ -9,6 +9,10 @@ pub(super) fn parse<'a>(mut rest: &'a str, sink: &mut Sink<'a>) -> Result<(), Fa
     loop {
         let start = rest.trim_start();
         rest = match start.chars().next() {
+            // With --prune, such a file would delete everything.
+            None if sink.document.entries.is_empty() => {
+                return Err((rest, "the file has only comments".to_owned()));
+            }
             None => return Ok(()),
             Some('#') => split_line(start).1,
             Some(_) => {

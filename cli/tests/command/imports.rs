@@ -42,6 +42,7 @@ fn other_input_gets_its_line_and_its_cause() {
         Cluster::of(0).feed("import -", file.as_bytes()).fails(2, &format!("line 2: {cause}"));
     }
     Cluster::of(0).feed("import - --prune", b"\n").fails(2, "the file is empty");
+    Cluster::of(0).feed("import - --prune", b"# A=1\n").fails(2, "the file has only comments");
 }
 
 #[test]

@@ -11,7 +11,8 @@ use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::{OtherUsage, State};
 use crate::wire::short::ShortId;
 
-/// With more keys, building the sketch for the first peer would block the host's readers for long.
+/// The number of shared keys at which a host builds its sketch. Building it later, for the first
+/// peer, would block the host's readers for long.
 const MAX_UNSKETCHED: usize = 1 << 14;
 
 /// One key's share of the totals. The default is that of an absent key.

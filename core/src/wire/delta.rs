@@ -263,7 +263,7 @@ impl Trailer<'_> {
 #[derive(Clone, Copy, Debug)]
 pub struct Delta<'a> {
     participants: Reader<'a>,
-    /// The last of them.
+    /// The bytes of the last participant delta.
     last: Reader<'a>,
 }
 

@@ -26,7 +26,7 @@ impl Settled {
         Settled { pause, reported: Keys::new(), current: Keys::new(), burst: None }
     }
 
-    /// Prepares for the views of a new visitor.
+    /// Forgets the current keys, because the views of a new visitor will add them all again.
     pub(super) fn restart(&mut self, now: Instant) {
         (self.current, self.burst) = (Keys::new(), Some((now, now)));
     }

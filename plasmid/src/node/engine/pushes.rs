@@ -15,7 +15,7 @@ use crate::node::engine::link::Request;
 /// A guard pings its relay after this much silence.
 const GUARD_INTERVAL: Duration = Duration::from_millis(300);
 
-/// A carrier that is quiet for this long gets a ping when news come by another way.
+/// The silence after which a connection for pushes gets a ping, if news arrive by another way.
 const QUIET: Duration = Duration::from_secs(2);
 
 /// The number of a ring's readers that one thread wakes in some tens of microseconds.
