@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::ErrorKind;
+use std::mem;
 use std::net::SocketAddr;
 use std::sync::mpsc::RecvTimeoutError;
 use std::time::Duration;
@@ -27,9 +28,20 @@ const MAX_THREADS: usize = 128;
 /// A node that sends nothing for this long is given up.
 const MAX_SILENCE: Duration = Duration::from_secs(2);
 
-/// Adds the states of the members, the seeds and the nodes of this machine, and returns the result.
-/// Warns of each that is silent.
+pub(crate) const CUT_OFF: &str =
+    "some nodes have not sent their state in time, so keys may be missing: raise --timeout";
+
+/// Returns the state after [`complete`], and warns if that was cut off.
 pub(crate) fn complete_view(visit: &Visit) -> Result<View> {
+    if !complete(visit)? {
+        tell(CUT_OFF);
+    }
+    Ok(visit.host().view()?)
+}
+
+/// Adds the states of the members, the seeds and the nodes of this machine. Warns of each that is
+/// silent. Returns whether all others have finished.
+pub(crate) fn complete(visit: &Visit) -> Result<bool> {
     let members = youngest_members(visit)?;
     let mut addresses: BTreeSet<SocketAddr> = open_local_ports().into_iter().collect();
     addresses.extend(members.iter().flat_map(|member| &member.addresses));
@@ -42,7 +54,12 @@ pub(crate) fn complete_view(visit: &Visit) -> Result<View> {
     })?;
     let (mut progress, mut answered, mut silent) =
         (Progress::start(visit.timeout), BTreeSet::new(), BTreeMap::new());
+    let mut keys = visit.host().read(|host| host.view().total())?;
     let is_done = loop {
+        let before = mem::replace(&mut keys, visit.host().read(|host| host.view().total())?);
+        if keys > before {
+            progress.renew();
+        }
         match answers.recv_timeout(progress.step()) {
             Ok((_, Ok(id))) => drop(answered.insert(id)),
             Ok((address, Err(fault))) => {
@@ -67,12 +84,7 @@ pub(crate) fn complete_view(visit: &Visit) -> Result<View> {
             "no answer from {address}{more}: keys that only such a node has are missing"
         ));
     }
-    if !is_done {
-        tell(
-            "some nodes have not sent their state in time, so keys may be missing: raise --timeout",
-        );
-    }
-    Ok(visit.host().view()?)
+    Ok(is_done)
 }
 
 fn youngest_members(visit: &Visit) -> Result<Vec<Member>> {

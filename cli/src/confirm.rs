@@ -15,6 +15,9 @@ use crate::visit::Visit;
 /// Without `--all`, the time that the other members get after the first answer.
 const GRACE: Duration = Duration::from_millis(500);
 
+/// Fewer bytes than this can be idle gossip.
+const MESSAGE_BYTES: u64 = 128 << 10;
+
 /// A newer write that is this far in the future has won because of a wrong clock.
 const MIN_AHEAD_MS: u64 = 1000;
 
@@ -25,7 +28,7 @@ pub(crate) type Writes = BTreeMap<Vec<u8>, u64>;
 pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<usize> {
     let mut progress = Progress::start(visit.timeout);
     let waiting = visit.host().begin_wait_stored(quorum.all)?;
-    let mut first_at = None;
+    let (mut first_at, mut sent) = (None, visit.node.stats().bytes_out);
     let answers = loop {
         let is_over = match waiting.wait_or_signal(Some(progress.step())) {
             Err(Error::Refused { .. }) => true,
@@ -34,6 +37,11 @@ pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<
         let answers = waiting.answers()?;
         if answers.confirmed > 0 || answers.is_refused {
             first_at.get_or_insert(progress.elapsed());
+        }
+        // A large value travels in several messages, and each waits for an answer to the last.
+        if first_at.is_none() && visit.node.stats().bytes_out >= sent + MESSAGE_BYTES {
+            sent = visit.node.stats().bytes_out;
+            progress.renew();
         }
         // A large write that took long for one member takes as long for the others.
         let is_late = first_at.is_some_and(|at| progress.elapsed() > at + GRACE.max(at));

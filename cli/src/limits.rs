@@ -32,6 +32,8 @@ pub(crate) struct Bounds {
     pub(crate) value_bytes: Bound,
     shared_keys: Bound,
     state_bytes: Bound,
+    /// The number of permanent keys, including those that the visitor has not fetched.
+    reported_keys: u64,
 }
 
 impl Bounds {
@@ -48,6 +50,7 @@ impl Bounds {
             Bound { max, rule: format!("the limit {name} is {max} {place}") }
         };
         Ok(Bounds {
+            reported_keys: visit.host().read(|host| host.reported_keys())?.unwrap_or(0),
             key_bytes: bound("key_bytes", |limits| limits.key_bytes),
             value_bytes: bound("value_bytes", |limits| limits.value_bytes),
             shared_keys: bound("shared_keys", |limits| limits.shared_keys),
@@ -71,6 +74,8 @@ impl Bounds {
                 bytes += (write.key.len() + value.len()) as u64;
             }
         }
+        permanent += self.reported_keys.saturating_sub(was_permanent);
+        let was_permanent = self.reported_keys.max(was_permanent);
         let max_expiring = Config::default().remembered;
         entries.iter().enumerate().find_map(|(at, Entry { key, value, ttl_ms })| {
             permanent += u64::from(ttl_ms.is_none());

@@ -29,6 +29,7 @@ use std::process::ExitCode;
 
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _};
 use plasmid::NodeBuilder;
+use plasmid::core::Scope;
 
 use crate::args::{Command, Program};
 use crate::commands::{bulk, doctor, inspect, members, read, watch, write};
@@ -56,39 +57,51 @@ fn main() -> ExitCode {
 fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
     let Program { command, timeout, .. } = program;
     let settings = || flags::settings(matches).map_err(Failure::usage);
-    let join = || Visit::join(settings()?, timeout, NodeBuilder::visitor);
-    let join_to_write = || Visit::join(settings()?, timeout, NodeBuilder::courier);
-    let view = || complete_view(&join()?);
+    let join = |scope| Visit::join(settings()?, timeout, |node| node.visitor().scope(scope));
+    let join_to_write =
+        |scope| Visit::join(settings()?, timeout, |node| node.courier().scope(scope));
+    let (only, below) =
+        (|key: &[u8]| Scope::Key(key.into()), |key: &[u8]| Scope::Prefix(key.into()));
     match command {
-        Command::Get { key, owner } => read::get(out, &join()?, owner.id(), key.as_encoded_bytes()),
-        Command::List { prefix, owner } => read::list(
-            out,
-            entries::list(&view()?, owner.id(), bytes(&prefix).unwrap_or_default())?,
-        ),
+        Command::Get { key, owner } => {
+            let key = key.as_encoded_bytes();
+            read::get(out, &join(only(key))?, owner.id(), key)
+        }
+        Command::List { prefix, owner } => {
+            let prefix = bytes(&prefix).unwrap_or_default();
+            read::list(
+                out,
+                entries::list(&complete_view(&join(below(prefix))?)?, owner.id(), prefix)?,
+            )
+        }
         Command::Export { prefix, owner } => {
-            let entries = entries::list(&view()?, owner.id(), bytes(&prefix).unwrap_or_default())?;
-            document::print(out, &entries)
+            let prefix = bytes(&prefix).unwrap_or_default();
+            read::export(out, &join(below(prefix))?, owner.id(), prefix)
         }
         Command::Set { key, value, ttl, quorum } => {
             let key = shared_key(&key)?;
-            let confirmed = write::set(&join_to_write()?, key, &value, ttl, quorum)?;
+            let confirmed = write::set(&join_to_write(only(key))?, key, &value, ttl, quorum)?;
             write::report(out, &format!("Set {}", quoted(key)), confirmed)
         }
         Command::Delete { key, prefix: true, dry_run, quorum } => {
             let prefix = shared_key(&key)?;
-            bulk::delete(out, &join_to_write()?, prefix, dry_run, quorum)
+            bulk::delete(out, &join_to_write(below(prefix))?, prefix, dry_run, quorum)
         }
         Command::Delete { key, quorum, .. } => {
             let key = shared_key(&key)?;
-            let confirmed = write::delete(&join_to_write()?, key, quorum)?;
+            let confirmed = write::delete(&join_to_write(only(key))?, key, quorum)?;
             write::report(out, &format!("Deleted {}", quoted(key)), confirmed)
         }
-        Command::Import(args) => bulk::import(out, join_to_write, &args),
-        Command::Watch(args) => watch::run(out, join, &args),
-        Command::Members { state } => members::list(out, &join()?, state.as_deref()),
+        Command::Import(args) => {
+            bulk::import(out, || Visit::join(settings()?, timeout, NodeBuilder::courier), &args)
+        }
+        Command::Watch(args) => {
+            watch::run(out, || Visit::join(settings()?, timeout, NodeBuilder::visitor), &args)
+        }
+        Command::Members { state } => members::list(out, &join(only(&[]))?, state.as_deref()),
         Command::Evict { member, quorum } => {
             let id = member.as_encoded_bytes();
-            let confirmed = members::evict(&join_to_write()?, id, quorum)?;
+            let confirmed = members::evict(&join_to_write(only(&[]))?, id, quorum)?;
             write::report(out, &format!("Evicted {}", quoted(id)), confirmed)
         }
         Command::Doctor { key } => doctor::run(out, settings()?, timeout, bytes(&key)),

@@ -28,10 +28,15 @@ const LIMITS: [(&str, u64); 9] = [
 const SUSPICION_DELAY: Duration = Duration::from_secs(1);
 
 /// Fewer bytes than this can be idle gossip, and are no progress of a transfer.
-const PROGRESS_BYTES: u64 = 64 << 10;
+const PROGRESS_BYTES: u64 = 16 << 10;
 
-/// [`NodeBuilder::visitor`], or [`NodeBuilder::courier`] for a command that writes.
-pub(crate) type Role = fn(NodeBuilder) -> NodeBuilder;
+/// This many bytes can belong to one message or one value, and so bring no change yet.
+const MAX_PENDING_BYTES: u64 = 8 << 20;
+
+/// Applies [`NodeBuilder::visitor`], or [`NodeBuilder::courier`] for a command that writes.
+pub(crate) trait Role: FnOnce(NodeBuilder) -> NodeBuilder {}
+
+impl<F: FnOnce(NodeBuilder) -> NodeBuilder> Role for F {}
 
 /// A running visitor.
 pub(crate) struct Visit {
@@ -46,7 +51,7 @@ pub(crate) struct Visit {
 
 impl Visit {
     /// Starts the visitor, and waits until it has the state of the cluster.
-    pub(crate) fn join(settings: Settings, timeout: Duration, role: Role) -> Result<Visit> {
+    pub(crate) fn join(settings: Settings, timeout: Duration, role: impl Role) -> Result<Visit> {
         let visit = Visit::start(settings, timeout, role)?;
         if let Err(failure) = visit.wait_ready() {
             visit.end();
@@ -58,7 +63,11 @@ impl Visit {
         Ok(visit)
     }
 
-    pub(crate) fn start(mut settings: Settings, timeout: Duration, role: Role) -> Result<Visit> {
+    pub(crate) fn start(
+        mut settings: Settings,
+        timeout: Duration,
+        role: impl Role,
+    ) -> Result<Visit> {
         let cluster = settings.config().cluster;
         if cluster.is_empty() {
             return Err(Failure::usage("name the cluster with --cluster or PLASMID_CLUSTER"));
@@ -76,16 +85,18 @@ impl Visit {
 
     pub(crate) fn wait_ready(&self) -> Result {
         let mut progress = Progress::start(self.timeout);
-        // The bytes and the changes at the last progress.
-        let mut arrived = (0, self.host().read(|host| host.change_count())?);
+        // The bytes at the last progress, and the bytes and the changes at the last change.
+        let (mut arrived, mut changed) = (0, (0, 0));
         let cause = loop {
-            let now = (self.node.stats().bytes_in, self.host().read(|host| host.change_count())?);
-            if now.0 >= arrived.0 + PROGRESS_BYTES && now.1 > arrived.1 {
-                arrived = now;
+            let stats = self.node.stats();
+            let now = (stats.bytes_in, self.host().read(|host| host.change_count())?);
+            let is_pending = stats.rounds == 0 && now.0 < changed.0 + MAX_PENDING_BYTES;
+            if now.0 >= arrived + PROGRESS_BYTES && (now.1 > changed.1 || is_pending) {
+                (arrived, changed) = (now.0, if now.1 > changed.1 { now } else { changed });
                 progress.renew();
             }
             if progress.elapsed() > SUSPICION_DELAY
-                && self.node.stats().bytes_in == 0
+                && stats.bytes_in == 0
                 && self.node.is_rejected()
             {
                 break "its seeds reject this secret or this cluster name".to_owned();

@@ -13,6 +13,7 @@ mod apply_shared;
 pub(crate) mod compare;
 mod decide;
 pub(crate) mod describe;
+mod excerpt;
 mod fragment;
 pub(crate) mod lack;
 mod packing;

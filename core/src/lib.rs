@@ -99,6 +99,8 @@ pub use replica::view::View;
 pub use seal::Secret;
 pub use seal::text::SecretError;
 pub use stream::{Exchange, Mode, Rounds, Stream};
+#[doc(hidden)]
+pub use wire::scope::Scope;
 pub use wire::{MAX_ID_BYTES, MIN_BUDGET};
 
 #[doc(hidden)]

@@ -167,7 +167,11 @@ impl Log {
         self.store = EntryStore::Large(Arc::new(index));
     }
 
-    fn find(&self, subject: Subject<'_>, hasher: &KeyHasher) -> Option<(usize, Entry<'_>)> {
+    pub(crate) fn find(
+        &self,
+        subject: Subject<'_>,
+        hasher: &KeyHasher,
+    ) -> Option<(usize, Entry<'_>)> {
         self.store.find(subject, &self.tally.batches, hasher)
     }
 

@@ -13,6 +13,7 @@
 //!
 //! On a stream, a host can also [push](crate::push) changes between the messages of its rounds.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
@@ -26,9 +27,11 @@ use crate::exchange::vouch::Vouching;
 use crate::host::Host;
 use crate::push::outbox::{Item, Source};
 use crate::push::receipt::{Slip, body};
+use crate::replica::catch_up::Sendable;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message, tag};
+use crate::wire::scope::Scope;
 
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
@@ -97,7 +100,7 @@ impl Host {
     /// Prepares the host for a message. This is the first part of [`apply`](Host::apply), and is
     /// followed by [`apply_updates`](Host::apply_updates) for each participant.
     pub fn prepare(&mut self, message: &Message<'_>) -> Applied {
-        if message.sketch.is_some() || Slip::is_asked_by(message) {
+        if needs_sketch(message) {
             // The answer step needs this host's sketch, but is read-only and cannot build it.
             self.state.track_full_sketch();
         }
@@ -106,11 +109,16 @@ impl Host {
         }
         message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
         let peer = message.sender.short;
-        self.state.track_checksums(peer);
+        // Copies with gaps must reach no peer. Their checksums would alarm their owners.
+        let has_whole_copies = self.state.own_scope.is_none();
+        if has_whole_copies {
+            self.state.track_checksums(peer);
+        }
         let source = || Source { host: peer, is_push: body(message, tag::PUSH).is_some() };
         Applied {
             peer,
-            source: self.outbox.relays(peer).then(source),
+            source: (has_whole_copies && self.outbox.relays(peer)).then(source),
+            permanent_keys: self.state.remembered.permanent,
             seed: self.rng.u64(..),
             ..Applied::default()
         }
@@ -150,10 +158,17 @@ impl Host {
     }
 }
 
+fn needs_sketch(message: &Message<'_>) -> bool {
+    message.sketch.is_some() || Slip::is_asked_by(message)
+}
+
 impl View {
     /// Builds the answer to a message (step 3 of 4). This does not change the host.
     pub fn answer(&self, message: &Message<'_>, applied: Applied, terms: &Terms) -> Answer {
-        let answer = self.build_answer(message, applied, terms);
+        // A prefix costs a pass over all keys, which a follower must not be able to demand.
+        let scope = Scope::of(message).filter(|_| terms.is_stream() && !terms.is_read_only());
+        let narrowed = scope.map(|scope| Box::new(self.narrowed(scope, needs_sketch(message))));
+        let answer = narrowed.as_deref().unwrap_or(self).build_answer(message, applied, terms);
         Answer { is_news: applied.is_news, is_for_follower: terms.is_read_only(), ..answer }
     }
 
@@ -173,7 +188,14 @@ impl View {
         let found = Comparison::new(self, message, sample);
         let vouching = Vouching::for_answer(self, message, &found, terms);
         let lacks_no_shared_key = found.lacks_no_shared_key();
-        let Comparison { missing, wants, summary } = found;
+        let excerpts: Vec<_>;
+        let Comparison { mut missing, wants, summary } = found;
+        if let Some(scope) = &self.peer_scope {
+            excerpts = missing.iter().map(|it| it.excerpt(self, scope, terms.budget)).collect();
+            for (missing, excerpt) in missing.iter_mut().zip(&excerpts) {
+                excerpt.iter().for_each(|entries| missing.updates = Sendable::of(entries));
+            }
+        }
         let request = match message.kind {
             // The peer's sketch was too small to decode. Send a larger sketch or a digest, so that
             // the peer can find the differences.

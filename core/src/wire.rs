@@ -32,6 +32,7 @@ pub(crate) mod ledger;
 pub(crate) mod lines;
 pub(crate) mod message;
 pub(crate) mod reader;
+pub(crate) mod scope;
 pub(crate) mod shared;
 pub(crate) mod short;
 pub(crate) mod sketch;

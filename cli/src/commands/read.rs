@@ -1,9 +1,10 @@
-//! `plasmid get` and `plasmid list`.
+//! `plasmid get`, `plasmid list` and `plasmid export`.
 
-use plasmid::View;
+use plasmid::{Config, View};
 use serde_json::Value;
 
-use crate::complete::complete_view;
+use crate::complete::{CUT_OFF, complete, complete_view};
+use crate::document;
 use crate::entries::{self, Entry};
 use crate::failure::{Code, Failure, Result};
 use crate::output::Output;
@@ -50,6 +51,27 @@ pub(crate) fn list(out: &mut Output, entries: Vec<Entry>) -> Result {
         [key, ttl_ms.map(text::period).unwrap_or_default().into(), value]
     });
     out.table(["KEY", "TTL", "VALUE"], rows)
+}
+
+/// Prints the keys that it finds, and then fails if the cluster may have more.
+pub(crate) fn export(
+    out: &mut Output,
+    visit: &Visit,
+    owner: Option<&[u8]>,
+    prefix: &[u8],
+) -> Result {
+    let (is_done, view) = (complete(visit)?, visit.host().view()?);
+    document::print(out, &entries::list(&view, owner, prefix)?)?;
+    let max = Config::default().remembered;
+    let is_full = view.shared_writes().filter(|write| write.end_ms.is_some()).count() >= max;
+    if is_full && owner.is_none() && visit.host().read(|host| host.reported_keys())?.is_none() {
+        let message = format!(
+            "keys may be missing, because the nodes of an earlier release send only the newest \
+             {max} with a TTL: upgrade them"
+        );
+        return Err(Failure::new(Code::NoCluster, message));
+    }
+    is_done.then_some(()).ok_or_else(|| Failure::new(Code::NoCluster, CUT_OFF))
 }
 
 pub(crate) fn to_json(entry: &Entry) -> Value {

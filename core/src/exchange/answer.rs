@@ -20,6 +20,7 @@ use crate::replica::held::Held;
 use crate::replica::view::View;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
 use crate::wire::message::{Kind, Message, More, Writer, tag};
+use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
 
@@ -50,7 +51,7 @@ impl View {
             shared_first: true,
             until: None,
             announces: offering.map(|stream| stream.offer).unwrap_or_default(),
-            time_ms: None,
+            time: None,
             progress: terms.stream.map(|_| Progress::default()),
             request,
             vouching: Vouching::for_syn(self, terms, opening.objections.clone()),
@@ -229,7 +230,7 @@ impl AnswerBuilder<'_, '_> {
             shared_first,
             until,
             announces: announces.unwrap_or_default(),
-            time_ms,
+            time: time_ms.map(|ms| (ms, view.peer_scope.as_ref().map(|_| applied.permanent_keys))),
             progress,
             request,
             vouching,
@@ -320,8 +321,8 @@ struct Draft<'a> {
     until: Option<ShortId>,
     /// What to announce about this end of the stream.
     announces: Features,
-    /// The time to show to a visitor.
-    time_ms: Option<u64>,
+    /// The time and the number of keys to show to a visitor.
+    time: Option<(u64, Option<u64>)>,
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
     request: Request,
@@ -343,7 +344,7 @@ struct EncodedMessage {
 
 /// Encodes and packs a message. `seed` determines all random choices.
 fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedMessage {
-    let Draft { kind, peer, missing, shared_first, until, announces, time_ms, progress, .. } =
+    let Draft { kind, peer, missing, shared_first, until, announces, time, progress, .. } =
         contents;
     let Draft { request, vouching, .. } = contents;
     let (rng, is_stream) = (&mut Rng::with_seed(seed), terms.is_stream());
@@ -352,7 +353,9 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     if kind == Kind::Syn && terms.stream.is_some_and(|stream| stream.is_pull) {
         out.flag(tag::PULL);
     }
-    let trailers = announces.len() + time_ms.map_or(0, |_| TIME_LEN);
+    let scope = view.own_scope.as_ref().filter(|_| is_stream);
+    let scope_len = scope.map_or(0, |_| Scope::LEN);
+    let trailers = announces.len() + time.map_or(0, |_| TIME_LEN) + scope_len;
     let space = out.remaining() - MORE_LEN - trailers;
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
@@ -384,10 +387,9 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
         terms.pad(&mut out, request.expects_in_sync());
     }
     announces.put(&mut out);
-    if let Some(time_ms) = time_ms {
-        put_time(&mut out, time_ms);
-    }
-    vouching.put(&mut out, view, seed);
+    time.into_iter().for_each(|time| put_time(&mut out, time));
+    out.within(out.remaining() - scope_len, |out| vouching.put(out, view, seed));
+    scope.into_iter().for_each(|scope| scope.put(&mut out));
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;

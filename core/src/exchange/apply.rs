@@ -44,6 +44,8 @@ pub struct Applied {
     /// The seed for the random choices in the answer. It is generated while applying, because the
     /// answer step is read-only and cannot advance the host's random number generator.
     pub(crate) seed: u64,
+    /// The number of permanent shared keys, which a view does not know.
+    pub(crate) permanent_keys: u64,
 }
 
 /// Applies the updates of one participant. Returns `false` if some are new but cannot be applied,

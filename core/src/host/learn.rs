@@ -47,6 +47,7 @@ impl Host {
             Finding::BadCopy => self.request_renewal(),
         }
         self.note_refusal(message);
+        self.peers.permanent_keys = self.peers.permanent_keys.max(message.permanent_keys());
         self.learn_ledger(message, answer);
         self.renew_if_due();
         self.peers.note_differences(differences);

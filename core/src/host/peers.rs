@@ -58,6 +58,8 @@ struct Peer {
 #[derive(Debug)]
 pub(crate) struct PeerRecords {
     peers: BTreeMap<ShortId, Peer>,
+    /// The highest number of permanent shared keys that a peer has reported to this visitor.
+    pub(super) permanent_keys: Option<u64>,
     /// The moving average of the differences per round, times `SCALE`. `None` before the first
     /// round.
     mean: Option<u64>,
@@ -72,7 +74,7 @@ impl PeerRecords {
     /// different hosts.
     pub(crate) fn new(phase: u64) -> Self {
         let rounds = phase / STEP % DIGEST_EVERY;
-        PeerRecords { peers: BTreeMap::new(), mean: None, rounds, settled: 0 }
+        PeerRecords { peers: BTreeMap::new(), permanent_keys: None, mean: None, rounds, settled: 0 }
     }
 
     /// Records that a peer has sent a message. `holds` is the generation and version of the host's

@@ -6,6 +6,7 @@
 use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::wire::bounds::MAX_GENERATION;
+use crate::wire::scope::Scope;
 use crate::wire::time::VISITOR_PREFIX;
 
 impl Host {
@@ -17,6 +18,19 @@ impl Host {
     #[doc(hidden)]
     pub fn is_visitor(&self, id: &[u8]) -> bool {
         id.starts_with(Host::VISITOR_PREFIX) && self.state.copy(id).is_none()
+    }
+
+    /// Makes a visitor ask only for the keys in `scope`. Peers of earlier releases send all keys.
+    /// Call this before the first message. It has no effect on any other host.
+    #[doc(hidden)]
+    pub fn set_scope(&mut self, scope: Scope) {
+        self.state.view_mut().own_scope = self.id().starts_with(VISITOR_PREFIX).then_some(scope);
+    }
+
+    /// The number of permanent shared keys in the cluster, if a peer has followed the scope.
+    #[doc(hidden)]
+    pub const fn reported_keys(&self) -> Option<u64> {
+        self.peers.permanent_keys
     }
 
     /// Like [`evict`](Host::evict), but without a change of the host's own map. So only rounds

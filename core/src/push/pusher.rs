@@ -337,6 +337,7 @@ impl Pusher {
             host.state.put_own_span(&mut out);
         }
         push.slip.iter().flat_map(|slip| &slip.notice).for_each(|notice| notice.put(&mut out));
+        view.own_scope.iter().for_each(|scope| scope.put(&mut out));
         if has_updates {
             let own = host.state.own();
             host.identity.sent.add(own.max_version, own.log.checksum());

@@ -110,6 +110,8 @@ impl State {
                 expiry: Arc::default(),
                 unfinished: Arc::default(),
                 full_sketch: None,
+                own_scope: None,
+                peer_scope: None,
                 forgotten: 0,
             },
             others_cost: Cost::default(),

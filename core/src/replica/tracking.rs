@@ -3,20 +3,35 @@
 
 use alloc::sync::Arc;
 
+use crate::replica::held::Held;
 use crate::replica::state::State;
 use crate::replica::view::View;
 use crate::sketch::FullSketch;
+use crate::wire::digest::Range;
+use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
+
+impl View {
+    /// Returns the view from which to answer a visitor. Rounds see only the shared keys of `scope`
+    /// in it. Its sketch takes a pass over those keys, so it has one only on request.
+    pub(crate) fn narrowed(&self, scope: Scope, needs_sketch: bool) -> View {
+        let view = View { peer_scope: Some(scope), ..self.clone() };
+        let others = view.in_range(Range::COMPLETE).filter(|(short, _)| *short != self.own_short);
+        View { full_sketch: needs_sketch.then(|| self.sketch_of(others)), ..view }
+    }
+
+    fn sketch_of<'a>(&self, copies: impl Iterator<Item = (ShortId, Held<'a>)>) -> Arc<FullSketch> {
+        let mut sketch = FullSketch::new(self.cluster);
+        copies.for_each(|(short, copy)| sketch.change(short, (0, 0), copy.numbers()));
+        Arc::new(sketch)
+    }
+}
 
 impl State {
     /// Builds the full sketch, and keeps it up to date from now on. Small clusters never need it.
     pub(crate) fn track_full_sketch(&mut self) {
         if self.full_sketch.is_none() {
-            let mut full_sketch = FullSketch::new(self.cluster);
-            for (short, copy) in self.all_others() {
-                full_sketch.change(short, (0, 0), copy.numbers());
-            }
-            self.view_mut().full_sketch = Some(Arc::new(full_sketch));
+            self.view_mut().full_sketch = Some(self.sketch_of(self.all_others()));
         }
     }
 

@@ -22,13 +22,14 @@ use crate::replica::ledger::Ledger;
 use crate::replica::member_state::MemberState;
 use crate::replica::participant::Participant;
 use crate::replica::refusal::Refusals;
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::table::Table;
 use crate::replica::time_source::TimeSource;
 use crate::sketch::FullSketch;
 use crate::wire::digest::Range;
 use crate::wire::message::Sender;
-use crate::wire::short::{ShortId, short_id};
+use crate::wire::scope::Scope;
+use crate::wire::short::{ShortId, shared_short_id, short_id};
 use crate::wire::sketch::Cell;
 
 /// The latest generation time that a host without a clock initially accepts: the year 4199. This is
@@ -93,6 +94,10 @@ pub struct View {
     /// The full sketch of all copies except the host's own. `None` until it is first needed.
     pub(super) full_sketch: Option<Arc<FullSketch>>,
     pub(crate) forgotten: u64,
+    /// The keys that this host, a visitor, asks for. Its copies then lack entries.
+    pub(crate) own_scope: Option<Scope>,
+    /// In a [narrowed](View::narrowed) view, the keys that the peer has asked for.
+    pub(crate) peer_scope: Option<Scope>,
 }
 
 impl View {
@@ -249,7 +254,18 @@ impl View {
     /// Returns the participant or the shared key with the given short id. No two have the same.
     #[inline]
     pub(crate) fn held(&self, short: ShortId) -> Option<Held<'_>> {
-        self.at(short).map(Held::Map).or_else(|| self.shared.get(short).map(Held::Key))
+        self.at(short)
+            .map(Held::Map)
+            .or_else(|| Some(Held::Key(self.for_peer(self.shared.get(short)?)?)))
+    }
+
+    /// Returns a shared key as the peer may see it. A visitor passes nothing on, so one with a
+    /// scope also gets the keys that others have displaced from the gossip.
+    #[inline]
+    fn for_peer<'a>(&self, key: SharedKey<'a>) -> Option<SharedKey<'a>> {
+        let Some(scope) = &self.peer_scope else { return Some(key) };
+        let withheld = key.withheld.filter(|reason| *reason != Withheld::Displaced);
+        scope.has(key.key).then_some(SharedKey { withheld, ..key })
     }
 
     /// Returns the partly received update of a participant or of a shared key.
@@ -328,8 +344,14 @@ impl View {
 
     /// Like [`participants_in`](View::participants_in), but includes shared keys.
     pub(crate) fn in_range(&self, range: Range) -> impl Iterator<Item = (ShortId, Held<'_>)> {
-        around(range, |first, last| {
-            merge(self.between(first, last), self.shared.range(first, last))
+        let [lowest, highest] = match &self.peer_scope {
+            Some(Scope::Key(key)) => [shared_short_id(self.cluster, key); 2],
+            _ => [0, ShortId::MAX],
+        };
+        around(range, move |first, last| {
+            let keys = self.shared.range(first.max(lowest), last.min(highest));
+            let keys = keys.filter_map(|(short, key)| Some((short, self.for_peer(key)?)));
+            merge(self.between(first, last), keys)
         })
     }
 

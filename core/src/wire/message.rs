@@ -48,6 +48,8 @@ pub(crate) mod tag {
     pub(crate) const DOUBTS: u64 = 38;
     pub(crate) const NOTICE: u64 = 40;
     pub(crate) const INVITATION: u64 = 42;
+    /// And the scope, which counts only on a stream.
+    pub(crate) const SCOPE: u64 = 44;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::Scope;
 use plasmid_core::Secret;
 
 use crate::error::{Error, InvalidOption};
@@ -13,6 +14,7 @@ use crate::node::engine::io::{Note, Now};
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose, Setup};
 use crate::node::mailbox::Mailbox;
+use crate::node::net::look_up::seeds_file;
 use crate::node::net::shared_loop::SharedLoop;
 use crate::node::net::workers::Workers;
 use crate::node::net::{Driver, address_file};
@@ -80,12 +82,13 @@ pub struct NodeBuilder {
     defaults: NodeOptions,
     settings: Result<Settings, InvalidOption>,
     purpose: Purpose,
+    scope: Option<Scope>,
 }
 
 impl From<Settings> for NodeBuilder {
     fn from(settings: Settings) -> Self {
         let (defaults, purpose) = (NodeOptions::default(), Purpose::Member);
-        NodeBuilder { defaults, settings: Ok(settings), purpose }
+        NodeBuilder { defaults, settings: Ok(settings), purpose, scope: None }
     }
 }
 
@@ -157,6 +160,13 @@ impl NodeBuilder {
         NodeBuilder { purpose: Purpose::Delivery, ..self }
     }
 
+    /// Makes a [visitor](NodeBuilder::visitor) ask only for the keys in `scope`. It must write no
+    /// others.
+    #[doc(hidden)]
+    pub fn scope(self, scope: Scope) -> Self {
+        NodeBuilder { scope: Some(scope), ..self }
+    }
+
     /// Keeps the shared keys in a directory, which any number of processes on one machine can use
     /// at the same time. The directory is created if necessary.
     ///
@@ -214,6 +224,10 @@ impl NodeBuilder {
         }
         // An eviction is a change of the host's own map.
         config.evict_after = None;
+        if self.scope.is_some() && self.purpose == Purpose::Visit {
+            // Such a reader also gets the keys that the members no longer gossip.
+            config.remembered = usize::MAX;
+        }
         let (id, listen) = (Some(default_id::visitor_id()?), Some(String::new()));
         let options = NodeOptions { id, seeds, listen, advertise: None, state: None, config };
         Ok((options, LaterOptions { place, ..LaterOptions::default() }))
@@ -226,7 +240,7 @@ impl NodeBuilder {
     /// Same as [`Node::start`]. [`Error::Option`] for an invalid option or variable.
     /// [`Error::File`] if the data directory cannot be used.
     pub fn start(self) -> Result<Node, Error> {
-        let purpose = self.purpose;
+        let (purpose, scope) = (self.purpose, self.scope.clone());
         let (options, LaterOptions { data_dir, failure_timeout, place }) = self.resolve()?;
         let NodeOptions { id, seeds, listen, advertise, state, mut config } = options;
         if config.cluster.is_empty() {
@@ -239,6 +253,11 @@ impl NodeBuilder {
         let network = Network::open(&seeds, listen.as_deref(), advertise.as_deref(), &config)?;
         let Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings } =
             network;
+
+        if purpose != Purpose::Member {
+            // A member reads its files again and again, so it can wait for a corrected one.
+            seeds.iter().try_for_each(seeds_file::check_size)?;
+        }
 
         let default_id = default_id::default_id(port);
         let path = state.as_ref().and_then(|state| match &state.location {
@@ -254,6 +273,7 @@ impl NodeBuilder {
             (None, Some(state)) => Host::open_any(default_id, config, state)?,
         };
         host.follow_clock(Arc::new(wall_clock))?;
+        scope.map_or(Ok(()), |scope| host.change(|host| host.set_scope(scope)))?;
         let mut data_problems = Vec::new();
         if let Some(path) = &data_dir {
             let (dir, findings) = DataDir::open(path, host.lock())?;

@@ -6,6 +6,7 @@ mod marks;
 mod node_time;
 mod rename;
 mod rounds;
+mod scope;
 mod sealed;
 mod ttl_limit;
 mod untimed;

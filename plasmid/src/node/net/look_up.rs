@@ -1,6 +1,6 @@
 //! Finds the addresses of seeds, in DNS and in files.
 
-mod seeds_file;
+pub(crate) mod seeds_file;
 
 use std::time::{Duration, Instant};
 

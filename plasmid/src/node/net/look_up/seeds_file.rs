@@ -10,6 +10,7 @@ use std::path::Path;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use crate::error::Error;
 use crate::node::engine::io::Found;
 use crate::node::seeds::text::{entries, lines};
 use crate::node::seeds::{Seed, SeedParser};
@@ -18,6 +19,7 @@ use crate::text_file::decode;
 
 /// The maximum size of a seeds file.
 const MAX_BYTES: u64 = 1 << 20;
+const TOO_LARGE: &str = "it is larger than 1 MiB, the limit for a seeds file";
 
 /// The maximum number of DNS names in a file. Each needs a lookup of its own.
 const MAX_NAMES: usize = 256;
@@ -28,6 +30,16 @@ const MAX_PROBLEMS: usize = 20;
 /// The time that the writer of a pipe has to finish, and the pause between two reads of it.
 const PIPE_TIMEOUT: Duration = Duration::from_secs(2);
 const PIPE_PAUSE: Duration = Duration::from_millis(10);
+
+/// Fails if the seed is a file beyond the limit.
+pub(crate) fn check_size(seed: &Seed) -> Result<(), Error> {
+    match seed {
+        Seed::File(path) if fs::metadata(path).is_ok_and(|file| file.len() > MAX_BYTES) => {
+            Err(Error::Address(format!("the file {} cannot be read: {TOO_LARGE}", path.display())))
+        }
+        _ => Ok(()),
+    }
+}
 
 /// Returns the usable seeds of a file, and the problems of all others.
 pub(super) fn look_up(path: &Path, allows_remote: bool) -> Found {
@@ -66,7 +78,7 @@ fn read(path: &Path, pipe_timeout: Duration) -> io::Result<Vec<u8>> {
         }
     }
     if bytes.len() as u64 > MAX_BYTES {
-        return Err(io::Error::other("it is larger than 1 MiB, the limit for a seeds file"));
+        return Err(io::Error::other(TOO_LARGE));
     }
     Ok(bytes)
 }

@@ -1,0 +1,119 @@
+//! Visitors that ask only for some keys.
+
+use std::time::Duration;
+
+use plasmid_core::{Batch, Config, Exchange, Host, Mode, Process, Rounds, Scope};
+
+fn host(id: &str, config: Config) -> Host {
+    let process = Process { generation: 1, nonce: id.len() as u64, seed: 1 };
+    let mut host = Host::new(id.as_bytes(), process, config).expect("an id");
+    host.tick(Duration::from_secs(1000));
+    host
+}
+
+fn visitor(scope: Scope) -> Host {
+    let mut host = host("plasmid-visitor:1", Config::default());
+    host.set_scope(scope);
+    host
+}
+
+fn prefix(text: &str) -> Scope {
+    Scope::Prefix(text.as_bytes().into())
+}
+
+/// Runs a round, and returns the bytes that the responder has sent.
+fn round_on(mut exchange: Exchange, from: &mut Host, to: &mut Host) -> usize {
+    let (mut stream, mut bytes) = (from.create_stream(Rounds::One, Mode::PushPull), 0);
+    while !stream.is_finished() {
+        exchange.receive(to, &stream.transmit(from, usize::MAX)).expect("a valid message");
+        let answer = exchange.transmit(usize::MAX);
+        stream.receive(from, &answer).expect("a valid answer");
+        bytes += answer.len();
+    }
+    bytes
+}
+
+fn round(from: &mut Host, to: &mut Host) -> usize {
+    round_on(to.exchange(Rounds::One), from, to)
+}
+
+/// A member with a card, and with the same 3,000 own and shared keys.
+fn member() -> Host {
+    let mut member = host("m", Config::default());
+    for at in 0..3000 {
+        let key = format!("{}/{at}", at % 3);
+        member.set(key.as_bytes(), &[7; 600]).expect("a write");
+        member.set_shared(key.as_bytes(), &[7; 600], None).expect("a write");
+    }
+    member.set_card(b"push\n").expect("a card");
+    member
+}
+
+#[test]
+fn a_visitor_gets_the_cards_and_its_keys_and_nothing_else() {
+    let key = |key: &[u8]| Scope::Key(key.into());
+    for (scope, count) in
+        [(key(b"1/1"), 1), (key(b""), 0), (prefix("1/"), 1000), (prefix(""), 3000)]
+    {
+        let (mut member, mut visitor) = (member(), visitor(scope));
+        assert!(round(&mut visitor, &mut member) < 200 + count * 1400);
+        let copy = visitor.participant(b"m").expect("a copy");
+        assert_eq!((copy.entries().len(), visitor.view().shared_len()), (count, count));
+        assert_eq!((copy.card(), visitor.reported_keys()), (Some(&b"push\n"[..]), Some(3000)));
+        // The later rounds use sketches, and find the two in sync.
+        (0..10).for_each(|_| assert!(round(&mut visitor, &mut member) < 200));
+    }
+}
+
+#[test]
+fn a_visitor_follows_batches_deletes_and_departures() {
+    for scope in [Scope::Key(b"1/1"[..].into()), prefix("1/1")] {
+        let (mut member, mut visitor) = (member(), visitor(scope));
+        let mut read = |member: &mut Host| {
+            round(&mut visitor, member);
+            visitor.participant(b"m")?.get(b"1/1").map(<[u8]>::len)
+        };
+        member.commit(Batch::new().set(b"0", b"").set(b"1/1", &vec![1; 600_000])).expect("a batch");
+        assert_eq!(read(&mut member), Some(600_000));
+        member.delete(b"1/1").and_then(|_| member.compact(None)).expect("a compaction");
+        assert_eq!(read(&mut member), None);
+        member.set(b"1/1", b"x").expect("a write");
+        assert_eq!(read(&mut member), Some(1));
+        member.leave().expect("a departure");
+        assert_eq!(read(&mut member), None);
+    }
+}
+
+#[test]
+fn the_gaps_in_a_visitors_copies_reach_nobody() {
+    let (mut member, mut visitor) = (member(), visitor(prefix("1/1")));
+    round(&mut visitor, &mut member);
+    visitor.set_shared(b"1/1", &vec![1; 600_000], None).expect("a write");
+    // The visitor's Acks would show a wrong checksum, and the member would start anew.
+    assert!(round(&mut visitor, &mut member) < 20_000);
+    assert_eq!(member.view().get_shared(b"1/1").map(<[u8]>::len), Some(600_000));
+    member.tick(Duration::from_secs(1100));
+    assert_eq!(member.generation(), 1);
+    let mut other = host("other", Config::default());
+    round(&mut visitor, &mut other);
+    assert!(other.participant(b"m").is_none());
+}
+
+#[test]
+fn a_visitor_gets_the_keys_that_the_gossip_has_dropped() {
+    let mut member = host("m", Config { remembered: 2, ..Config::default() });
+    for key in [b"a", b"b", b"c"] {
+        member.set_shared(key, b"v", Some(Duration::from_secs(60))).expect("a write");
+    }
+    for (mut peer, count) in [(host("other", Config::default()), 2), (visitor(prefix("")), 3)] {
+        round(&mut peer, &mut member);
+        assert_eq!(peer.view().shared_len(), count);
+    }
+}
+
+#[test]
+fn a_follower_cannot_demand_a_search() {
+    let (mut member, mut follower) = (member(), visitor(prefix("none")));
+    round_on(member.read_only_exchange(Rounds::One), &mut follower, &mut member);
+    assert_eq!((follower.view().shared_len(), follower.reported_keys()), (3000, None));
+}
