@@ -5,7 +5,7 @@
 
 pub(crate) mod diff;
 pub(crate) mod diffs;
-mod follow;
+pub(crate) mod follow;
 
 use std::cmp::Reverse;
 use std::fmt;

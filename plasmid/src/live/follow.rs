@@ -16,9 +16,11 @@ type Before = BTreeMap<(Bytes, Bytes), Option<Bytes>>;
 
 /// The maps that a view shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Scope {
+pub(crate) enum Scope {
     Shared,
     Members,
+    /// The shared map, and the maps of the members that are alive or only suspect.
+    Running,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -29,7 +31,7 @@ struct Map {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Followed {
+pub(crate) struct Followed {
     scope: Scope,
     prefix: Bytes,
     cursor: Option<Vec<u8>>,
@@ -38,12 +40,17 @@ pub(super) struct Followed {
 }
 
 impl Followed {
-    pub(super) fn new(scope: Scope, prefix: &[u8]) -> Self {
+    pub(crate) fn new(scope: Scope, prefix: &[u8]) -> Self {
         Followed { scope, prefix: prefix.into(), cursor: None, maps: BTreeMap::new() }
     }
 
     pub(super) fn get(&self, member: &[u8], key: &[u8]) -> Option<&Bytes> {
         self.maps.get(member).filter(|map| !map.is_hidden)?.values.get(key)
+    }
+
+    /// The values of `key`: first the shared one, and then those of the members by id.
+    pub(crate) fn values(&self, key: &[u8]) -> impl Iterator<Item = &Bytes> {
+        self.shown().filter_map(move |(_, map)| map.values.get(key))
     }
 
     pub(super) fn entries(&self) -> impl Iterator<Item = LiveEntry> {
@@ -62,11 +69,20 @@ impl Followed {
 
     /// Takes in all changes, and returns their net effect.
     pub(super) fn update(&mut self, host: &Host) -> Result<Diff, Error> {
+        self.update_with(host, |_| ())
+    }
+
+    /// Like [`update`](Followed::update), and shows each change to `inspect`.
+    pub(crate) fn update_with(
+        &mut self,
+        host: &Host,
+        inspect: impl FnMut(&Change<'_>),
+    ) -> Result<Diff, Error> {
         // Only a single page shows the host at one moment.
         let filter = Filter { prefix: &self.prefix, participant: None };
         let page = host.changes(self.cursor.as_deref(), usize::MAX, filter)?;
         let (mut before, mut diff) = (Before::new(), Diff::default());
-        page.iter().for_each(|change| self.apply(change, &mut before));
+        page.iter().inspect(inspect).for_each(|change| self.apply(change, &mut before));
         self.cursor = Some(page.cursor);
         for ((member, key), old) in &before {
             let with = |value| entry(member, key, value);
@@ -81,13 +97,14 @@ impl Followed {
             return maps.iter().for_each(|(id, map)| map.note(id, map.values.keys(), before));
         }
         let id = match (self.scope, change.origin().is_shared) {
-            (Scope::Shared, true) => &[],
-            (Scope::Members, false) => change.origin().participant,
+            (Scope::Shared | Scope::Running, true) => &[],
+            (Scope::Members | Scope::Running, false) => change.origin().participant,
             _ => return,
         };
         let (id, mut map) =
             self.maps.remove_entry(id).unwrap_or_else(|| (id.into(), Map::default()));
         map.apply(&id, change, before);
+        map.is_hidden &= !matches!((self.scope, change), (Scope::Running, Change::Suspect(_)));
         if map.is_hidden || !map.values.is_empty() {
             self.maps.insert(id, map);
         }

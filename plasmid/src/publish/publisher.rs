@@ -94,12 +94,7 @@ impl Publisher {
     /// their connections. Also [`Error::Forked`] and [`Error::Panicked`].
     pub fn update(&mut self) -> Result<bool, Error> {
         self.source.check_process()?;
-        let lock = self.source.lock();
-        let changed = lock.write(|host| {
-            let changed = self.selection.read(host);
-            lock.changes.arm();
-            changed
-        })?;
+        let changed = self.selection.read(&self.source)?;
         if changed.groups.is_empty() && !changed.is_whole {
             return Ok(false);
         }
@@ -151,7 +146,7 @@ impl Usage {
             let kept: BTreeSet<_> = groups.iter().flatten().map(|(key, _)| &**key).collect();
             let held = mirror.participant(mirror::ID).into_iter().flat_map(|own| own.entries());
             let gone = held.filter(|entry| !kept.contains(entry.key));
-            let gone: Vec<_> = gone.map(|entry| vec![(entry.key.to_vec(), None)]).collect();
+            let gone: Vec<_> = gone.map(|entry| vec![(entry.key.into(), None)]).collect();
             groups.splice(..0, gone);
         }
         for group in groups {
