@@ -5,6 +5,7 @@
 //! again, and holds the rest.
 
 use std::collections::BTreeMap;
+use std::mem;
 
 use plasmid_core::wire::{Acked, Message, ShortId};
 use plasmid_core::{Answer, Lack};
@@ -38,10 +39,24 @@ pub(crate) struct Delivery {
     pub(crate) arrivals: Arrivals,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 struct Round {
     start: Position,
+    /// The highest version of a shared key at the first message. No later write is part of `start`.
+    newest: Option<u64>,
+    /// What the peer has lacked. Of the later writes, the first one stands for all.
     lacks: Vec<Lack>,
+    has_later_write: bool,
+}
+
+impl Round {
+    /// Adds the lacks of one message. In a flood, nearly all are later writes, and they never end.
+    fn add(&mut self, lacks: Vec<Lack>, newest: u64) {
+        let newest = *self.newest.get_or_insert(newest);
+        self.lacks.extend(lacks.into_iter().filter(|lack| {
+            !lack.is_shared || lack.to <= newest || !mem::replace(&mut self.has_later_write, true)
+        }));
+    }
 }
 
 /// What the messages on a stream have brought since the node last looked.
@@ -98,7 +113,7 @@ impl Delivery {
     /// Records the start of a round, unless one is in progress. `start` is from before the host's
     /// state was read for the round.
     pub(crate) fn start_round(&mut self, start: Position) {
-        self.current.get_or_insert(Round { start, lacks: Vec::new() });
+        self.current.get_or_insert(Round { start, ..Round::default() });
     }
 
     /// Records a message of a round, given this host's answer to it.
@@ -107,7 +122,7 @@ impl Delivery {
         self.has_same_id |= answer.is_for_twin();
         self.shown_generation = answer.shown_generation();
         if let Some(round) = self.current.as_mut().filter(|_| self.sends) {
-            round.lacks.append(&mut answer.take_lacks());
+            round.add(answer.take_lacks(), host.read(|core| core.view().newest_shared())?);
         }
         let Some(round) = self.current.take_if(|_| !answer.asks()) else { return Ok(()) };
         if round.lacks.is_empty() {
@@ -166,4 +181,30 @@ fn by_writer(host: &plasmid_core::Host, subjects: &[ShortId]) -> Vec<Refused> {
         Some(((writer, writer == subject), Refused { writer, subject }))
     });
     all.collect::<BTreeMap<_, _>>().into_values().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use plasmid_core::{Config, Mode, Rounds};
+
+    use super::*;
+
+    #[test]
+    fn a_round_does_not_list_the_writes_that_come_during_it() -> Result<(), Error> {
+        let (a, b) = (Host::new("a", Config::default())?, Host::new("b", Config::default())?);
+        let write =
+            || (0..2000).try_for_each(|key| b.shared().set(key.to_string(), [0; 999]).map(drop));
+        let (mut stream, mut exchange) =
+            (a.create_stream(Rounds::One, Mode::Pull)?, b.exchange(Rounds::One)?);
+        let mut listed = Vec::new();
+        for second in 1..=4 {
+            b.change(|host| host.tick(std::time::Duration::from_secs(second)))?;
+            write()?;
+            exchange.receive(&stream.transmit(usize::MAX)?)?;
+            stream.receive(&exchange.transmit(usize::MAX)?)?;
+            listed.push(exchange.delivery.current.as_ref().expect("a long round").lacks.len());
+        }
+        assert_eq!(listed[1..], [listed[0] + 1; 3]);
+        Ok(())
+    }
 }
