@@ -14,9 +14,10 @@ import sys
 import time
 
 MEMBERS = 10
-RUNS = 200
+RUNS = 100
 PLASMID = sys.argv[1]
 ENVIRONMENT = {"PATH": os.environ["PATH"], "PLASMID_CLUSTER": "bench"}
+ENVIRONMENT["PLASMID_SHARED_KEYS"] = "1000000"
 
 
 def run(*command: str, stdin: str = "") -> subprocess.CompletedProcess[str]:
@@ -72,6 +73,8 @@ def main() -> None:
         "plasmid set": [PLASMID, "set", "sale", "on"],
         "plasmid set --all": [PLASMID, "set", "sale", "off", "--all"],
         "plasmid get": [PLASMID, "get", "sale"],
+        "plasmid members": [PLASMID, "members"],
+        "plasmid list PREFIX": [PLASMID, "list", "sa"],
     }
     with contextlib.ExitStack() as stack:
         for _ in range(MEMBERS):
@@ -84,7 +87,7 @@ def main() -> None:
             print("SKIPPED: serf is not installed")
         print(f"{MEMBERS} members, {RUNS} runs\n\n| keys | command | median | 90 % |")
         print("|---|---|---|---|")
-        for keys in (1_000, 10_000):
+        for keys in (1_000, 50_000, 500_000):
             measure(keys, commands)
     print(f"\nLoad of the machine: {os.getloadavg()[0]:.1f} on {os.cpu_count()} processors.")
 

@@ -53,3 +53,9 @@ for size in SIZES:
         verdict = "" if limit is None else f"{limit} x: {'met' if ratio <= limit else 'MISSED'}"
         print(f"| {size} | {title} | {' | '.join(cells)} | {ratio:.2f} x {baseline} | {verdict} |")
 print(f"\nA GET from Redis takes {redis_get():.0f} µs.")
+
+print("\n| other keys | list 10 keys, ns | set, ns | with 10 idle views |\n" + "|---" * 4 + "|")
+for size in 1_000, 50_000, 500_000:
+    views = [run("view", size) for _ in range(RUNS)]
+    medians = {figure: statistics.median(one[figure] for one in views) for figure in views[0]}
+    print("| {} | {list:.0f} | {set:.0f} | {slowdown:.2f} x |".format(size, **medians))

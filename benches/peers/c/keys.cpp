@@ -1,4 +1,4 @@
-// Measures the cost of a key through C. `keys own|shared|map COUNT` prints one line of JSON.
+// Measures the cost of a key through C. `keys own|shared|map|view COUNT` prints one line of JSON.
 // `map` is a hash map behind a shared_mutex, and has only the times of reads.
 #include <plasmid.h>
 #include <sys/wait.h>
@@ -145,6 +145,40 @@ void measure_node(const Keys &keys, bool is_shared) {
   wait(nullptr);
 }
 
+// Times a view of ten keys. Another key is written before each listing.
+void measure_view(const Keys &keys) {
+  plasmid_host *host = start(keys.size() + HOT_KEYS);
+  auto set = [&](const std::string &key) {
+    check(plasmid_shared_set(host, key.data(), key.size(), Value{}.data(), 64, nullptr));
+  };
+  for (auto &key : keys) set(key);
+  for (size_t n = 0; n < HOT_KEYS; n++) set("few/" + std::to_string(n));
+  constexpr int TURNS = 8, CALLS = 5000;
+  auto time_sets = [&] {
+    double began = nanoseconds();
+    for (int n = 0; n < CALLS; n++) set(keys[n % HOT_KEYS]);
+    return nanoseconds() - began;
+  };
+  double alone = 0, viewed = 0, listing = 0, calls = TURNS * CALLS;
+  for (int turn = 0; turn < TURNS; turn++) {
+    alone += time_sets();
+    std::array<plasmid_live *, 10> views;
+    for (auto &view : views) check(plasmid_shared_live(host, PLASMID_TEXT("few/"), &view));
+    viewed += time_sets();
+    for (int n = 0; n < CALLS; n++) {
+      set(keys[n % HOT_KEYS]);
+      plasmid_items *items;
+      double began = nanoseconds();
+      check(plasmid_live_entries(views[0], &items));
+      plasmid_items_free(items);
+      listing += nanoseconds() - began;
+    }
+    for (auto view : views) plasmid_live_free(view);
+  }
+  std::printf(R"({"list": %f, "set": %f, "slowdown": %f)", listing / calls, alone / calls,
+              viewed / alone);
+}
+
 }  // namespace
 
 int main(int count, char **words) {
@@ -153,7 +187,11 @@ int main(int count, char **words) {
   std::string kind = words[1];
   Keys keys(std::stoul(words[2]));
   for (size_t n = 0; n < keys.size(); n++) keys[n] = "flags/" + std::to_string(1000000000 + n);
-  kind == "map" ? measure_map(keys) : measure_node(keys, kind == "shared");
+  if (kind == "view") {
+    measure_view(keys);
+  } else {
+    kind == "map" ? measure_map(keys) : measure_node(keys, kind == "shared");
+  }
   std::puts("}");
   std::_Exit(0);
 }
