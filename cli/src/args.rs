@@ -151,9 +151,10 @@ pub(crate) struct Import {
     pub(crate) file: PathBuf,
     #[command(flatten)]
     pub(crate) reading: Reading,
-    /// Delete the other shared keys: those below --prefix, or else all
-    #[arg(long)]
-    pub(crate) prune: bool,
+    /// Delete the other shared keys: those below PREFIX, or below --prefix, or else all
+    #[arg(long, value_name = "PREFIX", require_equals = true)]
+    #[arg(value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    pub(crate) prune: Option<Option<String>>,
     /// Only print what would change
     #[arg(long)]
     pub(crate) dry_run: bool,

@@ -76,16 +76,33 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     if let Some((at, cause)) = excess {
         return Err(invalid(file, (document.lines[at], cause)));
     }
-    let mut gone = if args.prune { keys(&visit, args.reading.prefix())? } else { BTreeSet::new() };
+    let mut gone = pruned_prefix(args, new)?.map_or(Ok(BTreeSet::new()), |it| keys(&visit, it))?;
     new.iter().for_each(|entry| _ = gone.remove(&entry.key));
     let edits = new.iter().map(Edit::Set).chain(gone.iter().map(|key| Edit::Delete(key)));
     let edits = Vec::from_iter(edits);
     if args.dry_run {
         return print(out, &visit, &edits);
     }
-    let pruned = if args.prune { format!(" and deleted {}", gone.len()) } else { String::new() };
+    let pruned =
+        if args.prune.is_some() { format!(" and deleted {}", gone.len()) } else { String::new() };
     let summary = format!("Set {}{pruned}", count(new.len(), "key"));
     report(out, &summary, apply(&visit, &edits, args.quorum)?)
+}
+
+/// Returns the prefix below which an import of `new` deletes the other keys.
+fn pruned_prefix<'a>(args: &'a Import, new: &[Entry]) -> Result<Option<&'a [u8]>> {
+    let prefix = args.reading.prefix();
+    let is_doubled = |entry: &Entry| entry.key[prefix.len()..].starts_with(prefix);
+    match &args.prune {
+        Some(None) if !prefix.is_empty() && !new.is_empty() && new.iter().all(is_doubled) => {
+            let prefix = quoted(prefix);
+            Err(Failure::usage(format!(
+                "the keys of the file already start with {prefix}: to restore an export, use \
+                 --prune={prefix} without --prefix"
+            )))
+        }
+        prune => Ok(prune.as_ref().map(|named| named.as_ref().map_or(prefix, String::as_bytes))),
+    }
 }
 
 pub(crate) fn delete(

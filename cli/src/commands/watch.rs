@@ -118,8 +118,10 @@ impl Reporter<'_> {
             if visit.node.stats().peers == 0 {
                 return Ok(());
             } else if keys.left(Instant::now()).is_zero() {
-                self.report_burst(&keys.changes())?;
-                keys.on_reported();
+                match self.report_burst(&keys.changes())? {
+                    true => keys.on_reported(),
+                    false => keys.on_failed(Instant::now()),
+                }
             }
             sys::reap_orphans();
             news.wait(Some(keys.left(Instant::now()).min(CHECK_INTERVAL)))?;
@@ -133,10 +135,11 @@ impl Reporter<'_> {
         }
     }
 
-    fn report_burst(&mut self, changes: &[Change<'_>]) -> Result {
+    /// Returns `false` if the command has failed.
+    fn report_burst(&mut self, changes: &[Change<'_>]) -> Result<bool> {
         let Some(runner) = self.runner.as_mut().filter(|_| !changes.is_empty()) else {
             changes.iter().try_for_each(|change| print(self.out, change))?;
-            return self.out.flush();
+            return self.out.flush().map(|()| true);
         };
         let lines = String::from_iter(changes.iter().map(|it| text::json(&json(it)) + "\n"));
         runner.run(runner.command(), lines.into(), &text::count(changes.len(), "change"))

@@ -30,7 +30,7 @@ fn split_line(text: &str) -> (&str, &str) {
 
 /// Returns the name, the value, and the text after them.
 fn assignment(text: &str) -> Result<(&str, String, &str), &'static str> {
-    let text = text.strip_prefix("export ").unwrap_or(text);
+    let text = text.strip_prefix("export ").or(text.strip_prefix("export\t")).unwrap_or(text);
     let (name, rest) = text.split_once('=').ok_or(FORMATS)?;
     let [name, opened] = [name.trim_matches([' ', '\t']), rest.trim_start_matches([' ', '\t'])];
     if name.is_empty() || !name.chars().all(|it| it.is_alphanumeric() || "_-./".contains(it)) {
@@ -57,6 +57,8 @@ fn unquote(text: &str, quote: char) -> Option<(String, &str)> {
             '\r' if letters.as_str().starts_with('\n') => {}
             '\\' if quote == '"' => match letters.next()? {
                 'n' => value.push('\n'),
+                'r' => value.push('\r'),
+                't' => value.push('\t'),
                 letter @ ('"' | '\\' | '$') => value.push(letter),
                 letter => value.extend(['\\', letter]),
             },

@@ -56,7 +56,11 @@ pub(crate) fn reap_orphans() {
     while waitpid(None, Some(WaitPidFlag::WNOHANG)).is_ok_and(|status| status.pid().is_some()) {}
 }
 
-pub(crate) struct Child(Pid);
+pub(crate) struct Child {
+    id: Pid,
+    /// The program or its group.
+    target: Pid,
+}
 
 impl Child {
     /// Starts the program. [`Command::spawn`] would leave the signals blocked in it.
@@ -78,13 +82,13 @@ impl Child {
         let id = posix_spawnp(&words[0], &files, &options, &words, &environment(command)?)?;
         let target = if has_group { Pid::from_raw(-id.as_raw()) } else { id };
         *running = Some((target, SigSet::empty()));
-        Ok(Child(id))
+        Ok(Child { id, target })
     }
 
     /// Returns `None` while the program runs. The error says how it has failed.
     pub(crate) fn try_wait(&mut self) -> Option<Result<(), String>> {
         let mut running = running();
-        let result = match waitpid(self.0, Some(WaitPidFlag::WNOHANG)) {
+        let result = match waitpid(self.id, Some(WaitPidFlag::WNOHANG)) {
             // A parent that ignores SIGCHLD has made the status unavailable.
             Ok(WaitStatus::Exited(_, 0)) | Err(_) => Ok(()),
             Ok(WaitStatus::Exited(_, code)) => Err(format!("exit status: {code}")),
@@ -97,9 +101,13 @@ impl Child {
 
     /// Asks the program to end, or forces it to.
     pub(crate) fn end(&mut self, is_forced: bool) {
-        if let Some((target, _)) = *running() {
-            let _ = kill(target, if is_forced { SIGKILL } else { SIGTERM });
-        }
+        let _ = kill(self.target, if is_forced { SIGKILL } else { SIGTERM });
+    }
+
+    /// Whether children of the ended program still run in its group.
+    pub(crate) fn has_orphans(&self) -> bool {
+        reap_orphans();
+        self.target != self.id && kill(self.target, None).is_ok()
     }
 }
 

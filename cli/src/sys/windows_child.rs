@@ -28,6 +28,10 @@ impl Child {
         })
     }
 
+    pub(crate) const fn has_orphans(&self) -> bool {
+        false
+    }
+
     pub(crate) fn end(&mut self, _is_forced: bool) {
         let _ = self.0.kill();
     }

@@ -17,6 +17,7 @@ fn the_files_that_people_have_are_read() {
         ("", r#"[{"key": "sale", "value": "b24=", "ttl_ms": 9000}]"#, "sale b24="),
         ("", "# c\r\nexport A = $B#1 # c\r\n\r\nB=\nC='\\n #' # c", r"A $B#1;B ;C \\n #"),
         ("", "A=\"a\\\"\r\nb\\n\"", r#"A a"\nb\n"#),
+        ("", "export\tA=\"\\t\\r\"", r"A \t\r"),
     ] {
         let lines = expected.split(';').map(|it| format!("add\t{}\n", it.replacen(' ', "\t", 1)));
         let ran = cluster.feed(&format!("import - --dry-run{flags}"), file.as_bytes());
@@ -54,6 +55,12 @@ fn pruning_and_deleting_stay_below_their_prefix() {
     assert_eq!(plan, "change\tf/b\t2\ndelete\tf/c\n");
     cluster.feed(line, file).ok();
     cluster.feed("import - --prefix= --prune", file).fails(2, "--prefix");
+    let export = cluster.run("export f/").out;
+    cluster.run("set f/later 1").ok();
+    cluster.feed(line, &export).fails(2, "use --prune='f/' without --prefix");
+    cluster.feed("import - --prune=", &export).fails(2, "--prune");
+    cluster.feed("import - --prune=f/", &export).ok();
+    cluster.run("delete --prefix ").fails(2, "the prefix is empty");
     assert_eq!(cluster.run("delete --prefix f/ --dry-run").ok(), "delete\tf/a\ndelete\tf/b\n");
     cluster.run("delete --prefix f/").ok();
     cluster.run("delete --prefix f/").fails(1, "no shared key starts with 'f/'");

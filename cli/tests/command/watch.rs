@@ -190,3 +190,21 @@ fn no_change_is_lost_to_a_command_that_hangs_or_is_being_replaced() {
     assert_eq!(watcher.line(), "second");
     assert!(watcher.message().contains("exceeded --run-timeout"));
 }
+
+#[cfg(target_os = "linux")]
+#[test]
+fn the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("k", "on").expect("a write");
+    // The first run leaves a child that holds the lock.
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    let script = r#"if test -s "$0"; then flock "$0" cat; exit; fi; echo > "$0"
+                    (trap '' TERM; flock "$0" sleep 150) & wait"#;
+    let limits = ["watch", "--settle", "1ms", "--run-timeout", "2s", "--", "sh", "-c", script];
+    // Only a watch without a terminal gives its command a group.
+    let (inner, mut outer) = (cluster.command(&limits), std::process::Command::new("setsid"));
+    outer.arg(inner.get_program()).args(inner.get_args()).arg(file.path());
+    let mut child = outer.stdout(std::process::Stdio::piped()).spawn().expect("a start");
+    let watcher = Watcher { out: lines(child.stdout.take()), error: channel().1, child };
+    assert!(watcher.line().contains(r#""key":"k""#));
+}

@@ -36,5 +36,5 @@ pub(super) fn run(runner: &mut Runner<'_>, change: &Change<'_>) -> Result {
             command.env(encoded, base64(bytes));
         }
     }
-    runner.run(command, change.value().unwrap_or_default().to_vec(), &subject)
+    runner.run(command, change.value().unwrap_or_default().to_vec(), &subject).map(drop)
 }

@@ -50,18 +50,21 @@ impl<'a> Runner<'a> {
         command
     }
 
-    /// Runs the program to its end. Its failure is reported, but does not end the watch.
-    pub(super) fn run(&mut self, mut command: Command, input: Vec<u8>, subject: &str) -> Result {
+    /// Runs the program to its end. Returns whether it has succeeded, and reports a failure.
+    pub(super) fn run(
+        &mut self,
+        mut command: Command,
+        input: Vec<u8>,
+        subject: &str,
+    ) -> Result<bool> {
         let subject = format!("{subject}: {}", self.name);
         let child = self.start(&mut command, input, &subject);
         let child =
             child.map_err(|it| Failure::usage(format!("cannot run {}: {it}", self.name)))?;
         self.has_existed = true;
-        if let Err(status) = self.wait(child, &subject) {
-            tell(&format!("{subject} has failed with {status}"));
-        }
+        let result = self.wait(child, &subject);
         sys::reap_orphans();
-        Ok(())
+        Ok(result.map_err(|status| tell(&format!("{subject} has failed with {status}"))).is_ok())
     }
 
     fn start(&self, command: &mut Command, input: Vec<u8>, subject: &str) -> io::Result<Child> {
@@ -81,9 +84,12 @@ impl<'a> Runner<'a> {
 
     fn wait(&self, mut child: Child, subject: &str) -> std::result::Result<(), String> {
         let (start, mut limit) = (Instant::now(), self.limit);
-        let (mut report_at, mut kill_at) = (HANG, Duration::MAX);
+        let (mut report_at, mut kill_at, mut result) = (HANG, Duration::MAX, None);
         loop {
-            if let Some(result) = child.try_wait() {
+            result = result.or_else(|| child.try_wait());
+            // A program that ends in time may leave a daemon. The time limit ends its children too.
+            let is_over = |_: &mut _| kill_at == Duration::MAX || !child.has_orphans();
+            if let Some(result) = result.take_if(is_over) {
                 return result;
             }
             let time = start.elapsed();
@@ -93,6 +99,7 @@ impl<'a> Runner<'a> {
                 tell(&format!("{subject} has exceeded --run-timeout"));
             } else if kill_at <= time {
                 child.end(true);
+                kill_at = Duration::MAX;
             } else if report_at <= time {
                 let time = format_duration(report_at);
                 tell(&format!("{subject} still runs after {time}, and further changes wait"));

@@ -1,6 +1,6 @@
 //! `plasmid watch --settle`: combines a burst of changes into its net effect.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -9,8 +9,12 @@ use plasmid::{Change, Diff, Origin};
 /// A burst that never pauses ends after this many times the pause.
 const MAX_PAUSES: u32 = 10;
 
-/// The value of each (member, key). A shared key has the empty member.
-type Keys = BTreeMap<(Arc<[u8]>, Arc<[u8]>), Arc<[u8]>>;
+/// The first and the longest pause before a failed report is repeated.
+const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(60));
+
+/// A member and its key. A shared key has the empty member.
+type Name = (Arc<[u8]>, Arc<[u8]>);
+type Keys = BTreeMap<Name, Arc<[u8]>>;
 
 pub(super) struct Settled {
     pause: Duration,
@@ -19,11 +23,22 @@ pub(super) struct Settled {
     current: Keys,
     /// The times of the first and of the last change since the last report.
     burst: Option<(Instant, Instant)>,
+    /// The keys of the reports that have failed since then. Those may have had some effect.
+    failed: BTreeSet<Name>,
+    /// The time of the last failure, and the pause after it.
+    retry: Option<(Instant, Duration)>,
 }
 
 impl Settled {
     pub(super) const fn new(pause: Duration) -> Self {
-        Settled { pause, reported: Keys::new(), current: Keys::new(), burst: None }
+        Settled {
+            pause,
+            reported: Keys::new(),
+            current: Keys::new(),
+            burst: None,
+            failed: BTreeSet::new(),
+            retry: None,
+        }
     }
 
     /// Forgets the current keys, because the views of a new visitor will add them all again.
@@ -46,7 +61,8 @@ impl Settled {
 
     /// The time until a report is due.
     pub(super) fn left(&self, now: Instant) -> Duration {
-        self.burst.map_or(Duration::MAX, |(first, last)| {
+        let retry = self.retry.map_or(Duration::MAX, |(at, pause)| pause.saturating_sub(now - at));
+        self.burst.map_or(retry, |(first, last)| {
             let longest = self.pause.saturating_mul(MAX_PAUSES).saturating_sub(now - first);
             self.pause.saturating_sub(now - last).min(longest)
         })
@@ -60,15 +76,29 @@ impl Settled {
             version: 0,
             is_shared: id.is_empty(),
         };
-        let gone = self.reported.keys().filter(|name| !self.current.contains_key(name));
-        let set = self.current.iter().filter(|(name, it)| self.reported.get(name) != Some(it));
-        gone.map(|(id, key)| Change::Delete { origin: origin(id), key })
-            .chain(set.map(|((id, key), value)| Change::Set { origin: origin(id), key, value }))
-            .collect()
+        let changes =
+            self.changed().into_iter().map(|name @ (id, key)| match self.current.get(name) {
+                Some(value) => Change::Set { origin: origin(id), key, value },
+                None => Change::Delete { origin: origin(id), key },
+            });
+        changes.collect()
+    }
+
+    fn changed(&self) -> BTreeSet<&Name> {
+        let all = self.reported.keys().chain(self.current.keys());
+        let differing = all.filter(|name| self.reported.get(name) != self.current.get(name));
+        differing.chain(&self.failed).collect()
     }
 
     pub(super) fn on_reported(&mut self) {
         (self.reported, self.burst) = (self.current.clone(), None);
+        (self.failed, self.retry) = (BTreeSet::new(), None);
+    }
+
+    pub(super) fn on_failed(&mut self, now: Instant) {
+        let pause = self.retry.map_or(RETRY.0, |(_, pause)| RETRY.1.min(2 * pause));
+        self.failed = self.changed().into_iter().cloned().collect();
+        (self.burst, self.retry) = (None, Some((now, pause)));
     }
 }
 
@@ -93,6 +123,24 @@ mod tests {
         host.delete("k")?;
         settled.add(diffs.try_next()?.expect("a difference"), Some(b"another"), start);
         assert_eq!((settled.left(start), settled.changes()), (Duration::MAX, vec![]));
+        Ok(())
+    }
+
+    #[test]
+    fn a_failed_report_is_repeated_even_if_its_change_is_undone() -> Result<(), plasmid::Error> {
+        let (host, now) = (plasmid::Host::new("a", plasmid::Config::default())?, Instant::now());
+        let (mut diffs, mut settled) = (host.live("")?.diffs()?, Settled::new(Duration::ZERO));
+        host.set("k", "bad")?;
+        settled.add(diffs.try_next()?.expect("a difference"), None, now);
+        for seconds in [1, 2, 4, 8, 16, 32, 60, 60] {
+            settled.on_failed(now);
+            assert_eq!((settled.left(now).as_secs(), settled.changes().len()), (seconds, 1));
+        }
+        host.delete("k")?;
+        settled.add(diffs.try_next()?.expect("a difference"), None, now);
+        assert!(matches!(settled.changes()[..], [Change::Delete { key: b"k", .. }]));
+        settled.on_reported();
+        assert_eq!((settled.left(now), settled.changes()), (Duration::MAX, vec![]));
         Ok(())
     }
 }
