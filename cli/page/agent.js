@@ -15,6 +15,9 @@ const RETRY_MS = 1000
 /** The agent sends something every second. After this much silence, the connection is dead. */
 const SILENCE_MS = 10_000
 
+/** The agent or a proxy has answered with an error. */
+class Refusal extends Error {}
+
 /** The agent has refused a write, because the key is not as the writer expects. */
 export class Conflict extends Error {}
 
@@ -55,7 +58,7 @@ async function check(response) {
   // A proxy may answer with a whole page of HTML.
   const isPlain = response.headers.get('content-type')?.startsWith('text/plain')
   const text = (isPlain && (await response.text()).trim()) || `HTTP error ${response.status}.`
-  throw response.status === 412 ? new Conflict(text) : new Error(text)
+  throw response.status === 412 ? new Conflict(text) : new Refusal(text)
 }
 
 /**
@@ -96,7 +99,7 @@ export async function remove(key, headers) {
 
 /**
  * Pass each event of the agent to `listener`, forever. A lost connection is the event
- * `disconnected`, and the next connection continues after the last change.
+ * `disconnected`, with the text of a refusal. The next connection continues after the last change.
  *
  * This does not use `EventSource`, which gives up after an error of a proxy, never notices a silent
  * connection, and cannot slow the agent down.
@@ -108,6 +111,7 @@ export async function follow(listener) {
     while (document.hidden) {
       await new Promise((wake) => addEventListener('visibilitychange', wake, { once: true }))
     }
+    let refusal = ''
     try {
       for await (const { event = 'changes', data, id = cursor } of events(cursor)) {
         if (data !== undefined) listener(event, JSON.parse(data))
@@ -117,8 +121,9 @@ export async function follow(listener) {
       }
     } catch (error) {
       console.warn(error)
+      if (error instanceof Refusal) refusal = error.message
     }
-    listener('disconnected', undefined)
+    listener('disconnected', refusal)
     if (!document.hidden) await new Promise((wake) => setTimeout(wake, RETRY_MS))
   }
 }

@@ -9,6 +9,8 @@ import { Table } from './table.js'
  * @property {string} participant
  * @property {string} [key]
  * @property {string} value The start of the value.
+ * @property {number} [time_ms] The time at which a shared key was written.
+ * @property {number} [ttl_ms] The time that is left of its TTL.
  */
 
 /**
@@ -18,6 +20,8 @@ import { Table } from './table.js'
  * @property {string} participant The owner, or the last writer of a shared key.
  * @property {boolean} shared
  * @property {number} changedAt The time of the last change that the page saw happen, or 0.
+ * @property {number} writtenAt The time of the last write. For an own key, this is `changedAt`.
+ * @property {number} [expiresAt] The end of the TTL, on the browser's clock.
  */
 
 /** @typedef {{ name: string, state: string, keys: Table<Key> }} Member */
@@ -54,12 +58,15 @@ export class Cluster {
    * @param {Change} change
    * @param {number} changedAt
    */
-  #apply({ kind, shared, participant, key: name = '', value }, changedAt) {
+  #apply({ kind, shared, participant, key: name = '', value, time_ms, ttl_ms }, changedAt) {
     const member = shared ? undefined : this.members.get(participant)
     const keys = shared ? this.shared : member?.keys
     switch (kind) {
-      case 'set':
-        return keys?.set({ name, value, participant, shared, changedAt })
+      case 'set': {
+        const writtenAt = time_ms ?? changedAt
+        const expiresAt = ttl_ms === undefined ? undefined : Date.now() + ttl_ms
+        return keys?.set({ name, value, participant, shared, changedAt, writtenAt, expiresAt })
+      }
       case 'delete':
         return keys?.delete(name)
       case 'join':

@@ -6,6 +6,7 @@
 import * as agent from './agent.js'
 import { button, element, find, setText } from './dom.js'
 import { FORMATS, bestFormat, holds } from './formats.js'
+import { indent, jsonError } from './json.js'
 import { count, duration, visible } from './text.js'
 
 const dialog = find('editor', HTMLDialogElement)
@@ -24,6 +25,7 @@ const ttlInput = find('ttl', HTMLInputElement)
  * @property {string} format The format of the text area.
  * @property {string} [tag] Names the value that was read. Missing if there was none.
  * @property {number} [ttlMs]
+ * @property {number} [size] The number of bytes that were read.
  * @property {boolean} [isBusy] Whether a read or write is under way.
  * @property {boolean} [isDoubtful] Whether the key may have changed since the last check.
  * @property {boolean} [isChecking]
@@ -58,6 +60,7 @@ export async function openEditor(place, allowsWrites) {
       Object.assign(edit, {
         tag: stored.tag,
         ttlMs: stored.ttlMs,
+        size: stored.bytes.length,
         format: bestFormat(stored.bytes),
       })
       valueInput.value = FORMATS[edit.format].show(stored.bytes)
@@ -154,10 +157,21 @@ function write(request) {
   })
 }
 
-/** @param {Record<string, string>} conditions */
-function save(conditions) {
+/** @param {boolean} overwrites Whether to replace a value that the user has not seen. */
+function save(overwrites) {
   const ttl = { keep: 'keep', after: ttlInput.value }[expiryInput.value]
-  write(() => agent.set(keyName(), bytes(), ttl, conditions))
+  const [key, { tag }, conditions] = [keyName(), current, overwrites ? {} : unchanged()]
+  write(async () => {
+    const value = bytes()
+    const error = jsonError(value)
+    const stored = error && (await agent.read({ key }))
+    if (stored && (overwrites || stored.tag === tag) && !jsonError(stored.bytes)) {
+      const reason = `The new value is not valid JSON: ${visible(error)}`
+      const isWanted = confirm(`${reason}\n\nReplace the valid JSON anyway?`)
+      if (!isWanted) throw new Error(`Nothing was written. ${reason}`)
+    }
+    await agent.set(key, value, ttl, conditions)
+  })
 }
 
 function draw() {
@@ -171,6 +185,7 @@ function draw() {
   formatInput.value = current.format
   const expiry = ttlMs === undefined ? '' : `in ${duration(ttlMs)}`
   setText(element('facts'), size() + (expiry && !isWritable ? `, expires ${expiry}` : ''))
+  drawIndent()
   setText(element('keep'), `As before, ${expiry}`)
   element('keep').hidden = !expiry
   ttlInput.hidden = expiryInput.value !== 'after'
@@ -186,8 +201,13 @@ function draw() {
   setText(button('delete'), current.isDeleting ? 'Delete everywhere?' : 'Delete')
 }
 
+function drawIndent() {
+  button('indent').hidden = !/^\s*[[{]/.test(valueInput.value)
+}
+
 function size() {
   if (!current.isLoaded) return current.isBusy ? 'Loading …' : ''
+  if (!current.isWritable) return count(current.size ?? 0, 'byte')
   try {
     return count(bytes().length, 'byte')
   } catch {
@@ -197,12 +217,13 @@ function size() {
 
 element('form').addEventListener('submit', (event) => {
   event.preventDefault()
-  save(unchanged())
+  save(false)
 })
 valueInput.addEventListener('keydown', ({ key, ctrlKey, metaKey }) => {
   if (key === 'Enter' && (ctrlKey || metaKey)) button('save').click()
 })
 valueInput.addEventListener('input', () => setText(element('facts'), size()))
+valueInput.addEventListener('input', drawIndent)
 expiryInput.addEventListener('change', draw)
 formatInput.addEventListener('change', () => {
   const format = formatInput.value
@@ -213,7 +234,14 @@ formatInput.addEventListener('change', () => {
     current.format = format
   })
 })
-button('overwrite').addEventListener('click', () => save({}))
+button('indent').addEventListener('click', () => {
+  attempt(current, async () => {
+    const error = jsonError(bytes())
+    if (error) throw new Error(`The value is not valid JSON: ${visible(error)}`)
+    valueInput.value = indent(valueInput.value)
+  })
+})
+button('overwrite').addEventListener('click', () => save(true))
 button('reload').addEventListener('click', () => {
   openEditor(current.place ?? { key: keyName() }, current.isWritable)
 })

@@ -1,11 +1,11 @@
-// A list of any length, which has elements only for the rows in sight.
+// A list of any length, which has elements only for the rows in sight. Their heights can differ.
 
 import { element, find } from './dom.js'
 
 /** Browsers limit the height of an element. A longer list scrolls faster than its scroll bar. */
 const MAX_HEIGHT = 8_000_000
 
-/** @template Item */
+/** @template {object} Item */
 export class List {
   #box
   #track = document.createElement('div')
@@ -20,6 +20,8 @@ export class List {
   #top = 0
   /** The scroll position that corresponds to `#top`, and the pixels of scrolling for one row. */
   #scroll = { top: 0, perRow: 1 }
+  /** The height of each item's row, at the current width. @type {WeakMap<Item, number>} */
+  #heights = new WeakMap()
 
   /**
    * @param {string} id The element that becomes the list.
@@ -35,7 +37,10 @@ export class List {
     this.#box.appendChild(this.#track).append(this.#window)
     this.#box.addEventListener('scroll', () => this.#draw())
     this.#box.addEventListener('keydown', (event) => this.#press(event))
-    new ResizeObserver(() => this.#draw()).observe(this.#box)
+    new ResizeObserver(() => {
+      this.#heights = new WeakMap()
+      this.#draw()
+    }).observe(this.#box)
   }
 
   /**
@@ -79,31 +84,51 @@ export class List {
     return this.#window.appendChild(row)
   }
 
-  /** The height of a row, and the number of rows that fit. */
-  #measure() {
-    const row = this.#window.firstElementChild ?? this.#addRow()
-    const rowHeight = row.getBoundingClientRect().height || 1
-    return { rowHeight, fitting: this.#box.clientHeight / rowHeight }
+  /**
+   * The height of a row in pixels, or 0 if there is no such row.
+   * @param {number} index
+   */
+  #height(index) {
+    const item = this.#items[index]
+    if (item && !this.#heights.has(item)) {
+      const row = this.#addRow()
+      this.#options.fill(row, item)
+      this.#heights.set(item, row.getBoundingClientRect().height || 1)
+      row.remove()
+    }
+    return this.#heights.get(item) ?? 0
+  }
+
+  /**
+   * The number of rows that fit into the box. It can be a fraction.
+   * @param {number} start The index of the first row to count.
+   * @param {1 | -1} step Whether to count downwards or upwards.
+   */
+  #fitting(start, step) {
+    let [rows, space] = [0, this.#box.clientHeight]
+    for (let index = start; space > 0 && index in this.#items; index += step) {
+      rows += Math.min(space / this.#height(index), 1)
+      space -= this.#height(index)
+    }
+    return rows
   }
 
   #draw() {
     this.#readScroll()
     const [box, total] = [this.#box, this.#items.length]
-    const { rowHeight, fitting } = this.#measure()
-    const height = Math.min(total * rowHeight, MAX_HEIGHT)
-    const maxTop = Math.max(total - fitting, 0)
-    const perRow = maxTop > 0 ? (height - box.clientHeight) / maxTop : rowHeight
+    const maxTop = total - this.#fitting(total - 1, -1)
+    const perRow = Math.min(this.#height(0) || 1, MAX_HEIGHT / maxTop)
     this.#top = clamp(this.#top, maxTop)
     this.#active = clamp(this.#active, total - 1)
+    const first = Math.floor(this.#top)
 
-    this.#track.style.height = `${height}px`
+    this.#track.style.height = total > 0 ? `calc(100% + ${Math.ceil(maxTop * perRow)}px)` : '0'
     // Setting the position stops a smooth scroll, so do it only if the rows have moved.
     if (Math.abs(box.scrollTop - this.#top * perRow) >= 1) box.scrollTop = this.#top * perRow
     this.#scroll = { top: box.scrollTop, perRow }
-    this.#window.style.top = `${box.scrollTop - (this.#top % 1) * rowHeight}px`
+    this.#window.style.top = `${box.scrollTop - (this.#top % 1) * this.#height(first)}px`
 
-    const first = Math.floor(this.#top)
-    const shown = this.#items.slice(first, first + Math.ceil(fitting) + 1)
+    const shown = this.#items.slice(first, first + 1 + Math.ceil(this.#fitting(first + 1, 1)))
     const rows = /** @type {HTMLCollectionOf<HTMLElement>} */ (this.#window.children)
     while (rows.length > shown.length) rows[rows.length - 1].remove()
     shown.forEach((item, offset) => {
@@ -125,14 +150,13 @@ export class List {
 
   /** @param {KeyboardEvent} event */
   #press(event) {
-    const { fitting } = this.#measure()
-    const page = Math.floor(fitting)
+    const page = (/** @type {1 | -1} */ step) => Math.floor(this.#fitting(this.#active, step)) || 1
     /** @type {Record<string, number>} */
     const steps = {
       ArrowUp: -1,
       ArrowDown: 1,
-      PageUp: -page,
-      PageDown: page,
+      PageUp: -page(-1),
+      PageDown: page(1),
       Home: -Infinity,
       End: Infinity,
     }
@@ -141,6 +165,7 @@ export class List {
     } else if (event.key in steps) {
       this.#readScroll()
       this.#active = clamp(this.#active + steps[event.key], this.#items.length - 1)
+      const fitting = this.#fitting(this.#active, -1)
       this.#top = Math.min(Math.max(this.#top, this.#active + 1 - fitting), this.#active)
       this.#draw()
     } else {

@@ -5,7 +5,7 @@ import { Cluster, Selection } from './cluster.js'
 import { button, element, find, setCells, setText } from './dom.js'
 import { noticeChanges, openEditor } from './editor.js'
 import { List } from './list.js'
-import { count, digits, visible } from './text.js'
+import { count, dateAndTime, digits, duration, visible } from './text.js'
 
 /** @import { Change, Key, Member } from './cluster.js' */
 
@@ -21,8 +21,6 @@ const TONES = {
   warning: ['suspect', 'conflict', 'Loading'],
   bad: ['failed', 'fail', 'evict', 'delete', 'Disconnected'],
 }
-
-const TIME = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' })
 
 const cluster = new Cluster()
 const selection = new Selection()
@@ -60,9 +58,12 @@ const memberList = new List('members', {
 /** @type {List<Key>} */
 const keyList = new List('keys', {
   template: 'key-row',
-  fill(row, { name, value, participant, changedAt }) {
-    setCells(row, [name, value, participant].map(visible))
-    row.title = visible(name)
+  fill(row, { name, value, participant, changedAt, writtenAt, expiresAt }) {
+    const ttl = expiresAt === undefined ? '' : duration(Math.max(expiresAt - Date.now(), 0))
+    const [date, time] = writtenAt ? dateAndTime(writtenAt) : ['', '']
+    const [today] = dateAndTime(Date.now())
+    setCells(row, [name, value, ttl, date === today ? time : date, participant].map(visible))
+    row.title = `Written by ${visible(participant)}${date && ` on ${date} at ${time}`}`
     const isFresh = Date.now() - changedAt < FRESH_MS
     if (row.classList.toggle('fresh', isFresh)) drawSoon()
   },
@@ -75,7 +76,7 @@ const changeList = new List('changes', {
   fill(row, { at, kind, participant, key, value }) {
     const what = kind === 'set' ? `${key} = ${value}` : (key ?? participant)
     const who = key === undefined ? '' : participant
-    setCells(row, [TIME.format(at), kind, visible(what), visible(who)])
+    setCells(row, [dateAndTime(at)[1], kind, visible(what), visible(who)])
     setTone(row.children[1], kind)
   },
   choose({ key, shared, participant }) {
@@ -167,6 +168,7 @@ const handlers = {
   /** @param {{ cluster: string, id: string, writable: boolean }} node */
   node(node) {
     connection = 'Loading'
+    setText(element('failure'), '')
     isWritable = node.writable
     document.title = `${visible(node.cluster)} · plasmid`
     setText(element('cluster'), visible(node.cluster))
@@ -187,13 +189,19 @@ const handlers = {
     noticeChanges(changes)
   },
   synced: () => (connection = 'Live'),
-  disconnected: () => (connection = 'Disconnected'),
+  /** @param {string} refusal */
+  disconnected(refusal) {
+    connection = 'Disconnected'
+    setText(element('failure'), visible(refusal))
+  },
 }
 
 follow((type, data) => {
   handlers[type]?.(data)
   drawSoon()
 })
+// The TTLs count down.
+setInterval(drawSoon, 1000)
 
 button('show-shared').addEventListener('click', () => showKeys({ isShared: true }))
 button('show-own').addEventListener('click', () => showKeys({ isShared: false }))

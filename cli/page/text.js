@@ -45,3 +45,12 @@ export function duration(milliseconds) {
   const [unit, length] = units.find(([, length]) => milliseconds >= 2 * length) ?? ['second', 1000]
   return count(Math.round(milliseconds / length), unit)
 }
+
+/**
+ * The local date and time, such as `['2026-03-01', '09:05:00']`.
+ * @param {number} milliseconds The time since 1970.
+ */
+export function dateAndTime(milliseconds) {
+  const offset = new Date(milliseconds).getTimezoneOffset() * 60_000
+  return new Date(milliseconds - offset).toISOString().split(/[T.]/, 2)
+}

@@ -142,8 +142,11 @@ impl Batch {
         let (mut changes, mut event_bytes, mut read_bytes) = (Vec::new(), 0, 0);
         loop {
             let page = node.host().next_changes(cursor.as_deref(), PAGE_SIZE, Filter::default())?;
-            for change in page.iter() {
-                let text = json::change(&change, preview);
+            let times: Vec<_> = node.host().read(|host| {
+                page.iter().map(|change| json::times(&change, host.view())).collect()
+            })?;
+            for (change, times) in page.iter().zip(times) {
+                let text = json::change(&change, &times.unwrap_or_default(), preview);
                 event_bytes += text.len();
                 if let Change::Set { value, .. } = change {
                     read_bytes += value.len();

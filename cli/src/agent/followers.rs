@@ -123,6 +123,7 @@ impl Followers {
         let handshake = create_response(request).map_err(|_| {
             let text = "This route is a WebSocket. A reverse proxy must use HTTP/1.1, and pass on \
                         the headers Upgrade and Connection.";
+            log::warn("handshake", format!("refused a request for /follow. {text}"));
             Refusal::new(StatusCode::BAD_REQUEST, text)
         })?;
         let is_serving = self.is_serving.subscribe();

@@ -2,8 +2,10 @@
 
 use std::fmt::Write as _;
 
-use plasmid::{Change, Member, Node};
+use plasmid::{Change, Member, Node, View};
 use serde_json::json;
+
+use crate::text::now_ms;
 
 /// Encodes an id or a key without loss. A byte that is not UTF-8 becomes a lone surrogate from
 /// U+DC80 to U+DCFF, as in the Python and JavaScript packages. A Rust string cannot hold those.
@@ -29,13 +31,23 @@ fn preview(value: &[u8], max_chars: usize) -> String {
     }
 }
 
-pub(super) fn change(change: &Change<'_>, max_chars: usize) -> String {
+/// The fields with the time and the TTL of a shared set. Other changes have none. Neither has a
+/// set that was replaced a moment ago, whose successor follows in the stream.
+pub(super) fn times(change: &Change<'_>, view: &View) -> Option<String> {
+    let Change::Set { origin, key, .. } = change else { return None };
+    let write = origin.is_shared.then(|| view.shared_write(key))??;
+    let ttl = write.end_ms.map(|end| format!(r#","ttl_ms":{}"#, end.saturating_sub(now_ms())));
+    (write.version == origin.version)
+        .then(|| format!(r#","time_ms":{}{}"#, write.time_ms, ttl.unwrap_or_default()))
+}
+
+pub(super) fn change(change: &Change<'_>, times: &str, max_chars: usize) -> String {
     let (kind, origin) = (change.name(), change.origin());
     let (shared, participant) = (origin.is_shared, name(origin.participant));
     let key = change.key().map(|key| format!(r#","key":{}"#, name(key))).unwrap_or_default();
     let value = match change {
         Change::Set { value, .. } => {
-            format!(r#"{},"size":{}"#, json!(preview(value, max_chars)), value.len())
+            format!(r#"{},"size":{}{times}"#, json!(preview(value, max_chars)), value.len())
         }
         _ => r#""""#.to_owned(),
     };

@@ -29,8 +29,10 @@ const FILES: &[(&str, &str, &str)] = &[
     ("/page/dom.js", SCRIPT, include_str!("../../page/dom.js")),
     ("/page/editor.js", SCRIPT, include_str!("../../page/editor.js")),
     ("/page/formats.js", SCRIPT, include_str!("../../page/formats.js")),
+    ("/page/json.js", SCRIPT, include_str!("../../page/json.js")),
     ("/page/list.js", SCRIPT, include_str!("../../page/list.js")),
     ("/page/main.js", SCRIPT, include_str!("../../page/main.js")),
+    ("/page/start.js", SCRIPT, include_str!("../../page/start.js")),
     ("/page/table.js", SCRIPT, include_str!("../../page/table.js")),
     ("/page/text.js", SCRIPT, include_str!("../../page/text.js")),
 ];

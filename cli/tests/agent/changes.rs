@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Lines};
 use std::net::TcpStream;
+use std::time::UNIX_EPOCH;
 
 use plasmid::Node;
 use serde_json::{Value, json};
@@ -56,6 +57,8 @@ impl Events {
 fn the_stream_has_the_state_and_then_the_changes() {
     let cluster = unique_name();
     let agent = Agent::spawn(&mut command(&cluster, &["--http", "0", "--allow-writes", "--id=a"]));
+    let now_ms = || UNIX_EPOCH.elapsed().expect("a clock").as_millis();
+    let start_ms = now_ms();
     agent.put("key=long", &[], "é".repeat(3000).as_bytes());
 
     let mut events = Events::open(&agent, "");
@@ -64,10 +67,12 @@ fn the_stream_has_the_state_and_then_the_changes() {
     let (kind, status) = events.next();
     assert_eq!((kind.as_str(), &status["members"][0]["id"]), ("status", &json!("a")));
     let state = events.state();
+    let time_ms = state.iter().find_map(|change| change["time_ms"].as_u64()).expect("a time");
+    assert!((start_ms..=now_ms()).contains(&time_ms.into()), "{time_ms}");
     let join = json!({ "kind": "join", "shared": false, "participant": "a", "value": "" });
     let set = json!({
         "kind": "set", "shared": true, "participant": "a", "key": "long",
-        "value": "é".repeat(1000) + "…", "size": 6000,
+        "value": "é".repeat(1000) + "…", "size": 6000, "time_ms": time_ms,
     });
     assert!(state.len() == 2 && state.contains(&join) && state.contains(&set), "{state:?}");
 
