@@ -3,89 +3,25 @@
 // cli/tests/agent tests the routes.
 
 const assert = require('node:assert/strict')
-const { spawn } = require('node:child_process')
 const { randomUUID } = require('node:crypto')
 const { once } = require('node:events')
-const { existsSync } = require('node:fs')
 const { createServer, request } = require('node:http')
-const { join } = require('node:path')
-const { createInterface } = require('node:readline')
-const { after, before, test } = require('node:test')
-const { chromium } = require('playwright-core')
+const { test } = require('node:test')
 const { Node } = require('../lib/index.js')
 const { until } = require('./helpers.js')
+const {
+  edit,
+  openPage,
+  options,
+  press,
+  row,
+  save,
+  start,
+  startAgent,
+  valueOf,
+} = require('./page-helpers.js')
 
-const PROGRAM = join(__dirname, '../../target/debug/plasmid')
-const directories = (process.env.PATH ?? '').split(':')
-const executablePath =
-  process.env.CHROMIUM ??
-  directories.map((directory) => join(directory, 'chromium')).find(existsSync)
-const options = {
-  skip: !executablePath && 'SKIPPED: install chromium, or set CHROMIUM to its path',
-  timeout: 120_000,
-}
 const gone = { state: 'detached' }
-
-let browser
-before(async () => {
-  if (!options.skip) browser = await chromium.launch({ executablePath })
-})
-after(() => browser?.close())
-
-async function startAgent(t, cluster, flags = ['--allow-writes'], env = {}) {
-  const all = ['agent', '--cluster', cluster, '--http', '0', ...flags]
-  const agent = spawn(PROGRAM, all, { env, stdio: ['ignore', 'pipe', 'ignore'] })
-  t.after(() => agent.kill())
-  for await (const line of createInterface(agent.stdout)) {
-    const [url] = line.match(/http:\S+/) ?? []
-    if (url) return { agent, url }
-  }
-  throw new Error('the agent has not started')
-}
-
-/** Open a page. The test fails if the page throws, or violates its content security policy. */
-async function openPage(t, url, settings) {
-  const page = await browser.newPage(settings)
-  page.setDefaultTimeout(90_000)
-  const errors = []
-  page.on('pageerror', (error) => errors.push(error))
-  page.on('console', (line) => /Security Policy/.test(line.text()) && errors.push(line.text()))
-  t.after(async () => {
-    await page.close()
-    assert.deepEqual(errors, [])
-  })
-  await page.goto(url)
-  await page.getByRole('status').getByText('Live').waitFor()
-  return page
-}
-
-/** Start a node, an agent and its page. */
-async function start(t, id = 'guest') {
-  const cluster = randomUUID()
-  const node = new Node(cluster, { id, encoding: 'buffer' })
-  t.after(() => node.close())
-  const { url } = await startAgent(t, cluster)
-  return { cluster, node, url, page: await openPage(t, url) }
-}
-
-/** Locate the rows of a list that contain all of `texts`. */
-function row(page, list, ...texts) {
-  const rows = page.locator(`#${list} [role=option]`)
-  return texts.reduce((rows, hasText) => rows.filter({ hasText }), rows)
-}
-
-const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
-const valueOf = (page) => page.getByLabel('Value')
-
-async function edit(page, key) {
-  await row(page, 'keys', key).click()
-  await page.locator('#save:enabled').waitFor()
-}
-
-async function save(page, button = 'Save') {
-  await press(page, button)
-  await page.locator('dialog').waitFor({ state: 'hidden' })
-}
 
 test('the page creates, changes and deletes a key, and shows a refusal', options, async (t) => {
   const { node, page } = await start(t)
