@@ -10,7 +10,8 @@
 static plasmid_node *node;
 static plasmid_host *host;
 static plasmid_news *news;
-static plasmid_changes *changes;
+static plasmid_live *routes;
+static plasmid_diffs *diffs;
 static plasmid_status status;
 static uv_poll_t watcher;
 
@@ -23,21 +24,18 @@ static void on_news(uv_poll_t *handle, int error, int events) {
     uv_close((uv_handle_t *)handle, NULL);
     return;
   }
-  plasmid_change change;
-  int has_changed = 0;
-  while (plasmid_changes_next(changes, &change) == PLASMID_OK) has_changed = 1;
+  plasmid_items *items;
+  int has_changed = plasmid_diffs_next(diffs, 0, &items) == PLASMID_OK;
+  plasmid_items_free(items);
   if (!has_changed) return;
 
-  // Every kind of change can alter the table, so read it again. Its slices are only borrowed.
-  plasmid_values *routes;
-  plasmid_value route;
-  plasmid_host_get_from_alive(host, PLASMID_TEXT("address"), &routes);
+  plasmid_live_entries(routes, &items);
   printf("routes:");
-  while (plasmid_values_next(routes, &route) == PLASMID_OK)
+  for (plasmid_item route; plasmid_items_next(items, &route) == PLASMID_OK;)
     printf(" %.*s", (int)route.value.len, route.value.data);
   printf("\n");
   fflush(stdout);
-  plasmid_values_free(routes);
+  plasmid_items_free(items);  // the slices of a route are valid until here
 }
 
 static void on_sigterm(uv_signal_t *handle, int number) {
@@ -50,8 +48,8 @@ int main(void) {
   int32_t fd = -1;
   plasmid_node_from_env(NULL, &node);
   plasmid_node_host(node, &host);
-  plasmid_changes_options options = {.prefix = {PLASMID_TEXT("address")}};
-  plasmid_host_changes(host, &options, &changes);
+  plasmid_host_live(host, PLASMID_TEXT("address"), &routes);
+  plasmid_live_diffs(routes, &diffs);
   plasmid_news_new(host, &news);
   status = plasmid_news_fd(news, &fd);
   plasmid_perror("starting", news, status);
@@ -67,7 +65,8 @@ int main(void) {
     uv_loop_close(loop);
   }
   plasmid_news_free(news);  // only after the loop has stopped polling its descriptor
-  plasmid_changes_free(changes);
+  plasmid_diffs_free(diffs);
+  plasmid_live_free(routes);
   plasmid_host_free(host);
   plasmid_node_free(node);
   return status != PLASMID_OK;

@@ -11,8 +11,9 @@ def work() -> None:
     """Wait for the flag in another process."""
     with plasmid.Node.from_env("shop") as node:
         node["pid"] = os.getpid()
-        for change in node.changes(prefix="sale"):
-            if change.value == "on":
+        flags = node.shared.live("sale")
+        for _ in flags.diffs():
+            if flags.get("sale") == "on":
                 print(os.getpid(), "has seen the flag", flush=True)
                 return
 
@@ -23,8 +24,8 @@ if __name__ == "__main__":
     for process in processes:
         process.start()
     with plasmid.Node.from_env("shop") as node:
-        for _ in node.changes(prefix="pid"):
-            pids = node.host.get_from_all("pid")
+        pids = node.live("pid")
+        for _ in pids.diffs():
             if len(pids) == len(processes):
                 break
         print("The processes are", *pids.values(), flush=True)

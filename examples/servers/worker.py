@@ -12,6 +12,6 @@ signal.signal(signal.SIGTERM, lambda *_: sys.exit())
 name = sys.argv[1]
 with plasmid.Node(os.environ.get("CLUSTER", "shop"), name, path=f"{name}.state") as node:
     node["pid"] = os.getpid()
-    for change in node.changes():
-        if change.shared and change.key == "sale":
-            print("The sale is", change.value, flush=True)
+    flags = node.shared.live("sale")
+    for _ in flags.diffs():
+        print("The sale is", flags.get("sale"), flush=True)

@@ -17,7 +17,7 @@ import plasmid
 RECIPES = ROOT / "examples" / "recipes"
 
 EVALUATE = """
-import sys, cache, discovery, flags, workers
+import sys, threading, cache, discovery, flags, typed_settings, workers
 it = eval(sys.argv[1])
 for line in sys.stdin:
     print(repr(eval(line)), flush=True)
@@ -99,6 +99,17 @@ def test_a_mistyped_flag_gives_the_default(start: Start, cluster: str) -> None:
     assert worker("'flags/sale' in it.node.shared, it.get('sale', 7)") == (True, 7)
 
 
+def test_the_callback_gets_typed_settings(start: Start, cluster: str) -> None:
+    worker = start("[typed_settings.Settings()]")
+    worker("threading.Thread(target=typed_settings.follow, args=[it.append]).start()")
+    with plasmid.Node(cluster, encoding="json") as node:
+        node.shared.update({"settings/max_items": 3, "settings/theme": "dark"})
+        wait_until(lambda: worker("vars(it[-1])") == {"max_items": 3, "theme": "dark"})
+        node.shared["settings/max_items"] = True
+        del node.shared["settings/theme"]
+        wait_until(lambda: worker("vars(it[-1])") == {"max_items": 10, "theme": "light"})
+
+
 def cached(worker: Worker, key: str, source: str) -> Any:
     """Read a key through the worker's cache, while the database has the value `source`."""
     return worker(f"it.get({key!r}, lambda _: {source!r})")
@@ -154,6 +165,7 @@ def test_a_cache_that_misses_a_burst_drops_everything(start: Start) -> None:
 
 def test_clients_choose_the_least_loaded_backend_that_is_alive(start: Start) -> None:
     client = start("discovery.Services()")
+    client("it.offer('api-2', 'http://other', 0)")
     assert client("it.choose('api')") is None
     backends = {load: start("discovery.Services()") for load in (9, 10, 11)}
     for load, backend in backends.items():
