@@ -44,6 +44,7 @@ test('the owners are those of the vectors', () => {
   }
   for (const { key, owners } of vectors) {
     assert.deepEqual([workers.owner(key), workers.owners(key)], [owners[0], owners])
+    assert.deepEqual(workers.owners(key, 2), owners.slice(0, 2))
   }
   assert.deepEqual(workers.entries()[0], { member: 'db', key: 'worker', value: 'db' })
   assert.equal(workers.get('worker', { member: 'db' }), 'db')

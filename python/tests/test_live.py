@@ -4,6 +4,7 @@ import asyncio
 import json
 import subprocess
 import sys
+import threading
 
 import pytest
 from common import ROOT, exchange
@@ -41,6 +42,7 @@ def test_the_owners_are_those_of_the_vectors() -> None:
         exchange(host, worker)
     for vector in vectors:
         assert workers.owners(vector["key"], 9) == vector["owners"]
+        assert workers.owner(vector["key"]) == vector["owners"][0]
     assert workers["db", "worker"] == "db"
     with pytest.raises(TypeError, match="pairs"):
         workers["db"]  # type: ignore[index]
@@ -58,6 +60,22 @@ async def test_a_task_sees_a_key_expire_and_a_member_leave(cluster: str) -> None
         node.shared.set("banner", "on", ttl_ms=50)
         assert (await anext(shared)).removed == {"banner": "on"}
     assert [diff async for diff in own] == []
+
+
+async def test_a_difference_that_is_ready_lets_other_tasks_run() -> None:
+    host = plasmid.Host("a")
+    host["load"] = "1"
+    has_run = asyncio.Event()
+    asyncio.get_running_loop().call_soon(has_run.set)
+    await anext(host.live("").diffs())
+    assert has_run.is_set()
+
+
+def test_a_thread_waits_for_a_difference() -> None:
+    host = plasmid.Host("a")
+    diffs = host.live("").diffs()
+    threading.Timer(0.05, host.set, ["load", "1"]).start()
+    assert next(diffs).added == {("a", "load"): "1"}
 
 
 def test_the_provider_checks_the_type_of_each_flag() -> None:
