@@ -279,3 +279,15 @@ fn a_peer_that_lacks_a_live_key_never_objects_to_it() {
     cluster.advance(10 * SECOND);
     assert!((0..3).all(|at| cluster.has_flag(at, "large")));
 }
+
+#[test]
+fn a_question_behind_many_pushes_is_sent_although_the_program_writes_meanwhile() {
+    let mut cluster = Cluster::switched_off(1, 4, 1);
+    (0..4).for_each(|at| cluster.start(at));
+    let mut cluster = cluster.settle();
+    (0..20).for_each(|key| cluster.write_flag(0, &key.to_string(), 100_000));
+    let seen = cluster.host(0).expect("a node").begin_wait_seen(None, None).expect("a host");
+    cluster.wake(0);
+    cluster.set_flag(0, "meanwhile");
+    assert_eq!(cluster.wait(0, ("19", seen), SECOND / 5).0, Ok(3));
+}
