@@ -13,7 +13,7 @@ long-suites := test-real-nodes test-simulations test-random test-power test-go-d
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python c js rust cluster stored browser go demo fleet directories command agent
 
-.PHONY: check test test-compat test-long test-deep quick lint test-rust test-nodes soak
+.PHONY: check test test-compat test-long test-deep quick lint test-rust test-nodes test-page soak
 .PHONY: $(suites) $(deep-suites)
 
 ##@ Checking a change
@@ -206,6 +206,14 @@ test-loom:
 	$(CARGO) fmt --check --manifest-path tests/loom/Cargo.toml
 	$(CARGO) clippy -q --manifest-path tests/loom/Cargo.toml --all-targets -- -D warnings
 	$(CARGO) test -q --manifest-path tests/loom/Cargo.toml
+
+# The agent's page in Chromium, also behind nginx.
+test-page: $(if $(WASM),examples-js test-programs wasm)
+ifneq ($(WASM),)
+	cd js && $(node-test) test/page.browser.test.js test/proxy.browser.test.js
+else
+	@echo 'SKIPPED: the tests of the page. To run them, $(wasm-fix)'
+endif
 
 test-fleets: test-programs
 	DEEP=1 $(tests) --test fleets
