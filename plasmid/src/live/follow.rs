@@ -76,13 +76,16 @@ impl Followed {
     pub(crate) fn update_with(
         &mut self,
         host: &Host,
-        inspect: impl FnMut(&Change<'_>),
+        mut inspect: impl FnMut(&Change<'_>),
     ) -> Result<Diff, Error> {
         // Only a single page shows the host at one moment.
         let filter = Filter { prefix: &self.prefix, participant: None };
         let page = host.changes(self.cursor.as_deref(), usize::MAX, filter)?;
         let (mut before, mut diff) = (Before::new(), Diff::default());
-        page.iter().inspect(inspect).for_each(|change| self.apply(change, &mut before));
+        for change in page.iter() {
+            inspect(&change);
+            self.apply(change, &mut before);
+        }
         self.cursor = Some(page.cursor);
         for ((member, key), old) in &before {
             let with = |value| entry(member, key, value);
