@@ -102,19 +102,18 @@ impl Visit {
                 break "its seeds reject this secret or this cluster name".to_owned();
             }
             match self.node.wait_ready(progress.step()) {
+                // A node gives up on the rest of a state at last, and then works with the part.
+                Ok(true) if self.node.stats().rounds == 0 => return Err(self.cut_off(now.0)),
                 Ok(true) => return Ok(()),
                 Ok(false) if self.seeds.is_empty() => {
                     break "none answers on this machine, and there is no --seed".to_owned();
                 }
                 Ok(false) => break "none answers on this machine or at the seeds".to_owned(),
                 Err(Error::TimedOut(_)) if now.0 >= PROGRESS_BYTES => {
-                    let state = format!("{} KB of the state have arrived", now.0 / 1000);
                     if progress.left().is_zero() {
-                        let message = format!("{state}, but the rest has not: raise --timeout");
-                        let failure = Failure::new(Code::NoCluster, message);
-                        return Err(failure.with_details(self.node.problems()));
+                        return Err(self.cut_off(now.0));
                     }
-                    progress.show(&state);
+                    progress.show(&describe_transfer(now.0));
                 }
                 Err(Error::TimedOut(cause)) if progress.left().is_zero() => break cause,
                 Err(Error::TimedOut(_)) => progress.show("Joining the cluster"),
@@ -130,6 +129,12 @@ impl Visit {
         }
         details.retain(|detail| !cause.contains(detail));
         Err(Failure::new(Code::NoCluster, message).with_details(details))
+    }
+
+    fn cut_off(&self, bytes: u64) -> Failure {
+        let message = describe_transfer(bytes)
+            + ", but the rest has not: their sender has stopped, or --timeout is too short";
+        Failure::new(Code::NoCluster, message).with_details(self.node.problems())
     }
 
     /// Stops the visitor, in a process that continues.
@@ -158,4 +163,8 @@ impl Visit {
         members.retain(|member| matches!(member.state, MemberState::Alive | MemberState::Suspect));
         Ok(members)
     }
+}
+
+fn describe_transfer(bytes: u64) -> String {
+    format!("{} KB of the state have arrived", bytes / 1000)
 }

@@ -11,7 +11,8 @@ impl Engine {
         if self.peers.phase.is_settled() && !self.peers.is_alone(now.uptime) {
             return;
         }
-        self.lifecycle.search.on_download(now.uptime);
+        let sender = self.links.get(&id).and_then(Link::peer);
+        self.lifecycle.search.on_download(sender.unwrap_or_default(), now.uptime);
         if self.peers.download.replace(id) != Some(id) {
             self.must_plan |= self.roster.schedule_scan(now.uptime);
         }

@@ -9,6 +9,8 @@
 //! | has tried all seeds, and has the state of a node that has ended its search | ready |
 //! | has waited for [`MAX_SEARCH`], and holds shared keys or has heard from another seed | ready |
 //! | has tried all seeds and ports, and every member that it knows has searched | a founder |
+//!
+//! The last two rules wait for [`MAX_BREAK`] if the node holds only a part of a large state.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -49,8 +51,8 @@ pub(super) struct Facts<'a> {
 #[derive(Debug, Default)]
 pub(super) struct Search {
     started_at: Duration,
-    /// The last time at which a part of a large state has arrived.
-    part_at: Option<Duration>,
+    /// The last time at which a part of a large state has arrived, and the id of its sender.
+    part: Option<(Duration, Vec<u8>)>,
     /// The settled members whose whole state this node has received, with their phases.
     synced: BTreeMap<Vec<u8>, Phase>,
     /// The phase of each live member, as of the last scan.
@@ -70,13 +72,18 @@ impl Search {
         is_open
     }
 
-    pub(super) const fn on_download(&mut self, now: Duration) {
-        self.part_at = Some(now);
+    pub(super) fn on_download(&mut self, sender: &[u8], now: Duration) {
+        self.part = Some((now, sender.to_vec()));
     }
 
     /// Records that the large state has arrived whole.
-    pub(super) const fn on_downloaded(&mut self) {
-        self.part_at = None;
+    pub(super) fn on_downloaded(&mut self) {
+        self.part = None;
+    }
+
+    /// The sender of a large state whose rest may still come.
+    fn pending_sender(&self, now: Duration) -> Option<&[u8]> {
+        self.part.as_ref().filter(|(at, _)| now < *at + MAX_BREAK).map(|(_, sender)| &**sender)
     }
 
     pub(super) fn on_synced(&mut self, member: Vec<u8>, phase: Phase) {
@@ -120,6 +127,10 @@ impl Search {
             if facts.has_delegated_port {
                 return (Phase::Searched, "a sibling is still trying the local ports".to_owned());
             }
+            let has_gone = |sender| self.phases.get(sender) != Some(&Phase::Searched);
+            if facts.has_shared_keys && self.pending_sender(now).is_some_and(has_gone) {
+                return (Phase::Searched, "the transfer of the state has broken off".to_owned());
+            }
             return (settled, String::new());
         };
         let reason = match phase {
@@ -136,7 +147,7 @@ impl Search {
             |(id, phase): (&Vec<u8>, &Phase)| *phase == Phase::Ready && (facts.is_linked)(id);
         self.started_at + MAX_SEARCH <= now
             && (facts.has_shared_keys || facts.has_answer_of_seed)
-            && self.part_at.is_none_or(|at| at + MAX_BREAK <= now)
+            && self.pending_sender(now).is_none()
             && !self.phases.iter().any(is_source)
     }
 }

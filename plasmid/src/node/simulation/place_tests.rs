@@ -292,6 +292,20 @@ fn a_part_of_a_large_state_makes_no_node_ready() {
 }
 
 #[test]
+fn a_node_whose_only_source_is_killed_waits_two_minutes_for_the_rest() {
+    let mut cluster = plan(2, 1, 1, 1);
+    cluster.network.bandwidth = 200_000;
+    cluster.start(0);
+    (0..1_000).for_each(|n| cluster.write_flag(0, &n.to_string(), 4_000));
+    cluster.start(1);
+    cluster.advance(5 * SECOND);
+    cluster.exit(0);
+    cluster.advance(110 * SECOND);
+    assert_eq!(cluster.answer(1), None);
+    assert!(cluster.run_until(20 * SECOND, |it| it.answer(1) == Some(true)));
+}
+
+#[test]
 fn workers_that_do_not_listen_use_the_listener_of_their_machine() {
     let mut cluster = plan(4, 3, 1, 1);
     cluster.nodes.iter_mut().for_each(|node| node.port = node.port.filter(|it| *it == 7527));
