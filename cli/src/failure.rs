@@ -41,6 +41,10 @@ impl Failure {
         Failure::new(code, format!("cannot write the output: {error}"))
     }
 
+    pub(crate) fn signals(error: io::Error) -> Self {
+        Failure::usage(format!("cannot catch signals: {error}"))
+    }
+
     /// Appends an indented line for each detail.
     pub(crate) fn with_details(mut self, details: impl IntoIterator<Item = String>) -> Self {
         self.message.extend(details.into_iter().map(|detail| format!("\n  {detail}")));

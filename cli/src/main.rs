@@ -86,7 +86,7 @@ fn run(out: &mut Output, program: Program, matches: &ArgMatches) -> Result {
         Command::Delete { key, prefix: true, dry_run, quorum } => {
             let empty = || Failure::usage("the prefix is empty, and would delete all shared keys");
             let prefix = shared_key(Some(&key).filter(|key| !key.is_empty()).ok_or_else(empty)?)?;
-            bulk::delete(out, &join_to_write(below(prefix))?, prefix, dry_run, quorum)
+            bulk::delete(out, || join_to_write(below(prefix)), prefix, dry_run, quorum)
         }
         Command::Delete { key, quorum, .. } => {
             let key = shared_key(&key)?;

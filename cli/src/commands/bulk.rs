@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use plasmid::core::Host;
@@ -16,12 +17,12 @@ use crate::document::MAX_BYTES;
 use crate::document::parse::{Invalid, parse};
 use crate::entries::{self, Entry};
 use crate::failure::{Code, Failure, Result};
-use crate::input;
 use crate::limits::{Bounds, first_displacing};
-use crate::output::Output;
+use crate::output::{Output, tell};
 use crate::progress::Progress;
 use crate::text::{self, count, quoted};
 use crate::visit::Visit;
+use crate::{input, sys};
 
 /// The sizes of the first and of the largest step, in bytes.
 const STEP_BYTES: (usize, usize) = (64 << 10, 16 << 20);
@@ -31,6 +32,19 @@ const STEP_KEYS: usize = 16_384;
 
 /// The bytes that a write needs besides its key and value, roughly.
 const WRITE_BYTES: usize = 64;
+
+/// How far the command has come, once it has begun to write. A signal prints this too.
+static STANDING: Mutex<Option<String>> = Mutex::new(None);
+
+fn standing() -> MutexGuard<'static, Option<String>> {
+    STANDING.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Starts a visitor, in a process that says how far it has come when a signal ends it.
+fn start(join: impl FnOnce() -> Result<Visit>) -> Result<Visit> {
+    sys::pass_signals_on(|| standing().iter().for_each(|it| tell(it))).map_err(Failure::signals)?;
+    join()
+}
 
 #[derive(Clone, Copy)]
 enum Edit<'a> {
@@ -68,7 +82,7 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     let too_large =
         || Failure::usage(format!("{} is larger than {max} MiB: split it", input::name(file)));
     let document = parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?, &args.reading);
-    let (document, visit) = (document.map_err(|error| invalid(file, error))?, join()?);
+    let (document, visit) = (document.map_err(|error| invalid(file, error))?, start(join)?);
     let (new, bounds) = (&document.entries, Bounds::of(&visit)?);
     let excess = visit.host().read(|host| {
         bounds.first_excess(host.view(), new).or_else(|| first_displacing(host.view(), new))
@@ -107,11 +121,12 @@ fn pruned_prefix<'a>(args: &'a Import, new: &[Entry]) -> Result<Option<&'a [u8]>
 
 pub(crate) fn delete(
     out: &mut Output,
-    visit: &Visit,
+    join: impl FnOnce() -> Result<Visit>,
     prefix: &[u8],
     is_dry: bool,
     quorum: Quorum,
 ) -> Result {
+    let visit = &start(join)?;
     let gone = keys(visit, prefix)?;
     let edits = Vec::from_iter(gone.iter().map(|key| Edit::Delete(key)));
     if edits.is_empty() {
@@ -158,16 +173,17 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
         let fits = |edit: &&Edit<'_>| (bytes < size).then(|| bytes += edit.len()).is_some();
         let step = Vec::from_iter(edits[done..].iter().take(STEP_KEYS).take_while(fits));
         let is_last = done + step.len() == edits.len();
+        let (all, more) = (edits.len(), step.len());
+        *standing() = Some(format!(
+            "the first {done} of {all} keys are confirmed, and the next {more} may have arrived: \
+             it is safe to run the command again"
+        ));
         let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
         let writes: Result<Writes> = visit.host().change(write)?;
         // One silent member must not keep the rest of the file from the others.
         let quorum = Quorum { all: quorum.all && is_last };
         let confirmed = writes.and_then(|it| confirm(visit, &it, quorum)).map_err(|failure| {
-            let (all, more) = (edits.len(), step.len());
-            Failure { code: Code::NotConfirmed, ..failure }.with_details([format!(
-                "the first {done} of {all} keys are confirmed, and the next {more} may have \
-                 arrived: it is safe to run the command again"
-            )])
+            Failure { code: Code::NotConfirmed, ..failure }.with_details(standing().take())
         })?;
         if is_last {
             return Ok(confirmed);

@@ -26,7 +26,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 
 /// Reports changes until the process is ended. `join` starts a visitor.
 pub(crate) fn run(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &Watch) -> Result {
-    sys::pass_signals_on().map_err(|it| Failure::usage(format!("cannot catch signals: {it}")))?;
+    sys::pass_signals_on(|| ()).map_err(Failure::signals)?;
     let mut reporter = Reporter { out, args, runner: Runner::new(&args.command, args.run_timeout) };
     let mut visit = match join() {
         Err(Failure { code: Code::NoCluster, message }) if args.wait => {

@@ -24,8 +24,9 @@ fn running() -> MutexGuard<'static, Option<(Pid, SigSet)>> {
     RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Passes the requests to end this process on from now on. No other thread may exist yet.
-pub(crate) fn pass_signals_on() -> io::Result<()> {
+/// Passes the requests to end this process on from now on. If no program runs, a request calls
+/// `last_words`. No other thread may exist yet.
+pub(crate) fn pass_signals_on(last_words: fn()) -> io::Result<()> {
     let signals = SIGHUP | SIGINT | SIGQUIT | SIGTERM;
     signals.thread_block()?;
     let pass_on = move || {
@@ -35,7 +36,10 @@ pub(crate) fn pass_signals_on() -> io::Result<()> {
                     passed.add(signal);
                     let _ = kill(*target, signal);
                 }
-                None => obey(signal),
+                None => {
+                    last_words();
+                    obey(signal);
+                }
             }
         }
     };
@@ -63,13 +67,18 @@ pub(crate) struct Child {
 }
 
 impl Child {
-    /// Starts the program. [`Command::spawn`] would leave the signals blocked in it.
-    pub(crate) fn spawn(command: &mut Command, input: PipeReader) -> io::Result<Child> {
+    /// Starts the program. [`Command::spawn`] would leave the signals blocked in it. A program that
+    /// `is_timed` must end with all its children.
+    pub(crate) fn spawn(
+        command: &mut Command,
+        input: PipeReader,
+        is_timed: bool,
+    ) -> io::Result<Child> {
         let (mut files, mut options) = (PosixSpawnFileActions::init()?, PosixSpawnAttr::init()?);
         files.add_dup2(input.as_raw_fd(), 0)?;
         // Signals to a group also reach the children of a script. But only this process's own
         // group can read a password from the terminal.
-        let has_group = File::open("/dev/tty").is_err();
+        let has_group = is_timed || File::open("/dev/tty").is_err();
         let mut flags =
             PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK | PosixSpawnFlags::POSIX_SPAWN_SETSIGDEF;
         flags.set(PosixSpawnFlags::POSIX_SPAWN_SETPGROUP, has_group);

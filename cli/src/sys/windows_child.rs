@@ -4,7 +4,7 @@ use std::io::{self, PipeReader};
 use std::process::{self, Command, Stdio};
 
 /// The console sends Ctrl-C to all its processes.
-pub(crate) const fn pass_signals_on() -> io::Result<()> {
+pub(crate) const fn pass_signals_on(_last_words: fn()) -> io::Result<()> {
     Ok(())
 }
 
@@ -13,7 +13,11 @@ pub(crate) const fn reap_orphans() {}
 pub(crate) struct Child(process::Child);
 
 impl Child {
-    pub(crate) fn spawn(command: &mut Command, input: PipeReader) -> io::Result<Child> {
+    pub(crate) fn spawn(
+        command: &mut Command,
+        input: PipeReader,
+        _is_timed: bool,
+    ) -> io::Result<Child> {
         let child = command.stdin(input).spawn();
         // The command would keep the pipe open.
         command.stdin(Stdio::null());

@@ -87,3 +87,28 @@ fn an_import_that_stops_says_how_many_keys_are_confirmed() {
     let mut confirmed = (1_000..).take(done.expect("a confirmed step"));
     assert!(confirmed.all(|at| shared(cluster.host(), at.to_string()).is_some()));
 }
+
+#[cfg(unix)]
+#[test]
+fn an_interrupted_import_says_how_many_keys_are_confirmed() {
+    use nix::sys::signal::{Signal, kill};
+
+    let (cluster, (stalled, has_stalled)) = (Cluster::of(0), std::sync::mpsc::channel());
+    let host = plasmid::Host::new("stalling", cluster.config()).expect("a host");
+    let seed = crate::cluster::serve(host, move |host| {
+        while shared(host, "1000").is_some() {
+            let _ = stalled.send(());
+            std::thread::park();
+        }
+    });
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    let lines = String::from_iter((1_000..4_000).map(|at| format!("{at}={at:060}\n")));
+    std::fs::write(&file, lines).expect("a file");
+    let mut import = cluster.command(&["import", "--seed", &seed]);
+    let import = import.arg(file.path()).spawn().expect("a start");
+    has_stalled.recv_timeout(crate::cluster::PATIENCE).expect("the first step");
+    kill(nix::unistd::Pid::from_raw(import.id() as i32), Signal::SIGTERM).expect("an import");
+    let output = import.wait_with_output().expect("an end");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(!output.status.success() && error.contains(" of 3000 keys are confirmed"), "{error}");
+}

@@ -201,10 +201,12 @@ fn the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated() {
     let script = r#"if test -s "$0"; then flock "$0" cat; exit; fi; echo > "$0"
                     (trap '' TERM; flock "$0" sleep 150) & wait"#;
     let limits = ["watch", "--settle", "1ms", "--run-timeout", "2s", "--", "sh", "-c", script];
-    // Only a watch without a terminal gives its command a group.
-    let (inner, mut outer) = (cluster.command(&limits), std::process::Command::new("setsid"));
+    // With a terminal, only the time limit gives the command a group of its own.
+    let (inner, mut outer) = (cluster.command(&limits), std::process::Command::new("python3"));
+    outer.args(["-c", "import pty, sys; pty.spawn(sys.argv[1:])"]);
+    outer.stdin(std::process::Stdio::null());
     outer.arg(inner.get_program()).args(inner.get_args()).arg(file.path());
     let mut child = outer.stdout(std::process::Stdio::piped()).spawn().expect("a start");
     let watcher = Watcher { out: lines(child.stdout.take()), error: channel().1, child };
-    assert!(watcher.line().contains(r#""key":"k""#));
+    assert!((0..9).any(|_| watcher.line().contains(r#""key":"k""#)));
 }

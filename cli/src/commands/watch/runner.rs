@@ -71,12 +71,13 @@ impl<'a> Runner<'a> {
         let (reader, mut writer) = io::pipe()?;
         // The program need not read its input.
         thread::Builder::new().spawn(move || writer.write_all(&input))?;
-        let (start, mut child) = (Instant::now(), Child::spawn(command, reader.try_clone()?));
+        let mut spawn = || Child::spawn(command, reader.try_clone()?, self.limit.is_some());
+        let (start, mut child) = (Instant::now(), spawn());
         if let (Err(error), true) = (&child, self.has_existed) {
             tell(&format!("{subject} cannot start, so the changes wait for it: {error}"));
             while child.is_err() && start.elapsed() < REPLACEMENT {
                 sleep(STEP);
-                child = Child::spawn(command, reader.try_clone()?);
+                child = spawn();
             }
         }
         child
