@@ -6,6 +6,7 @@ import "C"
 import (
 	"errors"
 	"fmt"
+	"time"
 )
 
 // DatagramBytes is the recommended budget for datagrams. Many networks drop larger ones.
@@ -35,6 +36,17 @@ func (h *Host) Receive(message, buffer []byte) (answer []byte, again bool, err e
 	})
 	answer, err = written(buffer, length, err)
 	return answer, more != 0, err
+}
+
+// WriteDelay returns the time to wait before the next write, so that rounds in datagrams keep up.
+// It counts from the last [Host.Tick], and is zero without [Options.WritesPerMinute]. This is only
+// advice: the host refuses no write.
+func (h *Host) WriteDelay() time.Duration {
+	ms, err := h.number(func(host *C.plasmid_host, ms *C.uint64_t) status {
+		return C.plasmid_host_write_delay(host, ms)
+	})
+	must(err)
+	return time.Duration(ms) * time.Millisecond
 }
 
 func written(buffer []byte, length C.size_t, err error) ([]byte, error) {

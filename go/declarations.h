@@ -451,6 +451,7 @@ plasmid_status plasmid_host_receive(plasmid_host *host,
                                     size_t *out_len,
                                     uint32_t *again);
 plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
+plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
 plasmid_status plasmid_host_leave(plasmid_host *host, uint64_t *version);
 plasmid_status plasmid_host_acked_by(const plasmid_host *host,
                                      uint64_t version,

@@ -55,6 +55,9 @@ type Options struct {
 	EvictAfter time.Duration
 	// Compression compresses large messages on streams, if the peer does so too.
 	Compression bool
+	// WritesPerMinute is how often a program without a node would like to write. It turns on flow
+	// control. See [Host.WriteDelay].
+	WritesPerMinute uint64
 
 	// More sets any option of the library by name, such as "value_bytes": "4MiB". It overrides the
 	// fields above. An unknown name is an error.
@@ -85,6 +88,9 @@ func (o *Options) byName() map[string]string {
 	}
 	if o.Compression {
 		all["compression"] = "on"
+	}
+	if o.WritesPerMinute != 0 {
+		all["writes_per_minute"] = strconv.FormatUint(o.WritesPerMinute, 10)
 	}
 	if o.FailureTimeout != 0 {
 		all["failure_timeout_ms"] = strconv.FormatUint(uint64(millis(o.FailureTimeout)), 10)

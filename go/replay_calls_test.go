@@ -37,6 +37,9 @@ func (c *call) create(directory string) (any, error) {
 	if content := c.option("content"); content != "" {
 		must(0, os.WriteFile(options.Path, unhex(content), 0o600))
 	}
+	if desired := c.option("writes_per_minute"); desired != "" {
+		options.WritesPerMinute = must(strconv.ParseUint(desired, 10, 64))
+	}
 	options.More, c.options = c.options, nil
 	switch c.verb {
 	case "host":
@@ -188,6 +191,8 @@ func (c *call) read(host *plasmid.Host) any {
 		return host.HostStats().Skipped
 	case "forgotten":
 		return host.HostStats().Forgotten
+	case "write_delay_ms":
+		return host.WriteDelay().Milliseconds()
 	case "room_needed":
 		return host.HostStats().RoomNeeded
 	case "shared_refusals":

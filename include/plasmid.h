@@ -2039,6 +2039,14 @@ plasmid_status plasmid_host_receive(plasmid_host *host,
 PLASMID_API plasmid_status plasmid_host_tick(plasmid_host *host, uint64_t now_ms);
 
 /**
+ * Get the milliseconds to wait before the next write, so that rounds in datagrams keep up. They
+ * count from the last `plasmid_host_tick`. This is only advice: the host refuses no write.
+ *
+ * The result is 0 unless the option `writes_per_minute` has turned on flow control.
+ */
+PLASMID_API plasmid_status plasmid_host_write_delay(const plasmid_host *host, uint64_t *ms);
+
+/**
  * Leave the cluster. This empties the host's own map, and refuses writes to it until
  * `plasmid_host_renew`. The shared map is not affected.
  *
@@ -2409,6 +2417,9 @@ plasmid_status plasmid_config_set_accept_unsealed(plasmid_config *config,
  *   without a node.
  * - `ordering` (depth or breadth): The order in which this host sends updates that need several
  *   messages. Default: depth.
+ * - `writes_per_minute` (number, not for nodes): How often the program would like to write. Any
+ *   number but 0 turns on flow control, which advises a pace that the datagrams can carry. Default:
+ *   0.
  * - `failure_timeout_ms` (number, only for nodes): How long this node can be frozen or unreachable
  *   before the others count it as failed, from 2s to 10m. Default: 10s.
  * - `evict_after_ms` (number): Evict members that have been silent for this long, on a node at

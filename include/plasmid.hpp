@@ -1397,6 +1397,12 @@ class Host {
     check(plasmid_host_tick(handle(), detail::ms(time)));
   }
 
+  /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
+  /// the last tick(), and is zero without the option "writes_per_minute". The host refuses no write.
+  [[nodiscard]] std::chrono::milliseconds write_delay() const {
+    return std::chrono::milliseconds(static_cast<std::int64_t>(number(plasmid_host_write_delay)));
+  }
+
   /// The value of a key in the host's own map.
   [[nodiscard]] std::optional<std::string> get(View key) const {
     return detail::text(handle(), [&](void* out, std::size_t capacity, std::size_t* length) {

@@ -18,6 +18,7 @@ mod costs;
 mod delivery;
 mod input;
 mod ours;
+mod paper;
 mod requests;
 mod resident;
 mod rounds;
@@ -55,7 +56,8 @@ fn main() -> ExitCode {
 
 /// Runs the workloads in `only`, or all if it is empty, and prints the results.
 fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
-    let has_own_table = |name: &&str| ["confirm", "costs", "delivery", "places"].contains(name);
+    let has_own_table =
+        |name: &&str| ["confirm", "costs", "delivery", "paper", "places"].contains(name);
     let workloads: Vec<&str> = only.iter().copied().filter(|name| !has_own_table(name)).collect();
     let (mut all, before) = (String::new(), load());
     // The file is written after each part, so that an interrupted run loses nothing.
@@ -75,6 +77,9 @@ fn report(only: &[&str]) -> Result<(), Box<dyn Error>> {
     }
     if only.is_empty() || only.contains(&"confirm") {
         report(confirm::table()?)?;
+    }
+    if only.is_empty() || only.contains(&"paper") {
+        report(paper::run(&results_dir()?)?)?;
     }
     if only.is_empty() || only.contains(&"costs") {
         report(costs::run()?)?;

@@ -12,7 +12,8 @@ const RARE: [&str; 3] = ["accept_unsealed", "compression", "generation_ahead_ms"
 /// The options that have a flag. `secrets` has none, because all users of a machine can see the
 /// arguments of a process.
 fn options() -> impl Iterator<Item = &'static OptionInfo> {
-    Settings::options().iter().filter(|one| !one.is_for_tests() && one.name() != "secrets")
+    let of_nodes = Settings::options().iter().filter(|one| one.is_for_node());
+    of_nodes.filter(|one| !one.is_for_tests() && one.name() != "secrets")
 }
 
 fn is_for_all_commands(option: &OptionInfo) -> bool {

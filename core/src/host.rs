@@ -11,6 +11,8 @@ mod shared;
 mod compact;
 mod tick;
 
+mod pace;
+
 pub(crate) mod change;
 pub(crate) mod changes;
 pub(crate) mod cursor;
@@ -42,6 +44,7 @@ use crate::config::{Config, Process};
 use crate::error::{Error, Limit};
 use crate::exchange::describe::Opening;
 use crate::exchange::terms::{Pushes, Terms};
+use crate::flow::Flow;
 use crate::host::durable::Durable;
 use crate::host::peers::PeerRecords;
 use crate::host::read_ahead::ReadAhead;
@@ -76,6 +79,8 @@ pub struct Host {
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
     pub(crate) outbox: Outbox,
+    /// `None` while flow control is off.
+    flow: Option<Box<Flow>>,
     /// The buffer in which the host encodes its own entries.
     pub(crate) scratch: Vec<u8>,
     /// The changes on their way to the store. `None` if the host has no file.
@@ -172,6 +177,7 @@ impl Host {
             learned: 0,
             refused: RefusedMessages::default(),
             outbox: Outbox::default(),
+            flow: None,
             scratch: Vec::new(),
             durable: None,
         };
@@ -327,7 +333,7 @@ impl Host {
         let peer = terms.stream.and_then(|stream| stream.peer);
         let ledger = &mut self.state.view_mut().ledger;
         let objections = peer.map(|peer| ledger.take_objections(peer)).unwrap_or_default();
-        Opening { request, held, objections, seed: self.rng.u64(..) }
+        Opening { request, held, objections, rates: self.rates(), seed: self.rng.u64(..) }
     }
 }
 

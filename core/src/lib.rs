@@ -49,6 +49,7 @@ mod batch;
 mod config;
 mod error;
 mod exchange;
+mod flow;
 mod frame;
 mod host;
 mod log;

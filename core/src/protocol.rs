@@ -119,6 +119,7 @@ impl Host {
             peer,
             source: (has_whole_copies && self.outbox.relays(peer)).then(source),
             permanent_keys: self.state.remembered.permanent,
+            rates: self.rates(),
             seed: self.rng.u64(..),
             ..Applied::default()
         }
@@ -212,6 +213,7 @@ impl View {
         let builder = AnswerBuilder { message, applied, summary, missing, request, vouching };
         let mut answer = builder.write(self, terms);
         answer.is_first_ledger = self.is_first_ledger(message);
+        answer.learned.datagram_budget = (!terms.is_stream()).then_some(terms.full_budget);
         answer.learned.lacks_no_shared_key = lacks_no_shared_key;
         answer
     }

@@ -31,6 +31,7 @@ pub(crate) mod keep;
 pub(crate) mod ledger;
 pub(crate) mod lines;
 pub(crate) mod message;
+pub(crate) mod rates;
 pub(crate) mod reader;
 pub(crate) mod scope;
 pub(crate) mod shared;

@@ -148,6 +148,19 @@ pub unsafe extern "C" fn plasmid_host_room_needed(
     unsafe { read_number(host, Out::new("bytes", bytes), core::Host::room_needed) }
 }
 
+/// Get the milliseconds to wait before the next write, so that rounds in datagrams keep up. They
+/// count from the last `plasmid_host_tick`. This is only advice: the host refuses no write.
+///
+/// The result is 0 unless the option `writes_per_minute` has turned on flow control.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_host_write_delay(
+    host: *const plasmid_host,
+    ms: *mut u64,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    unsafe { read_number(host, Out::new("ms", ms), |host| host.write_delay().as_millis() as u64) }
+}
+
 /// Get the number of received messages that revealed another process using this host's id.
 ///
 /// A few can be caused by an earlier process with the same id. If the count keeps growing, two

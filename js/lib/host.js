@@ -151,6 +151,15 @@ class Host extends Maps {
   }
 
   /**
+   * The milliseconds to wait before the next write, so that rounds in datagrams keep up. They count
+   * from the last `tick`, and are 0 without the option `writesPerMinute`. The host refuses no write.
+   * @returns {number}
+   */
+  writeDelay() {
+    return native.writeDelay(this.#handle.host)
+  }
+
+  /**
    * Remove replaced values and tombstones from the host's own map, up to version `upTo` if given.
    * By default, hosts compact automatically.
    * @param {number} [upTo]

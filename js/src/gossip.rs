@@ -62,6 +62,11 @@ pub fn free_wait_seen(wait: Handle<Slot<WaitSeen>>) {
     wait.free();
 }
 
+#[napi(catch_unwind)]
+pub fn write_delay(host: Handle<Host>) -> Result<Count> {
+    host.read(|host| Count(host.write_delay().as_millis() as u64))
+}
+
 /// The counters of a host.
 #[napi(object, object_from_js = false)]
 pub struct Counters {

@@ -4,6 +4,8 @@
 //! learn hold the write lock. A message that takes long to build is built from a view, which blocks
 //! no other thread.
 
+use std::time::Duration;
+
 use plasmid_core::wire::Message;
 use plasmid_core::{Answer, Terms, View};
 
@@ -59,6 +61,38 @@ impl Host {
         }
         let terms = self.terms(|view| view.datagram_terms(budget))??;
         self.respond(message, terms, |_| ())
+    }
+
+    /// Turns flow control on, with the number of writes that the program would like to make. 0
+    /// turns it off, which is the default. See [`write_delay`](Host::write_delay).
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`], [`Error::Forked`] and [`Error::Panicked`].
+    pub fn set_writes_per_minute(&self, desired: u64) -> Result<(), Error> {
+        self.check_open()?;
+        self.lock().write(|host| host.set_writes_per_minute(desired))
+    }
+
+    /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
+    /// the last [`tick`](Host::tick), and is zero without flow control. This is only advice: the
+    /// host refuses no write.
+    ///
+    /// ```
+    /// # fn main() -> Result<(), plasmid::Error> {
+    /// let host = plasmid::Host::new("sensor", plasmid::Config::default())?;
+    /// host.set_writes_per_minute(30)?;
+    /// host.set("level", "17")?;
+    /// assert_eq!(host.write_delay()?.as_secs(), 2);
+    /// # Ok(())
+    /// # }
+    /// ```
+    ///
+    /// # Errors
+    ///
+    /// Same as [`get`](Host::get).
+    pub fn write_delay(&self) -> Result<Duration, Error> {
+        self.read(plasmid_core::Host::write_delay)
     }
 
     /// Runs all of `work` under one write lock, which is faster than locking for each step. Returns

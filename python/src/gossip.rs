@@ -54,6 +54,14 @@ impl Host {
         answer(py, received)
     }
 
+    /// Return the milliseconds to wait before the next write, so that rounds in datagrams keep up.
+    ///
+    /// They count from the last `tick`, and are 0 without the option `writes_per_minute`. This is
+    /// only advice: the host refuses no write.
+    fn write_delay_ms(&self, py: Python<'_>) -> Result<u64, CallError> {
+        self.host.read(py, |host| host.write_delay().as_millis() as u64)
+    }
+
     /// The budget in bytes that the host's last answer would have needed to hold its largest
     /// update, or 0 if no update was too large.
     ///

@@ -29,7 +29,7 @@ Outcome = Lines | bytes | End | tuple[bytes, Lines]
 _NUMBERS = """
     generation seed tombstone_age_ms evict_after_ms generation_ahead_ms
     key_bytes value_bytes message_bytes participants keys_per_participant participant_bytes
-    state_bytes departed fragment_bytes shared_keys change_records
+    state_bytes departed fragment_bytes shared_keys change_records writes_per_minute
 """
 
 
@@ -289,6 +289,8 @@ class Interpreter:
                 return or_none(host.generation_of(parse(participant)))
             case ["status" | "last_heard" | "staleness" | "acked_version" as verb, participant]:
                 return or_none(getattr(host, verb)(parse(participant)))
+            case ["write_delay_ms"]:
+                return [str(host.write_delay_ms())]
             case ["acked_by", version]:
                 return [str(host.acked_by(int(version)))]
             case ["generation" | "conflicts" | "skipped" | "forgotten" | "room_needed" as number]:

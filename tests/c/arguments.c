@@ -205,6 +205,8 @@ static void check_hosts(void) {
   INVALID(plasmid_host_max_message_bytes(host, NULL));
   INVALID(plasmid_host_room_needed(NULL, &len));
   INVALID(plasmid_host_room_needed(host, NULL));
+  INVALID(plasmid_host_write_delay(NULL, &number));
+  INVALID(plasmid_host_write_delay(host, NULL));
   INVALID(plasmid_host_conflicts(NULL, &number));
   INVALID(plasmid_host_conflicts(host, NULL));
   INVALID(plasmid_host_skipped(NULL, &number));

@@ -340,6 +340,7 @@ static const struct {
     {"status", .call = presence},
     {"tick", .call = tick},
     {"updates", .call = updates},
+    {"write_delay_ms", .read = plasmid_host_write_delay},
 };
 
 static plasmid_status call_host(plasmid_host *host, const char *name) {

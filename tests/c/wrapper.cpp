@@ -136,6 +136,10 @@ void reading() {
   CHECK(b.key_count("a") == 2 && b.key_count("c") == 0);
   CHECK(b.conflicts() == 0 && b.skipped() == 0 && b.room_needed() == 0);
 
+  plasmid::Host paced("paced", plasmid::Config().set("writes_per_minute", 30));
+  paced.set("k", "v");
+  CHECK(paced.write_delay() == std::chrono::seconds(2) && a.write_delay().count() == 0);
+
   b.set("k", "own");
   using Values = std::map<std::string, std::string>;
   CHECK((b.get_from_all("k") == Values{{"a", "3"}, {"b", "own"}}) && b.get_from_all("x").empty());

@@ -34,6 +34,10 @@ pub mod tag {
     pub const FEATURES: u64 = 24;
     /// The message is a push.
     pub const PUSH: u64 = 26;
+    /// The keys that a visitor needs.
+    pub const SCOPE: u64 = 44;
+    /// The desired and the allowed rate of writes.
+    pub const RATES: u64 = 46;
 }
 
 /// The version that stands for an eviction.

@@ -11,6 +11,7 @@ pub mod dump;
 pub mod fleet;
 pub mod fuzz;
 pub mod memory;
+pub mod paper;
 pub mod reader;
 pub mod recorder;
 pub mod recordings;

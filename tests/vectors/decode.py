@@ -16,7 +16,7 @@ MASK = (1 << 64) - 1
 KINDS = {1: "Syn", 2: "SynAck", 3: "Ack"}
 PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
-FEATURES, PUSH = 24, 26
+FEATURES, PUSH, RATES = 24, 26, 46
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -33,6 +33,7 @@ FILES = [
     "differences",
     "extensions",
     "pushes",
+    "rates",
 ]
 
 
@@ -718,7 +719,7 @@ def check_conversation(vector):
 
 
 def optional_section(message, tag):
-    """Return a reader of a section that only streams with pushes read, or None if it is absent."""
+    """Return a reader of a section that only some hosts read, or None if it is absent."""
     bodies = [section["body"] for section in message["skipped"] if section["tag"] == tag]
     return Reader(bytes.fromhex(bodies[0])) if bodies else None
 
@@ -800,6 +801,34 @@ def check_push_conversation(vector):
     assert (expected[1], rounds, is_round_due) == ("Syn", vector["rounds"], False), name
 
 
+def decode_rates(text):
+    """Decode the section `rates` of a message in hex. Return None if it is absent or invalid."""
+    reader = optional_section(decode(bytes.fromhex(text)), RATES)
+    try:
+        rates = reader and {"desired": reader.varint(), "allowed": reader.varint()}
+    except Malformed:
+        return None
+    return rates if rates and max(rates.values()) <= 1 << 48 else None
+
+
+def share(own, peer):
+    """Return the allowed rate of a host after a round."""
+    total = own["allowed"] + peer["allowed"]
+    surplus = total - own["desired"] - peer["desired"]
+    if surplus >= 0:
+        return own["desired"] + surplus // 2
+    if min(own["desired"], peer["desired"]) >= total // 2:
+        return total // 2
+    return own["desired"] if own["desired"] < peer["desired"] else total - peer["desired"]
+
+
+def check_rates(vector):
+    peer, own, after = (decode_rates(vector[field]) for field in ("hex", "answer", "next"))
+    assert peer == vector["rates"], vector["name"]
+    assert (own is None) == (peer is None), vector["name"]
+    assert after["allowed"] == (share(own, peer) if peer else 0), vector["name"]
+
+
 def check():
     directory = pathlib.Path(__file__).parent
     load = {name: json.loads((directory / f"{name}.json").read_text("utf-8")) for name in FILES}
@@ -833,6 +862,8 @@ def check():
             check_push_conversation(vector)
         else:
             check_push_input(vector)
+    for vector in load["rates"]:
+        check_rates(vector)
     print(json.dumps([len(vectors) for vectors in load.values()]))
 
 

@@ -11,7 +11,10 @@
 # ONLY=delivery, confirm, node and places need neither the C library nor other libraries in Rust.
 bench_programs = $(if $(filter-out delivery confirm node places,$(or $(ONLY),all)),\
 	bench-ours bench-peers)
-bench: bench-packages bench-clients $(bench_programs) ## Compares plasmid with Redis and libraries
+# ONLY=paper needs no package either.
+bench_needs = $(if $(filter-out paper,$(or $(ONLY),all)),\
+	bench-packages bench-clients $(bench_programs))
+bench: $(bench_needs) ## Compares plasmid with Redis and libraries
 	$(CARGO) run -q --release -p plasmid-benches -- $(ONLY)
 
 # Fails if a workload takes over 5 % more instructions than in benches/instructions.json.

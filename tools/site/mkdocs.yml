@@ -35,6 +35,7 @@ nav:
   - Use:
       - docs/storage.md
       - docs/own-transport.md
+      - docs/flow-control.md
       - docs/browsers.md
       - docs/recipes.md
   - Run:

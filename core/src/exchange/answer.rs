@@ -20,6 +20,7 @@ use crate::replica::held::Held;
 use crate::replica::view::View;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
 use crate::wire::message::{Kind, Message, More, Writer, tag};
+use crate::wire::rates::Rates;
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
@@ -52,6 +53,7 @@ impl View {
             until: None,
             announces: offering.map(|stream| stream.offer).unwrap_or_default(),
             time: None,
+            rates: opening.rates,
             progress: terms.stream.map(|_| Progress::default()),
             request,
             vouching: Vouching::for_syn(self, terms, opening.objections.clone()),
@@ -163,6 +165,10 @@ pub(crate) struct Learned {
     pub(crate) room_needed: usize,
     /// Whether the message has shown that this host has all shared writes of the peer.
     pub(crate) lacks_no_shared_key: bool,
+    /// The budget for the answer, unless the message is on a stream.
+    pub(crate) datagram_budget: Option<usize>,
+    /// Whether some updates did not fit into the answer.
+    pub(crate) has_omitted: bool,
 }
 
 /// The inputs from which an [`Answer`] is built.
@@ -231,6 +237,7 @@ impl AnswerBuilder<'_, '_> {
             until,
             announces: announces.unwrap_or_default(),
             time: time_ms.map(|ms| (ms, view.peer_scope.as_ref().map(|_| applied.permanent_keys))),
+            rates: applied.rates.filter(|_| kind == Kind::SynAck && Rates::of(message).is_some()),
             progress,
             request,
             vouching,
@@ -248,7 +255,7 @@ impl AnswerBuilder<'_, '_> {
             peer: message.sender.short,
             asked,
             progress: more.and(progress).map(|progress| progress.truncated_at(truncated)),
-            learned: Learned { sent, room_needed, ..learned },
+            learned: Learned { sent, room_needed, has_omitted: more.is_some(), ..learned },
             features,
             lacks,
             ..Answer::default()
@@ -323,6 +330,7 @@ struct Draft<'a> {
     announces: Features,
     /// The time and the number of keys to show to a visitor.
     time: Option<(u64, Option<u64>)>,
+    rates: Option<Rates>,
     /// The state of the round, or `None` for a datagram.
     progress: Option<Progress>,
     request: Request,
@@ -354,8 +362,9 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
         out.flag(tag::PULL);
     }
     let scope = view.own_scope.as_ref().filter(|_| is_stream);
-    let scope_len = scope.map_or(0, |_| Scope::LEN);
-    let trailers = announces.len() + time.map_or(0, |_| TIME_LEN) + scope_len;
+    let rates = contents.rates.filter(|_| !is_stream);
+    let last_len = scope.map_or(0, |_| Scope::LEN) + rates.map_or(0, |_| Rates::LEN);
+    let trailers = announces.len() + time.map_or(0, |_| TIME_LEN) + last_len;
     let space = out.remaining() - MORE_LEN - trailers;
     let reserved =
         if budget < MIN_BUDGET_FOR_STATUS { MIN_REQUEST_LEN } else { MIN_DESCRIPTION_LEN };
@@ -384,12 +393,13 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     }
     out.append(&description);
     if kind == Kind::Syn || !request.is_empty() {
-        terms.pad(&mut out, request.expects_in_sync());
+        out.within(out.remaining() - last_len, |out| terms.pad(out, request.expects_in_sync()));
     }
     announces.put(&mut out);
     time.into_iter().for_each(|time| put_time(&mut out, time));
-    out.within(out.remaining() - scope_len, |out| vouching.put(out, view, seed));
+    out.within(out.remaining() - last_len, |out| vouching.put(out, view, seed));
     scope.into_iter().for_each(|scope| scope.put(&mut out));
+    rates.into_iter().for_each(|rates| rates.put(&mut out));
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;

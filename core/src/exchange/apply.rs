@@ -25,6 +25,7 @@ use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entries::Entries;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
+use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 
 /// The result of applying a message.
@@ -46,6 +47,8 @@ pub struct Applied {
     pub(crate) seed: u64,
     /// The number of permanent shared keys, which a view does not know.
     pub(crate) permanent_keys: u64,
+    /// The rates of the host before this message, if it has flow control.
+    pub(crate) rates: Option<Rates>,
 }
 
 /// Applies the updates of one participant. Returns `false` if some are new but cannot be applied,

@@ -17,6 +17,7 @@ use crate::wire::digest::{self, DigestLine, Range};
 use crate::wire::ledger::Objection;
 use crate::wire::lines::{Acked, CatchUpLine, FragmentLine, HeardLine, Line as _, Refused};
 use crate::wire::message::{INITIAL_CAPACITY, Message, Writer, tag};
+use crate::wire::rates::Rates;
 use crate::wire::short::ShortId;
 use crate::wire::sketch::{CELL_LEN, MAX_CELLS};
 use crate::wire::want;
@@ -125,6 +126,7 @@ pub struct Opening {
     /// later updates, so that a change arrives with the first message.
     pub(crate) held: Option<u64>,
     pub(crate) objections: Vec<Objection>,
+    pub(crate) rates: Option<Rates>,
     /// The seed of the random choices in the Syn.
     pub(crate) seed: u64,
 }

@@ -34,11 +34,12 @@ impl Host {
             return self.note_sent(sent);
         }
         if self.state.clock.is_none() {
-            self.state.view_mut().elapsed_ms += 500;
+            self.pass_time(500);
         }
         if *message.sender.id != *self.id() && !self.is_too_far_ahead(message.sender.generation) {
             self.note_alive(message);
             self.note_peer(message, own);
+            self.learn_flow(message, answer);
         }
         match self.look_for_conflict(message, own) {
             Finding::Nothing => {}

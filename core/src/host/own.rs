@@ -115,6 +115,9 @@ impl Host {
             None => state.append(&entry),
             Some(durable) => durable.change_own(state, &OwnChange::Entry(entry)),
         }
+        if let Some(flow) = self.flow.as_mut().filter(|_| !ops.is_empty()) {
+            flow.on_write(self.scratch.len());
+        }
         Ok(())
     }
 }

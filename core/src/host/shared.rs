@@ -271,6 +271,7 @@ impl Host {
             // With a file, the write outlives this process, which could not warn of it later.
             self.state.losses.untimed.add(value.is_some() && end_ms > 0 || self.durable.is_some());
         }
+        self.flow.iter_mut().for_each(|flow| flow.on_write(key.len() + bytes.len()));
         let Host { state, durable, outbox, .. } = self;
         state.note_own_write(version);
         state.shared_writes += 1;

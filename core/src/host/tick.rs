@@ -48,7 +48,7 @@ impl Host {
         self.state.release_future_writes();
         self.state.settle_ledger();
         let now_ms = clock.now_ms;
-        self.state.view_mut().elapsed_ms += clock.step_ms;
+        self.pass_time(clock.step_ms);
         self.renew_if_due();
         self.state.show_evictions(now_ms);
         if let Some((before, version)) = before.zip(self.upkeep.untimed_above.take()) {

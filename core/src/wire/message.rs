@@ -50,6 +50,8 @@ pub(crate) mod tag {
     pub(crate) const INVITATION: u64 = 42;
     /// And the scope, which counts only on a stream.
     pub(crate) const SCOPE: u64 = 44;
+    /// And the rates, which count only in a datagram.
+    pub(crate) const RATES: u64 = 46;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.

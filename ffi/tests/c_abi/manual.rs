@@ -110,13 +110,23 @@ fn the_loop_of_libuv_keeps_a_routing_table() {
 
 #[test]
 fn two_hosts_gossip_over_udp() {
-    let program = build("c/udp.c", &[]);
+    run_two_over_udp("c/udp.c", |peer| format!("{peer}: load is 17"));
+}
+
+#[test]
+fn two_paced_hosts_gossip_over_udp() {
+    run_two_over_udp("c/paced.c", |peer| format!("has readings of {peer}"));
+}
+
+/// Runs an example twice, until each has printed the `line` about the other's port.
+fn run_two_over_udp(source: &str, line: fn(&str) -> String) {
+    let program = build(source, &[]);
     let sockets = [(); 2].map(|()| UdpSocket::bind("127.0.0.1:0").expect("a free port"));
     let [a, b] = sockets.map(|socket| socket.local_addr().expect("a socket").port().to_string());
     let mut hosts =
         [[&a, &b], [&b, &a]].map(|ports| Member::start(Command::new(&program).args(ports)));
-    hosts[0].expect(&format!("{b}: load is 17"));
-    hosts[1].expect(&format!("{a}: load is 17"));
+    hosts[0].expect(&line(&b));
+    hosts[1].expect(&line(&a));
     for host in &mut hosts {
         host.signal(libc::SIGTERM);
         assert!(host.wait().success());

@@ -204,7 +204,11 @@ impl NodeBuilder {
     fn resolve(self) -> Result<(NodeOptions, LaterOptions), Error> {
         let settings = self.settings?;
         if let Some(name) = settings.misplaced(OptionInfo::is_for_node) {
-            let text = format!("a node has no option {name}, because it generates the value");
+            let reason = match Settings::option(name)?.is_for_tests() {
+                true => "it generates the value",
+                false => "it sends no datagrams",
+            };
+            let text = format!("a node has no option {name}, because {reason}");
             return Err(InvalidOption(text).into());
         }
         let NodeOptions { id, seeds, listen, advertise, state, config } = self.defaults;

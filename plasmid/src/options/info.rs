@@ -26,6 +26,8 @@ pub struct OptionInfo {
 pub(super) enum Scope {
     Both,
     Node,
+    /// Hosts without a node.
+    Host,
     /// Hosts and nodes. The option is one of the limits.
     Limit,
     /// Hosts and nodes, in tests.
@@ -93,8 +95,8 @@ impl OptionInfo {
     }
 
     /// Whether a node has this option.
-    pub fn is_for_node(&self) -> bool {
-        self.scope != Scope::HostTests
+    pub const fn is_for_node(&self) -> bool {
+        !matches!(self.scope, Scope::Host | Scope::HostTests)
     }
 
     /// Whether the option is one of the [`Limits`](crate::Limits).

@@ -123,10 +123,12 @@ impl Settings {
     pub fn create_host(&self, id: impl AsRef<[u8]>) -> Result<Host, Error> {
         let values = self.host_values()?;
         let process = values.host.process()?;
-        match values.state() {
-            Some(state) => Host::open(id, values.config(), state.with_process(process)),
-            None => Ok(plasmid_core::Host::new(id.as_ref(), process, values.config())?.into()),
-        }
+        let host = match values.state() {
+            Some(state) => Host::open(id, values.config(), state.with_process(process))?,
+            None => plasmid_core::Host::new(id.as_ref(), process, values.config())?.into(),
+        };
+        host.set_writes_per_minute(values.writes_per_minute)?;
+        Ok(host)
     }
 
     /// Creates a host from a [`snapshot`](Host::snapshot).
@@ -141,6 +143,9 @@ impl Settings {
             let text = "a restored host lives in memory, so it must not have a path";
             return Err(InvalidOption(text.to_owned()).into());
         }
-        Ok(plasmid_core::Host::restore(snapshot, values.host.process()?, values.config())?.into())
+        let mut host =
+            plasmid_core::Host::restore(snapshot, values.host.process()?, values.config())?;
+        host.set_writes_per_minute(values.writes_per_minute);
+        Ok(host.into())
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid_core::{Digests, Ordering};
 
 use crate::options::info::OptionInfo;
-use crate::options::info::Scope::{Both, HostTests, Limit, Node, Tests};
+use crate::options::info::Scope::{Both, Host, HostTests, Limit, Node, Tests};
 use crate::options::info::Setter::{
     Bytes, Choice, Flag, List, Number, Path, Secrets, SecretsFile, Text,
 };
@@ -141,6 +141,14 @@ pub(super) static OPTIONS: &[OptionInfo] = &[
             v.host.config.ordering = [Ordering::Depth, Ordering::Breadth][at];
         }),
         text: "The order in which this host sends updates that need several messages.",
+    },
+    OptionInfo {
+        name: "writes_per_minute",
+        scope: Host,
+        defaults: ("0", ""),
+        setter: Number(|v, desired| v.writes_per_minute = desired),
+        text: "How often the program would like to write. Any number but 0 turns on flow control, \
+               which advises a pace that the datagrams can carry.",
     },
     OptionInfo {
         name: "failure_timeout_ms",

@@ -61,6 +61,7 @@ pub(crate) struct Values {
     /// The secrets from `secrets_file`. They follow those in the configuration.
     pub(crate) file_secrets: Vec<Secret>,
     pub(crate) path: Option<PathBuf>,
+    pub(crate) writes_per_minute: u64,
     pub(crate) data_dir: Option<PathBuf>,
     pub(crate) id: Option<Vec<u8>>,
     pub(crate) seeds: Vec<String>,

@@ -19,13 +19,14 @@ impl Recorder {
         options: &[Setting<'_>],
     ) -> Outcome {
         let mut given = Options::default();
-        let (mut path, mut content) = (None, None);
+        let (mut path, mut content, mut writes_per_minute) = (None, None, 0);
         for (name, value) in options {
             match (*name, value) {
                 ("cluster", Bytes(cluster)) => given.config.cluster = cluster.clone(),
                 ("secrets", Bytes(secret)) => given.config.secrets = vec![Secret::new(secret)?],
                 ("path", Word(word)) => path = Some(word.clone()),
                 ("content", Bytes(bytes)) => content = Some(bytes.clone()),
+                ("writes_per_minute", Number(desired)) => writes_per_minute = *desired,
                 _ => given.set(name, number(name, value)?).map_err(|error| error.to_string())?,
             }
         }
@@ -48,6 +49,7 @@ impl Recorder {
         };
         // The recordings have writes before the first tick on purpose.
         Host::keep_warnings(&host);
+        host.set_writes_per_minute(writes_per_minute)?;
         Ok(self.add(Object::Host(host, path)))
     }
 
@@ -196,6 +198,7 @@ fn read(host: &Core, verb: &str, arguments: &[Value], options: &[Setting<'_>]) -
         ("conflicts", [], []) => host.conflicts().into(),
         ("skipped", [], []) => host.skipped().into(),
         ("forgotten", [], []) => view.forgotten().into(),
+        ("write_delay_ms", [], []) => millis(Some(host.write_delay())),
         ("room_needed", [], []) => host.room_needed().into(),
         ("shared_get", [Bytes(key)], []) => view.get_shared(key).into(),
         ("shared_entries", [], []) => rows(view.shared_entries()),

@@ -2,6 +2,7 @@
 
 mod cards;
 mod feed;
+mod flow;
 mod marks;
 mod node_time;
 mod rename;

@@ -6,6 +6,7 @@
 
 mod attacker;
 mod pushes;
+mod rates;
 mod recovery;
 mod show;
 
@@ -62,9 +63,18 @@ fn has_pushes(seed: u64) -> bool {
     seed % 4 == 1
 }
 
+/// Whether the hosts have flow control, and the attacker forges rates too.
+fn has_rates(seed: u64) -> bool {
+    seed.is_multiple_of(3)
+}
+
 /// Runs an attack, and panics if the hosts do not recover. `forge` returns the message of a second.
 fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Forgery>) -> Coverage {
     let mut world = random_world(seed);
+    if has_rates(seed) {
+        world.members().into_iter().for_each(|at| world[at].set_writes_per_minute(u64::MAX));
+        world.check(rates::Paces);
+    }
     let only_evicts = only_evicts(seed, &world);
     if only_evicts {
         // Each host must have heard from the others in the last 30 seconds.
@@ -155,6 +165,7 @@ fn no_hostile_message_does_lasting_harm() {
                 if only_evicts(seed, world) { attacker::eviction } else { attacker::message };
             let draw = if has_pushes(seed) { pushes::forge } else { draw };
             let forgery = draw(&mut rng, world);
+            let forgery = if has_rates(seed) { rates::forge(&mut rng, forgery) } else { forgery };
             attack.push((second, forgery.clone()));
             Some(forgery)
         };

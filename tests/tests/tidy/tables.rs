@@ -31,7 +31,7 @@ fn type_of(option: &OptionInfo) -> String {
 fn default_of(option: &OptionInfo) -> String {
     match (option.node_default(), option.host_default()) {
         (Some(node), Some(host)) if node != host => format!("{node} for a node, {host} for a host"),
-        (default, _) => default.unwrap_or_default().to_owned(),
+        (node, host) => node.or(host).unwrap_or_default().to_owned(),
     }
 }
 

@@ -7,6 +7,7 @@ mod hosts;
 mod json;
 mod lifecycle;
 mod pushes;
+mod rates;
 mod refused;
 mod refused_parts;
 mod refused_requests;
@@ -213,6 +214,7 @@ fn an_independent_decoder_agrees() {
         golden("differences.json", sketches::differences).len(),
         golden("extensions.json", extensions::vectors).len(),
         golden("pushes.json", pushes::vectors).len(),
+        golden("rates.json", rates::vectors).len(),
     ];
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
     let output = Command::new("python3").arg(directory().join("decode.py")).output();

@@ -1,0 +1,177 @@
+//! Repeats the experiments of the Scuttlebutt paper, and compares the results with their bands.
+
+mod plot;
+mod runs;
+
+use std::error::Error;
+use std::path::Path;
+
+use plasmid_core::Ordering::{Breadth, Depth};
+use plasmid_tests::paper::{max, mean};
+
+use plot::{Line, draw};
+use runs::{Run, SHARING_STARTS, with_seeds};
+
+const ORDERINGS: [&str; 2] = ["depth", "breadth"];
+const SIZES: [&str; 2] = ["64 hosts", "128 hosts"];
+
+type Done = Result<(), Box<dyn Error>>;
+type Marks = [&'static [(f64, f64)]; 2];
+
+/// The side of a band on which a result is better than the band.
+#[derive(Clone, Copy)]
+enum Best {
+    Low,
+    High,
+    Within,
+}
+
+struct Table(String);
+
+impl Table {
+    fn add(&mut self, figure: &str, value: f64, (low, high): (f64, f64), best: Best) {
+        let verdict = match best {
+            _ if (low..=high).contains(&value) => "holds",
+            Best::Low if value < low => "better",
+            Best::High if value > high => "better",
+            _ => "MISSED",
+        };
+        let digits = if value < 3.0 { 3 } else { usize::from(value < 200.0) };
+        self.0 += &format!("\n| {figure} | {value:.digits$} | {low} to {high} | {verdict} |");
+    }
+
+    fn show(&mut self, figure: &str, value: f64) {
+        self.0 += &format!("\n| {figure} | {value:.2} | | |");
+    }
+}
+
+pub(crate) fn run(directory: &Path) -> Result<String, Box<dyn Error>> {
+    let mut table =
+        Table("| figure | mean of the seeds | band | verdict |\n|---|---|---|---|".into());
+    overload(&mut table, &directory.join("paper-overload.svg"))?;
+    flow(&mut table, &directory.join("paper-flow.svg"))?;
+    knee(&mut table);
+    sharing(&mut table);
+    skew(&mut table);
+    Ok(table.0)
+}
+
+fn average(runs: &[Run], figure: impl Fn(&Run) -> f64) -> f64 {
+    mean(&Vec::from_iter(runs.iter().map(figure)))
+}
+
+fn curve(runs: &[Run], which: usize) -> Vec<f64> {
+    (0..runs[0][which].len()).map(|second| average(runs, |run| run[which][second])).collect()
+}
+
+fn lines(names: [&str; 2], runs: &[Vec<Run>; 2], which: usize, marks: Marks) -> [Line; 2] {
+    [0, 1].map(|at| (names[at].to_owned(), curve(&runs[at], which), marks[at]))
+}
+
+/// The first second after `start` at whose end the value passes the test.
+fn first(values: &[f64], start: usize, passes: impl Fn(f64) -> bool) -> f64 {
+    (start..values.len()).find(|at| passes(values[*at])).map_or(f64::INFINITY, |at| at as f64 + 1.0)
+}
+
+fn overload(table: &mut Table, file: &Path) -> Done {
+    let all = [Depth, Breadth].map(|ordering| with_seeds(|seed| runs::overload(ordering, seed)));
+    let bands = [((1850.0, 2500.0), (20.0, 31.0), 126.0), ((2700.0, 3250.0), (52.0, 75.0), 132.0)];
+    for ((name, runs), (peak, highest, end)) in ORDERINGS.iter().zip(&all).zip(bands) {
+        let mut add = |figure, of: fn(&Run) -> f64, band| {
+            table.add(&format!("R1, {name}: {figure}"), average(runs, of), band, Best::Low);
+        };
+        add("stale keys before", |[keys, _]| mean(&keys[18..25]), (330.0, 480.0));
+        add("staleness before", |[_, age]| mean(&age[18..25]), (4.0, 6.5));
+        add("peak of stale keys", |[keys, _]| max(&keys[25..]), peak);
+        add("peak of staleness", |[_, age]| max(&age[25..]), highest);
+        add("no stale key at", |[keys, _]| first(keys, 120, |it| it == 0.0), (120.0, end));
+    }
+    let back = average(&all[0], |[keys, _]| first(keys, 75, |it| it < 500.0));
+    table.add("R1, depth: below 500 stale keys at", back, (75.0, 105.0), Best::Low);
+    let ages: Marks = [&[(20.0, 4.8), (60.0, 20.0), (86.0, 23.0)], &[(118.0, 62.0)]];
+    let keys: Marks = [
+        &[(20.0, 400.0), (74.0, 2240.0), (98.0, 600.0), (125.0, 0.0)],
+        &[(74.0, 3050.0), (98.0, 1650.0), (127.0, 0.0)],
+    ];
+    let ages = ("Highest staleness, in seconds", 80.0, lines(ORDERINGS, &all, 1, ages));
+    draw(file, [ages, ("Stale keys", 3500.0, lines(ORDERINGS, &all, 0, keys))])
+}
+
+fn flow(table: &mut Table, file: &Path) -> Done {
+    let all = [64, 128].map(|hosts| with_seeds(|seed| runs::flow(hosts, seed)));
+    let bands = [(64.0, (1.8, 2.1), (0.92, 1.08)), (128.0, (0.92, 1.08), (0.45, 0.55))];
+    for (runs, (hosts, full, half)) in all.iter().zip(bands) {
+        let mut add = |figure, value, band, best| {
+            table.add(&format!("R2, {hosts} hosts: {figure}"), value, band, best);
+        };
+        let (rate, age) = (curve(runs, 0), curve(runs, 1));
+        let (before, after) = (mean(&rate[60..89]), mean(&rate[140..]));
+        add("rate before the cut", before, full, Best::Within);
+        add("rate after it", after, half, Best::Within);
+        add(
+            "messages written a second, before",
+            before * hosts / 100.0,
+            (1.18, 1.38),
+            Best::Within,
+        );
+        add("the same after", after * hosts / 50.0, (1.18, 1.38), Best::Within);
+        add("first rise, each second", (rate[27] - rate[17]) / 10.0, (0.04, 0.05), Best::High);
+        let dip = rate[90..].iter().copied().fold(before, f64::min);
+        let dip_at = first(&rate, 90, |it| it == dip);
+        add("lowest rate, of that before", dip / before, (0.25, 0.45), Best::High);
+        add("lowest rate at", dip_at, (105.0, 122.0), Best::Low);
+        let back = first(&rate, dip_at as usize, |it| it >= 0.9 * after);
+        add("within 10 % of the new rate at", back, (90.0, 135.0), Best::Low);
+        add("staleness before", mean(&age[40..89]), (3.5, 6.0), Best::Low);
+        add("staleness after", mean(&age[120..]), (3.5, 6.0), Best::Low);
+        add(
+            "peak of staleness",
+            average(runs, |[_, it]| max(&it[90..120])),
+            (7.0, 13.0),
+            Best::Low,
+        );
+    }
+    let rates: Marks = [
+        &[(58.0, 1.95), (89.0, 1.95), (111.0, 0.65), (160.0, 1.0)],
+        &[(18.0, 0.2), (28.0, 0.6), (40.0, 1.0), (89.0, 1.0), (113.0, 0.33), (160.0, 0.5)],
+    ];
+    let ages: Marks = [&[], &[(70.0, 4.5), (105.0, 11.0), (160.0, 4.5)]];
+    let rates = ("Allowed writes a second", 2.5, lines(SIZES, &all, 0, rates));
+    draw(file, [rates, ("Highest staleness, in seconds", 16.0, lines(SIZES, &all, 1, ages))])
+}
+
+fn knee(table: &mut Table) {
+    // The last third of a run counts. A low load builds up no backlog, so its run can be short.
+    let staleness = |ordering, load, seconds| {
+        let runs = with_seeds(|seed| runs::steady(ordering, load, seconds, seed));
+        average(&runs, |[_, age]| mean(&age[seconds * 2 / 3..]))
+    };
+    let [.., depth] = [(0.5, 24), (0.7, 24), (0.9, 120)].map(|(load, seconds)| {
+        let depth = staleness(Depth, load, seconds);
+        table.add(&format!("R4, load {load}: staleness, depth"), depth, (0.0, 8.0), Best::Low);
+        depth
+    });
+    let breadth = staleness(Breadth, 0.9, 120);
+    table.show("R4, load 0.9: the same, breadth", breadth);
+    table.add("R4, load 0.9: their ratio", breadth / depth, (2.0, f64::INFINITY), Best::Within);
+}
+
+fn sharing(table: &mut Table) {
+    let runs = with_seeds(runs::sharing);
+    let after = |rounds, which| curve(&runs, which)[SHARING_STARTS + rounds - 1];
+    for rounds in [0, 5, 10] {
+        table.show(&format!("R7: Jain's index after {rounds} rounds"), after(rounds, 0));
+    }
+    table.add("R7: Jain's index after 20 rounds", after(20, 0), (0.99, 1.0), Best::High);
+    table.show("R7: rate of the hosts that want 0.1", after(20, 1));
+}
+
+fn skew(table: &mut Table) {
+    let all = [Depth, Breadth].map(|ordering| with_seeds(|seed| runs::skewed(ordering, seed)));
+    for (which, hosts, band) in [(0, "quiet", (0.0, 0.5)), (1, "busy", (2.0, f64::INFINITY))] {
+        let [depth, breadth] = all.each_ref().map(|runs| average(runs, |run| max(&run[which])));
+        table.show(&format!("R8, {hosts} hosts: peak of staleness, depth"), depth);
+        table.show(&format!("R8, {hosts} hosts: the same, breadth"), breadth);
+        table.add(&format!("R8, {hosts} hosts: their ratio"), breadth / depth, band, Best::Within);
+    }
+}

@@ -1,0 +1,54 @@
+//! Connects the host with its [flow control](crate::flow).
+
+use core::time::Duration;
+
+use crate::exchange::answer::Answer;
+use crate::flow::{Flow, Round};
+use crate::host::Host;
+use crate::wire::message::{Kind, Message};
+use crate::wire::rates::Rates;
+
+impl Host {
+    /// Turns flow control on, with the number of writes that the program would like to make. 0
+    /// turns it off, which is the default. See [`write_delay`](Host::write_delay).
+    pub fn set_writes_per_minute(&mut self, desired: u64) {
+        self.flow.get_or_insert_default().writes_per_minute = desired;
+        self.flow.take_if(|_| desired == 0);
+    }
+
+    /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
+    /// the last [`tick`](Host::tick), and is zero without flow control. This is only advice: the
+    /// host refuses no write.
+    pub fn write_delay(&self) -> Duration {
+        Duration::from_millis(self.flow.as_deref().map_or(0, Flow::delay_ms))
+    }
+
+    /// The rate behind that advice, in bytes per 1,000 seconds.
+    #[doc(hidden)]
+    pub fn write_pace(&self) -> Option<u64> {
+        self.flow.as_deref().map(Flow::pace)
+    }
+
+    pub(crate) fn rates(&self) -> Option<Rates> {
+        self.flow.as_deref().map(Flow::rates)
+    }
+
+    /// Counts the time of a tick, or that of a message at a host without a clock.
+    pub(super) fn pass_time(&mut self, step_ms: u64) {
+        self.state.view_mut().elapsed_ms += step_ms;
+        self.flow.iter_mut().for_each(|flow| flow.on_time(step_ms));
+    }
+
+    pub(super) fn learn_flow(&mut self, message: &Message<'_>, answer: &Answer) {
+        let Some((flow, budget)) = self.flow.as_mut().zip(answer.learned.datagram_budget) else {
+            return;
+        };
+        if message.kind != Kind::Ack && budget > 0 {
+            let participants = self.state.present() as u64;
+            flow.on_round(Round { peer: Rates::of(message), budget: budget as u64, participants });
+        }
+        if answer.learned.has_omitted || message.more.is_some() {
+            flow.on_overflow();
+        }
+    }
+}
