@@ -1398,7 +1398,7 @@ class Host {
   }
 
   /// The time to wait before the next write, so that rounds in datagrams keep up. It counts from
-  /// the last tick(), and is zero without the option "writes_per_minute". The host refuses no write.
+  /// the last tick(), and is zero without the option "writes_per_minute". No write is refused.
   [[nodiscard]] std::chrono::milliseconds write_delay() const {
     return std::chrono::milliseconds(static_cast<std::int64_t>(number(plasmid_host_write_delay)));
   }

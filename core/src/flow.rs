@@ -1,4 +1,4 @@
-//! Flow control: finds the rate at which a host can write without a backlog (Scuttlebutt paper, §4).
+//! Flow control: finds how fast a host can write without a backlog (Scuttlebutt paper, §4).
 //!
 //! 1. **Share.** In each round, the two hosts divide the sum of their allowed rates fairly.
 //! 2. **Adapt.** A host lowers its rate after some rounds in a row have overflowed their messages.

@@ -2,7 +2,7 @@ import time
 
 import plasmid
 
-host = plasmid.Host("sensor", writes_per_minute=600, history=False)
+host = plasmid.Host("sensor", writes_per_minute=600, state=plasmid.LocalState(history=False))
 
 # Another thread runs the rounds, with `initiate` and `receive`.
 for reading in range(5):

@@ -58,6 +58,8 @@
 
 /**
  * @typedef {object} HostOnlyOptions
+ * @property {number} [writesPerMinute] How often the program would like to write. Any number but 0
+ *   turns on flow control, which advises a pace that the datagrams can carry. Default: 0.
  * @property {number | bigint} [generation] For tests. The generation in which the host starts. By
  *   default, it comes from the clock.
  * @property {number | bigint} [nonce] For tests. The number that tells two processes with one id

@@ -152,7 +152,7 @@ class Host extends Maps {
 
   /**
    * The milliseconds to wait before the next write, so that rounds in datagrams keep up. They count
-   * from the last `tick`, and are 0 without the option `writesPerMinute`. The host refuses no write.
+   * from the last `tick`, and are 0 without the option `writesPerMinute`. No write is refused.
    * @returns {number}
    */
   writeDelay() {

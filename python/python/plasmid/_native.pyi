@@ -60,6 +60,7 @@ class _Options(TypedDict, total=False):
     secrets_file: str | PathLike[str] | None
     accept_unsealed: bool
     ordering: Literal["depth", "breadth"]
+    writes_per_minute: int
     evict_after_ms: int
     auto_compact: bool
     tombstone_age_ms: int
@@ -529,6 +530,8 @@ class Host(Generic[T]):
       cluster. Default: False.
     - `ordering`: The order in which this host sends updates that need several messages. Default:
       "depth".
+    - `writes_per_minute`: How often the program would like to write. Any number but 0 turns on flow
+      control, which advises a pace that the datagrams can carry. Default: 0.
     - `evict_after_ms`: Evict members that have been silent for this long, on a node at least 5s. 0
       means never. Default: 0. For a node: 3600000 (1h).
     - `auto_compact`: Remove replaced values and old records of deleted keys automatically. Default:
