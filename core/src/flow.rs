@@ -2,7 +2,7 @@
 //!
 //! 1. **Share.** In each round, the two hosts divide the sum of their allowed rates fairly.
 //! 2. **Adapt.** A host lowers its rate after some rounds in a row have overflowed their messages.
-//!    It raises the rate after as many have not.
+//!    It raises the rate after as many have not. It halves the rate while nobody answers.
 //!
 //! A host remembers nothing about a peer. A lost or repeated message, a restart and a departure
 //! each change the sum of all rates a little, and adapting undoes that.
@@ -25,12 +25,15 @@ const INCREASE: u64 = 10;
 /// A host may always use this part of an even share, so that no wait is endless.
 const FLOOR: u64 = 16;
 
-/// The rate of a host that has had no round yet: one usual datagram a second.
+/// The rate of a host that knows no budget yet: one usual datagram a second.
 const FIRST_RATE: u64 = 1200 * 1000;
 
 /// The shortest period that the estimates assume. The hub of a star has far more rounds than the
 /// hosts that must keep up.
 const MIN_PERIOD_MS: u64 = 1000;
+
+/// The number of periods for which a host waits for an answer, and over which it averages its load.
+const PATIENCE: u64 = 4;
 
 /// The weight of a new value in a moving average is one in this many.
 const SMOOTHING: u64 = 8;
@@ -51,11 +54,13 @@ pub(crate) struct Flow {
     bucket: Bucket,
     /// The budget in the last round, in parts of a byte.
     budget: u64,
-    /// An estimate of each host's rate if all write alike. `None` before the first round.
+    /// An estimate of each host's rate if all write alike. `None` before the first message.
     even_share: Option<u64>,
     /// The time since the last round, and the mean time between two rounds.
     idle_ms: u64,
     gap_ms: u64,
+    /// The time since this host sent the first Syn after the last round.
+    unanswered_ms: Option<u64>,
     /// Whether a message since the start of the last round has omitted updates.
     has_overflow: bool,
     /// Whether the round before it did, and the number of such rounds in a row.
@@ -95,15 +100,33 @@ impl Flow {
         let size = bytes as u64 * BYTE;
         self.write_size = Some(self.write_size.map_or(size, |mean| smooth(mean, size)));
         // A program that has ignored the advice waits for one message, not for all its writes.
-        self.bucket.forgive(self.budget, self.pace());
-        self.bucket.fill(size);
+        self.bucket.take(size, self.pace(), self.budget);
     }
 
     pub(crate) fn on_time(&mut self, step_ms: u64) {
-        let memory_ms = 4 * self.period_ms();
-        self.bucket.drain(step_ms, self.pace(), memory_ms);
+        let patience_ms = PATIENCE * self.period_ms();
+        self.bucket.refill(step_ms, self.pace(), patience_ms);
         // A pause of the process or of the network says little about the usual period.
-        self.idle_ms = self.idle_ms.saturating_add(step_ms).min(memory_ms).min(1 << 32);
+        self.idle_ms = self.idle_ms.saturating_add(step_ms).min(patience_ms).min(1 << 32);
+        self.unanswered_ms = self.unanswered_ms.map(|ms| ms.saturating_add(step_ms));
+    }
+
+    /// Records that this host starts a round in datagrams.
+    pub(crate) fn on_syn(&mut self, budget: u64, participants: u64) {
+        self.even_share = self.even_share.or(Some(self.even_share_of(budget, participants)));
+        if *self.unanswered_ms.get_or_insert(0) >= PATIENCE * self.period_ms() {
+            (self.allowed, self.unanswered_ms) = (self.allowed / 2, Some(0));
+        }
+    }
+
+    /// The rate of one message in each period.
+    fn rate_of(&self, budget: u64) -> u64 {
+        (budget * BYTE).div_ceil(self.period_ms())
+    }
+
+    /// Rates settle where the hosts together write about 1.25 messages in a period.
+    fn even_share_of(&self, budget: u64, participants: u64) -> u64 {
+        (self.rate_of(budget) * 5).div_ceil(4 * participants)
     }
 
     pub(crate) const fn on_overflow(&mut self) {
@@ -112,15 +135,13 @@ impl Flow {
 
     pub(crate) fn on_round(&mut self, Round { peer, budget, participants }: Round) {
         let own = self.rates();
-        self.budget = budget * BYTE;
+        (self.budget, self.unanswered_ms) = (budget * BYTE, None);
         self.gap_ms = smooth(self.gap_ms, core::mem::take(&mut self.idle_ms));
-        let one_message = self.budget.div_ceil(self.period_ms());
-        // Rates settle where the hosts together write about 1.25 messages in a period.
-        let even_share = (one_message * 5).div_ceil(4 * participants);
+        let even_share = self.even_share_of(budget, participants);
         self.even_share = Some(even_share);
         if let Some(peer) = peer {
             // A peer can claim any rate, so one round adds at most one message in a period.
-            self.allowed = share(own, peer).min(own.allowed + one_message);
+            self.allowed = share(own, peer).min(own.allowed + self.rate_of(budget));
         }
         self.adapt(even_share);
     }

@@ -333,7 +333,13 @@ impl Host {
         let peer = terms.stream.and_then(|stream| stream.peer);
         let ledger = &mut self.state.view_mut().ledger;
         let objections = peer.map(|peer| ledger.take_objections(peer)).unwrap_or_default();
-        Opening { request, held, objections, rates: self.rates(), seed: self.rng.u64(..) }
+        Opening {
+            request,
+            held,
+            objections,
+            rates: self.offer_rates(terms),
+            seed: self.rng.u64(..),
+        }
     }
 }
 

@@ -65,7 +65,7 @@ int main(int argc, char **argv) {
 
   unsigned written = 0;
   for (uint64_t next_round = 0; !status && !must_stop;) {
-    char message[PLASMID_MIN_BUDGET];
+    char message[600];  // the budget
     size_t len = 0;
     socklen_t peer_len = sizeof peer;
     uint64_t delay = 0, now = now_ms(CLOCK_MONOTONIC);

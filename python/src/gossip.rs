@@ -54,7 +54,7 @@ impl Host {
         answer(py, received)
     }
 
-    /// Return the milliseconds to wait before the next write, so that rounds in datagrams keep up.
+    /// Return the milliseconds to wait before the next write, so that the datagrams keep up.
     ///
     /// They count from the last `tick`, and are 0 without the option `writes_per_minute`. This is
     /// only advice: the host refuses no write.

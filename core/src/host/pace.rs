@@ -3,6 +3,7 @@
 use core::time::Duration;
 
 use crate::exchange::answer::Answer;
+use crate::exchange::terms::Terms;
 use crate::flow::{Flow, Round};
 use crate::host::Host;
 use crate::wire::message::{Kind, Message};
@@ -31,6 +32,13 @@ impl Host {
 
     pub(crate) fn rates(&self) -> Option<Rates> {
         self.flow.as_deref().map(Flow::rates)
+    }
+
+    /// Records the start of a round. Returns the rates for its Syn, if that is a datagram.
+    pub(super) fn offer_rates(&mut self, terms: &Terms) -> Option<Rates> {
+        let flow = self.flow.as_mut().filter(|_| !terms.is_stream())?;
+        flow.on_syn(terms.full_budget as u64, self.state.present() as u64);
+        Some(flow.rates())
     }
 
     /// Counts the time of a tick, or that of a message at a host without a clock.

@@ -928,6 +928,12 @@ class Host(Generic[T]):
         The evidence is a message from the participant, received by this host or reported by a peer.
         Returns 0 for the host itself. Returns None without evidence, and before the first `tick`.
         """
+    def write_delay_ms(self) -> int:
+        """Return the milliseconds to wait before the next write, so that the datagrams keep up.
+
+        They count from the last `tick`, and are 0 without the option `writes_per_minute`. This is
+        only advice: the host refuses no write.
+        """
     def staleness(self, participant: _Key) -> int | None:
         """Return the milliseconds since the host's copy of the participant's map was last known to
         be complete. The copy is out of date by at most that time.

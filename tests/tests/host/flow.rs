@@ -186,6 +186,47 @@ fn a_program_without_a_limit_of_its_own_is_paced_before_its_first_round() {
     [1, 3600].into_iter().for_each(|second| host.tick(Duration::from_secs(second)));
     let write = |_: &u32| host.write_delay().is_zero() && host.set(b"k", &[0; 95]).is_ok();
     assert_eq!((0..1000).take_while(write).count(), 13);
+    // The rate now falls, but that does not make the earlier writes more expensive.
+    host.initiate(1200).expect("a budget");
+    assert!((1000..1100).contains(&host.write_delay().as_millis()), "{:?}", host.write_delay());
+}
+
+#[test]
+fn a_long_pause_saves_one_second_of_the_desired_rate() {
+    let mut host = host(b"a", 300);
+    [1, 1 << 40].into_iter().for_each(|second| host.tick(Duration::from_secs(second)));
+    let write = |_: &u32| host.write_delay().is_zero() && host.set(b"k", b"v").is_ok();
+    assert_eq!((0..1000).take_while(write).count(), 6);
+}
+
+#[test]
+fn a_rate_above_one_write_in_a_millisecond_is_reached() {
+    for desired in [417, 5000] {
+        let (mut a, mut b) = (host(b"a", 60 * desired), host(b"b", 0));
+        let at = |ms: u64| Duration::from_millis((1 << 40) + ms);
+        a.tick(at(1));
+        (0..10).for_each(|_| drop(round([&mut a, &mut b], 1 << 20)));
+        let mut count = 0;
+        for ms in 1..=2000 {
+            a.tick(at(ms));
+            while a.write_delay().is_zero() {
+                count += a.set(b"k", &[0; 20]).map(|_| 1).expect("a write");
+                a.tick(at(ms));
+            }
+        }
+        assert!(u64::abs_diff(count, 2 * desired) < desired / 50, "{count}");
+    }
+}
+
+#[test]
+fn hosts_that_hear_nobody_slow_down_and_recover() {
+    let mut all = greedy(4);
+    let before = observe(&mut all);
+    all.faults.lost = 1.0;
+    let ratio = total(&mut all) / before.1.iter().sum::<f64>();
+    assert!(ratio < 0.1, "{ratio}");
+    all.faults.lost = 0.0;
+    assert!(mean(&observe(&mut all).1) > 0.9 * mean(&before.1));
 }
 
 #[test]
@@ -221,4 +262,12 @@ fn the_rates_leave_room_for_progress_with_the_longest_ids() {
         }
         assert_eq!(a.participant(b.id()).and_then(|it| it.get(b"large")), b.get(b"large"));
     }
+}
+
+#[test]
+fn a_host_that_has_left_still_gossips() {
+    let (mut a, mut b) = (host(b"a", 60), host(b"b", 60));
+    a.set(b"k", b"v").and_then(|_| a.leave()).expect("a departure");
+    round([&mut a, &mut b], 1200);
+    assert_eq!(b.participant(b"a").map(|it| it.status()), Some(plasmid_core::Status::Left));
 }

@@ -73,7 +73,7 @@ fn a_visitor_follows_batches_deletes_and_departures() {
             round(&mut visitor, member);
             visitor.participant(b"m")?.get(b"1/1").map(<[u8]>::len)
         };
-        member.commit(Batch::new().set(b"0", b"").set(b"1/1", &vec![1; 600_000])).expect("a batch");
+        member.commit(Batch::new().set(b"0", b"").set(b"1/1", vec![1; 600_000])).expect("a batch");
         assert_eq!(read(&mut member), Some(600_000));
         member.delete(b"1/1").and_then(|_| member.compact(None)).expect("a compaction");
         assert_eq!(read(&mut member), None);
