@@ -139,7 +139,7 @@ async function* events(cursor) {
   let watchdog = watch()
   try {
     const options = { headers: { 'last-event-id': cursor }, signal: connection.signal }
-    const response = await request(`changes?preview=${PREVIEW_CHARACTERS}`, options)
+    const response = await request(`changes?times&preview=${PREVIEW_CHARACTERS}`, options)
     await check(response)
     const reader = response.body?.pipeThrough(new TextDecoderStream()).getReader()
     let rest = ''

@@ -37,7 +37,8 @@ const READ_BYTES: usize = 4 * 1024 * 1024;
 const STATUS_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn follow(head: &Parts, state: &Arc<State>) -> Result<Reply, Refusal> {
-    let preview = Query::of(&head.uri).text("preview").map_or(Ok(MAX_PREVIEW), |text| text.parse());
+    let query = Query::of(&head.uri);
+    let preview = query.text("preview").map_or(Ok(MAX_PREVIEW), |text| text.parse());
     let Some(preview) = preview.ok().filter(|preview| *preview <= MAX_PREVIEW) else {
         let text = format!("The parameter `preview` must be a number up to {MAX_PREVIEW}.");
         return Err(Refusal::new(StatusCode::BAD_REQUEST, text));
@@ -52,7 +53,7 @@ pub(super) async fn follow(head: &Parts, state: &Arc<State>) -> Result<Reply, Re
     let feed = Feed {
         state: state.clone(),
         news: state.subscribe(),
-        preview,
+        form: Form { preview, has_times: query.optional("times").is_some() },
         cursor,
         has_more: true,
         is_synced: false,
@@ -69,11 +70,18 @@ pub(super) async fn follow(head: &Parts, state: &Arc<State>) -> Result<Reply, Re
     Ok(reply)
 }
 
+/// The parts of a change that a client has asked for.
+#[derive(Clone, Copy)]
+struct Form {
+    preview: usize,
+    has_times: bool,
+}
+
 /// The position of one client.
 struct Feed {
     state: Arc<State>,
     news: watch::Receiver<()>,
-    preview: usize,
+    form: Form,
     cursor: Option<Vec<u8>>,
     has_more: bool,
     /// Whether the client has caught up once.
@@ -110,8 +118,8 @@ impl Feed {
     }
 
     async fn next_changes(&mut self) -> Result<String, plasmid::Error> {
-        let (cursor, preview) = (self.cursor.take(), self.preview);
-        let batch = self.state.read(move |node| Batch::read(node, cursor, preview)).await?;
+        let (cursor, form) = (self.cursor.take(), self.form);
+        let batch = self.state.read(move |node| Batch::read(node, cursor, form)).await?;
         let mut events = String::new();
         if !batch.changes.is_empty() {
             let (id, changes) = (BASE64.encode(&batch.cursor), batch.changes.join(","));
@@ -134,11 +142,7 @@ struct Batch {
 }
 
 impl Batch {
-    fn read(
-        node: &Node,
-        mut cursor: Option<Vec<u8>>,
-        preview: usize,
-    ) -> Result<Batch, plasmid::Error> {
+    fn read(node: &Node, mut cursor: Option<Vec<u8>>, form: Form) -> Result<Batch, plasmid::Error> {
         let (mut changes, mut event_bytes, mut read_bytes) = (Vec::new(), 0, 0);
         loop {
             let page = node.host().next_changes(cursor.as_deref(), PAGE_SIZE, Filter::default())?;
@@ -146,7 +150,8 @@ impl Batch {
                 page.iter().map(|change| json::times(&change, host.view())).collect()
             })?;
             for (change, times) in page.iter().zip(times) {
-                let text = json::change(&change, &times.unwrap_or_default(), preview);
+                let times = times.filter(|_| form.has_times).unwrap_or_default();
+                let text = json::change(&change, &times, form.preview);
                 event_bytes += text.len();
                 if let Change::Set { value, .. } = change {
                     read_bytes += value.len();

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Lines};
 use std::net::TcpStream;
-use std::time::UNIX_EPOCH;
 
 use plasmid::Node;
 use serde_json::{Value, json};
@@ -57,8 +56,6 @@ impl Events {
 fn the_stream_has_the_state_and_then_the_changes() {
     let cluster = unique_name();
     let agent = Agent::spawn(&mut command(&cluster, &["--http", "0", "--allow-writes", "--id=a"]));
-    let now_ms = || UNIX_EPOCH.elapsed().expect("a clock").as_millis();
-    let start_ms = now_ms();
     agent.put("key=long", &[], "é".repeat(3000).as_bytes());
 
     let mut events = Events::open(&agent, "");
@@ -67,12 +64,10 @@ fn the_stream_has_the_state_and_then_the_changes() {
     let (kind, status) = events.next();
     assert_eq!((kind.as_str(), &status["members"][0]["id"]), ("status", &json!("a")));
     let state = events.state();
-    let time_ms = state.iter().find_map(|change| change["time_ms"].as_u64()).expect("a time");
-    assert!((start_ms..=now_ms()).contains(&time_ms.into()), "{time_ms}");
     let join = json!({ "kind": "join", "shared": false, "participant": "a", "value": "" });
     let set = json!({
         "kind": "set", "shared": true, "participant": "a", "key": "long",
-        "value": "é".repeat(1000) + "…", "size": 6000, "time_ms": time_ms,
+        "value": "é".repeat(1000) + "…", "size": 6000,
     });
     assert!(state.len() == 2 && state.contains(&join) && state.contains(&set), "{state:?}");
 
@@ -126,4 +121,16 @@ fn a_stalled_client_delays_nobody_and_ends_with_the_newest_values() {
         changes.iter().map(|change| (change["key"].as_str(), &change["value"])).collect();
     assert_eq!(newest.values().filter(|value| ***value == values[4]).count(), KEYS);
     assert!(changes.len() < 4 * KEYS, "the agent has kept {} changes", changes.len());
+}
+
+#[test]
+fn a_client_can_ask_for_the_times_of_shared_sets() {
+    let agent = Agent::spawn(&mut command(&unique_name(), &["--http", "0", "--allow-writes"]));
+    let start_ms = std::time::UNIX_EPOCH.elapsed().expect("a clock").as_millis() as u64;
+    agent.put("key=k&ttl=1h", &[], b"v");
+    let lines = BufReader::new(agent.open("GET /changes?times", &[])).lines();
+    let state = Events { lines, last_id: String::new() }.state();
+    let number = |name: &str| state.iter().find_map(|change| change[name].as_u64()).expect(name);
+    assert!((start_ms..start_ms + 1_800_000).contains(&number("time_ms")), "{state:?}");
+    assert!((1_800_000..=3_600_000).contains(&number("ttl_ms")), "{state:?}");
 }
