@@ -14,7 +14,7 @@ mod bucket;
 use crate::flow::bucket::{BYTE, Bucket};
 use crate::wire::rates::{MAX_RATE, Rates};
 
-/// The number of like rounds in a row after which a host adapts.
+/// A host adapts after this many rounds in a row with overflow, or without.
 const STREAK: u32 = 5;
 
 /// Adapting takes an eighth off the rate, or adds a tenth. These are half of the paper's steps,
@@ -63,7 +63,7 @@ pub(crate) struct Flow {
     unanswered_ms: Option<u64>,
     /// Whether a message since the start of the last round has omitted updates.
     has_overflow: bool,
-    /// Whether the round before it did, and the number of such rounds in a row.
+    /// Whether the last judged round overflowed, and how many in a row had the same result.
     streak: (bool, u32),
 }
 

@@ -24,8 +24,8 @@ fn running() -> MutexGuard<'static, Option<(Pid, SigSet)>> {
     RUNNING.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Passes the requests to end this process on from now on. If no program runs, a request calls
-/// `last_words`. No other thread may exist yet.
+/// Forwards the signals that end this process to the running program. If none runs, such a signal
+/// calls `last_words` before it takes effect. No other thread may exist yet.
 pub(crate) fn pass_signals_on(last_words: fn()) -> io::Result<()> {
     let signals = SIGHUP | SIGINT | SIGQUIT | SIGTERM;
     signals.thread_block()?;
