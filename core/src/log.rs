@@ -52,7 +52,10 @@ impl Log {
     /// The memory use of the log as the limits count it, in bytes.
     pub(crate) fn memory(&self) -> usize {
         match &self.store {
-            EntryStore::Large(_) => self.size().memory(),
+            EntryStore::Large(index) => {
+                let (len, entries, keys) = (index.len(), index.entries(), index.subjects());
+                Size { len, entries, keys, batches: self.tally.batches.count() }.memory()
+            }
             // A small log has no index, so its entries and keys need not be counted.
             EntryStore::Small(_) => {
                 let batches = self.tally.batches.count();
@@ -87,9 +90,7 @@ impl Log {
         if self.tally.checksum.is_none() {
             let mut checksum = Checksum::default();
             for entry in self.after(0) {
-                let is_newest =
-                    |op: Op<'_>| self.is_newest(Subject::Key(op.key), entry.version, hasher);
-                checksum.add(&entry, is_newest);
+                checksum.add(&entry, |op: Op<'_>| self.is_current(&entry, op.key, hasher));
             }
             self.tally.checksum = Some(checksum);
         }
@@ -200,6 +201,17 @@ impl Log {
     /// Returns whether the entry with `version` is the newest about `subject`.
     pub(crate) fn is_newest(&self, subject: Subject<'_>, version: u64, hasher: &KeyHasher) -> bool {
         self.find(subject, hasher).is_some_and(|(_, newest)| newest.version == version)
+    }
+
+    /// Returns whether `entry`, which is in this log, is the newest one about `key`.
+    #[inline]
+    pub(crate) fn is_current(&self, entry: &Entry<'_>, key: &[u8], hasher: &KeyHasher) -> bool {
+        // Most logs keep no replaced entries, which saves the lookup.
+        let is_certain = match (&self.store, entry.body) {
+            (EntryStore::Large(index), Body::One(_)) => index.superseded() == 0,
+            _ => false,
+        };
+        is_certain || self.is_newest(Subject::Key(key), entry.version, hasher)
     }
 
     /// Returns the newest change of `key`, which can be a deletion.

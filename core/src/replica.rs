@@ -22,6 +22,7 @@ pub(crate) mod id;
 pub(crate) mod journal;
 mod key_changes;
 mod key_store;
+mod key_table;
 pub(crate) mod ledger;
 pub(crate) mod losses;
 pub(crate) mod member_state;

@@ -71,14 +71,14 @@ pub(crate) fn apply(
         applied.is_news |= state.journal.changes() != before;
         return finish(state, updates, outcome);
     }
-    let before = progress(state, short);
+    let before = (!applied.is_news).then(|| progress(state, short));
     let outcome = apply_with_retries(state, updates, short, applied);
-    applied.is_news |= match (before, progress(state, short)) {
+    applied.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
         // A partial update counts as progress only if it grew. It is dropped if the reassembled
         // update is refused, and that must not count.
         (Some(before), Some(now)) => now.0 != before.0 || now.1 > before.1,
         (before, now) => before.is_none() && now.is_some(),
-    };
+    });
     finish(state, updates, outcome)
 }
 
@@ -153,7 +153,9 @@ fn try_apply(
     short: ShortId,
     replaced: Option<ShortId>,
 ) -> Outcome {
-    let (max_version, catch_up) = match accept(state, updates, short, replaced.is_some()) {
+    let copy = state.at(short);
+    let (is_new, now) = (copy.is_none(), state.now_ms());
+    let (max_version, catch_up) = match accept(state, updates, short, copy, replaced.is_some()) {
         Ok(accepted) => accepted,
         Err(outcome) => return outcome,
     };
@@ -161,7 +163,6 @@ fn try_apply(
         state.follow_eviction(updates.id, updates.generation);
         return Outcome::Complete;
     }
-    let is_new = state.at(short).is_none();
     if is_new {
         state.insert(short, Replica::new(updates.id, updates.generation));
     }
@@ -169,7 +170,12 @@ fn try_apply(
     let outcome = state.change(short, |copy, settings, others| {
         let (evicted, has_card) = (&mut evicted, &mut has_card);
         let mut target = Target { copy, before: max_version, settings, others, evicted, has_card };
-        target.apply(updates, catch_up)
+        let outcome = target.apply(updates, catch_up);
+        if outcome == Outcome::Complete && updates.to > max_version && !is_new {
+            // New updates are evidence that the participant is alive.
+            copy.set_evidence(now.and_then(|now| copy.evidence_with(now, 0, None)));
+        }
+        outcome
     });
     state.member_changes += u64::from(has_card);
     let is_empty = |copy: &Replica| copy.max_version == 0 && copy.extras.partial.is_none();
@@ -190,10 +196,6 @@ fn try_apply(
         }
     }
     state.forget_departed();
-    if outcome == Outcome::Complete && updates.to > max_version && !is_new {
-        // New updates are evidence that the participant is alive.
-        state.note_alive(short, updates.generation as u16, 0, None);
-    }
     outcome
 }
 
@@ -203,6 +205,7 @@ fn accept(
     state: &State,
     updates: &ParticipantDelta<'_>,
     short: ShortId,
+    copy: Option<&Replica>,
     can_replace: bool,
 ) -> Result<(u64, Option<CatchUp>), Outcome> {
     if short == state.own_short() {
@@ -210,7 +213,6 @@ fn accept(
         let is_own = *state.own().id == *updates.id;
         return Err(if is_own { Outcome::Complete } else { Outcome::Skipped });
     }
-    let copy = state.at(short);
     let is_collision =
         copy.map_or_else(|| state.shared.get(short).is_some(), |it| *it.id != *updates.id);
     if is_collision || state.is_too_far_ahead(updates.generation) {
@@ -233,7 +235,7 @@ fn accept(
         None if updates.to == 0 && updates.fragment.is_none() => return Err(Outcome::Complete),
         _ => (0, None),
     };
-    let has_left = updates.entries.last().is_some_and(|entry| entry.body == Body::Leave);
+    let has_left = updates.entries.last().is_some_and(|entry| matches!(entry.body, Body::Leave));
     let catch_up = catch_up::accept(updates, max_version, catch_up, has_left);
     let catch_up = catch_up.ok_or(Outcome::Skipped)?;
     if copy.is_none() && has_left && !state.would_remember(updates.generation, short) {

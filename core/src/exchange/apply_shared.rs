@@ -36,7 +36,7 @@ fn apply_write(
         return Outcome::Skipped;
     };
     let Ok(held) = state.replaced_by(short, key) else { return Outcome::Skipped };
-    let (held, new) = (held.as_ref(), SharedKey::new(key, entry.bytes));
+    let (held, new) = (held.as_ref(), SharedKey::of(key, entry));
     if held.is_some_and(|held| !held.loses_to(entry)) {
         return Outcome::Complete;
     }
@@ -85,7 +85,7 @@ fn apply_fragment(
         if !state.can_start_partial() {
             return Outcome::FragmentLimit;
         }
-        state.store_key(short, &SharedKey::new(key, &[]), |_| {});
+        state.store_key(short, &SharedKey::new(key, &[]), None, |_| {});
     }
     let added = state.change_partial_key(short, |partial, config, others| {
         // A newer write makes the partially received one obsolete.
@@ -181,7 +181,7 @@ mod tests {
     fn the_second_of_two_keys_with_one_short_id_is_skipped() {
         let mut state = state(Limits::default());
         let short = shared_short_id(state.cluster, KEY);
-        state.store_key(short, &SharedKey::new(b"first", &[]), |_| {});
+        state.store_key(short, &SharedKey::new(b"first", &[]), None, |_| {});
         assert_eq!(write(&mut state, KEY, 1, Some(b"on")), Outcome::Skipped);
     }
 

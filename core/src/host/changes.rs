@@ -11,7 +11,6 @@ use crate::host::Host;
 use crate::host::change::{Change, Filter, Origin};
 use crate::host::cursor::{Cursor, Progress, Start};
 use crate::host::read_ahead::{Position, ReadAhead};
-use crate::log::subject::Subject;
 use crate::replica::copy::Replica;
 use crate::replica::held::Held;
 use crate::replica::journal::{CopyState, Forgotten, ForgottenKind};
@@ -370,8 +369,7 @@ impl<'a> Page<'a, '_> {
     fn entry(&mut self, copy: &'a Replica, entry: &Entry<'a>, is_whole: bool) {
         let origin = Origin { version: entry.version, ..origin(copy) };
         for op in entry.ops() {
-            let is_newest =
-                || copy.log.is_newest(Subject::Key(op.key), entry.version, &self.state.hasher);
+            let is_newest = || copy.log.is_current(entry, op.key, &self.state.hasher);
             let is_reported = op.value.is_some() || !is_whole;
             if is_reported && self.has_prefix(op.key) && is_newest() {
                 self.list.push(match op.value {

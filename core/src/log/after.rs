@@ -10,6 +10,8 @@ use crate::wire::entry::Entry;
 
 #[derive(Clone, Copy, Debug)]
 enum Store<'a> {
+    /// One entry that belongs to no log, and its version.
+    One(&'a [u8], u64),
     Small(&'a [u8]),
     Large(&'a Index),
 }
@@ -36,11 +38,16 @@ impl<'a> After<'a> {
         After { store: Store::Small(entries), at: 0 }
     }
 
+    /// Likewise for one entry, which then need not be decoded to be measured.
+    pub(crate) const fn one(entry: &'a [u8], version: u64) -> Self {
+        After { store: Store::One(entry, version), at: 0 }
+    }
+
     /// Moves the iterator to the first entry above `version`.
     pub(crate) fn skip_to(&mut self, version: u64) {
         self.at = match self.store {
             Store::Large(index) => index.position(version),
-            Store::Small(small) => position_in(small, version),
+            Store::Small(small) | Store::One(small, _) => position_in(small, version),
         };
     }
 
@@ -49,6 +56,7 @@ impl<'a> After<'a> {
         match self.store {
             Store::Large(index) => index.count(self.at),
             Store::Small(_) => self.clone().count(),
+            Store::One(..) => usize::from(self.len() > 0),
         }
     }
 
@@ -56,7 +64,7 @@ impl<'a> After<'a> {
     pub(crate) fn max_remaining(&self) -> usize {
         match self.store {
             Store::Large(index) => index.max_count(self.at),
-            Store::Small(_) => self.remaining(),
+            _ => self.remaining(),
         }
     }
 
@@ -65,7 +73,7 @@ impl<'a> After<'a> {
     pub(crate) fn len(&self) -> usize {
         match self.store {
             Store::Large(index) => index.len_from(self.at),
-            Store::Small(small) => small.len() - self.at,
+            Store::Small(small) | Store::One(small, _) => small.len() - self.at,
         }
     }
 
@@ -73,6 +81,9 @@ impl<'a> After<'a> {
     pub(crate) fn prefix(&self, quota: Quota) -> Prefix {
         match self.store {
             Store::Large(index) if index.holes() == 0 => index.prefix(self.at, quota),
+            Store::One(_, last) if quota.entries > 0 && (1..=quota.bytes).contains(&self.len()) => {
+                Prefix { len: self.len(), count: 1, last, next_len: None }
+            }
             _ => Prefix::of(self.clone(), quota),
         }
     }
@@ -81,7 +92,9 @@ impl<'a> After<'a> {
     pub(crate) fn copy(&self, len: usize, out: &mut Vec<u8>) {
         match self.store {
             Store::Large(index) => index.copy(self.at, len, out),
-            Store::Small(small) => out.extend_from_slice(&small[self.at..self.at + len]),
+            Store::Small(small) | Store::One(small, _) => {
+                out.extend_from_slice(&small[self.at..self.at + len])
+            }
         }
     }
 }
@@ -92,7 +105,7 @@ impl<'a> Iterator for After<'a> {
     #[inline]
     fn next(&mut self) -> Option<Entry<'a>> {
         match self.store {
-            Store::Small(small) => {
+            Store::Small(small) | Store::One(small, _) => {
                 let entry = (self.at < small.len()).then(|| entry_at(small, self.at))?;
                 self.at += entry.bytes.len();
                 Some(entry)

@@ -220,3 +220,19 @@ fn a_compaction_replaces_the_one_before() {
     }
     assert_eq!((log.after(0).remaining(), log.len(), log.dead()), (1, bytes.len(), 0));
 }
+
+#[test]
+fn only_the_newest_entry_about_a_key_is_current() {
+    let hasher = KeyHasher::with_seed(1);
+    for (history, keys) in [(false, 3), (true, 3), (false, 30), (true, 30)] {
+        let mut log = Log::default();
+        for version in 1..=keys + 2 {
+            let mut bytes = Vec::new();
+            entry::put_set(&mut bytes, version, &[(version % keys) as u8], b"value");
+            log.append(&Entry::stored(&bytes, 0), history, &hasher);
+        }
+        let is_current = |it: &Entry<'_>| log.is_current(it, &[(it.version % keys) as u8], &hasher);
+        let current = log.after(0).filter(is_current).map(|entry| entry.version);
+        assert!(current.eq(3..=keys + 2), "{history} {keys}");
+    }
+}

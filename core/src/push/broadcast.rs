@@ -57,12 +57,16 @@ impl Broadcast {
     pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
         let source = Source { host: Self::PEER, is_push: true };
         let mut applied = Applied {
+            // Nobody answers this push, so it need not be compared with what was known.
+            is_news: true,
             peer: push.sender.short,
             source: host.outbox.relays(Self::PEER).then_some(source),
             seed: host.rng.u64(..),
             ..Applied::default()
         };
-        push.updates().for_each(|updates| host.apply_updates(&updates, &mut applied));
+        if let Some(delta) = push.delta {
+            delta.participants().for_each(|updates| host.apply_updates(&updates, &mut applied));
+        }
         !applied.has_skipped
     }
 }

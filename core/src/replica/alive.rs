@@ -2,6 +2,7 @@
 
 use alloc::sync::Arc;
 
+use crate::replica::copy::Replica;
 use crate::replica::evidence::Evidence;
 use crate::replica::state::State;
 use crate::replica::status::Status;
@@ -18,12 +19,9 @@ impl State {
         version: Option<u64>,
     ) {
         let copy = self.at(short).filter(|copy| copy.generation as u16 == generation);
-        if let Some((copy, now)) = copy.zip(self.now_ms())
-            && short != self.own_short()
-            && copy.status == Status::Present
+        if let Some((copy, now)) = copy.zip(self.now_ms()).filter(|_| short != self.own_short())
+            && let Some(evidence) = copy.evidence_with(now, age_ms, version)
         {
-            let mut evidence = copy.extras.evidence.unwrap_or(Evidence::new(now));
-            evidence.add(now.saturating_sub(age_ms), version, copy.max_version);
             self.set_evidence(short, evidence);
         }
     }
@@ -34,7 +32,30 @@ impl State {
         if self.at(short).is_some_and(|copy| copy.extras.evidence != Some(evidence))
             && let Some(copy) = self.view_mut().others.get_mut(short).map(Arc::make_mut)
         {
-            copy.extras.change(|extras| extras.evidence = Some(evidence));
+            copy.set_evidence(Some(evidence));
+        }
+    }
+}
+
+impl Replica {
+    /// Returns the evidence with one more sign of life, or `None` if the participant has departed.
+    #[inline]
+    pub(crate) fn evidence_with(
+        &self,
+        now: u64,
+        age_ms: u64,
+        version: Option<u64>,
+    ) -> Option<Evidence> {
+        let mut evidence = self.extras.evidence.unwrap_or(Evidence::new(now));
+        evidence.add(now.saturating_sub(age_ms), version, self.max_version);
+        (self.status == Status::Present).then_some(evidence)
+    }
+
+    /// Replaces the evidence, if there is a new one.
+    #[inline]
+    pub(crate) fn set_evidence(&mut self, evidence: Option<Evidence>) {
+        if evidence.is_some() {
+            self.extras.change(|extras| extras.evidence = evidence);
         }
     }
 }

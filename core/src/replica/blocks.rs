@@ -5,6 +5,7 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::iter::repeat_n;
 
 /// The size of a block. A write after a clone copies this much, and so does emptying a block.
 const BLOCK_BYTES: usize = 16 << 10;
@@ -18,9 +19,24 @@ pub(super) type Address = (u32, u16);
 #[derive(Clone, Debug, Default)]
 struct Block {
     /// `None` if the block is free.
-    bytes: Option<Arc<Vec<u8>>>,
+    bytes: Option<Arc<[u8]>>,
+    /// The end of the last record.
+    end: u32,
     /// The bytes of the records that are not released.
-    used: usize,
+    used: u32,
+}
+
+impl Block {
+    fn capacity(&self) -> usize {
+        self.bytes.as_deref().map_or(0, <[u8]>::len)
+    }
+
+    /// Makes the block larger.
+    fn grow(&mut self, capacity: usize) {
+        let old = self.bytes.take();
+        let new = Arc::make_mut(self.bytes.insert(repeat_n(0, capacity).collect()));
+        old.into_iter().for_each(|old| new[..old.len()].copy_from_slice(&old));
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -46,47 +62,51 @@ impl Blocks {
         core::hint::black_box(bytes.flatten().fold(0, |all, byte| all | byte));
     }
 
+    #[inline]
     pub(super) fn at_mut(&mut self, (block, offset): Address) -> &mut [u8] {
-        &mut Arc::make_mut(self.all[block as usize].bytes.get_or_insert_default())[offset.into()..]
+        let bytes = self.all[block as usize].bytes.as_mut();
+        bytes.map_or(&mut [], |bytes| &mut Arc::make_mut(bytes)[offset.into()..])
     }
 
-    /// Stores the concatenation of `parts`, in place of the record with this address and length.
-    pub(super) fn replace(&mut self, old: Option<(Address, usize)>, parts: &[&[u8]]) -> Address {
-        let len = parts.iter().map(|part| part.len()).sum();
-        if let Some(((block, offset), _)) = old.filter(|old| old.1 == len)
-            && let Some(bytes) = self.all[block as usize].bytes.as_mut().and_then(Arc::get_mut)
-        {
-            let mut at = usize::from(offset);
-            for part in parts {
-                bytes[at..at + part.len()].copy_from_slice(part);
-                at += part.len();
+    /// Returns the space for a record of `len` bytes, which replaces the one with this address and
+    /// length.
+    #[inline]
+    pub(super) fn replace(
+        &mut self,
+        old: Option<(Address, usize)>,
+        len: usize,
+    ) -> (Address, &mut [u8]) {
+        let is_private = |block: &Block| block.bytes.iter().all(|it| Arc::strong_count(it) == 1);
+        let address = match old {
+            Some((address, old)) if old == len && is_private(&self.all[address.0 as usize]) => {
+                address
             }
-            return (block, offset);
-        }
-        old.into_iter().for_each(|(address, len)| self.release(address, len));
-        let number = self.block_for(len);
-        let Block { bytes, used } = &mut self.all[number as usize];
-        let bytes = Arc::make_mut(bytes.get_or_insert_default());
-        let offset = bytes.len();
-        if bytes.capacity() < offset + len {
-            bytes.reserve_exact((offset + len).next_power_of_two() - offset);
-        }
-        parts.iter().for_each(|part| bytes.extend_from_slice(part));
-        *used += len;
-        (number, offset as u16)
+            _ => {
+                old.into_iter().for_each(|(address, len)| self.release(address, len));
+                self.append(len)
+            }
+        };
+        (address, &mut self.at_mut(address)[..len])
     }
 
-    fn block_for(&mut self, len: usize) -> u32 {
-        match self.open {
+    fn append(&mut self, len: usize) -> Address {
+        let number = match self.open {
             _ if len > MAX_PACKED => self.add(len),
-            Some(open) if self.at((open, 0)).len() + len <= BLOCK_BYTES => open,
+            Some(open) if self.all[open as usize].end as usize + len <= BLOCK_BYTES => open,
             full => {
                 // The first block grows, because many hosts have only a few keys.
                 let new = self.add(full.map_or(len, |_| BLOCK_BYTES));
                 self.shrunk.extend(full);
                 *self.open.insert(new)
             }
+        };
+        let block = &mut self.all[number as usize];
+        let offset = block.end;
+        (block.end, block.used) = (offset + len as u32, block.used + len as u32);
+        if block.capacity() < block.end as usize {
+            block.grow(block.end.next_power_of_two() as usize);
         }
+        (number, offset as u16)
     }
 
     fn add(&mut self, capacity: usize) -> u32 {
@@ -94,27 +114,34 @@ impl Blocks {
             self.all.push(Block::default());
             self.all.len() as u32 - 1
         });
-        self.all[number as usize].bytes = Some(Arc::new(Vec::with_capacity(capacity)));
+        self.all[number as usize].grow(capacity);
         number
     }
 
     pub(super) fn release(&mut self, (block, _): Address, len: usize) {
-        self.all[block as usize].used -= len;
+        self.all[block as usize].used -= len as u32;
         if self.shrunk.last() != Some(&block) {
             self.shrunk.push(block);
         }
     }
 
-    /// Frees the empty blocks. Returns the number and the bytes of a sparse one, if there is any.
-    pub(super) fn next_sparse(&mut self) -> Option<(u32, Arc<Vec<u8>>)> {
+    pub(super) const fn may_have_sparse(&self) -> bool {
+        !self.shrunk.is_empty()
+    }
+
+    /// Frees the empty blocks. If a sparse one is left, returns its number, its bytes, and the end
+    /// of its last record.
+    pub(super) fn next_sparse(&mut self) -> Option<(u32, Arc<[u8]>, usize)> {
         while let Some(number) = self.shrunk.pop() {
-            let Block { bytes, used } = &mut self.all[number as usize];
-            match bytes.as_ref().filter(|_| self.open != Some(number)) {
-                Some(_) if *used == 0 => {
-                    *bytes = None;
+            let block = &mut self.all[number as usize];
+            match block.bytes.as_ref().filter(|_| self.open != Some(number)) {
+                Some(_) if block.used == 0 => {
+                    *block = Block::default();
                     self.free.push(number);
                 }
-                Some(bytes) if 2 * *used < bytes.len() => return Some((number, bytes.clone())),
+                Some(bytes) if block.used < block.end.div_ceil(2) => {
+                    return Some((number, bytes.clone(), block.end as usize));
+                }
                 _ => {}
             }
         }
@@ -123,6 +150,6 @@ impl Blocks {
 
     #[cfg(test)]
     pub(super) fn capacity(&self) -> usize {
-        self.all.iter().flat_map(|block| &block.bytes).map(|bytes| bytes.capacity()).sum()
+        self.all.iter().map(Block::capacity).sum()
     }
 }

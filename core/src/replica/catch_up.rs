@@ -201,6 +201,11 @@ impl<'a> Sendable<'a> {
         Sendable { after: After::of(entries), suspects: None }
     }
 
+    /// Likewise for one entry with this version.
+    pub(crate) const fn one(entry: &'a [u8], version: u64) -> Self {
+        Sendable { after: After::one(entry, version), suspects: None }
+    }
+
     /// Returns the next entry without advancing the iterator.
     pub(crate) fn first(&self) -> Option<Entry<'a>> {
         self.clone().next()

@@ -84,7 +84,8 @@ impl<'a> Held<'a> {
     pub(crate) fn sendable_after(&self, version: u64) -> Sendable<'a> {
         match *self {
             Held::Map(copy) => copy.sendable_after(version),
-            Held::Key(key) => Sendable::of(if key.version > version { key.bytes } else { &[] }),
+            Held::Key(key) if key.version > version => Sendable::one(key.bytes, key.version),
+            Held::Key(_) => Sendable::of(&[]),
         }
     }
 }

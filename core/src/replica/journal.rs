@@ -280,19 +280,21 @@ impl Journal {
             Some(range)
         });
         ranges.flat_map(move |range| {
-            let records = (start..).zip(self.records.range(skip..));
-            let records = records.filter(|(_, record)| range.contains(&record.short));
-            let mut changed: Vec<_> =
-                records.map(|(at, record)| (record.short, at, record.copy_state())).collect();
-            changed.sort_unstable_by_key(|(short, at, _)| (*short, *at));
-            changed.dedup_by(|later, first| {
-                if later.0 == first.0 {
-                    first.2.add_later(later.2);
+            let records =
+                self.records.range(skip..).map(|record| record.short).zip(skip..usize::MAX);
+            let mut sorted = Vec::with_capacity(expected.min(records.len()));
+            records.filter(|(short, _)| range.contains(short)).for_each(|it| sorted.push(it));
+            sorted.sort_unstable_by_key(|&(short, at)| u128::from(short) << 64 | at as u128);
+            let mut sorted = sorted.into_iter().peekable();
+            let changed = core::iter::from_fn(move || {
+                let (short, first) = sorted.next()?;
+                let mut before = self.records[first].copy_state();
+                while let Some((_, later)) = sorted.next_if(|next| next.0 == short) {
+                    before.add_later(self.records[later].copy_state());
                 }
-                later.0 == first.0
+                Some((self.first + first as u64 <= to).then_some((short, before)))
             });
-            let changed = changed.into_iter().filter(move |(_, at, _)| *at <= to);
-            changed.map(|(short, _, before)| (short, before))
+            changed.flatten()
         })
     }
 }

@@ -9,6 +9,7 @@ use crate::replica::journal::CopyState;
 use crate::replica::remembered::Retention;
 use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::{OtherUsage, State};
+use crate::wire::shared::SharedValue;
 use crate::wire::short::ShortId;
 
 /// The number of shared keys at which a host builds its sketch. Building it later, for the first
@@ -26,23 +27,24 @@ struct Share {
 impl Share {
     #[inline]
     fn of(key: &SharedKey<'_>) -> Self {
-        let write = key.write();
-        let retention = write.map(|write| Retention::new(key.version, &write, key.withheld));
-        Share {
-            cost: key.cost(write.as_ref()),
-            gossiped_version: key.gossiped_version(),
-            retention,
-        }
+        Share::with(key, key.write().as_ref())
+    }
+
+    #[inline]
+    fn with(key: &SharedKey<'_>, write: Option<&SharedValue<'_>>) -> Self {
+        let retention = write.map(|write| Retention::new(key.version, write, key.withheld));
+        Share { cost: key.cost(write), gossiped_version: key.gossiped_version(), retention }
     }
 }
 
 impl State {
-    /// Stores a key. `inspect` gets the one that it replaces.
+    /// Stores a key, which has this `write`. `inspect` gets the one that it replaces.
     #[inline]
     pub(crate) fn store_key(
         &mut self,
         short: ShortId,
         new: &SharedKey<'_>,
+        write: Option<&SharedValue<'_>>,
         inspect: impl FnOnce(&SharedKey<'_>),
     ) {
         let (State { view, journal, .. }, mut before) = (&mut *self, Share::default());
@@ -56,7 +58,7 @@ impl State {
         if view.partial_keys.get(&short).is_some_and(|partial| partial.version() <= new.version) {
             self.change_partial_key(short, |partial, _, _| *partial = None);
         }
-        self.account(short, before, Share::of(new));
+        self.account(short, before, Share::with(new, write));
         if self.shared.len() == MAX_UNSKETCHED {
             self.track_full_sketch();
         }

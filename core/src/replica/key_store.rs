@@ -1,15 +1,22 @@
-//! The storage of the shared keys: a table of small rows, which point into [`Blocks`].
+//! The storage of the shared keys: a [table](KeyTable) of small rows, which point into [`Blocks`].
 //!
-//! `Record := <withheld (Byte)> <key length (Byte)> <entry length (4 bytes)> <key> <Entry>`
+//! ```text
+//! Record := <withheld (Byte)> <changed at (8 bytes)> <key length (Byte)> <entry length (4 bytes)>
+//!           <key> <Entry>
+//! ```
 
-use crate::replica::blocks::{Address, Blocks};
+use alloc::sync::Arc;
+
+use crate::replica::blocks::Blocks;
+use crate::replica::key_table::{KeyTable, Row};
 use crate::replica::shared::{SharedKey, Withheld};
-use crate::replica::table::Table;
-use crate::replica::tie_cache::TieCache;
 use crate::wire::short::{ShortId, shared_short_id};
 
+/// The length of the first two fields of a record, which can change without a write.
+const MARKS_LEN: usize = 9;
+
 /// The length of a record without its key and its entry.
-const HEAD_LEN: usize = 6;
+const HEAD_LEN: usize = MARKS_LEN + 5;
 
 /// The number of records that a scan loads together. Their order in memory is that of the writes.
 const LOAD_AHEAD: usize = 32;
@@ -17,34 +24,32 @@ const LOAD_AHEAD: usize = 32;
 const WITHHELD: [Option<Withheld>; 4] =
     [None, Some(Withheld::Displaced), Some(Withheld::Ahead), Some(Withheld::Dead)];
 
-#[derive(Clone, Debug, Default)]
-struct Row {
-    changed_at: u64,
-    block: u32,
-    offset: u16,
-    tie: TieCache,
-}
-
 /// The shared keys, sorted by short id. A clone is cheap, and later changes do not affect it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct KeyStore {
-    rows: Table<Row>,
+    parts: Arc<Parts>,
+    len: usize,
+}
+
+#[derive(Clone, Debug, Default)]
+struct Parts {
+    rows: KeyTable,
     blocks: Blocks,
 }
 
 impl KeyStore {
     pub(crate) const fn len(&self) -> usize {
-        self.rows.len()
+        self.len
     }
 
     #[inline]
     pub(crate) fn get(&self, short: ShortId) -> Option<SharedKey<'_>> {
-        self.rows.get(short).map(|row| row.read(&self.blocks))
+        self.parts.rows.get(short).map(|row| read(row, &self.parts.blocks))
     }
 
     /// Returns the short id of the key at position `nth`.
     pub(super) fn nth(&self, nth: usize) -> Option<ShortId> {
-        self.rows.nth(nth)
+        self.parts.rows.nth(nth)
     }
 
     /// Returns the keys from `first` to `last`, both included.
@@ -53,89 +58,110 @@ impl KeyStore {
         first: ShortId,
         last: ShortId,
     ) -> impl Iterator<Item = (ShortId, SharedKey<'_>)> {
-        let (mut rows, mut loaded) = (self.rows.range(first, last), 0);
+        let (mut rows, mut loaded) = (self.parts.rows.range(first, last), 0);
         core::iter::from_fn(move || {
-            let (short, row) = rows.next()?;
-            loaded = usize::checked_sub(loaded, 1).unwrap_or_else(|| {
-                let ahead = rows.ahead().iter().take(LOAD_AHEAD);
-                self.blocks.load(ahead.clone().map(|(_, row)| row.address()));
-                ahead.len()
-            });
-            Some((short, row.read(&self.blocks)))
+            if loaded == 0 {
+                self.parts.blocks.load(rows.clone().take(LOAD_AHEAD).map(Row::address));
+                loaded = LOAD_AHEAD;
+            }
+            loaded -= 1;
+            rows.next().map(|row| (row.short, read(row, &self.parts.blocks)))
         })
     }
 
     /// Stores a key. `note` gets the one that it replaces, and returns the new `changed_at`.
+    #[inline]
     pub(super) fn put(
         &mut self,
         short: ShortId,
         new: &SharedKey<'_>,
         note: impl FnOnce(Option<SharedKey<'_>>) -> u64,
     ) {
-        let (row, is_new) = self.rows.get_or_insert(short, Row::default);
-        let old = (!is_new).then(|| row.read(&self.blocks));
-        let (place, changed_at) = (old.map(|old| (row.address(), len(&old))), note(old));
-        let [a, b, c, d] = (new.bytes.len() as u32).to_le_bytes();
-        let head = [code(new.withheld), new.key.len() as u8, a, b, c, d];
-        let (block, offset) = self.blocks.replace(place, &[&head, new.key, new.bytes]);
-        *row = Row { changed_at, block, offset, tie: TieCache::default() };
+        let Parts { rows, blocks } = Arc::make_mut(&mut self.parts);
+        rows.put(short, |row| {
+            self.len += usize::from(row.is_none());
+            let old = row.map(|row| read(row, blocks));
+            let place = row.map(Row::address).zip(old.as_ref().map(len));
+            let marks = marks(new.withheld, note(old));
+            let (address, record) = blocks.replace(place, len(new));
+            let (head, body) = record.split_at_mut(HEAD_LEN);
+            head[..MARKS_LEN].copy_from_slice(&marks);
+            head[MARKS_LEN] = new.key.len() as u8;
+            head[MARKS_LEN + 1..].copy_from_slice(&(new.bytes.len() as u32).to_le_bytes());
+            let (key, entry) = body.split_at_mut(new.key.len());
+            key.copy_from_slice(new.key);
+            entry.copy_from_slice(new.bytes);
+            address
+        });
     }
 
     /// Changes all about a key but its write.
     pub(super) fn mark(&mut self, short: ShortId, withheld: Option<Withheld>, changed_at: u64) {
-        let Some(row) = self.rows.get_mut(short) else { return };
-        row.changed_at = changed_at;
-        if self.blocks.at(row.address())[0] != code(withheld) {
-            self.blocks.at_mut(row.address())[0] = code(withheld);
+        if let Some(address) = self.parts.rows.get(short).map(Row::address) {
+            let record = Arc::make_mut(&mut self.parts).blocks.at_mut(address);
+            record[..MARKS_LEN].copy_from_slice(&marks(withheld, changed_at));
         }
     }
 
     pub(super) fn remove(&mut self, short: ShortId) {
-        if let Some(row) = self.rows.remove(short) {
-            self.blocks.release(row.address(), len(&row.read(&self.blocks)));
+        let Parts { rows, blocks } = Arc::make_mut(&mut self.parts);
+        if let Some(address) = rows.remove(short) {
+            blocks.release(address, len(&decode(blocks.at(address))));
+            self.len -= 1;
         }
     }
 
     /// Frees the memory of replaced and removed keys. The short ids are those of `cluster`.
+    #[inline]
     pub(super) fn tidy(&mut self, cluster: u64) {
-        while let Some((block, bytes)) = self.blocks.next_sparse() {
-            let mut offset = 0;
-            while offset < bytes.len() {
-                let (key, address) = (decode(&bytes[offset..]), (block, offset as u16));
-                let (short, len) = (shared_short_id(cluster, key.key), len(&key));
-                if let Some(row) = self.rows.get_mut(short).filter(|it| it.address() == address) {
-                    self.blocks.release(address, len);
-                    (row.block, row.offset) = self.blocks.replace(None, &[&bytes[offset..][..len]]);
-                }
-                offset += len;
+        if self.parts.blocks.may_have_sparse() {
+            let parts = Arc::make_mut(&mut self.parts);
+            while let Some((block, bytes, end)) = parts.blocks.next_sparse() {
+                parts.move_out(block, &bytes[..end], cluster);
             }
         }
     }
 }
 
-impl Row {
-    const fn address(&self) -> Address {
-        (self.block, self.offset)
+impl Parts {
+    /// Moves the current ones among the `records` of a block to the open block.
+    fn move_out(&mut self, block: u32, records: &[u8], cluster: u64) {
+        let mut offset = 0;
+        while offset < records.len() {
+            let (key, address) = (decode(&records[offset..]), (block, offset as u16));
+            let (short, len) = (shared_short_id(cluster, key.key), len(&key));
+            if self.rows.get(short).is_some_and(|row| row.address() == address) {
+                self.blocks.release(address, len);
+                let (address, record) = self.blocks.replace(None, len);
+                record.copy_from_slice(&records[offset..][..len]);
+                self.rows.put(short, |_| address);
+            }
+            offset += len;
+        }
     }
+}
 
-    #[inline]
-    fn read<'a>(&'a self, blocks: &'a Blocks) -> SharedKey<'a> {
-        let key = decode(blocks.at(self.address()));
-        SharedKey { changed_at: self.changed_at, tie: Some(&self.tie), ..key }
-    }
+#[inline]
+fn read<'a>(row: &'a Row, blocks: &'a Blocks) -> SharedKey<'a> {
+    SharedKey { tie: Some(&row.tie), ..decode(blocks.at(row.address())) }
 }
 
 #[inline]
 fn decode(record: &[u8]) -> SharedKey<'_> {
     let (head, rest) = record.split_first_chunk::<HEAD_LEN>().expect("a block has whole records");
-    let [withheld, key_len, entry_len @ ..] = *head;
+    let [withheld, changed_at @ .., key_len, a, b, c, d] = *head;
     let (key, rest) = rest.split_at(key_len.into());
-    let entry = &rest[..u32::from_le_bytes(entry_len) as usize];
-    SharedKey { withheld: WITHHELD[usize::from(withheld)], ..SharedKey::new(key, entry) }
+    SharedKey {
+        withheld: WITHHELD[usize::from(withheld)],
+        changed_at: u64::from_le_bytes(changed_at),
+        ..SharedKey::new(key, &rest[..u32::from_le_bytes([a, b, c, d]) as usize])
+    }
 }
 
-fn code(withheld: Option<Withheld>) -> u8 {
-    withheld.map_or(0, |reason| reason as u8 + 1)
+fn marks(withheld: Option<Withheld>, changed_at: u64) -> [u8; MARKS_LEN] {
+    let mut marks = [withheld.map_or(0, |reason| reason as u8 + 1); MARKS_LEN];
+    marks[1..].copy_from_slice(&changed_at.to_le_bytes());
+    marks
 }
 
 const fn len(key: &SharedKey<'_>) -> usize {

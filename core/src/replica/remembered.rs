@@ -189,6 +189,11 @@ impl Remembered {
         is_gap
     }
 
+    /// Whether any value has a TTL.
+    pub(crate) fn has_expiries(&self) -> bool {
+        !self.by_expiry.is_empty()
+    }
+
     /// Returns the keys that expire between two times, given in either order. The earlier time is
     /// exclusive, and the later one inclusive.
     pub(crate) fn expiring_between(&self, one: u64, other: u64) -> Vec<ShortId> {

@@ -45,6 +45,11 @@ impl<'a> SharedKey<'a> {
         SharedKey { key, bytes, version, withheld: None, changed_at: 0, tie: None }
     }
 
+    pub(crate) const fn of(key: &'a [u8], entry: &Entry<'a>) -> Self {
+        let Entry { bytes, version, .. } = *entry;
+        SharedKey { key, bytes, version, withheld: None, changed_at: 0, tie: None }
+    }
+
     pub(crate) const fn is_set_aside(&self) -> bool {
         matches!(self.withheld, Some(Withheld::Dead))
     }

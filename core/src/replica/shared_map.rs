@@ -145,7 +145,7 @@ impl State {
     fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
         let successor = Successor::new(self, new.version, write);
         let mut found = successor.follows(None);
-        self.store_key(short, new, |old| found = successor.follows(Some(old)));
+        self.store_key(short, new, Some(write), |old| found = successor.follows(Some(old)));
         self.note_succession(short, new.version, found);
         // On a host without a clock, this write can advance the time, so other keys may expire.
         if self.clock.is_none() {
@@ -274,6 +274,9 @@ impl State {
     /// Adds the shared keys that have expired since the last call to the change feed. If the clock
     /// was set back, adds those that are visible again.
     pub(crate) fn note_expiries(&mut self) {
+        if !self.remembered.has_expiries() {
+            return;
+        }
         let now = self.shared_now();
         let before = core::mem::replace(&mut self.feed_ms, now);
         if before == now {

@@ -215,6 +215,7 @@ impl State {
         others.cost -= copy.cost();
         others.fragment_bytes -= partial_cost(copy).unwrap_or(0);
         let (numbers_before, status, generation) = (copy.numbers(), copy.status, copy.generation);
+        let was_unfinished = copy.is_unfinished();
         let result = change(copy, settings, &others);
 
         self.others_cost = others.cost;
@@ -234,7 +235,9 @@ impl State {
             }
         }
         let (partial, is_unfinished) = (partial_cost(copy), copy.is_unfinished());
-        self.add_partial(short, partial, is_unfinished);
+        if was_unfinished || is_unfinished {
+            self.add_partial(short, partial, is_unfinished);
+        }
         if !self.former.is_empty() {
             self.handle_return(short);
         }

@@ -1,4 +1,4 @@
-//! A table of copies or of shared keys: a map sorted by short id, stored in copy-on-write chunks.
+//! A table of copies: a map sorted by short id, stored in copy-on-write chunks.
 //!
 //! Cloning the table increments one reference count for each chunk. The first write to a row after
 //! that clones its chunk, so rows must be small.
@@ -199,13 +199,6 @@ pub(crate) struct Rows<'a, T> {
     rows: slice::Iter<'a, Row<T>>,
     chunks: slice::Iter<'a, Chunk<T>>,
     last: ShortId,
-}
-
-impl<'a, T> Rows<'a, T> {
-    /// The rows that follow in the current chunk. They can lie beyond the range.
-    pub(crate) fn ahead(&self) -> &'a [Row<T>] {
-        self.rows.as_slice()
-    }
 }
 
 impl<'a, T> Iterator for Rows<'a, T> {

@@ -86,7 +86,7 @@ impl<'a> Fragment<'a> {
 
 impl<'a> ParticipantDelta<'a> {
     /// Reads the fields, and the byte with the flags.
-    #[inline]
+    #[inline(always)]
     fn read_fields(reader: &mut Reader<'a>) -> Result<(Self, u8), Error> {
         let id = reader.id()?;
         let generation = reader.generation()?;
@@ -171,20 +171,22 @@ impl<'a> ParticipantDelta<'a> {
     /// write.
     fn check_shared(&self) -> Result<(), Error> {
         let is_bare = self.generation == 0 && self.from == 0 && self.gc_version == 0;
-        let mut values =
-            self.entries.map(|entry| entry.version == self.to && SharedValue::of(&entry).is_some());
-        let is_valid = match (values.next(), self.fragment) {
-            (Some(is_value), None) => is_value && self.horizon == self.to,
-            (None, Some(_)) => self.to == 0,
+        let mut entries = self.entries;
+        let is_valid = match (entries.next(), self.fragment) {
+            (Some(entry), None) => {
+                let is_value = entry.version == self.to && SharedValue::of(&entry).is_some();
+                is_value && self.horizon == self.to
+            }
+            (None, Some(_)) => self.to == 0 && self.entries.byte_len() == 0,
             _ => false,
         };
-        let is_valid = is_valid && is_bare && self.keep.is_none() && values.next().is_none();
+        let is_valid = is_valid && is_bare && self.keep.is_none() && entries.byte_len() == 0;
         require(is_valid, "a shared key does not have exactly one write")
     }
 
     fn check_entries(&self) -> Result<(), Error> {
         if self.is_shared {
-            self.check_shared()?;
+            return self.check_shared();
         }
         let to = if self.to == EVICTED { 0 } else { self.to };
         let has_left = self.entries.check(self.from, to)?;
@@ -315,6 +317,7 @@ pub struct ParticipantDeltas<'a> {
 impl<'a> Iterator for ParticipantDeltas<'a> {
     type Item = ParticipantDelta<'a>;
 
+    #[inline]
     fn next(&mut self) -> Option<ParticipantDelta<'a>> {
         if self.reader.is_empty() {
             return None;

@@ -102,7 +102,7 @@ impl<'a> Iterator for Entries<'a> {
     #[inline(always)]
     fn next(&mut self) -> Option<Entry<'a>> {
         let Some(set) = Entry::short_set(self.reader.rest()) else {
-            return self.next_long();
+            return if self.reader.is_empty() { None } else { self.next_long() };
         };
         self.reader.skip(set.bytes.len());
         Some(set)

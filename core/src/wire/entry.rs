@@ -312,7 +312,14 @@ fn put_head(out: &mut Vec<u8>, version: u64, kind: u8, body_len: usize) {
 
 /// Appends a `Set` entry.
 pub(crate) fn put_set(out: &mut Vec<u8>, version: u64, key: &[u8], value: &[u8]) {
-    let len = varint::prefixed_len(key.len()) + value.len();
+    put_set_head(out, version, key, value.len());
+    out.extend_from_slice(value);
+}
+
+/// Appends all of a `Set` entry that precedes its value.
+#[inline(always)]
+pub(super) fn put_set_head(out: &mut Vec<u8>, version: u64, key: &[u8], value_len: usize) {
+    let len = varint::prefixed_len(key.len()) + value_len;
     if version < 1 << 21 && len < 1 << 14 && key.len() < 1 << 7 {
         // Fast path for nearly all entries: the fields before the key fit into seven bytes.
         let head = Head::default().varint(version).byte(SET).varint(len as u64);
@@ -322,7 +329,6 @@ pub(crate) fn put_set(out: &mut Vec<u8>, version: u64, key: &[u8], value: &[u8])
         varint::put(out, key.len() as u64);
     }
     out.extend_from_slice(key);
-    out.extend_from_slice(value);
 }
 
 /// Appends a `Delete` entry.

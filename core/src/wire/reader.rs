@@ -43,38 +43,11 @@ impl<'a> Reader<'a> {
                 let low = u64::from(first & 0x7f) | u64::from(second & 0x7f) << 7;
                 Ok(low | u64::from(last) << 14)
             }
-            _ => self.long_varint(),
+            _ => match varint::decode(self.rest) {
+                (_, 0) => Err(invalid_varint(self.rest)),
+                (value, len) => self.take(len as u64).map(|_| value),
+            },
         }
-    }
-
-    /// Reads a number of any length. Generations and the versions of shared keys have nine bytes.
-    #[inline(never)]
-    fn long_varint(&mut self) -> Result<u64, Error> {
-        if let Some((value, len)) = self.rest.first_chunk().and_then(varint::decode) {
-            self.rest = &self.rest[len..];
-            return Ok(value);
-        }
-        self.varint_by_bytes()
-    }
-
-    /// Reads a number near the end of the bytes, or finds out why it is invalid.
-    #[cold]
-    fn varint_by_bytes(&mut self) -> Result<u64, Error> {
-        let mut value = 0u64;
-        for (at, byte) in self.rest.iter().copied().enumerate().take(9) {
-            value |= u64::from(byte & 0x7f) << (7 * at);
-            if byte < 0x80 {
-                if byte == 0 && at > 0 {
-                    return Err(Error::Malformed("a number is not in its shortest form"));
-                }
-                self.rest = &self.rest[at + 1..];
-                return Ok(value);
-            }
-        }
-        if self.rest.len() < 9 {
-            return Err(TRUNCATED);
-        }
-        Err(Error::Malformed("a number is 2^63 or more"))
     }
 
     #[inline]
@@ -99,7 +72,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a length-prefixed slice.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn slice(&mut self) -> Result<&'a [u8], Error> {
         let len = self.varint()?;
         self.take(len)
@@ -122,6 +95,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a length-prefixed participant id.
+    #[inline(always)]
     pub(crate) fn id(&mut self) -> Result<&'a [u8], Error> {
         let id = self.slice()?;
         if id.is_empty() || id.len() > super::bounds::MAX_ID_BYTES {
@@ -130,6 +104,7 @@ impl<'a> Reader<'a> {
         Ok(id)
     }
 
+    #[inline(always)]
     pub(crate) fn generation(&mut self) -> Result<u64, Error> {
         self.varint()
     }
@@ -152,4 +127,13 @@ impl<'a> Reader<'a> {
         }
         Ok(version)
     }
+}
+
+/// Says why `bytes` do not start with a valid number.
+#[cold]
+fn invalid_varint(bytes: &[u8]) -> Error {
+    if bytes.iter().take(9).any(|byte| *byte < 0x80) {
+        return Error::Malformed("a number is not in its shortest form");
+    }
+    if bytes.len() < 9 { TRUNCATED } else { Error::Malformed("a number is 2^63 or more") }
 }

@@ -3,7 +3,7 @@
 
 use alloc::vec::Vec;
 
-use super::entry::{Body, Entry, Op, put_set};
+use super::entry::{Body, Entry, Op, put_set_head};
 use super::reader::Reader;
 use super::short::keyed_hash;
 use super::varint;
@@ -19,8 +19,7 @@ pub(crate) const HASH_BITS: u32 = 18;
 /// The number of additional hash bits that break ties between writes with equal versions.
 const TIE_BITS: u32 = 14;
 
-/// An upper bound on the header size of a `SharedValue`, and on that of its entry. Used to reserve
-/// capacity.
+/// An upper bound on the header size of an entry, with a spare version. Used to reserve capacity.
 const MAX_HEAD_LEN: usize = 32;
 
 /// The versions that a write can get. The hash of the write picks one, so that concurrent writes
@@ -72,7 +71,7 @@ impl<'a> SharedValue<'a> {
         reader.id().ok()
     }
 
-    #[inline]
+    #[inline(always)]
     fn read(bytes: &'a [u8]) -> Option<Self> {
         let mut reader = Reader::new(bytes);
         let has_value = reader.byte().ok()?;
@@ -88,14 +87,16 @@ impl<'a> SharedValue<'a> {
     /// Appends the entry that writes this value to `key`, and returns its version.
     pub(crate) fn put(&self, out: &mut Vec<u8>, key: &[u8], stamp: Stamp) -> u64 {
         let (writer, value) = (self.writer, self.value.unwrap_or_default());
-        let mut stored = Vec::with_capacity(MAX_HEAD_LEN + writer.len() + value.len());
-        stored.push(u8::from(self.value.is_some()));
-        varint::put(&mut stored, self.end_ms);
-        varint::put_bytes(&mut stored, writer);
-        stored.extend_from_slice(value);
-        let version = stamp.lowest + (hash(key, &stored) & ((1 << stamp.bits) - 1));
-        out.reserve(MAX_HEAD_LEN + stored.len());
-        put_set(out, version, ENTRY_KEY, &stored);
+        let len = 1 + varint::len(self.end_ms) + varint::prefixed_len(writer.len()) + value.len();
+        let start = out.len();
+        out.reserve(MAX_HEAD_LEN + len);
+        put_set_head(out, stamp.lowest, ENTRY_KEY, len);
+        out.push(u8::from(self.value.is_some()));
+        varint::put(out, self.end_ms);
+        varint::put_bytes(out, writer);
+        out.extend_from_slice(value);
+        let version = stamp.lowest + (hash(key, &out[out.len() - len..]) & ((1 << stamp.bits) - 1));
+        varint::replace(out, start..start + varint::len(stamp.lowest), version);
         version
     }
 }

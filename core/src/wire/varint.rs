@@ -2,6 +2,7 @@
 //! a number is valid.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 
 /// Returns the encoded length of `value`, in bytes.
 pub(crate) const fn len(value: u64) -> usize {
@@ -28,21 +29,29 @@ pub(crate) const fn max_body_len(space: usize) -> Option<usize> {
 /// The high bit of each of eight bytes. It is set in every byte of a varint but the last.
 const MORE: u64 = 0x8080_8080_8080_8080;
 
-/// Decodes the varint at the start of `bytes` without a loop, and returns it with its length.
-/// Returns `None` for 0, and for an invalid varint.
-#[inline]
-pub(crate) fn decode(bytes: &[u8; 9]) -> Option<(u64, usize)> {
-    let [first @ .., ninth] = *bytes;
-    let word = u64::from_le_bytes(first);
-    let ends = !word & MORE;
-    let len = ends.trailing_zeros() as usize / 8 + 1;
-    // Keep the bytes up to the first end, and close the gaps that their high bits leave.
-    let bits = word & (ends ^ ends.wrapping_sub(1)) & !MORE;
-    let bits = bits & 0x007f_007f_007f_007f | (bits & 0x7f00_7f00_7f00_7f00) >> 1;
-    let bits = bits & 0x0000_3fff_0000_3fff | (bits & 0x3fff_0000_3fff_0000) >> 2;
-    let bits = bits & 0x0000_0000_0fff_ffff | (bits & 0x0fff_ffff_0000_0000) >> 4;
-    let value = if ends == 0 { bits | u64::from(ninth) << 56 } else { bits };
-    matches!(bytes[len - 1], 1..0x80).then_some((value, len))
+/// Decodes the varint of two or more bytes at the start of `bytes`, and returns it with its length.
+/// The length is 0 if it is invalid.
+#[inline(never)]
+pub(crate) fn decode(bytes: &[u8]) -> (u64, usize) {
+    // Generations and the versions of shared keys have nine bytes.
+    if let Some(&[first @ .., ninth @ 1..0x80]) = bytes.first_chunk::<9>()
+        && let word = u64::from_le_bytes(first)
+        && word & MORE == MORE
+    {
+        // Close the gaps that the high bits leave.
+        let bits = word & 0x007f_007f_007f_007f | (word & 0x7f00_7f00_7f00_7f00) >> 1;
+        let bits = bits & 0x0000_3fff_0000_3fff | (bits & 0x3fff_0000_3fff_0000) >> 2;
+        let bits = bits & 0x0000_0000_0fff_ffff | (bits & 0x0fff_ffff_0000_0000) >> 4;
+        return (bits | u64::from(ninth) << 56, 9);
+    }
+    let mut value = 0;
+    for (at, byte) in bytes.iter().copied().enumerate().take(8) {
+        value |= u64::from(byte & 0x7f) << (7 * at);
+        if byte < 0x80 {
+            return (value, if byte == 0 { 0 } else { at + 1 });
+        }
+    }
+    (0, 0)
 }
 
 /// Appends `value`, which must be below 2⁶³.
@@ -83,17 +92,22 @@ pub(crate) fn put_prefixed<R>(
     put(out, expected as u64);
     let body_start = out.len();
     let result = body(out);
-    // Encode the actual length at the end of the buffer, then move it over the placeholder.
+    replace(out, start..body_start, (out.len() - body_start) as u64);
+    result
+}
+
+/// Replaces the varint at `place` by `value`.
+pub(crate) fn replace(out: &mut Vec<u8>, place: Range<usize>, value: u64) {
+    // Encode the value at the end of the buffer, then move it over the placeholder.
     let end = out.len();
-    put(out, (end - body_start) as u64);
-    if out.len() - end == body_start - start {
-        out.copy_within(end.., start);
+    put(out, value);
+    if out.len() - end == place.len() {
+        out.copy_within(end.., place.start);
         out.truncate(end);
     } else {
-        let len = out.split_off(end);
-        out.splice(start..body_start, len);
+        let encoded = out.split_off(end);
+        out.splice(place, encoded);
     }
-    result
 }
 
 /// A buffer for up to eight bytes of an entry's header. It fits in a register, so several small

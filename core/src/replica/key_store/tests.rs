@@ -39,6 +39,7 @@ fn change(store: &mut KeyStore, oracle: &mut Contents, rng: &mut Rng, step: u64)
         }
     }
     store.tidy(1);
+    assert_eq!(store.len(), oracle.len());
 }
 
 #[test]
@@ -64,6 +65,6 @@ fn the_memory_follows_the_keys() {
         store.remove(*short);
         store.tidy(1);
         let used: usize = store.range(0, ShortId::MAX).map(|(_, key)| len(&key)).sum();
-        assert!(store.blocks.capacity() <= used * 7 / 3 + (16 << 10), "{used}");
+        assert!(store.parts.blocks.capacity() <= used * 7 / 3 + (16 << 10), "{used}");
     }
 }
