@@ -21,7 +21,8 @@ use crate::wait::receipts::{Position, Receipts, Refused, stays};
 /// The time after which a wait asks twice as many peers.
 const PATIENCE: Duration = Duration::from_millis(10);
 
-/// The time that witnesses get, before the node connects to the members themselves.
+/// The time that witnesses get, before the node connects to the members themselves. For the members
+/// of this machine, it is [`PATIENCE`].
 const HEAD_START: Duration = Duration::from_millis(100);
 
 /// What the waits need now.
@@ -119,12 +120,12 @@ impl Engine {
         for (id, ..) in witnesses.take(factor).filter(|_| !members.is_empty()) {
             plan.wishes.entry(*id).or_default().add(wish(members.clone()));
         }
-        if age >= HEAD_START || !links.iter().any(|(_, link, _)| link.push_peer.is_some()) {
-            let peers =
-                open.iter().filter(|(_, link, _)| link.is_outbound()).map(|(.., peer)| *peer);
-            let peers = peers.chain(unlinked);
-            plan.wanted.extend(peers.map(Vec::from));
-        }
+        let has_witness = links.iter().any(|(_, link, _)| link.push_peer.is_some());
+        let is_due = |id: &&[u8]| {
+            !has_witness || age >= HEAD_START || age >= PATIENCE && self.roster.is_sibling(id)
+        };
+        let peers = open.iter().filter(|(_, link, _)| link.is_outbound()).map(|(.., peer)| *peer);
+        plan.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
         true
     }
 

@@ -130,6 +130,11 @@ impl Roster {
         self.position
     }
 
+    /// Whether this member runs on the node's machine.
+    pub(super) fn is_sibling(&self, id: &[u8]) -> bool {
+        self.index_of_id(id).is_some_and(|at| self.members[at].position.is_beside(self.position))
+    }
+
     pub(super) fn get(&self, tag: Tag) -> Option<&Member> {
         self.index(tag).map(|index| &self.members[index])
     }

@@ -181,6 +181,14 @@ fn all_members_of_a_large_cluster_confirm_to_the_command() {
 }
 
 #[test]
+fn the_command_does_not_wait_long_for_the_siblings_that_no_witness_reaches() {
+    let mut cluster = Cluster::switched_off(1, 21, 1);
+    (0..20).for_each(|at| cluster.start(at));
+    let (result, time) = command(&mut cluster.settle(), "sale", 8, true);
+    assert!(result == Ok(20) && time < SECOND / 50, "{result:?} {time:?}");
+}
+
+#[test]
 fn a_confirmed_delete_outlives_its_writer_although_the_ledgers_overflow() {
     let keys = || (0..8400).map(|n| format!("key-{n}"));
     let mut cluster = cluster(3, |cluster| {
