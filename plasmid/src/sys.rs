@@ -53,7 +53,7 @@ pub(crate) use self::unix::epoll as poll;
 #[cfg(unix)]
 pub(crate) use self::unix::*;
 #[cfg(feature = "node")]
-pub(crate) use self::wakeup::{Causes, Sleep};
+pub(crate) use self::wakeup::{Causes, MAX_READY, Ready, Sleep};
 #[cfg(all(target_family = "wasm", target_os = "unknown"))]
 pub(crate) use self::wasm::*;
 #[cfg(not(any(unix, all(target_family = "wasm", target_os = "unknown"))))]

@@ -12,13 +12,13 @@ use loom::thread;
 use crate::ring::Ring;
 
 /// Returns three ends of a ring with room for this many records of one word.
-fn ends(records: usize) -> [Ring; 3] {
+fn ends(records: usize) -> [Ring<Arc<[AtomicU64]>>; 3] {
     let memory: Arc<[AtomicU64]> = (0..2 + 4 * records).map(|_| AtomicU64::new(0)).collect();
-    [1, 2, 3].map(|writer| Ring::new(Box::new(memory.clone()), writer))
+    [1, 2, 3].map(|writer| Ring::new(memory.clone(), writer))
 }
 
 /// Adds the new messages to `all`. Returns whether some are lost.
-fn read(ring: &mut Ring, all: &mut Vec<Vec<u8>>) -> bool {
+fn read(ring: &mut Ring<Arc<[AtomicU64]>>, all: &mut Vec<Vec<u8>>) -> bool {
     let batch = ring.read().unwrap_or_default();
     all.extend(batch.messages().map(<[u8]>::to_vec));
     batch.has_loss

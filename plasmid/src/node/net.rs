@@ -4,6 +4,7 @@
 pub(crate) mod address_file;
 pub(crate) mod close_on_fork;
 pub(crate) mod listen;
+mod loan;
 pub(crate) mod look_up;
 mod port;
 pub(crate) mod shared_loop;
@@ -12,14 +13,14 @@ mod socket;
 pub(crate) mod storage;
 pub(crate) mod workers;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use mio::net::{TcpListener, TcpStream};
-use mio::{Events, Interest, Token};
+use mio::{Interest, Token};
 
 use crate::error::Error;
 use crate::node::engine::Engine;
@@ -31,8 +32,8 @@ use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
 use crate::sys::memory::Segment;
 use crate::sys::net::REFUSES_SLOWLY;
-use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets};
-use crate::sys::{Causes, wall_clock};
+use crate::sys::poll::{MUST_READ_UNTIL_BLOCKED, Sockets, Space};
+use crate::sys::{Causes, MAX_READY, Ready, wall_clock};
 use crate::wait::news::News;
 
 /// The maximum number of consecutive reads, so that a fast sender cannot starve other connections.
@@ -44,17 +45,8 @@ const MAX_ACCEPTED: usize = 16;
 /// No connection has this id.
 const LISTENER: Token = Token(0);
 
-/// The buffers that each turn reuses.
-struct Scratch {
-    events: Events,
-    buffer: Vec<u8>,
-}
-
-impl Default for Scratch {
-    fn default() -> Self {
-        Scratch { events: Events::with_capacity(256), buffer: vec![0; 64 << 10] }
-    }
-}
+/// The size of one read.
+const BUFFER_BYTES: usize = 64 << 10;
 
 /// The event loop of a node, which owns all its sockets.
 pub(crate) struct Driver {
@@ -78,12 +70,13 @@ pub(crate) struct Driver {
     /// Whether the last `accept` failed, for example because too many files are open.
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
-    unread: BTreeSet<LinkId>,
+    unread: VecDeque<LinkId>,
     /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
     refused: BTreeSet<LinkId>,
     /// Whether more sockets may be ready than the last poll could report.
     has_more_events: bool,
-    scratch: Option<Scratch>,
+    /// The space for a read, which each turn reuses.
+    buffer: Vec<u8>,
 }
 
 impl fmt::Debug for Driver {
@@ -121,10 +114,10 @@ impl Driver {
             ending: None,
             has_backlog: false,
             must_retry_accept: false,
-            unread: BTreeSet::new(),
+            unread: VecDeque::new(),
             refused: BTreeSet::new(),
             has_more_events: false,
-            scratch: None,
+            buffer: vec![0; BUFFER_BYTES],
         })
     }
 
@@ -139,9 +132,9 @@ impl Driver {
             self.on_news()?;
         }
         if causes.sockets || self.is_busy() {
-            let mut scratch = self.scratch.take().unwrap_or_default();
-            self.serve_sockets(&mut scratch)?;
-            self.scratch = Some(scratch);
+            let mut buffer = std::mem::take(&mut self.buffer);
+            self.serve_sockets(&mut buffer)?;
+            self.buffer = buffer;
         }
         self.accept()?;
         for _ in 0..self.refused.len() {
@@ -179,14 +172,16 @@ impl Driver {
         self.has_backlog || self.has_more_events || has_links
     }
 
-    fn serve_sockets(&mut self, Scratch { events, buffer }: &mut Scratch) -> Result<(), Error> {
-        self.poll.take_events(events);
-        self.has_more_events = events.iter().count() == events.capacity();
-        for id in std::mem::take(&mut self.unread) {
+    fn serve_sockets(&mut self, buffer: &mut [u8]) -> Result<(), Error> {
+        for _ in 0..self.unread.len() {
+            let Some(id) = self.unread.pop_front() else { break };
             self.read(id, buffer, true)?;
         }
-        for event in &*events {
-            match event.token() {
+        let mut space = Space::new();
+        self.has_more_events = false;
+        for (count, ready) in (1..).zip(self.poll.take_ready(&mut space)) {
+            self.has_more_events = count == MAX_READY;
+            match ready.token {
                 LISTENER => self.has_backlog = true,
                 BELL => self.report(Event::Rung)?,
                 DOOR => {
@@ -194,7 +189,7 @@ impl Driver {
                         self.report(event)?;
                     }
                 }
-                Token(id) => self.on_ready(id, event, buffer)?,
+                Token(id) => self.on_ready(id, ready, buffer)?,
             }
         }
         self.report(Event::Drained)
@@ -289,7 +284,7 @@ impl Driver {
     fn on_ready(
         &mut self,
         id: LinkId,
-        ready: &mio::event::Event,
+        Ready { is_readable, may_have_ended, .. }: Ready,
         buffer: &mut [u8],
     ) -> Result<(), Error> {
         let Some(socket) = self.sockets.get_mut(&id) else { return Ok(()) };
@@ -309,9 +304,8 @@ impl Driver {
                 Err(_) => return self.report(Event::Closed(id)),
             }
         }
-        let may_have_ended = ready.is_read_closed() || ready.is_error();
         // Where a blocked read asks for the next event, a needless one would cause a busy loop.
-        if MUST_READ_UNTIL_BLOCKED && !ready.is_readable() && !may_have_ended {
+        if MUST_READ_UNTIL_BLOCKED && !is_readable && !may_have_ended {
             return Ok(());
         }
         self.read(id, buffer, may_have_ended)
@@ -333,7 +327,9 @@ impl Driver {
                 Err(_) => return self.report(Event::Closed(id)),
             }
         }
-        self.unread.insert(id);
+        if !self.unread.contains(&id) {
+            self.unread.push_back(id);
+        }
         Ok(())
     }
 

@@ -30,12 +30,10 @@ const RECORDS: usize = 2;
 /// The number of words that precede the message in a record.
 const HEAD: u64 = 3;
 
-/// The memory of a ring. It is all zeros at first.
-pub(crate) type Memory = Box<dyn Deref<Target = [AtomicU64]> + Send>;
-
 /// One node's access to a ring.
-pub struct Ring {
-    memory: Memory,
+pub struct Ring<M> {
+    /// The memory is all zeros at first.
+    memory: M,
     /// A random number that marks the records of this node.
     writer: u64,
     /// The position of the newest record at the last read.
@@ -59,9 +57,9 @@ impl Batch {
     }
 }
 
-impl Ring {
+impl<M: Deref<Target = [AtomicU64]>> Ring<M> {
     /// Starts to read after the newest record.
-    pub fn new(memory: Memory, writer: u64) -> Self {
+    pub fn new(memory: M, writer: u64) -> Self {
         Ring { seen: memory[NEWEST].load(Acquire), memory, writer }
     }
 
@@ -94,6 +92,8 @@ impl Ring {
         let mut at = self.memory[NEWEST].load(Acquire);
         let seen = Some(std::mem::replace(&mut self.seen, at)).filter(|seen| *seen != at)?;
         let (mut batch, mut left) = (Batch::default(), self.capacity());
+        let reserved = self.memory[RESERVED].load(Relaxed);
+        batch.bytes.reserve(8 * reserved.wrapping_sub(seen).min(left) as usize);
         while at != seen
             && let Some(previous) = self.copy(at, &mut left, &mut batch)
         {

@@ -7,6 +7,8 @@ use mio::{Registry, Token};
 
 pub(crate) const IS_AVAILABLE: bool = false;
 
+pub(crate) type Mapping = Vec<AtomicU64>;
+
 pub(crate) fn is_temporary(_: &io::Error) -> bool {
     false
 }
@@ -19,7 +21,7 @@ impl Segment {
         Err(io::ErrorKind::Unsupported.into())
     }
 
-    pub(crate) fn enter(&self, _: usize, _: &Registry, _: Token) -> io::Result<Vec<AtomicU64>> {
+    pub(crate) fn enter(&self, _: usize, _: &Registry, _: Token) -> io::Result<Mapping> {
         match *self {}
     }
 

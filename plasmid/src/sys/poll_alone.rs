@@ -11,7 +11,7 @@ use mio::{Events, Poll, Registry, Token};
 
 #[cfg(unix)]
 use crate::sys::unix::Flag;
-use crate::sys::wakeup::{Causes, Sleep};
+use crate::sys::wakeup::{Causes, MAX_READY, Ready, Sleep};
 #[cfg(not(unix))]
 use crate::sys::windows::Flag;
 
@@ -43,7 +43,7 @@ impl Sockets {
     pub(crate) fn new() -> io::Result<Self> {
         let poll = Poll::new()?;
         let registry = poll.registry().try_clone()?;
-        let port = Port(Arc::new(Mutex::new((poll, Events::with_capacity(256)))));
+        let port = Port(Arc::new(Mutex::new((poll, Events::with_capacity(MAX_READY)))));
         Ok(Sockets { registry, port })
     }
 
@@ -51,9 +51,26 @@ impl Sockets {
         &self.registry
     }
 
-    pub(crate) fn take_events(&mut self, events: &mut Events) {
+    pub(crate) fn take_ready<'a>(
+        &mut self,
+        space: &'a mut Space,
+    ) -> impl Iterator<Item = Ready> + use<'a> {
+        let events = &mut self.port.lock().1;
+        space.0.extend(events.iter().map(|event| Ready {
+            token: event.token(),
+            is_readable: event.is_readable(),
+            may_have_ended: event.is_read_closed() || event.is_error(),
+        }));
         events.clear();
-        std::mem::swap(events, &mut self.port.lock().1);
+        space.0.drain(..)
+    }
+}
+
+pub(crate) struct Space(Vec<Ready>);
+
+impl Space {
+    pub(crate) const fn new() -> Self {
+        Space(Vec::new())
     }
 }
 
@@ -71,23 +88,22 @@ impl Background {
         poll.poll(events, Some(timeout))?;
         Ok(Causes { flag: events.iter().any(|event| event.token() == FLAG), sockets: true })
     }
+
+    pub(crate) const fn pause(&self, _: Duration) {}
 }
 
 #[derive(Debug)]
 pub(crate) struct Lender;
 
 impl Lender {
-    pub(crate) const fn lend(&self) -> Option<Loan> {
-        None
+    pub(crate) const fn lend(&self) -> bool {
+        false
     }
-}
 
-#[derive(Debug)]
-pub(crate) enum Loan {}
+    pub(crate) const fn take_back(&self) {}
 
-impl Loan {
     pub(crate) const fn sleep(&self, _: &Flag, _: Option<Duration>) -> Sleep {
-        match *self {}
+        Sleep::Over
     }
 }
 
@@ -107,18 +123,16 @@ mod tests {
         let mut listener = TcpListener::bind(([127, 0, 0, 1], 0).into()).expect("a free port");
         sockets.registry().register(&mut listener, LISTENER, Interest::READABLE).expect("a poll");
         let (mut background, lender) = Background::new(&sockets, &flag).expect("a poll");
-        let mut events = Events::with_capacity(8);
         // Only a failing test reaches this limit.
         let mut wait = || background.wait(Duration::from_secs(30)).expect("a poll");
         for _ in 0..3 {
-            assert_eq!(lender.lend().is_some(), CAN_LEND);
+            assert_eq!(lender.lend(), CAN_LEND);
             flag.wake();
             assert!(wait().flag && flag.take());
 
             let _peer = TcpStream::connect(listener.local_addr().expect("a socket"));
             assert!(wait().sockets);
-            sockets.take_events(&mut events);
-            assert!(events.iter().any(|event| event.token() == LISTENER));
+            assert!(sockets.take_ready(&mut Space::new()).any(|ready| ready.token == LISTENER));
             while listener.accept().is_ok() {}
         }
     }

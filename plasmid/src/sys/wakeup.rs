@@ -1,5 +1,16 @@
 //! The reasons why a thread that waits for a node's sockets wakes up.
 
+/// The maximum number of sockets that one poll reports.
+pub(crate) const MAX_READY: usize = 64;
+
+/// A socket that has become readable or writable.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Ready {
+    pub(crate) token: mio::Token,
+    pub(crate) is_readable: bool,
+    pub(crate) may_have_ended: bool,
+}
+
 /// The reasons why a node's background thread has woken up, besides a deadline.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Causes {

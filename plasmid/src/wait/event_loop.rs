@@ -14,7 +14,8 @@ pub(crate) trait EventLoop: Debug + Send + Sync + RefUnwindSafe {
     /// run. Returns at once if another reader runs it.
     fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome;
 
-    /// Pushes the local writes in this thread, if that is quick. Returns whether it has.
+    /// Pushes the local writes in this thread, if that is quick. Returns `false` if the caller
+    /// must wake the node's thread instead.
     fn push_writes(&self) -> bool;
 }
 

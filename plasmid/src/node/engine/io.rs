@@ -1,13 +1,15 @@
 //! The interface between the engine and its driver: the time, events and actions.
 
+use crate::sys::memory::Mapping;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Deref;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use plasmid_core::Invitation;
 
 use crate::error::Error;
-use crate::node::ring::Memory;
 use crate::node::seeds::Seed;
 use crate::node::status::Status;
 
@@ -20,6 +22,26 @@ pub(crate) const KEEP_ALIVE: Duration = Duration::from_secs(25);
 
 /// The size of the shared memory of a machine. It holds eight of the longest pushes.
 pub(crate) const RING_BYTES: usize = 2 << 20;
+
+/// The memory of a ring.
+pub(crate) enum Memory {
+    Mapped(Mapping),
+    #[cfg(test)]
+    Simulated(std::sync::Arc<[AtomicU64]>),
+}
+
+impl Deref for Memory {
+    type Target = [AtomicU64];
+
+    #[inline]
+    fn deref(&self) -> &[AtomicU64] {
+        match self {
+            Memory::Mapped(words) => words,
+            #[cfg(test)]
+            Memory::Simulated(words) => words,
+        }
+    }
+}
 
 /// A change of the ring that a node uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -104,6 +104,8 @@ impl OutboundState {
 pub(crate) struct Peers {
     pub(crate) book: AddressBook,
     connections: BTreeMap<LinkId, OutboundState>,
+    /// Whether all of them are known to carry pushes. Each change asks for that.
+    all_can_push: bool,
     connecting: BTreeSet<SocketAddr>,
     /// Scheduled connection attempts, each with its earliest time.
     probes: Vec<(Duration, SocketAddr)>,
@@ -137,6 +139,7 @@ impl Peers {
         Peers {
             book: AddressBook::new(&mut rng),
             connections: BTreeMap::new(),
+            all_can_push: true,
             connecting: BTreeSet::new(),
             probes: Vec::new(),
             needs: Needs::default(),
@@ -239,6 +242,7 @@ impl Peers {
             can_push: false,
         };
         self.connections.insert(id, connection);
+        self.all_can_push = false;
     }
 
     /// Records a failed connection attempt.
@@ -262,6 +266,7 @@ impl Peers {
         self.focus.on_round_completed();
         let connection = self.connections.get_mut(&id)?;
         (connection.is_busy, connection.can_push) = (false, can_push);
+        self.all_can_push &= can_push;
         if connection.peer.is_some() {
             return None;
         }

@@ -4,11 +4,11 @@ use plasmid_core::{Broadcast, Invitation, Source};
 
 use crate::error::Error;
 use crate::host::Host;
-use crate::node::engine::io::RING_BYTES;
-use crate::node::ring::{Memory, Ring};
+use crate::node::engine::io::{Memory, RING_BYTES};
+use crate::node::ring::Ring;
 
 pub(super) struct RingLink {
-    ring: Ring,
+    ring: Ring<Memory>,
     broadcast: Broadcast,
     invitation: Invitation,
     /// The pushes that follow a gap, and their size. A round closes the gap, but ends before the

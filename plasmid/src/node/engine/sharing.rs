@@ -7,10 +7,9 @@ use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Now, RingStep};
+use crate::node::engine::io::{Action, Memory, Now, RingStep};
 use crate::node::engine::layout::routes::RING;
 use crate::node::engine::ring_link::{Read, RingLink};
-use crate::node::ring::Memory;
 
 impl Engine {
     /// Takes the step that the layout asks for. Each tick repeats it, because a request for the

@@ -3,17 +3,17 @@
 //!
 //! The background thread waits for deadlines, for local writes, and for the set of all sockets.
 //! While a reader waits for that set, the background thread does not, so a message wakes only the
-//! reader. The reader hands the set back before it returns to the program. A slow program therefore
-//! never delays the node.
+//! reader. The [loan](super::loan) of the set ends even if the program is slow.
 //!
 //! A writer pushes its own change if that takes about as long as waking the background thread. It
-//! leaves a burst of writes to that thread, which combines them.
+//! leaves a burst of writes to that thread, which combines them. If the driver is running, the
+//! writer leaves its change to whoever runs it.
 //!
 //! On a platform that cannot lend the set, only the background thread runs the driver.
 
 use std::io::{self, ErrorKind};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering, fence};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -22,7 +22,8 @@ use crate::host::Host;
 use crate::node::engine::io::{Ending, Note};
 use crate::node::mailbox::Mailbox;
 use crate::node::net::Driver;
-use crate::sys::poll::{Background, Lender};
+use crate::node::net::loan::Loans;
+use crate::sys::poll::Background;
 use crate::sys::{Causes, Sleep, show_warning, wall_clock};
 use crate::wait::event_loop::{EventLoop, Outcome};
 use crate::wait::news::News;
@@ -31,14 +32,19 @@ use crate::wait::waker::Waker;
 /// A write that follows a push within this time is part of a burst.
 const BURST: Duration = Duration::from_micros(50);
 
+/// If a writer's next write follows the background thread's turn within this time, it is in a tight
+/// loop. The thread then pauses as long, because each turn also stops the writer.
+const PAUSE: Duration = Duration::from_micros(10);
+
 /// A driver that the background thread and one reader take turns to run.
 #[derive(Debug)]
 pub(crate) struct SharedLoop {
     state: Mutex<State>,
     /// Wakes the background thread.
     news: Arc<News>,
-    lender: Lender,
-    has_reader: AtomicBool,
+    loans: Loans,
+    /// Whether a writer has found `state` locked.
+    has_writes: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -61,12 +67,13 @@ impl SharedLoop {
             wakes_at: Instant::now(),
             pushed_at: Instant::now(),
         });
-        Ok((SharedLoop { state, news, lender, has_reader: false.into() }, background))
+        let loans = Loans::new(lender, Instant::now());
+        Ok((SharedLoop { state, news, loans, has_writes: false.into() }, background))
     }
 
     /// The background thread. It runs until the engine has finished, and then closes the host.
     pub(crate) fn run(&self, background: Background, host: &Host, mailbox: &Mailbox) {
-        let run = || self.drive(background).map(|ending| finish(ending, host, mailbox));
+        let run = || self.drive(background, host).map(|ending| finish(ending, host, mailbox));
         match catch_unwind(AssertUnwindSafe(run)).unwrap_or(Err(Error::Panicked)) {
             Ok(errors) => mailbox.end(Error::Closed, errors),
             Err(error) => {
@@ -83,7 +90,7 @@ impl SharedLoop {
     /// # Errors
     ///
     /// Fails if the host is closed, or if the host or the driver has panicked.
-    fn drive(&self, mut background: Background) -> Result<Ending, Error> {
+    fn drive(&self, mut background: Background, host: &Host) -> Result<Ending, Error> {
         let mut causes = Causes::default();
         loop {
             let mut state = self.state();
@@ -97,8 +104,11 @@ impl SharedLoop {
                 driver.into_workers().finish();
                 return Ok(ending);
             }
-            let timeout = state.wakes_at.saturating_duration_since(Instant::now());
-            unlock(state);
+            let (due_at, pushed_at) = (state.wakes_at, state.pushed_at);
+            self.end_turn(state);
+            let now = Instant::now();
+            let wakes_at = self.loans.review(now).map_or(due_at, |at| at.min(due_at));
+            let timeout = wakes_at.saturating_duration_since(now);
             causes = background.wait(timeout).unwrap_or_else(|error| {
                 // Any error except an interruption by a signal is a bug. Do not spin on it.
                 if error.kind() != ErrorKind::Interrupted {
@@ -106,6 +116,11 @@ impl SharedLoop {
                 }
                 Causes::default()
             });
+            if causes.flag && pushed_at.elapsed() < PAUSE && !host.waiters().is_any() {
+                background.pause(PAUSE);
+            }
+            // A writer may have left a crowd of readers to this thread.
+            self.end_turn(self.state());
             // Check the sockets at each deadline too, in case the reader is not running.
             causes.sockets |= !causes.flag;
         }
@@ -122,16 +137,36 @@ impl SharedLoop {
         let next = state.run(|driver| driver.turn(Causes { flag: false, sockets: true }));
         // The background thread must learn of an earlier deadline, and report an error.
         let has_news = next.as_ref().map_or(true, |due_at| *due_at < state.wakes_at);
-        unlock(state);
+        self.end_turn(state);
         if has_news {
             self.news.wake();
         }
         next.is_ok()
     }
 
-    /// Borrows the sockets, and serves them until the reader has a reason to return.
-    fn serve_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome {
-        let Some(loan) = self.lender.lend() else { return Outcome::Other };
+    /// Ends a turn, and pushes what was written meanwhile.
+    #[inline]
+    fn end_turn(&self, state: MutexGuard<'_, State>) {
+        if self.unlock(state) && !self.push_writes() {
+            self.news.wake();
+        }
+    }
+
+    /// Wakes the readers of a turn's pushes. Returns whether a writer has left its change behind.
+    #[inline]
+    fn unlock(&self, mut state: MutexGuard<'_, State>) -> bool {
+        let bell = state.driver.as_mut().ok().and_then(|driver| driver.bell.take());
+        drop(state);
+        bell.iter().for_each(|bell| bell.wake_readers());
+        // Either a writer gets the lock, or this thread sees its mark.
+        fence(Ordering::SeqCst);
+        self.has_writes.load(Ordering::Relaxed)
+    }
+}
+
+impl EventLoop for SharedLoop {
+    fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome {
+        let Some(loan) = self.loans.borrow() else { return Outcome::Other };
         let mut is_running = true;
         while is_running {
             let left = end.map(|end| end.saturating_duration_since(Instant::now()));
@@ -147,13 +182,25 @@ impl SharedLoop {
         }
         Outcome::Other
     }
-}
 
-/// Ends a turn, and wakes the readers of its pushes.
-fn unlock(mut state: MutexGuard<'_, State>) {
-    let bell = state.driver.as_mut().ok().and_then(|driver| driver.bell.take());
-    drop(state);
-    bell.iter().for_each(|bell| bell.wake_readers());
+    fn push_writes(&self) -> bool {
+        self.has_writes.store(true, Ordering::Relaxed);
+        fence(Ordering::SeqCst);
+        let Ok(mut state) = self.state.try_lock() else { return true };
+        self.has_writes.store(false, Ordering::Relaxed);
+        let is_quick = state.driver.as_ref().is_ok_and(|driver| driver.engine.is_push_quick());
+        if !is_quick || state.pushed_at.elapsed() < BURST || self.news.arm().is_err() {
+            return false;
+        }
+        let next = state.run(Driver::push_writes);
+        state.pushed_at = Instant::now();
+        // Readers that are awake see the push already. The background thread wakes a crowd.
+        if state.driver.as_ref().is_ok_and(|it| it.bell.is_some() && !it.engine.has_few_readers()) {
+            return false;
+        }
+        let is_done = next.is_ok_and(|due_at| state.wakes_at <= due_at);
+        !self.unlock(state) && is_done
+    }
 }
 
 /// Logs the last warnings, and closes the host. Returns the errors of that, and of leaving.
@@ -178,34 +225,6 @@ impl State {
         let driver = self.driver.as_mut().map_err(|error| error.clone())?;
         let next = catch_unwind(AssertUnwindSafe(|| turn(driver)));
         next.unwrap_or(Err(Error::Panicked)).inspect_err(|error| self.driver = Err(error.clone()))
-    }
-}
-
-impl EventLoop for SharedLoop {
-    fn run_until(&self, waker: &Waker, end: Option<Instant>) -> Outcome {
-        if self.has_reader.swap(true, Ordering::Acquire) {
-            return Outcome::Other;
-        }
-        let outcome = self.serve_until(waker, end);
-        self.has_reader.store(false, Ordering::Release);
-        outcome
-    }
-
-    fn push_writes(&self) -> bool {
-        let Ok(mut state) = self.state.try_lock() else { return false };
-        let is_quick = state.driver.as_ref().is_ok_and(|driver| driver.engine.is_push_quick());
-        if !is_quick || state.pushed_at.elapsed() < BURST || self.news.arm().is_err() {
-            return false;
-        }
-        let next = state.run(Driver::push_writes);
-        state.pushed_at = Instant::now();
-        // Readers that are awake see the push already. The background thread wakes a crowd.
-        if state.driver.as_ref().is_ok_and(|it| it.bell.is_some() && !it.engine.has_few_readers()) {
-            return false;
-        }
-        let is_done = next.is_ok_and(|due_at| state.wakes_at <= due_at);
-        unlock(state);
-        is_done
     }
 }
 

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use mio::{Registry, Token};
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, RING_BYTES, RingStep};
+use crate::node::engine::io::{Event, Memory, RING_BYTES, RingStep};
 use crate::sys::memory::{Door, Segment, is_temporary};
 
 pub(super) const BELL: Token = Token(usize::MAX - 2);
@@ -84,7 +84,7 @@ impl SharedMemory {
         let memory = segment.enter(RING_BYTES, poll, BELL)?;
         self.leave(poll);
         self.current = Some((Arc::new(segment), invitation));
-        Ok(Event::RingMapped(Box::new(memory), invitation))
+        Ok(Event::RingMapped(Memory::Mapped(memory), invitation))
     }
 
     fn leave(&mut self, poll: &Registry) {

@@ -6,7 +6,7 @@ use std::sync::atomic::AtomicU64;
 
 use plasmid_core::Invitation;
 
-use crate::node::engine::io::{Event, RING_BYTES, RingStep};
+use crate::node::engine::io::{Event, Memory, RING_BYTES, RingStep};
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::process::SharedRing;
 use crate::node::simulation::tcp::Cluster;
@@ -50,7 +50,7 @@ impl Cluster {
     pub(super) fn enter_ring(&mut self, at: usize, ring: SharedRing) -> Event<'static> {
         let (number, memory) = (ring.0, Arc::clone(&ring.1));
         self.set_ring(at, Some(ring));
-        Event::RingMapped(Box::new(memory), Invitation::new(number, at as u64, 0))
+        Event::RingMapped(Memory::Simulated(memory), Invitation::new(number, at as u64, 0))
     }
 
     pub(super) fn wake_readers(&mut self, writer: usize) {

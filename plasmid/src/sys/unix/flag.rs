@@ -49,33 +49,31 @@ impl Flag {
 
     /// Whether the flag is set. If a signal interrupts the test, the answer is yes.
     pub(crate) fn is_set(&self) -> bool {
-        wait_readable([self.descriptor()], Some(Duration::ZERO)) != Some([false])
+        self.wait_readable(Some(Duration::ZERO)) != Some(false)
     }
 
     /// Blocks until the pipe is readable or `timeout` passes. Returns whether a signal interrupted
     /// the wait. Only a platform that cannot block returns an error.
     pub(crate) fn sleep(&self, timeout: Option<Duration>) -> Result<bool, &'static str> {
-        Ok(wait_readable([self.descriptor()], timeout).is_none())
+        Ok(self.wait_readable(timeout).is_none())
     }
 
     /// A descriptor that is readable while the flag is set.
     pub(crate) fn descriptor(&self) -> BorrowedFd<'_> {
         self.reader.as_fd()
     }
-}
 
-/// Blocks until one of `descriptors` is readable or `timeout` passes. Returns which of them are
-/// readable, or `None` if a signal interrupted the wait.
-pub(super) fn wait_readable<const N: usize>(
-    descriptors: [BorrowedFd<'_>; N],
-    timeout: Option<Duration>,
-) -> Option<[bool; N]> {
-    // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down to 0
-    // would cause a busy loop.
-    let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
-    let timeout = timeout
-        .map_or(PollTimeout::NONE, |time| PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX));
-    let mut all = descriptors.map(|descriptor| PollFd::new(descriptor, PollFlags::POLLIN));
-    let is_interrupted = poll(&mut all, timeout) == Err(Errno::EINTR);
-    (!is_interrupted).then(|| all.map(|one| one.any() == Some(true)))
+    /// Blocks until the pipe is readable or `timeout` passes. Returns whether it is readable, or
+    /// `None` if a signal interrupted the wait.
+    fn wait_readable(&self, timeout: Option<Duration>) -> Option<bool> {
+        // `poll` takes whole milliseconds. Round up, because a remainder that is rounded down to 0
+        // would cause a busy loop.
+        let timeout = timeout.map(|time| time.saturating_add(Duration::from_nanos(999_999)));
+        let timeout = timeout.map_or(PollTimeout::NONE, |time| {
+            PollTimeout::try_from(time).unwrap_or(PollTimeout::MAX)
+        });
+        let mut all = [PollFd::new(self.descriptor(), PollFlags::POLLIN)];
+        let is_interrupted = poll(&mut all, timeout) == Err(Errno::EINTR);
+        (!is_interrupted).then(|| all[0].any() == Some(true))
+    }
 }

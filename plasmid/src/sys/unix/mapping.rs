@@ -37,6 +37,7 @@ impl Mapping {
 impl Deref for Mapping {
     type Target = [AtomicU64];
 
+    #[inline]
     fn deref(&self) -> &[AtomicU64] {
         // SAFETY: The pages are aligned and writable, and stay mapped until `drop`. The seal keeps
         // the file behind them. An atomic can have any bits, and others may change it at any time.

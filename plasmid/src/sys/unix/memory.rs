@@ -19,7 +19,7 @@ use rustix::net::{
 };
 
 use super::fork::Registration;
-use super::mapping::Mapping;
+pub(crate) use super::mapping::Mapping;
 
 pub(crate) const IS_AVAILABLE: bool = true;
 

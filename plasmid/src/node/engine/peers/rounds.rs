@@ -30,9 +30,16 @@ impl Peers {
 
     /// Schedules a round on every connection that carries no pushes. Returns whether any of them
     /// had none scheduled.
+    #[inline]
     pub(crate) fn on_change(&mut self) -> bool {
+        !self.all_can_push && self.request_rounds_without_pushes()
+    }
+
+    fn request_rounds_without_pushes(&mut self) -> bool {
         let mut is_new = false;
+        self.all_can_push = true;
         for connection in self.connections.values_mut().filter(|connection| !connection.can_push) {
+            self.all_can_push = false;
             is_new |= !std::mem::replace(&mut connection.needs_round, true);
         }
         is_new

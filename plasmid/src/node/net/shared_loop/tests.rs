@@ -144,7 +144,7 @@ fn the_sockets_do_not_wake_the_background_thread_during_a_wait() {
     let Some(mut bed) = Bed::new() else { return };
     let shared = bed.shared.clone();
     {
-        let _loan = shared.lender.lend();
+        let _loan = shared.loans.borrow();
         assert!(!bed.wakes_background(Some(Duration::from_millis(5))), "a connection is waiting");
     }
     assert!(bed.wakes_background(LONG), "what has arrived meanwhile is not lost");
@@ -167,4 +167,21 @@ fn local_writes_and_closing_wake_all_readers() {
             assert_eq!(reader.join().expect("no panic").1, Err(Error::Closed));
         }
     });
+}
+
+#[test]
+fn a_writer_leaves_its_change_to_the_thread_that_runs_the_driver() {
+    let Some(bed) = Bed::new() else { return };
+    let news = &bed.shared.news;
+    for has_write in [false, true] {
+        news.rearm().expect("an open host");
+        let state = bed.shared.state();
+        if has_write {
+            bed.host.set("color", "red").expect("an open host");
+        }
+        assert!(!news.flag().is_set());
+        bed.shared.end_turn(state);
+        // Without a peer, no push is quick.
+        assert_eq!(news.flag().is_set(), has_write);
+    }
 }

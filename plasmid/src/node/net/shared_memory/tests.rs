@@ -6,7 +6,6 @@ use std::time::Duration;
 use mio::{Events, Poll};
 
 use super::*;
-use crate::node::ring::Memory;
 use crate::skip::skip;
 use crate::sys::memory::IS_AVAILABLE;
 
