@@ -62,3 +62,22 @@ impl Peers {
         is_idle && self.pacer.lend_round() && self.hurry_round(id)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_change_asks_for_a_round_only_while_a_peer_takes_no_pushes() {
+        let (mut peers, now) = (Peers::new(fastrand::Rng::with_seed(1)), Duration::ZERO);
+        for (id, can_push) in [(1, true), (2, false)] {
+            peers.on_connected(id, ([127, 0, 0, 1], id as u16).into(), now);
+            for _ in 0..2 {
+                assert!(peers.hurry_round(id));
+                assert_eq!(peers.start_round(now), Some(Step::StartRound(id)));
+                peers.on_round_completed(id, &[id as u8], can_push, now);
+                assert_eq!((peers.on_change(), peers.on_change()), (!can_push, false));
+            }
+        }
+    }
+}
