@@ -71,6 +71,7 @@ pub(crate) fn apply(
         applied.is_news |= state.journal.changes() != before;
         return finish(state, updates, outcome);
     }
+    // After the first news in a message, the progress of the other participants does not matter.
     let before = (!applied.is_news).then(|| progress(state, short));
     let outcome = apply_with_retries(state, updates, short, applied);
     applied.is_news = before.is_none_or(|before| match (before, progress(state, short)) {
@@ -171,9 +172,10 @@ fn try_apply(
         let (evicted, has_card) = (&mut evicted, &mut has_card);
         let mut target = Target { copy, before: max_version, settings, others, evicted, has_card };
         let outcome = target.apply(updates, catch_up);
-        if outcome == Outcome::Complete && updates.to > max_version && !is_new {
-            // New updates are evidence that the participant is alive.
-            copy.set_evidence(now.and_then(|now| copy.evidence_with(now, 0, None)));
+        // New updates are evidence that the participant is alive.
+        let has_advanced = outcome == Outcome::Complete && updates.to > max_version && !is_new;
+        if has_advanced && let Some(new) = now.and_then(|now| copy.evidence_with(now, 0, None)) {
+            copy.extras.change(|extras| extras.evidence = Some(new));
         }
         outcome
     });

@@ -38,7 +38,7 @@ impl<'a> After<'a> {
         After { store: Store::Small(entries), at: 0 }
     }
 
-    /// Likewise for one entry, which then need not be decoded to be measured.
+    /// Iterates over one valid entry with this version. Measuring it needs no decoding.
     pub(crate) const fn one(entry: &'a [u8], version: u64) -> Self {
         After { store: Store::One(entry, version), at: 0 }
     }

@@ -57,7 +57,7 @@ impl Broadcast {
     pub fn apply(host: &mut Host, push: &Message<'_>) -> bool {
         let source = Source { host: Self::PEER, is_push: true };
         let mut applied = Applied {
-            // Nobody answers this push, so it need not be compared with what was known.
+            // Only an answer needs this field, and a broadcast gets none. Setting it saves lookups.
             is_news: true,
             peer: push.sender.short,
             source: host.outbox.relays(Self::PEER).then_some(source),

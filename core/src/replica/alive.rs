@@ -32,7 +32,7 @@ impl State {
         if self.at(short).is_some_and(|copy| copy.extras.evidence != Some(evidence))
             && let Some(copy) = self.view_mut().others.get_mut(short).map(Arc::make_mut)
         {
-            copy.set_evidence(Some(evidence));
+            copy.extras.change(|extras| extras.evidence = Some(evidence));
         }
     }
 }
@@ -49,13 +49,5 @@ impl Replica {
         let mut evidence = self.extras.evidence.unwrap_or(Evidence::new(now));
         evidence.add(now.saturating_sub(age_ms), version, self.max_version);
         (self.status == Status::Present).then_some(evidence)
-    }
-
-    /// Replaces the evidence, if there is a new one.
-    #[inline]
-    pub(crate) fn set_evidence(&mut self, evidence: Option<Evidence>) {
-        if evidence.is_some() {
-            self.extras.change(|extras| extras.evidence = evidence);
-        }
     }
 }

@@ -201,7 +201,7 @@ impl<'a> Sendable<'a> {
         Sendable { after: After::of(entries), suspects: None }
     }
 
-    /// Likewise for one entry with this version.
+    /// Iterates over one valid entry with this version.
     pub(crate) const fn one(entry: &'a [u8], version: u64) -> Self {
         Sendable { after: After::one(entry, version), suspects: None }
     }

@@ -124,7 +124,7 @@ impl KeyStore {
 }
 
 impl Parts {
-    /// Moves the current ones among the `records` of a block to the open block.
+    /// Moves the records of a block that are still in use to the open block.
     fn move_out(&mut self, block: u32, records: &[u8], cluster: u64) {
         let mut offset = 0;
         while offset < records.len() {

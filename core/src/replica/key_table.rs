@@ -18,8 +18,12 @@ use crate::wire::short::ShortId;
 /// With larger ones, the first write after a clone takes longer.
 const MAX_ROWS: usize = 192;
 
-/// The percentages of a chunk's slots that have a row: at least, when it is built, and at most.
-const LOAD: (usize, usize, usize) = (30, 66, 88);
+/// The percentage of a new chunk's slots that have a row.
+const NEW_LOAD: usize = 66;
+
+/// A chunk is rebuilt when that percentage falls below the first bound, or exceeds the second.
+const MIN_LOAD: usize = 30;
+const MAX_LOAD: usize = 88;
 
 /// Marks a slot without a row. The lowest bits of a short id are zero.
 const GAP: ShortId = ShortId::MAX;
@@ -60,7 +64,7 @@ impl Chunk {
     /// Spreads sorted rows over a new chunk.
     fn new(rows: &[Row]) -> Self {
         let (first, last, len) = (rows[0].short, rows[rows.len() - 1].short, rows.len());
-        let size = len * 100 / LOAD.1 + 2;
+        let size = len * 100 / NEW_LOAD + 2;
         let slots = repeat_with(|| Row::new(GAP, (0, 0))).take(size).collect();
         let scale = u64::MAX / ((last - first) / size as u64 + 1);
         let (mut chunk, mut free) = (Chunk { slots, len, scale }, 0);
@@ -83,7 +87,7 @@ fn guess(distance: u64, scale: u64) -> usize {
     usize::try_from((u128::from(distance) * u128::from(scale)) >> 64).unwrap_or(usize::MAX)
 }
 
-/// The result of a search.
+/// The place in the table where a short id is, or would be inserted.
 #[derive(Clone, Copy)]
 struct Place {
     chunk: usize,
@@ -96,7 +100,8 @@ struct Place {
 /// The rows of all shared keys. A clone is cheap, and later changes do not affect it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KeyTable {
-    /// The first short id of each chunk when it was built. Only the first chunk has lower ones.
+    /// The lowest short id that each chunk had when it was built. A short id below all of these
+    /// belongs to the first chunk.
     firsts: Vec<ShortId>,
     chunks: Vec<Chunk>,
 }
@@ -127,7 +132,7 @@ impl KeyTable {
         let chunk = &mut self.chunks[at];
         Arc::make_mut(&mut chunk.slots)[slot].short = GAP;
         chunk.len -= 1;
-        if chunk.len * 100 < chunk.slots.len() * LOAD.0 {
+        if chunk.len * 100 < chunk.slots.len() * MIN_LOAD {
             // Small chunks merge with their neighbours.
             self.rebuild(at.saturating_sub(1)..self.chunks.len().min(at + 2), None);
         }
@@ -157,7 +162,7 @@ impl KeyTable {
         rows.take_while(move |row| row.short <= last)
     }
 
-    /// Returns `None` if the table is empty.
+    /// Finds the place of a short id. Returns `None` if the table is empty.
     #[inline]
     fn search(&self, short: ShortId) -> Option<Place> {
         let chunk = self.firsts.partition_point(|first| *first <= short).saturating_sub(1);
@@ -180,7 +185,7 @@ impl KeyTable {
 
     fn insert(&mut self, Place { chunk: at, guess, slot: next }: Place, row: Row) {
         let chunk = &mut self.chunks[at];
-        if (chunk.len + 1) * 100 > chunk.slots.len() * LOAD.2 {
+        if (chunk.len + 1) * 100 > chunk.slots.len() * MAX_LOAD {
             return self.rebuild(at..at + 1, Some(row));
         }
         chunk.len += 1;

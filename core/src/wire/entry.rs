@@ -316,7 +316,7 @@ pub(crate) fn put_set(out: &mut Vec<u8>, version: u64, key: &[u8], value: &[u8])
     out.extend_from_slice(value);
 }
 
-/// Appends all of a `Set` entry that precedes its value.
+/// Appends the header and the key of a `Set` entry. The caller appends the value.
 #[inline(always)]
 pub(super) fn put_set_head(out: &mut Vec<u8>, version: u64, key: &[u8], value_len: usize) {
     let len = varint::prefixed_len(key.len()) + value_len;

@@ -19,7 +19,7 @@ pub(crate) const HASH_BITS: u32 = 18;
 /// The number of additional hash bits that break ties between writes with equal versions.
 const TIE_BITS: u32 = 14;
 
-/// An upper bound on the header size of an entry, with a spare version. Used to reserve capacity.
+/// The capacity that is reserved for an entry's header, and for encoding its final version.
 const MAX_HEAD_LEN: usize = 32;
 
 /// The versions that a write can get. The hash of the write picks one, so that concurrent writes

@@ -13,7 +13,7 @@ mod socket;
 pub(crate) mod storage;
 pub(crate) mod workers;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
@@ -70,7 +70,7 @@ pub(crate) struct Driver {
     /// Whether the last `accept` failed, for example because too many files are open.
     must_retry_accept: bool,
     /// The connections that reached their read limit, and may have more data.
-    unread: VecDeque<LinkId>,
+    unread: BTreeSet<LinkId>,
     /// The connections to closed ports. They fail in the next turn, so a scan starves no socket.
     refused: BTreeSet<LinkId>,
     /// Whether more sockets may be ready than the last poll could report.
@@ -114,7 +114,7 @@ impl Driver {
             ending: None,
             has_backlog: false,
             must_retry_accept: false,
-            unread: VecDeque::new(),
+            unread: BTreeSet::new(),
             refused: BTreeSet::new(),
             has_more_events: false,
             buffer: vec![0; BUFFER_BYTES],
@@ -173,8 +173,7 @@ impl Driver {
     }
 
     fn serve_sockets(&mut self, buffer: &mut [u8]) -> Result<(), Error> {
-        for _ in 0..self.unread.len() {
-            let Some(id) = self.unread.pop_front() else { break };
+        for id in std::mem::take(&mut self.unread) {
             self.read(id, buffer, true)?;
         }
         let mut space = Space::new();
@@ -327,9 +326,7 @@ impl Driver {
                 Err(_) => return self.report(Event::Closed(id)),
             }
         }
-        if !self.unread.contains(&id) {
-            self.unread.push_back(id);
-        }
+        self.unread.insert(id);
         Ok(())
     }
 

@@ -1,6 +1,5 @@
 //! The interface between the engine and its driver: the time, events and actions.
 
-use crate::sys::memory::Mapping;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::ops::Deref;
@@ -12,6 +11,7 @@ use plasmid_core::Invitation;
 use crate::error::Error;
 use crate::node::seeds::Seed;
 use crate::node::status::Status;
+use crate::sys::memory::Mapping;
 
 /// Identifies a connection, or an attempt to open one. An id is never 0, and is never reused.
 pub(crate) type LinkId = usize;

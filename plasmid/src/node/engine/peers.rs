@@ -104,7 +104,7 @@ impl OutboundState {
 pub(crate) struct Peers {
     pub(crate) book: AddressBook,
     connections: BTreeMap<LinkId, OutboundState>,
-    /// Whether all of them are known to carry pushes. Each change asks for that.
+    /// Whether all connections are known to carry pushes. A change then need not look at them.
     all_can_push: bool,
     connecting: BTreeSet<SocketAddr>,
     /// Scheduled connection attempts, each with its earliest time.

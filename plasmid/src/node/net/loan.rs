@@ -41,7 +41,7 @@ impl Loans {
         Loans { lender, state: Mutex::new(state) }
     }
 
-    /// Returns `None` if another reader has the sockets, or if the platform cannot lend them.
+    /// Lends the sockets. Returns `None` if another reader has them, or if the platform cannot.
     #[inline]
     pub(super) fn borrow(&self) -> Option<Loan<'_>> {
         let mut state = self.state();
@@ -53,7 +53,8 @@ impl Loans {
         Some(Loan(self))
     }
 
-    /// The background thread calls this before it sleeps, and wakes up by the returned time.
+    /// Takes the sockets back from an absent reader, and starts the next term if it is due. The
+    /// background thread calls this before it sleeps, and must wake up by the returned time.
     pub(super) fn review(&self, now: Instant) -> Option<Instant> {
         let mut state = self.state();
         let (start, loans) = state.term;

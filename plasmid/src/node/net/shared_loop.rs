@@ -3,11 +3,11 @@
 //!
 //! The background thread waits for deadlines, for local writes, and for the set of all sockets.
 //! While a reader waits for that set, the background thread does not, so a message wakes only the
-//! reader. The [loan](super::loan) of the set ends even if the program is slow.
+//! reader. If the reader stays away, the background thread [takes the set back](super::loan).
 //!
 //! A writer pushes its own change if that takes about as long as waking the background thread. It
 //! leaves a burst of writes to that thread, which combines them. If the driver is running, the
-//! writer leaves its change to whoever runs it.
+//! writer leaves its change to the thread that runs it.
 //!
 //! On a platform that cannot lend the set, only the background thread runs the driver.
 
@@ -32,8 +32,8 @@ use crate::wait::waker::Waker;
 /// A write that follows a push within this time is part of a burst.
 const BURST: Duration = Duration::from_micros(50);
 
-/// If a writer's next write follows the background thread's turn within this time, it is in a tight
-/// loop. The thread then pauses as long, because each turn also stops the writer.
+/// The pause of the background thread beside a writer in a tight loop, whom each turn would stop. A
+/// write that follows the thread's last push within this time shows such a loop.
 const PAUSE: Duration = Duration::from_micros(10);
 
 /// A driver that the background thread and one reader take turns to run.
@@ -43,7 +43,7 @@ pub(crate) struct SharedLoop {
     /// Wakes the background thread.
     news: Arc<News>,
     loans: Loans,
-    /// Whether a writer has found `state` locked.
+    /// Whether a write awaits its push. The thread that unlocks `state` next takes care of it.
     has_writes: AtomicBool,
 }
 
@@ -119,7 +119,7 @@ impl SharedLoop {
             if causes.flag && pushed_at.elapsed() < PAUSE && !host.waiters().is_any() {
                 background.pause(PAUSE);
             }
-            // A writer may have left a crowd of readers to this thread.
+            // A writer does not wake many siblings itself. Do that before the next turn.
             self.end_turn(self.state());
             // Check the sockets at each deadline too, in case the reader is not running.
             causes.sockets |= !causes.flag;
@@ -152,7 +152,8 @@ impl SharedLoop {
         }
     }
 
-    /// Wakes the readers of a turn's pushes. Returns whether a writer has left its change behind.
+    /// Unlocks the driver, and wakes the readers of its pushes. Returns whether a write awaits its
+    /// push.
     #[inline]
     fn unlock(&self, mut state: MutexGuard<'_, State>) -> bool {
         let bell = state.driver.as_mut().ok().and_then(|driver| driver.bell.take());
