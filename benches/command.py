@@ -1,6 +1,6 @@
 """Compares the time of `plasmid set` and `plasmid get` with that of `serf members`.
 
-`make bench-command` runs this in a network namespace of its own. Both clusters run at the same
+`make bench ONLY=command` runs this in a network namespace of its own. Both clusters run at the same
 time, and the commands alternate, so background load affects them equally.
 """
 

@@ -7,9 +7,16 @@ use std::path::Path;
 
 use crate::callgrind;
 
-/// The requests to `bench ours` whose instructions are counted.
-const REQUESTS: [&str; 7] =
-    ["w1 on", "w1 off", "w2 plain", "w7 encode", "w7 decode", "w7 apply", "w11 set"];
+/// The names in the baseline, each with the request to `bench ours` whose instructions are counted.
+const WORKLOADS: [(&str, &str); 7] = [
+    ("w1 on", "set on"),
+    ("w1 off", "set off"),
+    ("w2 plain", "sync plain"),
+    ("w7 encode", "delta encode"),
+    ("w7 decode", "delta decode"),
+    ("w7 apply", "delta apply"),
+    ("w11 set", "set shared"),
+];
 
 /// The maximum ratio of a count to its baseline. It allows for differences between compilers.
 const MAX_GROWTH: f64 = 1.05;
@@ -18,21 +25,21 @@ const MAX_GROWTH: f64 = 1.05;
 pub(crate) fn run(update: bool) -> Result<(), Box<dyn Error>> {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("instructions.json");
     let mut counts = BTreeMap::new();
-    for request in REQUESTS {
+    for (name, request) in WORKLOADS {
         let Some(count) = callgrind::count(request)? else { return Ok(()) };
-        counts.insert(request, count);
+        counts.insert(name, count);
     }
     if update {
         fs::write(&file, serde_json::to_string_pretty(&counts)? + "\n")?;
     }
     let baseline: BTreeMap<String, u64> = serde_json::from_str(&fs::read_to_string(&file)?)?;
     let mut grown = Vec::new();
-    for (request, count) in counts {
-        let before = *baseline.get(request).ok_or(format!("{request:?} is not in the file"))?;
+    for (name, count) in counts {
+        let before = *baseline.get(name).ok_or(format!("{name:?} is not in the file"))?;
         let ratio = count as f64 / before as f64;
-        println!("{request:10} {count:>12} instructions, {:+.2} %", (ratio - 1.0) * 100.0);
+        println!("{name:10} {count:>12} instructions, {:+.2} %", (ratio - 1.0) * 100.0);
         if ratio > MAX_GROWTH {
-            grown.push(request);
+            grown.push(name);
         }
     }
     if grown.is_empty() {

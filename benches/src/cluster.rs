@@ -12,10 +12,8 @@ use serde_json::{Value, json};
 use crate::clock::median;
 use crate::requests;
 
-mod clock;
 mod members;
 mod node;
-mod redis;
 mod system;
 mod usage;
 
@@ -23,26 +21,19 @@ use members::{Members, Report};
 use system::System;
 
 pub(crate) use node::{clients, run as node};
-pub(crate) use redis::run as subscriber;
 
 /// The pause that lets the cluster settle before each write.
 const PAUSE: Duration = Duration::from_millis(100);
 /// The duration of the `idle` measurement.
 const IDLE: Duration = Duration::from_secs(5);
-/// The number of writes in one `turns` measurement.
-const TURNS: usize = 20;
-/// The duration of the `busy` measurement.
-const BUSY_SECONDS: usize = 3;
 /// The number of writes by the new member in one `changes` measurement.
 const WRITES: usize = 5;
 
 /// Answers requests until stdin closes.
 pub(crate) fn serve(system: &str) -> Result<(), Box<dyn Error>> {
-    let mut cluster = Cluster::new(System::named(system)?)?;
+    let mut cluster = Cluster::new(System::named(system)?);
     requests::answer(|words| match *words {
         ["start", count] => cluster.start(count.parse()?),
-        ["turns"] => cluster.turns(),
-        ["busy"] => cluster.busy(),
         ["idle"] => cluster.idle(),
         ["changes"] => cluster.changes(),
         _ => Err(format!("unknown request: {words:?}").into()),
@@ -52,18 +43,13 @@ pub(crate) fn serve(system: &str) -> Result<(), Box<dyn Error>> {
 struct Cluster {
     system: System,
     members: Members,
-    /// The member that writes next.
-    turn: usize,
     /// The member to kill next. Member 0 is never killed, because new Serf agents join through it.
     oldest: usize,
 }
 
 impl Cluster {
-    fn new(system: System) -> Result<Self, Box<dyn Error>> {
-        if let System::Redis = system {
-            redis::start_server()?;
-        }
-        Ok(Cluster { system, members: Members::new(system), turn: 0, oldest: 1 })
+    fn new(system: System) -> Self {
+        Cluster { system, members: Members::new(system), oldest: 1 }
     }
 
     /// Starts `count` members, and waits until they have all discovered each other.
@@ -76,39 +62,10 @@ impl Cluster {
                 sleep(if number == 0 { 5 * PAUSE } else { 2 * PAUSE });
             }
         }
-        // Redis has no membership, so each client reports only its own join.
-        let witnesses = if let System::Redis = self.system { 1 } else { count };
         for number in 0..count {
-            self.members.wait("Join", number, witnesses)?;
+            self.members.wait("Join", number, count)?;
         }
         Ok(json!({ "ns": start.elapsed().as_secs_f64() * 1e9 }))
-    }
-
-    /// Measures the median time for a write to reach another process, with one write at a time.
-    fn turns(&mut self) -> Result<Value, Box<dyn Error>> {
-        let mut ages = Vec::new();
-        for _ in 0..TURNS {
-            let writer = self.turn % self.members.count();
-            self.turn += 1;
-            ages.extend(ages_of(&self.write(writer)?, writer));
-        }
-        Ok(json!({ "ns": median(ages) }))
-    }
-
-    /// Measures the median time for a write to reach another process, while every member writes
-    /// once a second.
-    fn busy(&mut self) -> Result<Value, Box<dyn Error>> {
-        let (mut ages, count) = (Vec::new(), self.members.count());
-        for _ in 0..BUSY_SECONDS {
-            for writer in 0..count {
-                self.members.write(writer)?;
-                sleep(Duration::from_secs(1) / count as u32);
-            }
-            for writer in 0..count {
-                ages.extend(ages_of(&self.members.wait("Update", writer, count)?, writer));
-            }
-        }
-        Ok(json!({ "ns": median(ages) }))
     }
 
     /// Measures an idle cluster: its total CPU usage in cores, and the bytes sent per member per
@@ -161,12 +118,6 @@ impl Cluster {
         self.members.write(writer)?;
         self.members.wait("Update", writer, self.members.count())
     }
-}
-
-/// Returns the latency of a write at each member except the writer, in nanoseconds.
-fn ages_of(reports: &[Report], writer: usize) -> impl Iterator<Item = f64> {
-    let others = reports.iter().filter(move |report| report.member != writer);
-    others.filter_map(|report| report.age)
 }
 
 /// Returns the median and the maximum nanoseconds from `start` to a report, ignoring the member

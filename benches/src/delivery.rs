@@ -4,7 +4,6 @@
 //! in its own namespaces. That process starts the members, gives them their schedules, and turns
 //! their samples into figures. `benches/README.md` describes the method.
 
-mod brokers;
 mod cases;
 mod client;
 mod clock;
@@ -12,15 +11,15 @@ mod cluster;
 mod contest;
 mod figures;
 mod member;
-mod mesh;
 mod node;
 mod pipe;
 mod plot;
 mod programs;
+mod redis;
 mod setup;
 mod table;
 
-pub(crate) use cases::{all_cases, names_systems, one_case};
+pub(crate) use cases::{all_cases, one_case};
 pub(crate) use cluster::serve as cluster;
 pub(crate) use member::serve as member;
 pub(crate) use programs::isolated;

@@ -8,56 +8,38 @@ use std::error::Error;
 use serde_json::Value;
 
 mod coding;
-mod contention;
 mod datagrams;
 mod fleet;
 mod hosts;
-mod latencies;
 mod memory;
 mod newest;
-mod sealing;
 mod steady_state;
-mod stores;
 mod syncing;
 mod writing;
 
 use crate::requests;
-use steady_state::PairCache;
 
 /// Answers requests until stdin closes.
 pub(crate) fn serve() -> Result<(), Box<dyn Error>> {
-    let mut pairs = PairCache::default();
-    requests::answer(|words| measure(&mut pairs, words))
+    requests::answer(measure)
 }
 
-fn measure(pairs: &mut PairCache, words: &[&str]) -> Result<Value, Box<dyn Error>> {
+fn measure(words: &[&str]) -> Result<Value, Box<dyn Error>> {
     Ok(match *words {
-        ["w1", history] => writing::sets(history == "on")?,
-        ["w2", how] => syncing::cold_sync(how)?,
-        ["w3", participants] => pairs.idle(participants.parse()?)?,
-        ["w4", participants, changed] => {
-            pairs.changed(participants.parse()?, 0, changed.parse()?)?
+        ["set", "shared"] => writing::shared_sets()?,
+        ["set", "locked"] => writing::locked_sets()?,
+        ["set", history] => writing::sets(history == "on")?,
+        ["sync", how] => syncing::cold_sync(how)?,
+        ["round", participants, changed] => {
+            steady_state::rounds(participants.parse()?, changed.parse()?)?
         }
-        ["w5", "spreading", kind, count] => fleet::spreading(kind, count.parse()?)?,
-        ["w5", "loaded", kind, count] => fleet::loaded(kind, count.parse()?),
-        ["w6", "overwritten", history] => memory::overwritten(history == "on")?,
-        ["w6", participants, keys, value] => {
+        ["spread", count] => fleet::spreading(count.parse()?)?,
+        ["memory", participants, keys, value] => {
             memory::copies(participants.parse()?, keys.parse()?, value.parse()?)?
         }
-        ["w7", operation] => coding::delta(operation)?,
-        ["w8"] => newest::ten()?,
-        ["w9"] => datagrams::rounds()?,
-        ["w10", "locks"] => contention::locks()?,
-        ["w10", operation, threads, scenario] => {
-            contention::calls(operation, threads.parse()?, scenario)?
-        }
-        ["w11", "set"] => writing::shared_sets()?,
-        ["w11", "memory", keys] => memory::shared(keys.parse()?)?,
-        ["w11", participants, shared, changed] => {
-            pairs.changed(participants.parse()?, shared.parse()?, changed.parse()?)?
-        }
-        ["w12", kind, how] => sealing::rounds(kind, how)?,
-        ["stores", ref words @ ..] => stores::stores(words)?,
+        ["delta", operation] => coding::delta(operation)?,
+        ["newest"] => newest::ten()?,
+        ["datagrams"] => datagrams::rounds()?,
         _ => return Err(format!("unknown request: {words:?}").into()),
     })
 }

@@ -1,4 +1,4 @@
-//! The request loop of a benchmark's child process. It reads one request per line, such as `w1 on`,
+//! The request loop of a benchmark's child process. It reads one request per line, such as `set on`,
 //! and answers each with a line of JSON.
 
 use std::error::Error;

@@ -4,13 +4,12 @@
 //! period. Rounds take no time, and all times are in periods. The same seed gives the same rounds
 //! and writes for every implementation of [`Fleet`].
 
-pub mod estimate;
 pub mod hosts;
 pub mod ideal;
 
 use fastrand::Rng;
 
-/// The hosts under measurement: real ones, or an estimate of their behaviour.
+/// The hosts under measurement.
 pub trait Fleet {
     /// The number of hosts.
     fn count(&self) -> usize;
@@ -41,25 +40,18 @@ pub struct Delivery {
 pub struct Traffic {
     /// The number of rounds.
     pub rounds: u64,
-    /// The number of messages.
-    pub messages: u64,
     /// The bytes of all messages.
     pub bytes: u64,
     /// The bytes of the updates in them.
     pub delta: u64,
-    /// The number of undecodable sketches, which the responder answered with its own sketch or
-    /// digest.
-    pub retries: u64,
 }
 
 impl Traffic {
     /// Adds the traffic of other rounds.
     pub fn add(&mut self, other: Traffic) {
         self.rounds += other.rounds;
-        self.messages += other.messages;
         self.bytes += other.bytes;
         self.delta += other.delta;
-        self.retries += other.retries;
     }
 
     /// The mean number of bytes per round, excluding updates.

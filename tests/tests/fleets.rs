@@ -1,37 +1,16 @@
 //! Measurements of simulated fleets: how fast an update spreads, what that costs, and how old
-//! copies are under load. The benchmark W5 has larger fleets.
-
-use std::sync::LazyLock;
+//! copies are under load.
 
 use plasmid_core::Digests;
-use plasmid_tests::fleet::estimate::Estimate;
 use plasmid_tests::fleet::hosts::Hosts;
 use plasmid_tests::fleet::ideal::one_update;
-use plasmid_tests::fleet::{Fleet, Load, Spread, Traffic, load, spread};
-
-// The measurements of real hosts are slow, so the tests share them.
-static REAL_SPREAD: LazyLock<Spread> =
-    LazyLock::new(|| spreads(|| Hosts::new(128, Digests::Smallest), 6));
-static REAL_LOAD: LazyLock<Load> = LazyLock::new(|| loaded(Hosts::in_sync(300, Digests::Smallest)));
+use plasmid_tests::fleet::{load, spread};
 
 /// Asserts that `value` is within `percent` percent of `reference`.
 #[track_caller]
 fn assert_near(what: &str, value: f64, reference: f64, percent: f64) {
     let off = (value / reference - 1.0).abs() * 100.0;
     assert!(off <= percent, "{what}: {value} is {off:.2} % off {reference}");
-}
-
-/// Returns the mean times and the total traffic over `seeds` runs.
-fn spreads<F: Fleet>(fleet: impl Fn() -> F, seeds: u64) -> Spread {
-    let mut sum = Spread::default();
-    for seed in 0..seeds {
-        let one = spread(&mut fleet(), seed);
-        sum.last += one.last / seeds as f64;
-        sum.mean += one.mean / seeds as f64;
-        sum.all += one.all / seeds as f64;
-        sum.traffic.add(one.traffic);
-    }
-    sum
 }
 
 /// The references come from 2,000 runs of an independent simulation: push-pull, with random phases.
@@ -46,51 +25,16 @@ fn one_update_without_a_protocol_spreads_as_in_other_simulations() {
 
 #[test]
 fn an_update_spreads_as_fast_as_possible() {
-    let hosts = *REAL_SPREAD;
+    const SEEDS: u64 = 6;
+    let (mut last, mut mean) = (0.0, 0.0);
+    for seed in 0..SEEDS {
+        let one = spread(&mut Hosts::new(128, Digests::Smallest), seed);
+        last += one.last / SEEDS as f64;
+        mean += one.mean / SEEDS as f64;
+    }
     let best = one_update(128, 2_000);
-    assert_near("periods until the last of 128 has it", hosts.last, best.last, 2.0);
-    assert_near("periods until one of 128 has it", hosts.mean, best.mean, 2.0);
-    let estimate = spreads(|| Estimate::new(2_000, Digests::Smallest), 1);
-    let best = one_update(2_000, 500);
-    assert_near("periods until the last of 2,000 has it", estimate.last, best.last, 5.0);
-    assert_near("periods until one of 2,000 has it", estimate.mean, best.mean, 2.0);
-}
-
-#[test]
-fn the_estimate_behaves_like_real_hosts() {
-    let near = |what: &str, hosts: Traffic, estimate: Traffic| {
-        assert_eq!(hosts.rounds, estimate.rounds, "{what}");
-        assert_near(what, estimate.bytes as f64, hosts.bytes as f64, 1.0);
-        assert_near(what, estimate.delta as f64, hosts.delta as f64, 0.1);
-    };
-    let hosts = *REAL_SPREAD;
-    let estimate = spreads(|| Estimate::new(128, Digests::Smallest), 6);
-    near("spreading", hosts.traffic, estimate.traffic);
-    assert_near("periods", estimate.last, hosts.last, 0.1);
-
-    let hosts = *REAL_LOAD;
-    let estimate = loaded(Estimate::in_sync(300, Digests::Smallest));
-    near("under load", hosts.traffic, estimate.traffic);
-    assert_near("age of copies", estimate.stale, hosts.stale, 0.5);
-}
-
-/// Measures a fleet with ten writes per period in total.
-fn loaded(mut fleet: impl Fleet) -> Load {
-    load(&mut fleet, 1, 10, (20, 30))
-}
-
-/// The maximum mean size of a round under load, excluding updates, for any number of hosts.
-const MAX_OVERHEAD: f64 = 900.0;
-
-/// Asserts that sketches keep copies as fresh as exact digests do, within `MAX_OVERHEAD`. `periods`
-/// are the numbers of warm-up and measured periods.
-#[track_caller]
-fn assert_costs(count: usize, periods: (usize, usize)) {
-    let [sketches, exact] = [Digests::Smallest, Digests::Plain]
-        .map(|digests| load(&mut Estimate::in_sync(count, digests), 1, 10, periods));
-    assert_near("age of copies", sketches.stale, exact.stale, 2.0);
-    let bytes = sketches.traffic.reconciliation();
-    assert!(bytes <= MAX_OVERHEAD, "{count} hosts: {bytes} bytes");
+    assert_near("periods until the last of 128 has it", last, best.last, 2.0);
+    assert_near("periods until one of 128 has it", mean, best.mean, 2.0);
 }
 
 #[test]
@@ -100,25 +44,23 @@ fn hosts_are_in_sync_when_the_simulation_says_so() {
     assert!(hosts.is_in_sync());
 }
 
+/// The maximum mean size of a round under load, excluding updates, for any number of hosts.
+const MAX_OVERHEAD: f64 = 900.0;
+
+/// Each fleet has ten writes per period in total.
 #[test]
 fn with_sketches_copies_are_as_new_as_with_exact_digests() {
-    let hosts = *REAL_LOAD;
-    let exact = loaded(Hosts::in_sync(300, Digests::Plain));
-    assert_near("age of 300 copies", hosts.stale, exact.stale, 2.0);
-    // The estimate matches, so larger fleets with exact digests need no real hosts.
-    let estimate = loaded(Estimate::in_sync(300, Digests::Plain));
-    assert_near("age of 300 copies in the estimate", estimate.stale, exact.stale, 0.5);
-    assert!(
-        hosts.traffic.reconciliation() <= MAX_OVERHEAD,
-        "{} bytes",
-        hosts.traffic.reconciliation()
-    );
+    let [sketches, exact] = [Digests::Smallest, Digests::Plain]
+        .map(|digests| load(&mut Hosts::in_sync(300, digests), 1, 10, (20, 30)));
+    assert_near("age of 300 copies", sketches.stale, exact.stale, 2.0);
+    let bytes = sketches.traffic.reconciliation();
+    assert!(bytes <= MAX_OVERHEAD, "{bytes} bytes");
 }
 
 #[test]
 fn a_round_costs_the_same_in_a_larger_fleet() {
-    assert_costs(2_000, (20, 30));
-    if std::env::var_os("DEEP").is_some() {
-        assert_costs(10_000, (10, 3));
-    }
+    let count = if std::env::var_os("DEEP").is_some() { 2_000 } else { 600 };
+    let load = load(&mut Hosts::in_sync(count, Digests::Smallest), 1, 10, (20, 10));
+    let bytes = load.traffic.reconciliation();
+    assert!(bytes <= MAX_OVERHEAD, "{count} hosts: {bytes} bytes");
 }

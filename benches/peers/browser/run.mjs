@@ -1,5 +1,5 @@
-// Measures the browser module: its size, its start, its calls beside the native addon, and a cold
-// sync beside yjs. `make bench-wasm` runs this. Arguments select parts: size, calls or sync.
+// Measures the browser module: its size, its start, and its calls beside the native addon.
+// `make bench ONLY=wasm` runs this.
 
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -41,12 +41,9 @@ function printHead(...names) {
   printRow(...names.map(() => '---'))
 }
 
-/**
- * Open an empty page that can import the module, the workloads and `files`.
- * @param {Record<string, unknown>} [files]
- */
-async function openPage(files) {
-  const { url } = await serve(scope, HERE, { '/index.html': '', '/plasmid.js': MODULE, ...files })
+/** Open an empty page that can import the module and the workloads. */
+async function openPage() {
+  const { url } = await serve(scope, HERE, { '/index.html': '', '/plasmid.js': MODULE })
   const page = await browser.newPage()
   await page.goto(url)
   return page
@@ -116,40 +113,9 @@ async function calls() {
   await page.close()
 }
 
-async function sync() {
-  const { outputFiles } = require('esbuild').buildSync({
-    stdin: { contents: "export * from 'yjs'", resolveDir: join(ROOT, 'target/bench/browser') },
-    bundle: true,
-    format: 'esm',
-    write: false,
-  })
-  printHead('Cold sync, ms', 'plasmid', 'yjs', 'Speed-up', 'With a read of each key')
-  for (const keys of [10_000, 100_000, 1_000_000]) {
-    // Each library has its own page, so that it collects only its own garbage.
-    const pages = []
-    for (const name of ['plasmid', 'yjs']) {
-      const page = await openPage({ '/yjs.js': outputFiles[0].text })
-      const prepare = async (/** @type {[string, number]} */ [name, keys]) => {
-        const { prepareSync } = await import('/sync.mjs')
-        globalThis.round = prepareSync(name, await import(`/${name}.js`), keys)
-      }
-      await page.evaluate(prepare, [name, keys])
-      pages.push(page)
-    }
-    const results = await takeTurns(keys > 100_000 ? 1 : 5, pages.map(roundIn))
-    const [ours, theirs] = results.map((result) => best(result, 'sync'))
-    const withReads = results.map((result) => best(result, 'sync') + best(result, 'read'))
-    const [times, totals] = [[ours, theirs], withReads].map((all) => all.map((ms) => ms.toFixed(1)))
-    printRow(`${keys} keys`, ...times, `${(theirs / ours).toFixed(1)} ×`, totals.join(' against '))
-    for (const page of pages) await page.close()
-  }
-}
-
 try {
-  const wanted = process.argv.slice(2)
-  for (const part of [size, calls, sync]) {
-    if (wanted.length === 0 || wanted.includes(part.name)) await part()
-  }
+  await size()
+  await calls()
 } finally {
   for (const cleanup of cleanups) await cleanup()
 }

@@ -1,6 +1,6 @@
 /*
- * plasmid through its C interface: W1, W2 and W9. The process reads one request per line, such as
- * "w1 on", and answers each with a line of JSON.
+ * plasmid through its C interface. The process reads one request per line, such as "set on",
+ * and answers each with a line of JSON.
  */
 
 #define _POSIX_C_SOURCE 199309L
@@ -175,11 +175,11 @@ static void datagrams(void) {
 int main(void) {
   char line[80];
   while (fgets(line, sizeof line, stdin)) {
-    if (!strncmp(line, "w1", 2)) {
-      sets(!strncmp(line, "w1 on", 5));
-    } else if (!strncmp(line, "w2", 2)) {
-      cold_sync(!strncmp(line, "w2 stream", 9));
-    } else if (!strncmp(line, "w9", 2)) {
+    if (!strncmp(line, "set", 3)) {
+      sets(!strncmp(line, "set on", 6));
+    } else if (!strncmp(line, "sync", 4)) {
+      cold_sync(!strncmp(line, "sync stream", 11));
+    } else if (!strncmp(line, "datagrams", 9)) {
       datagrams();
     } else {
       return 1;

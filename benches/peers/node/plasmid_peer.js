@@ -1,5 +1,5 @@
 // Benchmarks the original npm package, plasmid 0.0.0, which is loaded from NODE_PATH. Reads one
-// request per line, such as `w1 on`, and answers each with a line of JSON.
+// request per line, such as `set on`, and answers each with a line of JSON.
 'use strict'
 
 const crypto = require('crypto')
@@ -90,8 +90,8 @@ async function coldSync() {
 }
 
 async function measure([name, how]) {
-  if (name === 'w1') return sets(how === 'on')
-  if (name === 'w2') return coldSync()
+  if (name === 'set') return sets(how === 'on')
+  if (name === 'sync') return coldSync()
   throw new Error(`unknown request: ${name}`)
 }
 

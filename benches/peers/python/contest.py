@@ -3,7 +3,6 @@
 import base64
 import json
 import random
-import statistics
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -30,7 +29,7 @@ def values(participant: int) -> Iterator[str]:
 
 
 def sets() -> list[tuple[str, str]]:
-    """Return the writes of W1, which set each key ten times."""
+    """Return writes that set each key ten times."""
     keys, random_values = [key(number) for number in range(OVERWRITTEN_KEYS)], values(0)
     return [(keys[at % OVERWRITTEN_KEYS], next(random_values)) for at in range(SETS)]
 
@@ -42,12 +41,8 @@ def clocked(work: Callable[[], object]) -> float:
     return time.perf_counter_ns() - start
 
 
-def median(figures: list[float]) -> float:
-    return statistics.median(figures)
-
-
 def serve(measures: dict[str, Callable[..., Figures]]) -> None:
-    """Answer each request, such as `w1 on`, with a line of JSON, until the input ends."""
+    """Answer each request, such as `set on`, with a line of JSON, until the input ends."""
     for line in sys.stdin:
         name, *words = line.split()
         print(json.dumps(measures[name](*words)), flush=True)

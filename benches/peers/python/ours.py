@@ -1,8 +1,4 @@
-"""plasmid through its Python package: W1, W2, W9 and W10."""
-
-import contextlib
-import threading
-import time
+"""plasmid through its Python package."""
 
 import contest
 
@@ -50,7 +46,7 @@ def run_stream(a: plasmid.Host, b: plasmid.Host) -> int:
     return size
 
 
-def w1(history: str) -> contest.Figures:
+def write(history: str) -> contest.Figures:
     one, sets = host(0, history == "on"), contest.sets()
 
     def run() -> None:
@@ -75,7 +71,7 @@ def host_with_copies(participants: int, keys: int) -> plasmid.Host:
     return source
 
 
-def w2(transport: str) -> contest.Figures:
+def cold_sync(transport: str) -> contest.Figures:
     participants, keys = 1_000, 100
     # The baseline in Rust does not compress either.
     source, reader = host_with_copies(participants, keys), host(participants + 1, compression=False)
@@ -93,7 +89,7 @@ def w2(transport: str) -> contest.Figures:
     return {"ns": ns / (participants * keys), "bytes": size / (participants * keys)}
 
 
-def w9() -> contest.Figures:
+def datagrams() -> contest.Figures:
     rounds, sets_per_round = 10_000, 5
     a, b = host(0), host(1)
     keys = [contest.key(number) for number in range(100)]
@@ -112,72 +108,4 @@ def w9() -> contest.Figures:
     return {"ns": ns / rounds}
 
 
-def w10(operation: str, threads: str, scenario: str) -> contest.Figures:
-    """Measure the latency of `get` or `set` in `threads` threads, during cold syncs.
-
-    With `scenario="elsewhere"`, unrelated hosts sync instead, and with `"alone"` none does. With
-    `"locked"`, one `threading.Lock` is held for each message and each call.
-    """
-    syncs, own, alone = 12, 1_000, 0.4
-    source = host_with_copies(1_000, 100)
-    keys = [contest.key(number) for number in range(own)]
-
-    def new_hosts() -> list[plasmid.Host]:
-        hosts = [host(1_001 + number) for number in range(syncs)]
-        for one in hosts:
-            for key, value in zip(keys, contest.values(0), strict=False):
-                one.set(key, value)
-        return hosts
-
-    called = new_hosts()
-    synced = new_hosts() if scenario == "elsewhere" else called
-    current, is_over = called[0], False
-    lock = threading.Lock() if scenario == "locked" else contextlib.nullcontext()
-    all_latencies: list[list[int]] = []
-
-    def call() -> None:
-        latencies: list[int] = []
-        all_latencies.append(latencies)
-        clock, at = time.perf_counter_ns, 0
-        while not is_over:
-            key, at = keys[at % own], at + 1
-            start = clock()
-            with lock:
-                if operation == "set":
-                    current.set(key, "x" * 64)
-                else:
-                    current.get(key)
-            latencies.append(clock() - start)
-            if operation != "flood":
-                time.sleep(0.00005)
-
-    callers = [threading.Thread(target=call) for _ in range(int(threads))]
-    for caller in callers:
-        caller.start()
-    start = time.perf_counter_ns()
-    if scenario == "alone":
-        time.sleep(alone)
-    else:
-        for one, reader in zip(called, synced, strict=True):
-            current = one
-            stream = reader.create_stream(mode="push-pull")
-            exchange = source.exchange()
-            while not stream.finished:
-                exchange.receive(stream.transmit())
-                with lock:
-                    stream.receive(exchange.transmit())
-    elapsed = time.perf_counter_ns() - start
-    is_over = True
-    for caller in callers:
-        caller.join()
-    latencies = sorted(latency for one in all_latencies for latency in one)
-    return {
-        "p50": latencies[len(latencies) // 2],
-        "p99": latencies[len(latencies) * 99 // 100],
-        "max": latencies[-1],
-        "each": elapsed / len(latencies),
-        "sync": elapsed / syncs,
-    }
-
-
-contest.serve({"w1": w1, "w2": w2, "w9": w9, "w10": w10})
+contest.serve({"set": write, "sync": cold_sync, "datagrams": datagrams})

@@ -21,8 +21,6 @@ pub(crate) struct Report {
     pub(crate) member: usize,
     /// The time at which the benchmark read the report from the member's stdout.
     pub(crate) at: Instant,
-    /// For a write, its latency in nanoseconds as measured by the reporting member.
-    pub(crate) age: Option<f64>,
 }
 
 /// A parsed output line: the event, such as `Join: m007`, and its report.
@@ -62,9 +60,9 @@ impl Members {
         thread::spawn(move || {
             for line in BufReader::new(output).lines().map_while(Result::ok) {
                 let at = Instant::now();
-                if let Some((event, age)) = parse_line(&line) {
+                if let Some(event) = parse_line(&line) {
                     // The receiver is dropped after the last measurement.
-                    let _ = sender.send((event, Report { member: number, at, age }));
+                    let _ = sender.send((event, Report { member: number, at }));
                 }
             }
         });
@@ -118,10 +116,9 @@ impl Members {
     }
 }
 
-/// Parses a line such as `EventMemberUpdate: m007 1234` into the event and its optional latency.
-fn parse_line(line: &str) -> Option<(String, Option<f64>)> {
+/// Returns the event in a line such as `EventMemberUpdate: m007`.
+fn parse_line(line: &str) -> Option<String> {
     let (_, event) = line.split_once("EventMember")?;
     let mut words = event.split(' ');
-    let event = format!("{} {}", words.next()?, words.next()?);
-    Some((event, words.next().and_then(|age| age.parse().ok())))
+    Some(format!("{} {}", words.next()?, words.next()?))
 }

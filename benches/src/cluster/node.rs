@@ -7,10 +7,10 @@ use std::{process, thread};
 
 use plasmid::{Change, Filter, MemberState, Node};
 
-use super::clock;
+use super::system::new_value;
 
 /// Runs a node that prints a line whenever a member joins, writes or fails. Each line on stdin
-/// makes the node set a key to the current time.
+/// makes the node set a key to a new value.
 pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     let node = Node::builder("bench").id(id).env().start()?;
     let host = node.host().clone();
@@ -18,7 +18,7 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
     let writer = host.clone();
     thread::spawn(move || {
         for _ in stdin().lines() {
-            if writer.set("now", clock::now().to_string()).is_err() {
+            if writer.set("now", new_value()).is_err() {
                 break;
             }
         }
@@ -31,9 +31,9 @@ pub(crate) fn run(id: &str) -> Result<(), Box<dyn Error>> {
         loop {
             let changes = host.changes(cursor.as_deref(), 1_000, Filter::default())?;
             for change in &changes {
-                if let Change::Set { origin, value, .. } = change {
+                if let Change::Set { origin, .. } = change {
                     let writer = String::from_utf8_lossy(origin.participant);
-                    println!("EventMemberUpdate: {writer} {}", clock::age(value));
+                    println!("EventMemberUpdate: {writer}");
                 } else {
                     members_changed = true;
                 }

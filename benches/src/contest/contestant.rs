@@ -1,4 +1,4 @@
-//! The child processes under test. Each answers a request, such as `w1 on`, with a line of JSON.
+//! The child processes under test. Each answers a request, such as `set on`, with a line of JSON.
 
 use std::collections::BTreeMap;
 use std::env;
@@ -20,14 +20,8 @@ pub(crate) enum Program {
     OursInJavaScript,
     Addon,
     Chitchat,
-    Automerge,
-    Pycrdt,
     Npm,
-    BareFile,
-    Redb,
-    Sqlite,
     Nodes,
-    Redis,
     Serf,
 }
 
@@ -40,13 +34,7 @@ impl Program {
             Program::OursInJavaScript => "plasmid in JavaScript",
             Program::Addon => "an addon in C",
             Program::Chitchat => "chitchat",
-            Program::Automerge => "automerge",
-            Program::Pycrdt => "pycrdt",
             Program::Npm => "npm plasmid",
-            Program::BareFile => "bare file",
-            Program::Redb => "redb",
-            Program::Sqlite => "SQLite",
-            Program::Redis => "Redis",
             Program::Serf => "Serf",
         }
     }
@@ -63,7 +51,7 @@ impl Program {
         };
         let python = || Path::new(env!("CARGO_MANIFEST_DIR")).join("../.venv/bin/python");
         match self {
-            Program::Ours | Program::BareFile => with(here, &"ours"),
+            Program::Ours => with(here, &"ours"),
             Program::OursInC => Command::new(target.join("bench/ours_c")),
             Program::OursInPython => with(python(), &scripts.join("python/ours.py")),
             Program::OursInJavaScript => with("node".into(), &scripts.join("node/calls.js")),
@@ -72,18 +60,13 @@ impl Program {
                 node.arg(target.join("bench/addon.node"));
                 node
             }
-            Program::Chitchat => with(here.with_file_name("plasmid-peers"), &"chitchat"),
-            Program::Automerge => with(here.with_file_name("plasmid-peers"), &"automerge"),
-            Program::Redb | Program::Sqlite => {
-                with(here.with_file_name("plasmid-peers"), &"stores")
-            }
-            Program::Pycrdt => with(python(), &scripts.join("python/pycrdt_peer.py")),
+            Program::Chitchat => Command::new(here.with_file_name("plasmid-peers")),
             Program::Npm => {
                 let mut node = with("node".into(), &scripts.join("node/plasmid_peer.js"));
                 node.env("NODE_PATH", target.join("bench/node/node_modules"));
                 node
             }
-            Program::Nodes | Program::Redis | Program::Serf => isolated(&here, self.name()),
+            Program::Nodes | Program::Serf => isolated(&here, self.name()),
         }
     }
 }

@@ -25,7 +25,7 @@ pub(super) fn false_failures(rows: &mut Rows) {
             }
             count
         });
-        let name = format!("node: false failures when {text}");
+        let name = format!("false failures when {text}");
         rows.add_compared(name, Unit::Count, ours, ("Serf", serf), Target::AtMost(0.0));
     }
 }

@@ -1,10 +1,7 @@
-//! Clusters of real processes: plasmid nodes compared with Redis and Serf.
-
-use std::error::Error;
+//! Clusters of real processes: plasmid nodes compared with Serf.
 
 use super::contestant::{Contestant, Program, measure, start};
 use super::faults::false_failures;
-use super::plots::Plots;
 use super::table::{Rows, Target, Unit};
 
 const CHANGES: [(&str, &str, Target); 6] = [
@@ -16,40 +13,34 @@ const CHANGES: [(&str, &str, Target); 6] = [
     ("kill, last", "a killed process is known by all", Target::Times(50.0)),
 ];
 
-pub(crate) fn clusters(rows: &mut Rows, _: &mut Plots) -> Result<(), Box<dyn Error>> {
-    let runs = measure(&mut clusters_of(10, &[Program::Nodes, Program::Redis]), "turns");
-    let name = "node: 10 processes, a write reaches another one";
-    rows.add_paired(name, (Unit::Time, "ns"), (&runs[0], &runs[1]), Target::Times(0.5));
-
+pub(crate) fn clusters() -> Rows {
+    let mut rows = Rows::default();
     let mut all = clusters_of(50, &[Program::Nodes, Program::Serf]);
     let runs = measure(&mut all, "idle");
-    let name = "node: 50 idle processes, processors";
+    let name = "50 idle processes, processors";
     rows.add_paired(name, (Unit::Share, "processors"), (&runs[0], &runs[1]), Target::Times(1.0));
-    let name = "node: 50 idle processes, bytes a second of each";
+    let name = "50 idle processes, bytes a second of each";
     rows.add_paired(name, (Unit::Bytes, "bytes"), (&runs[0], &runs[1]), Target::Times(0.5));
-    let runs = measure(&mut all[..1], "busy");
-    let name = "node: 50 processes, each writes once a second, a write reaches another one";
-    rows.add(name, Unit::Time, runs[0].median("ns"), Target::AtMost(5e7));
     let runs = measure(&mut all, "changes");
     for (figure, name, target) in CHANGES {
-        let name = format!("node: 50 processes, {name}");
+        let name = format!("50 processes, {name}");
         rows.add_paired(name, (Unit::Time, figure), (&runs[0], &runs[1]), target);
     }
     drop(all);
 
     let mut ours = clusters_of(200, &[Program::Nodes]);
     let runs = measure(&mut ours, "idle");
-    let name = "node: 200 idle processes, processors";
+    let name = "200 idle processes, processors";
     rows.add(name, Unit::Share, runs[0].median("processors"), Target::AtMost(0.5));
     let runs = measure(&mut ours, "changes");
     for (figure, name, _) in CHANGES {
         let target = if figure == "write, last" { Target::AtMost(2e9) } else { Target::Nothing };
-        let name = format!("node: 200 processes, {name}");
+        let name = format!("200 processes, {name}");
         rows.add(name, Unit::Time, runs[0].median(figure), target);
     }
     drop(ours);
-    false_failures(rows);
-    Ok(())
+    false_failures(&mut rows);
+    rows
 }
 
 /// Starts a cluster of `count` processes for each system.

@@ -6,13 +6,16 @@ use comfy_table::{CellAlignment, Table, presets};
 
 use super::contestant::Runs;
 
+/// The figures that most programs answer with, and their units.
+pub(crate) const NS: (Unit, &str) = (Unit::Time, "ns");
+pub(crate) const BYTES: (Unit, &str) = (Unit::Bytes, "bytes");
+
 /// A performance target for plasmid's result.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Target {
     /// The baseline must be at least this multiple of plasmid's result.
     Times(f64),
     AtMost(f64),
-    AtLeast(f64),
     /// The result must be less than the baseline.
     Less,
     /// There is no target.
@@ -24,7 +27,6 @@ impl Target {
         match self {
             Target::Times(times) => ratio.map(|ratio| ratio >= times),
             Target::AtMost(max) => Some(ours <= max),
-            Target::AtLeast(min) => Some(ours >= min),
             Target::Less => ratio.map(|ratio| ratio > 1.0),
             Target::Nothing => None,
         }
@@ -38,11 +40,6 @@ pub(crate) enum Unit {
     Bytes,
     Share,
     Rounds,
-    /// A plain number, shown with five decimals.
-    Small,
-    Instructions,
-    /// A ratio, shown as in `1.50x`.
-    Times,
     Count,
 }
 
@@ -56,9 +53,6 @@ impl Unit {
             Unit::Bytes => format!("{value:.0} B"),
             Unit::Share => format!("{:.0} %", value * 100.0),
             Unit::Rounds => format!("{value:.2}"),
-            Unit::Small => format!("{value:.5}"),
-            Unit::Instructions => format!("{value:.1}"),
-            Unit::Times => format!("{value:.2}x"),
             Unit::Count => format!("{value:.0}"),
         }
     }
@@ -171,7 +165,6 @@ impl Row {
         let target = match self.target {
             Target::Times(times) => format!(">= {times}x"),
             Target::AtMost(max) => format!("<= {}", self.unit.show(max)),
-            Target::AtLeast(min) => format!(">= {}", self.unit.show(min)),
             Target::Less => "less".to_owned(),
             Target::Nothing => String::new(),
         };

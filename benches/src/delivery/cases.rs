@@ -25,7 +25,7 @@ pub(crate) fn all_cases(directory: &Path) -> Result<String> {
     let mut tables = Tables::default();
     for (processes, writers) in FLEETS {
         let plain = Setup { processes, writers, ..Setup::DEFAULT };
-        let systems = &all_systems(plain)[..if processes == 10 { 5 } else { 3 }];
+        let systems = &all_systems(plain)[..];
         let mut contest =
             Contest::start(&[systems, &both_maps(Setup { has_secret: true, ..plain })].concat())?;
         let mut sweep = Vec::new();
@@ -46,8 +46,8 @@ pub(crate) fn all_cases(directory: &Path) -> Result<String> {
         fs::write(file, plot::svg(systems, &sweep))?;
     }
     for language in [Language::Python, Language::JavaScript] {
-        let [own, shared, redis, ..] = all_systems(Setup { language, ..Setup::DEFAULT });
-        tables.add_delivery(200.0, &run(&[own, shared, redis], 200.0, 1.5)?);
+        let setups = all_systems(Setup { language, ..Setup::DEFAULT });
+        tables.add_delivery(200.0, &run(&setups, 200.0, 1.5)?);
     }
 
     let filled = |size| both_maps(Setup { processes: 2, size, is_filled: true, ..Setup::DEFAULT });
@@ -83,14 +83,9 @@ fn both_maps(setup: Setup) -> [Setup; 2] {
     [false, true].map(|is_shared| Setup { is_shared, ..setup })
 }
 
-fn all_systems(setup: Setup) -> [Setup; 5] {
-    let ([own, shared], with) = (both_maps(setup), |system| Setup { system, ..setup });
-    [own, shared, with(System::Redis), with(System::Nats), with(System::Tcp)]
-}
-
-/// Whether `word` is a list of systems, such as `plasmid,redis`, and not the name of a workload.
-pub(crate) fn names_systems(word: &str) -> bool {
-    word.contains(',') || System::named(word).is_ok()
+fn all_systems(setup: Setup) -> [Setup; 3] {
+    let [own, shared] = both_maps(setup);
+    [own, shared, Setup { system: System::Redis, ..setup }]
 }
 
 /// Runs one case for each of `systems`, and prints the tables.

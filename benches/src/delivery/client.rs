@@ -102,11 +102,7 @@ pub(super) fn retry<T>(mut attempt: impl FnMut() -> Result<T>) -> Result<T> {
     }
 }
 
-/// Connects to a port on loopback, as soon as something listens there.
-pub(super) fn connect(port: u16) -> Result<TcpStream> {
-    connect_to(Ipv4Addr::LOCALHOST, port)
-}
-
+/// Connects to a port, as soon as something listens there.
 pub(super) fn connect_to(ip: Ipv4Addr, port: u16) -> Result<TcpStream> {
     let stream = retry(|| Ok(TcpStream::connect((ip, port))?))?;
     stream.set_nodelay(true)?;

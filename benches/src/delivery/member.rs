@@ -18,10 +18,9 @@ use serde_json::{json, to_string};
 
 use super::client::{Client, Inbox, stamp};
 use super::clock::{MILLISECOND, now, sleep_until, thread_time};
-use super::mesh::Mesh;
 use super::node::NodeClient;
 use super::setup::{Setup, System};
-use super::{Result, brokers};
+use super::{Result, redis};
 
 /// The time between two samples of `watch`.
 const WATCH_PERIOD: u64 = 10 * MILLISECOND;
@@ -36,9 +35,7 @@ pub(crate) fn serve(number: &str, setup: &[&str]) -> Result<()> {
     let subscriber = setup.reads(number).then(|| inbox.clone());
     let client: Box<dyn Client> = match setup.system {
         System::Plasmid => Box::new(NodeClient::start(&setup, number, inbox.clone())?),
-        System::Redis => Box::new(brokers::redis(&setup, subscriber)?),
-        System::Nats => Box::new(brokers::nats(subscriber)?),
-        System::Tcp => Box::new(Mesh::start(&setup, number, inbox.clone())?),
+        System::Redis => Box::new(redis::start(&setup, subscriber)?),
     };
     let value = vec![b'.'; setup.value_bytes];
     let mut writer = Writer {

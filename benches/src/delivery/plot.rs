@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn both_axes_are_logarithmic_and_a_skipped_system_has_no_points() {
-        let setups = [Setup::DEFAULT, Setup { system: System::Nats, ..Setup::DEFAULT }];
+        let setups = [Setup::DEFAULT, Setup { system: System::Redis, ..Setup::DEFAULT }];
         let at = |rate, time: f64| {
             let runs = vec![[("median".into(), time), ("p99".into(), 1e7)].into()];
             let ours = Outcome { setup: setups[0], is_skipped: false, runs };

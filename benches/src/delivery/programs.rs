@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 use super::Result;
-use super::brokers::{NATS_PORT, REDIS_PORT};
+use super::redis::REDIS_PORT;
 use super::setup::{Language, Setup, System};
 
 const BENCHES: &str = env!("CARGO_MANIFEST_DIR");
@@ -26,13 +26,11 @@ pub(crate) fn isolated() -> Command {
 }
 
 pub(super) fn server(system: System) -> Option<Command> {
-    let (program, port, options) = match system {
-        System::Redis => ("redis-server", REDIS_PORT, &["--bind", "127.0.0.1", "--save", ""][..]),
-        System::Nats => ("nats-server", NATS_PORT, &["--addr", "127.0.0.1"][..]),
-        System::Plasmid | System::Tcp => return None,
-    };
-    let mut command = Command::new(program);
-    command.args(["--port", &port.to_string()]).args(options);
+    if system != System::Redis {
+        return None;
+    }
+    let mut command = Command::new("redis-server");
+    command.args(["--port", &REDIS_PORT.to_string(), "--bind", "127.0.0.1", "--save", ""]);
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
     Some(command)
 }

@@ -10,25 +10,21 @@ use super::client::VALUE_BYTES;
 pub(super) enum System {
     Plasmid,
     Redis,
-    Nats,
-    Tcp,
 }
 
 impl System {
-    pub(super) const ALL: [System; 4] = [System::Plasmid, System::Redis, System::Nats, System::Tcp];
+    pub(super) const ALL: [System; 2] = [System::Plasmid, System::Redis];
 
     pub(super) const fn name(self) -> &'static str {
         match self {
             System::Plasmid => "plasmid",
             System::Redis => "Redis",
-            System::Nats => "NATS",
-            System::Tcp => "TCP",
         }
     }
 
     pub(super) fn named(name: &str) -> Result<System> {
         let found = System::ALL.into_iter().find(|one| one.name().eq_ignore_ascii_case(name));
-        Ok(found.ok_or(format!("unknown system {name:?}: use plasmid, redis, nats or tcp"))?)
+        Ok(found.ok_or(format!("unknown system {name:?}: use plasmid or redis"))?)
     }
 }
 
@@ -125,12 +121,9 @@ impl Setup {
         if self.writers > self.processes || self.keys_per_writer() == 0 {
             return Err("there cannot be more writers than processes or keys".into());
         }
-        let needs_rust = matches!(self.system, System::Nats | System::Tcp)
-            || self.has_secret
-            || self.listeners.is_some()
-            || self.size > SIZE;
+        let needs_rust = self.has_secret || self.listeners.is_some() || self.size > SIZE;
         if needs_rust && self.language != Language::Rust {
-            let what = format!("nats, tcp, secret, listeners and a size above {SIZE}");
+            let what = format!("secret, listeners and a size above {SIZE}");
             return Err(format!("{what} need language=rust").into());
         }
         Ok(())

@@ -1,4 +1,4 @@
-//! W7: encoding, decoding and applying a delta of 10,000 entries.
+//! Encoding, decoding and applying a delta of 10,000 entries.
 
 use std::hint::black_box;
 
@@ -19,11 +19,10 @@ pub(crate) fn delta(operation: &str) -> Result<Value, Error> {
     let message = source.receive(&syn, BUDGET)?.message.expect("every Syn is answered");
     let ns = median((0..REPETITIONS).map(|_| match operation {
         "encode" => encode(&mut source, &syn),
-        "copy" => copy(&message),
         "decode" => decode(&message),
         _ => apply(&message),
     }));
-    Ok(json!({ "ns": ns, "bytes": message.len(), "entries": ENTRIES, "times": REPETITIONS }))
+    Ok(json!({ "ns": ns }))
 }
 
 fn encode(source: &mut Host, syn: &[u8]) -> f64 {
@@ -31,14 +30,6 @@ fn encode(source: &mut Host, syn: &[u8]) -> f64 {
     let message = answer.ok().and_then(|answer| answer.message);
     assert!(message.is_some_and(|message| message.len() > ENTRIES));
     ns
-}
-
-/// Times a `memcpy` of the message as the baseline, after one pass to warm the CPU caches.
-fn copy(message: &[u8]) -> f64 {
-    let mut target = vec![0; message.len()];
-    let mut copy = || clocked(|| black_box(&mut *target).copy_from_slice(black_box(message))).1;
-    copy();
-    copy()
 }
 
 fn decode(message: &[u8]) -> f64 {

@@ -1,4 +1,4 @@
-//! W9: two hosts write and exchange 1,200-byte datagrams. This is the baseline for C and Python.
+//! Two hosts write and exchange 1,200-byte datagrams. This is the baseline for C and Python.
 
 use plasmid_core::Error;
 use serde_json::{Value, json};

@@ -1,51 +1,19 @@
-//! W5: whole fleets in a simulation, of real hosts or of an estimate. The tests check that the
-//! estimate behaves like real hosts.
+//! A cold start of a simulated fleet: every host writes one key, and knows no other host yet.
 
-use plasmid_core::{Config, Digests, Error, Host, Mode, Process};
-use plasmid_tests::fleet::estimate::Estimate;
-use plasmid_tests::fleet::hosts::{self, Hosts};
-use plasmid_tests::fleet::{Delivery, Fleet, Traffic, load, spread};
+use plasmid_core::{Config, Error, Host, Mode, Process};
+use plasmid_tests::fleet::{Delivery, Fleet, Traffic, hosts, spread};
 use serde_json::{Value, json};
 
 use super::hosts::config;
 use crate::input::{Values, id, key};
 use crate::rounds::{stream_round, version};
 
-/// The number of updates that the whole fleet writes in each period.
-const UPDATES: usize = 10;
-/// The number of warm-up periods, and of measured periods.
-const PERIODS: (usize, usize) = (20, 40);
 const SEED: u64 = 1;
 
-/// Measures a cold start: every host writes one key, and knows no other host yet.
-pub(crate) fn spreading(kind: &str, count: usize) -> Result<Value, Error> {
-    Ok(match kind {
-        "estimate" => spreading_in(Estimate::new(count, Digests::Smallest)),
-        "compressed" => spreading_in(Compressed::new(count)?),
-        _ => spreading_in(Hosts::new(count, Digests::Smallest)),
-    })
-}
-
-fn spreading_in(mut fleet: impl Fleet) -> Value {
-    let spread = spread(&mut fleet, SEED);
-    let bytes = spread.traffic.bytes as f64 / fleet.count() as f64;
-    json!({ "last": spread.last, "mean": spread.mean, "all": spread.all, "bytes": bytes })
-}
-
-/// Measures the steady state: all hosts know each other, and some of them write.
-pub(crate) fn loaded(kind: &str, count: usize) -> Value {
-    match kind {
-        "estimate" => loaded_in(Estimate::in_sync(count, Digests::Smallest)),
-        "exact" => loaded_in(Estimate::in_sync(count, Digests::Plain)),
-        _ => loaded_in(Hosts::in_sync(count, Digests::Smallest)),
-    }
-}
-
-fn loaded_in(mut fleet: impl Fleet) -> Value {
-    let load = load(&mut fleet, SEED, UPDATES, PERIODS);
-    let again = load.traffic.retries as f64 / load.traffic.rounds as f64;
-    let bytes = load.traffic.reconciliation();
-    json!({ "stale": load.stale, "reconciliation": bytes, "again": again })
+/// Returns the number of periods until all hosts are in sync, and the bytes sent per host.
+pub(crate) fn spreading(count: usize) -> Result<Value, Error> {
+    let spread = spread(&mut Compressed::new(count)?, SEED);
+    Ok(json!({ "all": spread.all, "bytes": spread.traffic.bytes as f64 / count as f64 }))
 }
 
 /// Hosts that compress their messages. Their ids, keys and values are like those of chitchat's

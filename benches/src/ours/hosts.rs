@@ -1,9 +1,8 @@
 //! Helpers that create hosts and preload them with state.
 
-use plasmid_core::wire::Message;
 use plasmid_core::{Config, Error, Host, LocalState, Process};
 
-use crate::input::{VALUE, Values, id, key};
+use crate::input::{Values, id, key};
 
 /// A budget that no benchmark message reaches.
 pub(crate) const BUDGET: usize = 64 << 20;
@@ -44,8 +43,7 @@ pub(crate) fn compressing_host(number: usize) -> Result<Host, Error> {
     host_with(number, Config { compression: Some(plasmid::ZSTD), ..config(true) })
 }
 
-/// Creates a host with `keys` values of `value` bytes each. Keys are unique across participants,
-/// because some of the other libraries keep all keys in one map.
+/// Creates a host with `keys` values of `value` bytes each. Keys are unique across participants.
 pub(crate) fn participant(number: usize, keys: usize, value: usize) -> Result<Host, Error> {
     let (mut host, mut values) = (host(number)?, Values::of(number));
     for at in 0..keys {
@@ -70,27 +68,4 @@ pub(crate) fn preload(
         }
     }
     Ok(())
-}
-
-/// Gives each host the same `keys` shared keys.
-pub(crate) fn preload_shared(hosts: &mut [Host], keys: usize) -> Result<(), Error> {
-    let mut writer = host(999_999_997)?;
-    set_shared(&mut writer, keys)?;
-    let syn = host(999_999_998)?.initiate(BUDGET)?;
-    let everything = writer.receive(&syn, BUDGET)?.message;
-    for host in hosts {
-        host.receive(everything.as_deref().expect("every Syn is answered"), 0)?;
-        assert_eq!(host.view().shared_len(), keys);
-    }
-    Ok(())
-}
-
-pub(crate) fn set_shared(host: &mut Host, keys: usize) -> Result<(), Error> {
-    let mut values = Values::of(0);
-    (0..keys).try_for_each(|at| host.set_shared(&key(at), &values.next(VALUE), None).map(drop))
-}
-
-/// Returns the size of a message without its delta.
-pub(crate) fn len_without_delta(message: &[u8]) -> Result<usize, Error> {
-    Ok(Message { delta: None, ..Message::decode(message)? }.encode().len())
 }

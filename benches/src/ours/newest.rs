@@ -1,4 +1,4 @@
-//! W8: a participant has 100,000 keys, and another host lacks the ten that were set last.
+//! A participant has 100,000 keys, and another host lacks the ten that were set last.
 
 use plasmid_core::Error;
 use serde_json::{Value, json};
@@ -17,19 +17,15 @@ pub(crate) fn ten() -> Result<Value, Error> {
     let mut values = Values::of(1);
     let mut reader = host(1)?;
     round(&mut reader, &mut source, BUDGET)?;
-    let (mut rounds, mut answers) = (Vec::new(), Vec::new());
+    let mut rounds = Vec::new();
     for time in 0..TIMES {
         for number in 0..NEWEST {
             source.set(&key((time * NEWEST + number) * 89 % KEYS), &values.next(VALUE))?;
         }
-        let syn = reader.initiate(BUDGET)?;
-        let (answer, ns) = clocked(|| source.receive(&syn, BUDGET));
-        answer?;
-        answers.push(ns);
         let (messages, ns) = clocked(|| round(&mut reader, &mut source, BUDGET));
         messages?;
         assert_eq!(version(&reader, source.id()), version(&source, source.id()));
         rounds.push(ns);
     }
-    Ok(json!({ "ns": median(rounds), "delta": median(answers) }))
+    Ok(json!({ "ns": median(rounds) }))
 }

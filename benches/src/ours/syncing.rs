@@ -1,4 +1,4 @@
-//! W2: a cold sync, in which an empty host receives the full state.
+//! A cold sync, in which an empty host receives the full state.
 
 use plasmid_core::{Error, Host, Mode};
 use serde_json::{Value, json};

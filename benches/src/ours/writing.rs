@@ -1,4 +1,4 @@
-//! W1 and W11: the time per write to the host's own map and to the shared map.
+//! The time per write to the host's own map and to the shared map.
 
 use plasmid_core::Error;
 use serde_json::{Value, json};
@@ -17,6 +17,12 @@ pub(crate) fn sets(history: bool) -> Result<Value, Error> {
     Ok(json!({ "ns": ns }))
 }
 
+/// Like [`sets`] with history, on the thread-safe host that the bindings use.
+pub(crate) fn locked_sets() -> Result<Value, plasmid::Error> {
+    let host = plasmid::Host::from(host_with(0, config(true))?);
+    Ok(json!({ "ns": time_per_set(|key, value| host.set(key, value))? }))
+}
+
 pub(crate) fn shared_sets() -> Result<Value, Error> {
     let mut host = host_with(0, config(false))?;
     let ns = time_per_set(|key, value| host.set_shared(key, value, None))?;
@@ -25,9 +31,7 @@ pub(crate) fn shared_sets() -> Result<Value, Error> {
 }
 
 /// Calls `set` `SETS` times over `KEYS` keys, and returns the mean nanoseconds per call.
-pub(super) fn time_per_set<E>(
-    mut set: impl FnMut(&[u8], &[u8]) -> Result<u64, E>,
-) -> Result<f64, E> {
+fn time_per_set<E>(mut set: impl FnMut(&[u8], &[u8]) -> Result<u64, E>) -> Result<f64, E> {
     let (keys, mut values) = ((0..KEYS).map(key).collect::<Vec<_>>(), Values::of(0));
     let values: Vec<_> = (0..SETS).map(|_| values.next(VALUE)).collect();
     let mut sets = keys.iter().cycle().zip(&values);

@@ -10,8 +10,8 @@ use crate::world::{Spec, World};
 
 /// A budget that is large enough for every message.
 const BUDGET: usize = 64 << 20;
-/// The key of every host: 16 bytes, as in the other benchmarks.
-pub const KEY: &[u8] = b"key-000000000001";
+/// The key of every host: 16 bytes, as in the benchmarks.
+const KEY: &[u8] = b"key-000000000001";
 /// The length of a value.
 pub const VALUE: usize = 16;
 
@@ -19,7 +19,7 @@ pub const VALUE: usize = 16;
 pub struct Hosts(World);
 
 /// Returns the id of a host: 16 bytes.
-pub fn id(number: usize) -> Vec<u8> {
+fn id(number: usize) -> Vec<u8> {
     [&b"member--"[..], &(number as u64).to_be_bytes()].concat()
 }
 
@@ -92,11 +92,8 @@ impl Fleet for Hosts {
     ) -> Traffic {
         let mut traffic = Traffic { rounds: 1, ..Traffic::default() };
         self.0.round_with(initiator, responder, BUDGET, |world, packet| {
-            traffic.messages += 1;
             traffic.bytes += packet.bytes.len() as u64;
             let (message, to) = (packet.message(), &world[packet.to]);
-            let describes = message.digest.is_some() || message.sketch.is_some();
-            traffic.retries += u64::from(traffic.messages == 2 && describes);
             if message.delta.is_some() {
                 traffic.delta += delta_len(&message);
             }

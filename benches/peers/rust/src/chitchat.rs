@@ -20,15 +20,14 @@ const MEASURED: usize = 101;
 
 pub(crate) fn measure(words: &[&str]) -> Result<Value, Box<dyn Error>> {
     match *words {
-        ["w1", _] => sets(),
-        ["w2", _] => cold_sync(),
-        ["w3", participants] => changed(participants.parse()?, 0),
-        ["w4", participants, changes] => changed(participants.parse()?, changes.parse()?),
-        ["w5", count] => fleet::spreading(count.parse()?),
-        ["w6", participants, keys, value] => {
+        ["set", _] => sets(),
+        ["sync", _] => cold_sync(),
+        ["round", participants, changes] => changed(participants.parse()?, changes.parse()?),
+        ["spread", count] => fleet::spreading(count.parse()?),
+        ["memory", participants, keys, value] => {
             held(participants.parse()?, keys.parse()?, value.parse()?)
         }
-        ["w8"] => newest(),
+        ["newest"] => newest(),
         _ => Err(format!("unknown request: {words:?}").into()),
     }
 }
@@ -120,7 +119,7 @@ fn changed(participants: usize, changes: usize) -> Result<Value, Box<dyn Error>>
 
 fn held(participants: usize, keys: usize, value: usize) -> Result<Value, Box<dyn Error>> {
     let pair = Pair::new()?;
-    let before = resident("RssAnon");
+    let before = resident();
     for number in 0..participants {
         let mut entries = Some(participant(number, keys, value));
         pair.with_a(|node| {
@@ -128,7 +127,7 @@ fn held(participants: usize, keys: usize, value: usize) -> Result<Value, Box<dyn
             node.reset_node_state_if_update(&chitchat_id(number), entries, keys as u64, 0);
         });
     }
-    let taken = resident("RssAnon") - before;
+    let taken = resident() - before;
     Ok(json!({ "bytes": taken / (participants * keys) as f64 }))
 }
 

@@ -1,5 +1,5 @@
-//! W5 for chitchat. Each node starts with only its own key. The nodes gossip in the same order as
-//! the hosts in plasmid's simulation.
+//! A cold start of a fleet. Each node starts with only its own key. The nodes gossip in the same
+//! order as the hosts in plasmid's simulation.
 
 use std::error::Error;
 
