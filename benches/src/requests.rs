@@ -1,5 +1,5 @@
-//! The request loop of a benchmark's child process. It reads one request per line, such as `set on`,
-//! and answers each with a line of JSON.
+//! The request loop of a benchmark's child process. It reads one request per line, such as
+//! `set on`, and answers each with a line of JSON.
 
 use std::error::Error;
 use std::io::{BufRead as _, Write as _, stdin, stdout};

@@ -4,7 +4,7 @@
 use plasmid_core::Digests;
 use plasmid_tests::fleet::hosts::Hosts;
 use plasmid_tests::fleet::ideal::one_update;
-use plasmid_tests::fleet::{load, spread};
+use plasmid_tests::fleet::{Load, load, spread};
 
 /// Asserts that `value` is within `percent` percent of `reference`.
 #[track_caller]
@@ -47,20 +47,19 @@ fn hosts_are_in_sync_when_the_simulation_says_so() {
 /// The maximum mean size of a round under load, excluding updates, for any number of hosts.
 const MAX_OVERHEAD: f64 = 900.0;
 
-/// Each fleet has ten writes per period in total.
-#[test]
-fn with_sketches_copies_are_as_new_as_with_exact_digests() {
-    let [sketches, exact] = [Digests::Smallest, Digests::Plain]
-        .map(|digests| load(&mut Hosts::in_sync(300, digests), 1, 10, (20, 30)));
-    assert_near("age of 300 copies", sketches.stale, exact.stale, 2.0);
-    let bytes = sketches.traffic.reconciliation();
-    assert!(bytes <= MAX_OVERHEAD, "{bytes} bytes");
+/// Measures a fleet with ten writes per period in total.
+fn loaded(count: usize, digests: Digests) -> Load {
+    load(&mut Hosts::in_sync(count, digests), 1, 10, (20, 30))
 }
 
 #[test]
-fn a_round_costs_the_same_in_a_larger_fleet() {
-    let count = if std::env::var_os("DEEP").is_some() { 2_000 } else { 600 };
-    let load = load(&mut Hosts::in_sync(count, Digests::Smallest), 1, 10, (20, 10));
-    let bytes = load.traffic.reconciliation();
-    assert!(bytes <= MAX_OVERHEAD, "{count} hosts: {bytes} bytes");
+fn with_sketches_rounds_are_small_and_copies_as_new_as_with_exact_digests() {
+    let (sketches, exact) = (loaded(300, Digests::Smallest), loaded(300, Digests::Plain));
+    assert_near("age of 300 copies", sketches.stale, exact.stale, 2.0);
+    let [bytes, exact_bytes] = [sketches, exact].map(|load| load.traffic.reconciliation());
+    assert!(bytes <= MAX_OVERHEAD && MAX_OVERHEAD < exact_bytes, "{bytes} and {exact_bytes} bytes");
+    if std::env::var_os("DEEP").is_some() {
+        let bytes = loaded(1_000, Digests::Smallest).traffic.reconciliation();
+        assert!(bytes <= MAX_OVERHEAD, "1,000 hosts: {bytes} bytes");
+    }
 }

@@ -5,7 +5,8 @@ benchmarks := delivery keys places confirm node command chitchat original bindin
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
-bench-link := -I$(bench-prefix)/include -L$(bench-prefix)/lib -Wl,-rpath,$(bench-prefix)/lib -lplasmid
+bench-link := -I$(bench-prefix)/include -L$(bench-prefix)/lib -lplasmid \
+	-Wl,-rpath,$(bench-prefix)/lib
 bench-isolated := unshare --map-root-user --net sh -c 'ip link set lo up && exec "$$@"' sh
 
 .PHONY: bench bench-check $(addprefix bench/,$(benchmarks) library extension peers)
