@@ -213,6 +213,7 @@ impl Host {
     }
 
     /// Returns the newest value of one of the host's own keys.
+    #[inline]
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
         self.view().get(key)
     }

@@ -330,22 +330,32 @@ impl Host {
     ///
     /// [`Error::Closed`] and [`Error::Forked`].
     #[doc(hidden)]
+    #[inline]
     pub fn check_open(&self) -> Result<(), Error> {
         self.check_process()?;
         if self.is_closed() { Err(Error::Closed) } else { Ok(()) }
     }
 
+    #[inline]
     fn is_closed(&self) -> bool {
         self.inner.is_closed.load(Ordering::Relaxed)
     }
 
+    #[inline]
     pub(crate) fn check_process(&self) -> Result<(), Error> {
-        if self.inner.forks == forks() { Ok(()) } else { Err(Error::Forked) }
+        if self.is_inherited() { Err(Error::Forked) } else { Ok(()) }
+    }
+
+    /// Whether this process has inherited the host through a fork.
+    #[inline]
+    pub(crate) fn is_inherited(&self) -> bool {
+        self.inner.forks != forks()
     }
 }
 
 impl Inner {
     /// The constant lets the linker drop the code for files on a platform that has none.
+    #[inline]
     fn committer(&self) -> Option<&Committer> {
         self.committer.as_ref().filter(|_| sys::HAS_FILES)
     }

@@ -2,10 +2,14 @@
 //!
 //! The standard library's locks are not fair: a thread can release and reacquire one before a
 //! waiting thread wakes up, and so starve it. This lock makes contending threads queue.
+//!
+//! The generic methods are compiled again for each of several hundred closures. So they only call
+//! the closure, between two methods that are not generic.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{
-    Arc, LockResult, Mutex, OnceLock, PoisonError, RwLock, RwLockWriteGuard, TryLockError, Weak,
+    Arc, LockResult, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard,
+    TryLockError, Weak,
 };
 use std::thread;
 
@@ -29,6 +33,21 @@ pub(crate) struct Lock {
     pub(crate) writes: Listeners,
     /// The loop of the host's node, which readers and writers can run themselves.
     pub(crate) event_loop: OnceLock<Weak<dyn EventLoop>>,
+}
+
+/// The host under the write lock. Pass it to [`Lock::end_write`], which wakes the listeners.
+pub(crate) struct Writing<'a> {
+    pub(crate) host: RwLockWriteGuard<'a, Host>,
+    /// The host's counts of changes and of local writes, when it was locked.
+    changes: u64,
+    writes: u64,
+}
+
+impl<'a> Writing<'a> {
+    #[inline]
+    fn new(host: RwLockWriteGuard<'a, Host>) -> Self {
+        Writing { changes: host.change_count(), writes: host.written_count(), host }
+    }
 }
 
 impl Lock {
@@ -66,33 +85,41 @@ impl Lock {
 
     /// Runs `work` under the read lock.
     pub(crate) fn read<R>(&self, work: impl FnOnce(&Host) -> R) -> Result<R, Error> {
+        Ok(work(&*self.begin_read()?))
+    }
+
+    /// Takes the read lock.
+    #[inline]
+    pub(crate) fn begin_read(&self) -> Result<RwLockReadGuard<'_, Host>, Error> {
         // `try_read` fails if a writer holds the lock or is waiting for it.
-        let host = match self.host.try_read() {
-            Ok(host) => host,
-            Err(_) => self.wait(|| self.host.read())?,
-        };
-        Ok(work(&host))
+        self.host.try_read().ok().map_or_else(|| self.wait_to_read(), Ok)
     }
 
     /// Runs `work` under the write lock. A panic in `work` poisons the lock, so all later calls
     /// fail.
     pub(crate) fn write<R>(&self, work: impl FnOnce(&mut Host) -> R) -> Result<R, Error> {
-        let free = if self.is_contended() { None } else { self.host.try_write().ok() };
-        let host = match free {
-            Some(host) => host,
-            None => self.wait(|| self.host.write())?,
-        };
-        Ok(self.run(host, work))
+        Ok(self.run(self.begin_write()?, work))
     }
 
-    /// Runs `work`, releases the lock, and wakes the armed listeners if the host has changed.
-    fn run<R>(&self, mut host: RwLockWriteGuard<'_, Host>, work: impl FnOnce(&mut Host) -> R) -> R {
-        let counts = |host: &Host| (host.change_count(), host.written_count());
-        let before = counts(&host);
-        let result = work(&mut host);
-        let after = counts(&host);
-        let is_news = after.0 != before.0 && self.changes.disarm();
-        let is_written = after.1 != before.1 && self.writes.disarm();
+    fn run<R>(&self, mut writing: Writing<'_>, work: impl FnOnce(&mut Host) -> R) -> R {
+        let result = work(&mut writing.host);
+        self.end_write(writing);
+        result
+    }
+
+    /// Takes the write lock.
+    pub(crate) fn begin_write(&self) -> Result<Writing<'_>, Error> {
+        let free = if self.is_contended() { None } else { self.host.try_write().ok() };
+        Ok(Writing::new(match free {
+            Some(host) => host,
+            None => self.wait_to_write()?,
+        }))
+    }
+
+    /// Releases the write lock, and wakes the armed listeners if the host has changed.
+    pub(crate) fn end_write(&self, Writing { host, changes, writes }: Writing<'_>) {
+        let is_news = host.change_count() != changes && self.changes.disarm();
+        let is_written = host.written_count() != writes && self.writes.disarm();
         drop(host);
         if is_written {
             self.on_written();
@@ -100,17 +127,14 @@ impl Lock {
         if is_news {
             self.changes.wake();
         }
-        result
     }
 
-    /// Like [`read`](Lock::read), but returns `Ok(Err(work))` instead of blocking.
-    pub(crate) fn try_read<R, W: FnOnce(&Host) -> R>(
-        &self,
-        work: W,
-    ) -> Result<Result<R, W>, Error> {
+    /// Takes the read lock, or returns `None` instead of blocking.
+    #[inline]
+    pub(crate) fn try_begin_read(&self) -> Result<Option<RwLockReadGuard<'_, Host>>, Error> {
         match self.host.try_read() {
-            Ok(host) => Ok(Ok(work(&host))),
-            Err(TryLockError::WouldBlock) => Ok(Err(work)),
+            Ok(host) => Ok(Some(host)),
+            Err(TryLockError::WouldBlock) => Ok(None),
             Err(TryLockError::Poisoned(_)) => Err(Error::Panicked),
         }
     }
@@ -123,10 +147,20 @@ impl Lock {
         work: W,
     ) -> Result<Result<R, W>, Error> {
         match self.host.try_write() {
-            Ok(host) if is_ready(&host) => Ok(Ok(self.run(host, work))),
+            Ok(host) if is_ready(&host) => Ok(Ok(self.run(Writing::new(host), work))),
             Ok(_) | Err(TryLockError::WouldBlock) => Ok(Err(work)),
             Err(TryLockError::Poisoned(_)) => Err(Error::Panicked),
         }
+    }
+
+    #[cold]
+    fn wait_to_read(&self) -> Result<RwLockReadGuard<'_, Host>, Error> {
+        self.wait(|| self.host.read())
+    }
+
+    #[cold]
+    fn wait_to_write(&self) -> Result<RwLockWriteGuard<'_, Host>, Error> {
+        self.wait(|| self.host.write())
     }
 
     /// Queues behind the other waiting threads, and then calls `lock`.

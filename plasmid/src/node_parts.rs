@@ -28,6 +28,7 @@ impl NodeParts {
         self.storage_errors.load(Ordering::Relaxed)
     }
 
+    #[inline]
     pub(crate) fn has_data_dir(&self) -> bool {
         sys::HAS_FILES && self.data_dir.get().is_some()
     }

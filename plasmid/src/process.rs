@@ -58,6 +58,7 @@ pub fn was_forked() {
 }
 
 /// The number of forks so far. It differs between a process and its child.
+#[inline]
 pub(crate) fn forks() -> u64 {
     FORKS.load(Ordering::Relaxed)
 }

@@ -105,12 +105,14 @@ impl Host {
     ///
     /// Same as [`get`](Host::get).
     pub fn read<R>(&self, work: impl FnOnce(&plasmid_core::Host) -> R) -> Result<R, Error> {
-        if self.check_process().is_err() {
+        let host = if self.is_inherited() {
             // A forked child must not block: a lock that was held during the fork is never
             // released.
-            return self.lock().try_read(work)?.map_err(|_| Error::Forked);
-        }
-        self.lock().read(work)
+            self.lock().try_begin_read()?.ok_or(Error::Forked)?
+        } else {
+            self.lock().begin_read()?
+        };
+        Ok(work(&host))
     }
 
     /// Like [`read`](Host::read), but returns `Ok(Err(work))` instead of blocking.
@@ -123,6 +125,9 @@ impl Host {
         &self,
         work: W,
     ) -> Result<Result<R, W>, Error> {
-        self.lock().try_read(work)
+        Ok(match self.lock().try_begin_read()? {
+            Some(host) => Ok(work(&host)),
+            None => Err(work),
+        })
     }
 }

@@ -37,6 +37,7 @@ impl Host {
     /// * [`Error::Store`] if the host's file has failed or was closed.
     ///
     /// After an error, nothing has changed, and no version was used.
+    #[inline]
     pub fn set(&mut self, key: &[u8], value: &[u8]) -> Result<u64, Error> {
         self.write(&[Op { key, value: Some(value) }])
     }

@@ -6,6 +6,7 @@ use plasmid_core::persist;
 
 use crate::error::Error;
 use crate::host::Host;
+use crate::lock::Writing;
 use crate::store::committer::Committer;
 use crate::store::open_store::Store;
 
@@ -23,61 +24,47 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
-        self.change_and_save(|host| self.accepts_writes().then(|| work(host)))?.ok_or(Error::Closed)
-    }
-
-    /// Runs `work`, and stores its changes in the host's file and data directory.
-    #[inline]
-    fn change_and_save<R>(
-        &self,
-        work: impl FnOnce(&mut plasmid_core::Host) -> R,
-    ) -> Result<R, Error> {
-        if !self.node_parts().has_data_dir() {
-            return self.change_and_commit(work);
-        }
-        let (result, is_shared) = self.change_and_commit(|host| {
-            let before = host.shared_write_count();
-            (work(host), host.shared_write_count() != before)
-        })?;
-        if let Some(dir) = self.node_parts().data_dir().filter(|_| is_shared) {
-            dir.save(self.lock()).inspect_err(|error| self.node_parts().count_error(error))?;
-        }
+        // Every closure gets its own copy of this code, so the other steps are not generic.
+        let mut writing = self.begin_change()?;
+        let shared_writes = writing.host.shared_write_count();
+        let result = work(&mut writing.host);
+        self.end_change(writing, shared_writes)?;
         Ok(result)
     }
 
-    /// Runs `work`, and stores its changes in the host's file, if it has one.
-    #[inline]
-    fn change_and_commit<R>(
-        &self,
-        work: impl FnOnce(&mut plasmid_core::Host) -> R,
-    ) -> Result<R, Error> {
+    /// Takes the write lock, if the host accepts a change.
+    fn begin_change(&self) -> Result<Writing<'_>, Error> {
         self.check_open()?;
-        let lock = &self.inner.host;
-        let Some(committer) = self.inner.committer() else {
-            return lock.write(work);
-        };
-        if committer.has_failure() {
+        if self.inner.committer().is_some_and(Committer::has_failure) {
             // Accept no change until the earlier ones are stored.
             self.with_store(Store::commit)?;
         }
-        let (result, made, unsaved) = lock.write(|host| {
-            // Another thread may have closed the host since `check_open`.
-            if self.is_closed() {
-                return Err(Error::Closed);
+        let writing = self.lock().begin_write()?;
+        // Another thread may have closed the host since `check_open`.
+        if self.is_closed() || !self.accepts_writes() { Err(Error::Closed) } else { Ok(writing) }
+    }
+
+    /// Releases the lock, and stores the change in the host's file and data directory, if it has
+    /// them. `shared_writes` is the host's count before the change.
+    fn end_change(&self, writing: Writing<'_>, shared_writes: u64) -> Result<(), Error> {
+        let (lock, host) = (self.lock(), &*writing.host);
+        let file = self.inner.committer();
+        let file = file.map(|file| (file, persist::made(host), persist::unsaved_len(host)));
+        let dir = self.node_parts().data_dir();
+        let dir = dir.filter(|_| host.shared_write_count() != shared_writes);
+        lock.end_write(writing);
+
+        let count = |error: &Error| self.node_parts().count_error(error);
+        if let Some((file, made, unsaved)) = file {
+            if !self.inner.is_relaxed {
+                file.commit(lock, made).inspect_err(count)?;
+            } else if unsaved >= MAX_UNSAVED {
+                // The change is already visible, so this call must succeed. The next call reports
+                // any file error.
+                let _ = file.try_commit(lock, made);
             }
-            let result = work(host);
-            Ok((result, persist::made(host), persist::unsaved_len(host)))
-        })??;
-        if !self.inner.is_relaxed {
-            committer
-                .commit(lock, made)
-                .inspect_err(|error| self.node_parts().count_error(error))?;
-        } else if unsaved >= MAX_UNSAVED {
-            // The change is already visible, so this call must succeed. The next call reports any
-            // file error.
-            let _ = committer.try_commit(lock, made);
         }
-        Ok(result)
+        dir.map_or(Ok(()), |dir| dir.save(lock).inspect_err(count))
     }
 
     /// Like [`change`](Host::change), but returns `Ok(Err(work))` instead of blocking on the lock
@@ -112,6 +99,7 @@ impl Host {
     }
 
     /// Whether the program may write. Call this under the lock, so that no write slips through.
+    #[inline]
     fn accepts_writes(&self) -> bool {
         !self.inner.refuses_writes.load(Ordering::SeqCst)
     }
