@@ -10,14 +10,17 @@ const { join } = require('node:path')
 const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promises')
 const { once } = require('node:events')
 
+/** The limit of every wait, in milliseconds. Only a test that hangs reaches it. */
+const TIMEOUT = 600_000
+
 /** Poll `condition` until it returns a truthy value, and return that value. */
 async function until(condition) {
-  for (let tries = 0; tries < 6000; tries += 1) {
+  for (let tries = 0; tries < TIMEOUT / 5; tries += 1) {
     const result = condition()
     if (result) return result
     await sleep(5)
   }
-  throw new Error(`still false after 30 s: ${condition}`)
+  throw new Error(`never true: ${condition}`)
 }
 
 /** Run one round between two hosts, in memory. */
@@ -63,7 +66,7 @@ function programOf(work, argument = null) {
  */
 async function run(work, { argument, flags = [] } = {}) {
   const args = [...flags, '-e', programOf(work, argument)]
-  const child = spawn(process.execPath, args, { timeout: 120_000 })
+  const child = spawn(process.execPath, args, { timeout: TIMEOUT })
   const [output, errors] = [child.stdout, child.stderr].map((stream) => stream.toArray())
   const [code, signal] = await once(child, 'close')
   const problem = Buffer.concat(await errors).toString()
@@ -89,4 +92,14 @@ async function warningsOf(work) {
 /** Return a cluster name with the process id, so that concurrent test runs stay separate. */
 const clusterName = (name) => `test-${name}-${process.pid}`
 
-module.exports = { clusterName, tempDir, gossip, listen, programOf, run, until, warningsOf }
+module.exports = {
+  TIMEOUT,
+  clusterName,
+  tempDir,
+  gossip,
+  listen,
+  programOf,
+  run,
+  until,
+  warningsOf,
+}
