@@ -17,7 +17,7 @@ import (
 )
 
 // patience only bounds a test that has failed.
-const patience = time.Minute
+const patience = 5 * time.Minute
 
 func patient(t *testing.T) context.Context {
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

@@ -53,7 +53,7 @@ func TestNodesFormACluster(t *testing.T) {
 	equal(t, report.ID, "a")
 
 	succeeds(t, b.Close())
-	equal(t, first(a.Participant("b").Presence()), plasmid.Left)
+	eventually(t, "left", func() bool { return first(a.Participant("b").Presence()) == plasmid.Left })
 	equal(t, b.Members(), nil)
 	fails(t, second(b.WaitReady(ctx)), plasmid.ErrClosed, "")
 	fails(t, second(b.Metrics()), plasmid.ErrClosed, "")

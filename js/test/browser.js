@@ -8,6 +8,7 @@ const { readFile } = require('node:fs/promises')
 const { createServer } = require('node:http')
 const { tmpdir } = require('node:os')
 const { extname, join } = require('node:path')
+const { TIMEOUT } = require('./helpers.js')
 
 /** The folder of the browser module, `plasmid.js`. */
 const DIST = join(__dirname, '../dist')
@@ -30,7 +31,7 @@ function findProgram(...names) {
 /** Return the options for a test that needs one of these programs. */
 function needs(...names) {
   const hint = `SKIPPED: install ${names[0]}, or set ${names[0].toUpperCase()} to its path`
-  return { skip: !findProgram(...names) && hint, timeout: 120_000 }
+  return { skip: !findProgram(...names) && hint, timeout: TIMEOUT }
 }
 
 /**
@@ -59,7 +60,11 @@ async function serve(t, folder, pages = {}) {
  */
 async function launchChromium(t, args = []) {
   const { chromium } = require('playwright-core')
-  const browser = await chromium.launch({ executablePath: findProgram('chromium'), args })
+  const browser = await chromium.launch({
+    executablePath: findProgram('chromium'),
+    args,
+    timeout: TIMEOUT,
+  })
   t.after(() => browser.close())
   return browser
 }

@@ -80,12 +80,13 @@ test('own and shared keys expire on an idle node', async (t) => {
   const node = new Node(clusterName('expiry'))
   const flags = following(t, (await serve(t, node)).url)
   await flags.waitReady()
-  const log = []
-  flags.on('change', ({ kind, key }) => log.push(`${kind} ${key}`))
-  node.set('flags/own', 1, { ttl: 300 })
-  node.shared.set('flags/shared', 1, { ttl: 300 })
-  await until(() => log.length === 4)
-  assert.deepEqual(log.slice(2).sort(), ['delete flags/own', 'delete flags/shared'])
+  // A key could expire before it is published, so it gets its TTL only after it has arrived.
+  node.set('flags/own', 1)
+  node.shared.set('flags/shared', 1)
+  await until(() => flags.size === 2)
+  node.set('flags/own', 1, { ttl: 50 })
+  node.shared.set('flags/shared', 1, { ttl: 50 })
+  await until(() => flags.size === 0)
 })
 
 test('a follower moves to another server with another state', async (t) => {

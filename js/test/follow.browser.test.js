@@ -8,6 +8,7 @@ const { join, resolve } = require('node:path')
 const { test } = require('node:test')
 const { launchChromium, needs } = require('./browser.js')
 const { ROOT, installExamples } = require('./follow-example.js')
+const { TIMEOUT } = require('./helpers.js')
 
 const python = join(resolve(ROOT, process.env.VENV ?? '.venv'), 'bin/python')
 const hasPackage = spawnSync(python, ['-c', 'from plasmid import Node']).status === 0
@@ -22,6 +23,7 @@ test('a flag from Python appears in a tab, also after the server restarts', opti
     launchChromium(t),
   ])
   const page = await browser.newPage()
+  page.setDefaultTimeout(TIMEOUT)
   const errors = []
   page.on('pageerror', (error) => errors.push(error))
   const shows = (id, text) =>

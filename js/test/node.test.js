@@ -7,7 +7,7 @@ const { join } = require('node:path')
 const { Readable } = require('node:stream')
 const { test } = require('node:test')
 const { Host, Node, newSecret } = require('../lib/index.js')
-const { clusterName, tempDir, until } = require('./helpers.js')
+const { TIMEOUT, clusterName, tempDir, until } = require('./helpers.js')
 
 // Remove the default listener, which prints warnings to stderr.
 process.removeAllListeners('warning')
@@ -31,8 +31,8 @@ test('two nodes find each other, and have the same state', async (t) => {
   assert.ok(a instanceof Host)
   a.set('load', 17)
   a.shared.set('flag', 'on')
-  await b.waitJoined({ timeout: 30_000 })
-  await a.waitSeen({ timeout: 30_000 })
+  await b.waitJoined({ timeout: TIMEOUT })
+  await a.waitSeen({ timeout: TIMEOUT })
   assert.equal(b.get('load', { participant: 'a' }), '17')
   assert.equal(b.shared.get('flag'), 'on')
 
@@ -55,8 +55,7 @@ test('a node hands over its shared keys when it closes', async (t) => {
   a.shared.set('flag', 'on')
   a.set('load', 17)
   await a.close()
-  assert.equal(b.shared.get('flag'), 'on')
-  assert.equal(b.status('a'), 'left')
+  await until(() => b.shared.get('flag') === 'on' && b.status('a') === 'left')
   assert.throws(() => a.set('load', 18), { code: 'ERR_PLASMID_CLOSED' })
   await a.close()
 })
@@ -64,7 +63,7 @@ test('a node hands over its shared keys when it closes', async (t) => {
 test('promises.close also makes a node leave the cluster', async (t) => {
   const [a, b] = await startPair(t, 'promises')
   await a.promises.close()
-  assert.equal(b.status('a'), 'left')
+  await until(() => b.status('a') === 'left')
 })
 
 test('a node continues from its file', async (t) => {
@@ -138,7 +137,7 @@ test('a node with a file leaves permanently with leave and close', async (t) => 
   await node.waitJoined()
   node.leave()
   await node.close()
-  assert.equal(other.status('a'), 'left')
+  await until(() => other.status('a') === 'left')
 })
 
 test('getFromAlive, stats and metrics tell a stopped member from one that is alive', async (t) => {

@@ -1,6 +1,6 @@
 'use strict'
-// Compatibility with plasmid 0.0.0: the examples from its README, and the behaviour that its tests
-// checked.
+// Compatibility with plasmid 0.0.0: the examples from its README, and its calls.
+// tests/transcripts/README.md lists the transcripts for its rules of gossip.
 
 const assert = require('node:assert/strict')
 const { once } = require('node:events')
@@ -77,53 +77,6 @@ test('versions begin at 0 and grow by one, and the newest value of a key comes f
     { version: 3, key: 'a', value: 'z' },
     { version: 1, key: 'a', value: 'x' },
   ])
-})
-
-const VALUE_BYTES = 1000
-
-/**
- * Create a host in which the copy of participant `n` has `versions[n - 1]` updates. Each value
- * contains its owner and its version: `<2.1>` is the first update of participant 2.
- */
-function hostWithCopies(versions, options) {
-  const host = new plasmid.Host(undefined, { digests: 'plain', padDatagrams: false, ...options })
-  for (const [at, last] of versions.entries()) {
-    const owner = new plasmid.Host(at + 1, { generation: 1 })
-    for (let version = 1; version <= last; version += 1) {
-      owner.set(version, `<${owner.id}.${version}>`.padEnd(VALUE_BYTES))
-    }
-    host.receive(owner.receive(host.initiate(), 100_000))
-  }
-  return host
-}
-
-/** List the updates that `host` sends in answer to `peer`, with a budget for `count` updates. */
-function updatesInAnswer(host, peer, count = 50) {
-  const answer = host.receive(peer.initiate(), count * VALUE_BYTES + 400)
-  return Array.from(answer.toString().matchAll(/<(\d\.\d)> {9}/g), ([, update]) => update)
-}
-
-test('a digest contains the newest version of each known participant', () => {
-  const [host, peer] = [hostWithCopies([4, 4, 4]), hostWithCopies([3, 2, 4])]
-  assert.deepEqual(updatesInAnswer(host, peer).sort(), ['1.4', '2.3', '2.4'])
-})
-
-test('a host answers with the updates that the peer lacks, and with no others', () => {
-  const [host, peer] = [hostWithCopies([2, 2, 1]), hostWithCopies([1])]
-  assert.deepEqual(updatesInAnswer(host, peer).sort(), ['1.2', '2.1', '2.2', '3.1'])
-})
-
-test('with the ordering breadth, the oldest pending update of each participant goes first', () => {
-  const [host, peer] = [hostWithCopies([3, 3, 1], { ordering: 'breadth' }), hostWithCopies([1])]
-  assert.deepEqual(updatesInAnswer(host, peer, 3).sort(), ['1.2', '2.1', '3.1'])
-  assert.deepEqual(updatesInAnswer(host, peer, 5).sort(), ['1.2', '1.3', '2.1', '2.2', '3.1'])
-})
-
-test('with the ordering depth, the participant with the most pending updates goes first', () => {
-  for (const ordering of ['depth', undefined]) {
-    const [host, peer] = [hostWithCopies([4, 3, 1], { ordering }), hostWithCopies([2])]
-    assert.deepEqual(updatesInAnswer(host, peer, 3), ['2.1', '2.2', '2.3'])
-  }
 })
 
 test('four hosts in a ring converge after three rounds', async () => {

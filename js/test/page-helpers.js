@@ -10,6 +10,7 @@ const { after, before } = require('node:test')
 const { chromium } = require('playwright-core')
 const { Node } = require('../lib/index.js')
 const { findProgram, needs } = require('./browser.js')
+const { TIMEOUT } = require('./helpers.js')
 
 const PROGRAM = join(__dirname, '../../target/debug/plasmid')
 const executablePath = findProgram('chromium')
@@ -17,7 +18,7 @@ const options = needs('chromium')
 
 let browser
 before(async () => {
-  if (!options.skip) browser = await chromium.launch({ executablePath })
+  if (!options.skip) browser = await chromium.launch({ executablePath, timeout: TIMEOUT })
 })
 after(() => browser?.close())
 
@@ -37,7 +38,7 @@ async function startAgent(t, cluster, flags = ['--allow-writes'], env = {}) {
 /** Open a tab. The test fails if the page throws, or violates its content security policy. */
 async function newPage(t, settings) {
   const page = await browser.newPage(settings)
-  page.setDefaultTimeout(90_000)
+  page.setDefaultTimeout(TIMEOUT)
   const errors = []
   page.on('pageerror', (error) => errors.push(error))
   page.on('console', (line) => /Security Policy/.test(line.text()) && errors.push(line.text()))

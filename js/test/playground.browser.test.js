@@ -6,6 +6,7 @@ const { readFileSync } = require('node:fs')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { DIST, launchChromium, needs, serve } = require('./browser.js')
+const { TIMEOUT } = require('./helpers.js')
 
 const FOLDER = join(__dirname, '../../docs/playground')
 
@@ -40,6 +41,7 @@ test('the playground', needs('chromium'), async (t) => {
   const pages = { '/plasmid.js': readFileSync(join(DIST, 'plasmid.js')) }
   const { url } = await serve(t, FOLDER, pages)
   const page = await (await launchChromium(t)).newPage()
+  page.setDefaultTimeout(TIMEOUT)
   const [requests, errors] = [[], []]
   page.on('request', (request) => requests.push(request.url()))
   page.on('pageerror', (error) => errors.push(error))

@@ -12,7 +12,7 @@ const { test } = require('node:test')
 const { createContext, runInContext } = require('node:vm')
 const { Worker } = require('node:worker_threads')
 const { DurableState, Host, Node } = require('../lib/index.js')
-const { clusterName, programOf, run, tempDir, until } = require('./helpers.js')
+const { TIMEOUT, clusterName, programOf, run, tempDir, until } = require('./helpers.js')
 
 test('a process ends by itself with open streams and a listener', async () => {
   const output = await run(async (plasmid) => {
@@ -187,5 +187,5 @@ test('the workers of node:cluster share a flag', async (t) => {
   }
   const path = join(tempDir(t), 'server.js')
   writeFileSync(path, programOf(work, clusterName('workers')))
-  assert.equal(String(execFileSync(process.execPath, [path], { timeout: 60_000 })), 'on\n')
+  assert.equal(String(execFileSync(process.execPath, [path], { timeout: TIMEOUT })), 'on\n')
 })

@@ -8,14 +8,14 @@ const { join } = require('node:path')
 const { pipeline } = require('node:stream/promises')
 const { test } = require('node:test')
 const { setImmediate: turn } = require('node:timers/promises')
-const { DurableState, Host, Node, newSecret } = require('../lib/index.js')
+const { DurableState, Host, Node } = require('../lib/index.js')
 const { clusterName, listen, run, tempDir, until } = require('./helpers.js')
 
 const PUSH = { end: false, mode: 'push-pull', push: true }
 
 /** Pipe two hosts together, and wait for the first round. */
-async function link(t, a, b, initiator = PUSH, responder = { push: true }) {
-  const [stream, exchange] = [a.createStream(initiator), b.exchange(responder)]
+async function link(t, a, b) {
+  const [stream, exchange] = [a.createStream(PUSH), b.exchange({ push: true })]
   t.after(() => [stream, exchange].forEach((end) => end.destroy()))
   stream.pipe(exchange).pipe(stream)
   stream.gossip()
@@ -26,36 +26,31 @@ async function link(t, a, b, initiator = PUSH, responder = { push: true }) {
 const arrives = (writer, reader, key, value) =>
   until(() => reader.get(key, { participant: writer.id }) === value)
 
-for (const [name, options] of [
-  ['without a secret', {}],
-  ['with a secret', { secrets: [newSecret()] }],
-]) {
-  test(`every kind of write flows in both directions, ${name}`, async (t) => {
-    const [a, b] = [new Host('a', options), new Host('b', options)]
-    const { stream } = await link(t, a, b)
-    const now = Date.now()
-    for (const writer of [a, b]) {
-      const reader = writer === a ? b : a
-      writer.set('k', 'v')
-      await arrives(writer, reader, 'k', 'v')
-      writer.delete('k')
-      await arrives(writer, reader, 'k', undefined)
-      writer.batch((batch) => batch.set('x', '1').set('y', '2'))
-      await arrives(writer, reader, 'x', '1')
-      assert.equal(reader.get('y', { participant: writer.id }), '2')
-      writer.shared.set(writer.id, 'on')
-      await until(() => reader.shared.get(writer.id) === 'on')
-      writer.shared.delete(writer.id)
-      await until(() => !reader.shared.has(writer.id))
-      writer.tick(now)
-      writer.set('lease', 'held', { ttl: 1000 })
-      await arrives(writer, reader, 'lease', 'held')
-      writer.tick(now + 2000)
-      await arrives(writer, reader, 'lease', undefined)
-    }
-    assert.equal(stream.rounds, 1)
-  })
-}
+test('every kind of write flows in both directions', async (t) => {
+  const [a, b] = [new Host('a'), new Host('b')]
+  const { stream } = await link(t, a, b)
+  const now = Date.now()
+  for (const writer of [a, b]) {
+    const reader = writer === a ? b : a
+    writer.set('k', 'v')
+    await arrives(writer, reader, 'k', 'v')
+    writer.delete('k')
+    await arrives(writer, reader, 'k', undefined)
+    writer.batch((batch) => batch.set('x', '1').set('y', '2'))
+    await arrives(writer, reader, 'x', '1')
+    assert.equal(reader.get('y', { participant: writer.id }), '2')
+    writer.shared.set(writer.id, 'on')
+    await until(() => reader.shared.get(writer.id) === 'on')
+    writer.shared.delete(writer.id)
+    await until(() => !reader.shared.has(writer.id))
+    writer.tick(now)
+    writer.set('lease', 'held', { ttl: 1000 })
+    await arrives(writer, reader, 'lease', 'held')
+    writer.tick(now + 2000)
+    await arrives(writer, reader, 'lease', undefined)
+  }
+  assert.equal(stream.rounds, 1)
+})
 
 test('a durable write flows once it is stored', async (t) => {
   const a = new Host('a', { state: new DurableState(join(tempDir(t), 'a')) })
@@ -103,24 +98,6 @@ test('a value that is too large for a push arrives in a round, over TCP', async 
   stream.destroy()
   await assert.rejects(ended, { code: 'ERR_STREAM_PREMATURE_CLOSE' })
 })
-
-for (const [name, initiator, responder] of [
-  ['an initiator', { ...PUSH, push: undefined }, { push: true }],
-  ['a responder', PUSH, {}],
-]) {
-  test(`${name} without push gets only rounds`, async (t) => {
-    const [a, b] = [new Host('a'), new Host('b')]
-    const { stream } = await link(t, a, b, initiator, responder)
-    const received = () => [a.get('k', { participant: 'b' }), b.get('k', { participant: 'a' })]
-    a.set('k', 'of a')
-    b.set('k', 'of b')
-    await turn()
-    assert.deepEqual(received(), [undefined, undefined])
-    stream.gossip()
-    await turn()
-    assert.deepEqual(received(), ['of b', 'of a'])
-  })
-}
 
 test('writes for a reader that does not read wait in the state', async (t) => {
   const [a, b] = [new Host('a'), new Host('b')]

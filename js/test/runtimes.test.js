@@ -7,7 +7,7 @@ const { once } = require('node:events')
 const { test } = require('node:test')
 const { Host, follow } = require('../lib/index.js')
 const { findProgram, needs } = require('./browser.js')
-const { clusterName, programOf, warningsOf } = require('./helpers.js')
+const { TIMEOUT, clusterName, programOf, warningsOf } = require('./helpers.js')
 
 test('in Bun, a node wakes its readers, and lets the process end', needs('bun'), () => {
   async function work({ Node }, cluster) {
@@ -22,7 +22,7 @@ test('in Bun, a node wakes its readers, and lets the process end', needs('bun'),
     await changes.return()
   }
   const args = ['--no-install', '-e', programOf(work, clusterName('bun'))]
-  const options = { encoding: 'utf8', timeout: 60_000, env: { ...process.env, DO_NOT_TRACK: '1' } }
+  const options = { encoding: 'utf8', timeout: TIMEOUT, env: { ...process.env, DO_NOT_TRACK: '1' } }
   assert.equal(execFileSync(findProgram('bun'), args, options), 'on\noff\n')
 })
 

@@ -39,6 +39,7 @@ test('waitReady names a silent seed, and can be aborted', async (t) => {
   await once(server, 'listening')
   const seed = `127.0.0.1:${server.address().port}`
   const node = start(t, randomUUID(), { seeds: [seed] })
+  await once(server, 'connection')
   await assert.rejects(node.waitReady({ timeout: 50 }), { message: new RegExp(seed) })
   await assert.rejects(node.waitReady({ signal: AbortSignal.timeout(10) }), { name: 'AbortError' })
   server.close()

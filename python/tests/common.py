@@ -17,8 +17,8 @@ import plasmid
 
 ROOT = Path(__file__).parents[2]
 
-# The timeout of every wait in a test, in seconds.
-TIMEOUT = 60.0
+# The timeout of every wait in a test, in seconds. Only a test that hangs reaches it.
+TIMEOUT = 240.0
 
 State = dict[str, list[tuple[int, str, str | None]]]
 
@@ -112,19 +112,3 @@ async def until(condition: Callable[[], bool]) -> None:
     """Wait until a condition is true, without blocking the event loop."""
     while not condition():
         await asyncio.sleep(0.002)
-
-
-def crc32c(data: bytes) -> int:
-    """Return the CRC-32C of `data`. This is slow, but short and clearly correct."""
-    crc = 0xFFFFFFFF
-    for byte in data:
-        crc ^= byte
-        for _ in range(8):
-            crc = (crc >> 1) ^ (0x82F63B78 if crc & 1 else 0)
-    return crc ^ 0xFFFFFFFF
-
-
-def with_valid_checksum(message: bytes) -> bytes:
-    """Return the message with a correct checksum, so that the host goes on to parse its body."""
-    body = message[:-4]
-    return body + crc32c(body).to_bytes(4, "little")

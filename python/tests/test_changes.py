@@ -4,41 +4,11 @@ import copy
 import pickle
 
 import pytest
-from common import exchange, fuzz
-from hypothesis import strategies as st
+from common import exchange
 
 import plasmid
 
-Mirror = dict[str, dict[str, str]]
 RESET = plasmid.ParticipantChange("reset", "", None, None, 0, 0, False)
-
-
-def follow(host: plasmid.Host, mirror: Mirror, cursor: bytes | None, limit: int = 1024) -> bytes:
-    """Apply the host's changes since `cursor` to `mirror`. Return the next cursor."""
-    while True:
-        changes, cursor = host.changes(cursor, limit)
-        if not changes:
-            return cursor
-        for change in changes:
-            match change.kind:
-                case "set":
-                    mirror[change.participant][change.key] = change.value
-                case "delete":
-                    mirror[change.participant].pop(change.key, None)
-                case "join":
-                    mirror.setdefault(change.participant, {})
-                case "replace":
-                    mirror[change.participant] = {}
-                case "leave" | "evict":
-                    mirror.pop(change.participant, None)
-                case "reset":
-                    mirror.clear()
-                case "suspect" | "fail" | "stop" | "recover" | "conflict":
-                    pass
-
-
-def all_maps(host: plasmid.Host) -> Mirror:
-    return {id: dict(host.items(id)) for id in host.participants()}
 
 
 def fleet() -> list[plasmid.Host]:
@@ -68,19 +38,6 @@ def test_with_a_cursor_each_changed_key_comes_once() -> None:
     assert host.changes(memoryview(later))[0] == []
 
 
-@pytest.mark.parametrize("limit", [1, 2, 7, 2**64 - 1])
-def test_pages_of_any_size_are_complete(limit: int) -> None:
-    a, *_ = fleet()
-    mirror: Mirror = {}
-    cursor = follow(a, mirror, None, limit)
-    assert mirror == all_maps(a)
-    for key in range(3):
-        a[key] = "w"
-    a.delete(4)
-    follow(a, mirror, cursor, limit)
-    assert mirror == all_maps(a)
-
-
 def test_a_page_has_at_most_limit_changes() -> None:
     host = plasmid.Host("a")
     for key in range(2000):
@@ -101,26 +58,6 @@ def test_filters_select_changes() -> None:
     changes, _ = a.changes(cursor, prefix=b"load.", participant=b"a")
     assert [(change.key, change.value) for change in changes] == [("load.io", "3")]
     assert a.changes(participant="nobody")[0] == []
-
-
-def test_a_cursor_of_another_host_causes_a_reset() -> None:
-    host, other = plasmid.Host("a"), plasmid.Host("b")
-    host["k"] = other["k"] = "v"
-    cursor = host.changes()[1]
-    for other_host in (other, plasmid.Host("a"), plasmid.Host.restore(host.snapshot())):
-        other_host["k"] = "w"
-        before = other_host.changes()
-        reset, *rest = other_host.changes(cursor)[0]
-        assert reset == RESET
-        assert rest == before[0]
-        assert other_host.changes() == before
-    # The host accepts its own cursors after it has left and come back.
-    host.leave()
-    host.renew()
-    host["l"] = "v"
-    mirror: Mirror = {"a": {"k": "v"}}
-    follow(host, mirror, cursor)
-    assert mirror == all_maps(host) == {"a": {"l": "v"}}
 
 
 def test_an_empty_page_means_that_there_are_no_more_changes() -> None:
@@ -147,23 +84,6 @@ def test_an_invalid_cursor_causes_a_reset(cursor: bytes) -> None:
     host = plasmid.Host("a")
     host["k"] = "v"
     assert host.changes(cursor)[0] == [RESET, *host.changes()[0]]
-
-
-@fuzz(
-    st.binary(max_size=60),
-    st.lists(st.tuples(st.integers(0, 2**16), st.integers(1, 255)), max_size=3),
-)
-def test_damaged_cursors_change_nothing(junk: bytes, flips: list[tuple[int, int]]) -> None:
-    a, *_ = fleet()
-    before = all_maps(a)
-    changed = bytearray(a.changes()[1])
-    for at, mask in flips:
-        changed[at % len(changed)] ^= mask
-    for cursor in (junk, bytes(changed), bytes(changed) + junk):
-        changes, later = a.changes(cursor)
-        while changes:
-            changes, later = a.changes(later)
-    assert all_maps(a) == before
 
 
 def test_a_change_is_an_immutable_named_tuple() -> None:

@@ -216,7 +216,7 @@ def test_the_changes_of_a_driver_raise_cursor_error_instead_of_a_reset() -> None
                 changes = gossip.changes(b"no cursor")
                 for _ in range(2):
                     with pytest.raises(plasmid.CursorError, match="cannot resume"):
-                        await asyncio.wait_for(anext(changes), 60)
+                        await anext(changes)
                 assert changes.cursor == b"no cursor"
 
         asyncio.run(main())

@@ -6,6 +6,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from common import TIMEOUT
+
 HERE = Path(__file__).parent
 
 
@@ -20,7 +22,7 @@ def test_hosts_on_disks_that_hang_and_fail(tmp_path: Path) -> None:
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
-        timeout=120,
+        timeout=TIMEOUT,
         check=False,
     )
     assert re.search(r"^[1-9]\d* passed in", result.stdout, re.MULTILINE), result.stdout

@@ -1,9 +1,8 @@
-"""Hosts with a file: restarts, invalid files, and closing."""
+"""Hosts with a file: the option, errors, threads and closing."""
 
 import copy
 import errno
 import pickle
-import re
 import sys
 from collections.abc import Callable
 from pathlib import Path
@@ -72,38 +71,6 @@ def test_a_host_returns_its_state_option(path: Path) -> None:
     assert restored.state == LocalState(history=False)
 
 
-@pytest.mark.parametrize("relaxed", [False, True])
-def test_a_host_continues_after_a_restart(path: Path, relaxed: bool) -> None:
-    durable = DurableState(path, relaxed=relaxed)
-    # A default generation would be refused as too far ahead of NOW.
-    peer = Host("peer", generation=1)
-    peer["p"] = "v"
-    with Host("a", state=durable) as host:
-        host.tick(NOW)
-        host["color"] = "red"
-        host["color"] = "blue"
-        host.set("lease", "mine", ttl_ms=1000)
-        del host["color"]
-        with host.batch() as batch:
-            batch.set("x", 1)
-            batch.set("y", 2)
-        exchange(host, peer)
-        generation, held = host.generation, state(host)
-    with Host("a", state=durable) as host:
-        assert host.generation == generation
-        assert state(host) == held
-        assert host.get("p", participant="peer") == "v"
-        exchange(host, peer)
-        host.tick(NOW + 999)
-        assert "lease" in host
-        host.tick(NOW + 1000)
-        assert "lease" not in host
-        assert host.set("color", "green") == 7
-        exchange(host, peer)
-        assert peer.get("color", participant="a") == "green"
-        assert (host.conflicts, peer.conflicts, peer.generation_of("a")) == (0, 0, generation)
-
-
 def test_a_host_is_closed_when_its_last_reference_is_dropped(path: Path) -> None:
     durable = DurableState(path, relaxed=True)
     host = Host("a", state=durable)
@@ -127,18 +94,6 @@ def test_history_and_relaxed_can_change_between_restarts(path: Path) -> None:
         host["k"] = "x"
     with Host("a", state=DurableState(path)) as host:
         assert host.history("k")[0] == (3, "x")
-
-
-def test_a_file_can_contain_a_snapshot(path: Path) -> None:
-    before = Host("a")
-    before["k"] = "v"
-    path.write_bytes(before.snapshot())
-    with Host("a", state=DurableState(path)) as host:
-        assert host["k"] == "v"
-        assert host.generation > before.generation
-        host["k"] = "w"
-    with Host("a", state=DurableState(path)) as host:
-        assert host["k"] == "w"
 
 
 def test_restore_refuses_a_file(path: Path) -> None:
@@ -203,30 +158,6 @@ def test_a_wrong_file_is_refused_and_not_changed(
     path.write_bytes(valid)
     with Host("a", state=DurableState(path)) as host:
         assert host["key 1"] == "value 1"
-
-
-def test_a_file_belongs_to_one_participant(path: Path) -> None:
-    create_file(path)
-    for id, cluster in [("b", ""), ("a", "green")]:
-        with pytest.raises(plasmid.ForeignError, match="belongs to another participant or cluster"):
-            Host(id, state=DurableState(path), cluster=cluster)
-    with pytest.raises(plasmid.LimitError, match="id_bytes"):
-        Host("", state=DurableState(path))
-    # The right participant can still open it.
-    assert len(Host("a", state=DurableState(path))) == 5
-
-
-def test_only_one_host_can_have_a_file_open(path: Path) -> None:
-    with Host("a", state=DurableState(path)) as host:
-        text = re.escape(f"another host has '{path}' open")
-        for _ in range(2):
-            with pytest.raises(plasmid.InUseError, match=text):
-                Host("a", state=DurableState(path, relaxed=True))
-        with pytest.raises(plasmid.InUseError):
-            Host("b", state=DurableState(path))
-        host["k"] = "v"
-    with Host("a", state=DurableState(path)) as host:
-        assert host["k"] == "v"
 
 
 def test_io_errors_are_os_errors(path: Path) -> None:
@@ -384,19 +315,3 @@ def test_a_closed_host_leaves_no_file_open(path: Path) -> None:
         with pytest.raises(plasmid.ForeignError):
             Host("b", state=DurableState(path))
         assert open_files() == before
-
-
-def test_a_relative_path_is_not_affected_by_a_later_chdir(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    here, there = tmp_path / "here", tmp_path / "there"
-    here.mkdir()
-    there.mkdir()
-    monkeypatch.chdir(here)
-    with Host("a", state=DurableState("a.state")) as host:
-        monkeypatch.chdir(there)
-        # Write enough to make the host rewrite its file.
-        for count in range(50):
-            host["k"] = "\0" * 2000 + str(count)
-    assert not any(there.iterdir())
-    assert Host("a", state=DurableState(here / "a.state"))["k"][2000:] == "49"

@@ -6,12 +6,14 @@ import subprocess
 import sys
 from pathlib import Path
 
+from common import TIMEOUT
+
 from plasmid import DurableState, Host
 
 
 def run(code: str, directory: Path) -> str:
-    command = [sys.executable, "-c", "import os, plasmid, resource, time\n" + code]
-    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=60)
+    command = [sys.executable, "-c", "import os, plasmid, resource, signal, time\n" + code]
+    done = subprocess.run(command, cwd=directory, capture_output=True, text=True, timeout=TIMEOUT)
     assert done.returncode == 0, done.stderr
     return done.stdout
 
@@ -60,7 +62,7 @@ host["k"] = "v"
 if os.fork() == 0:
     print(os.getpid(), flush=True)
     os.closerange(1, 3)
-    time.sleep(60)
+    signal.pause()
 os._exit(0)
 """
     child = int(run(code, tmp_path))
@@ -108,9 +110,7 @@ def test_a_node_that_cannot_write_notices_a_killed_member(tmp_path: Path) -> Non
 import subprocess, sys
 
 def wait_for(state):
-    end = time.monotonic() + 20
     while ("b", state) not in [(member.id, member.state) for member in node.members()]:
-        assert time.monotonic() < end, node.members()
         time.sleep(0.02)
 
 cluster = plasmid.new_secret()
@@ -118,16 +118,14 @@ other = f"import plasmid; node = plasmid.Node({cluster!r}, 'b'); input()"
 peer = subprocess.Popen([sys.executable, "-c", other], stdin=subprocess.PIPE)
 node = plasmid.Node(cluster, "a", path="state")
 wait_for("alive")
-time.sleep(1)  # for the node to connect to its peer
+node.wait_seen(node.host.set("k", "v"), peers=1)
 resource.setrlimit(resource.RLIMIT_FSIZE, (0, resource.RLIM_INFINITY))
 peer.kill()
 wait_for("failed")
 # Another thread writes the card with that verdict.
-has_problem = lambda: any("cannot write" in problem for problem in node.report()["problems"])
-end = time.monotonic() + 20
-while not has_problem() and time.monotonic() < end:
+while not any("cannot write" in problem for problem in node.report()["problems"]):
     time.sleep(0.02)
-print(has_problem(), flush=True)
+print("reported", flush=True)
 os._exit(0)
 """
-    assert run(code, tmp_path) == "True\n"
+    assert run(code, tmp_path) == "reported\n"

@@ -1,10 +1,8 @@
-"""Hosts with a file in several processes, which are killed or forked."""
+"""Hosts with a file in a process that forks."""
 
 import multiprocessing
 import os
 import signal
-import subprocess
-import sys
 from collections.abc import Callable
 from pathlib import Path
 
@@ -16,74 +14,10 @@ from plasmid import DurableState, Host
 
 FORK = multiprocessing.get_context("fork")
 
-# A program that writes until it is killed. It prints its generation, then each completed count.
-WRITER = """
-import sys
-from plasmid import DurableState, Host
-
-host = Host("a", state=DurableState(sys.argv[1], relaxed=sys.argv[2] == "relaxed"))
-print(host.generation, flush=True)
-count = 0
-while True:
-    with host.batch() as batch:
-        batch.set("a", count)
-        batch.set("b", count)
-    host.set("last", count)
-    print(count, flush=True)
-    count += 1
-"""
-
 
 @pytest.fixture
 def path(tmp_path: Path) -> Path:
     return tmp_path / "a.state"
-
-
-def killed_after(lines: int, path: Path, how: str = "strict") -> list[int]:
-    """Kill a writing process after some lines. Returns all numbers that it has printed."""
-    command = [sys.executable, "-c", WRITER, str(path), how]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as writer:
-        assert writer.stdout is not None
-        printed = [int(writer.stdout.readline()) for _ in range(lines)]
-        with pytest.raises(plasmid.InUseError):
-            Host("a", state=DurableState(path))
-        writer.kill()
-        # The last line can be incomplete.
-        printed += [int(line) for line in writer.stdout.read().split("\n")[:-1]]
-    assert writer.returncode == -signal.SIGKILL
-    return printed
-
-
-def test_completed_writes_survive_a_killed_process(path: Path) -> None:
-    count = 0
-    generations = set()
-    for lines in (2, 20, 50):
-        generation, *printed = killed_after(lines, path)
-        generations.add(generation)
-        with Host("a", state=DurableState(path)) as host:
-            generations.add(host.generation)
-            # The write in progress may have survived too, but never partially.
-            assert int(host["last"]) in (printed[-1], printed[-1] + 1)
-            assert host["a"] == host["b"]
-            assert int(host["a"]) - printed[-1] in (0, 1, 2)
-            assert host.max_version() >= count + 2 * len(printed)
-            count = host.max_version()
-            assert host.conflicts == 0
-    assert len(generations) == 1
-
-
-def test_a_killed_relaxed_host_starts_a_new_generation(path: Path) -> None:
-    generation, *printed = killed_after(20, path, "relaxed")
-    with Host("a", state=DurableState(path, relaxed=True)) as host:
-        assert host.generation > generation
-        # The host may have lost its last changes, but never just a part of a batch.
-        assert int(host.get("last") or "0") <= printed[-1] + 1
-        assert host.get("a") == host.get("b")
-        host["k"] = "v"
-    # After a close, the host continues in the same generation.
-    with Host("a", state=DurableState(path, relaxed=True)) as again:
-        assert again.generation == host.generation
-        assert again["k"] == "v"
 
 
 def in_child(work: Callable[[], None]) -> int | None:

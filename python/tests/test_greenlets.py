@@ -116,6 +116,7 @@ node = plasmid.Node({cluster!r})
 {STARTS["gevent"]}
 spawn(node.shared.set, "sale", "on")
 assert "on" in (change.value for change in node.changes(prefix="sale"))
+node.wait_seen()
 """
     with plasmid.Node(cluster) as node:
         subprocess.run([sys.executable, "-c", code], check=True, timeout=TIMEOUT)

@@ -20,12 +20,3 @@ def test_a_refused_write_fails_the_wait_and_is_a_warning(cluster: str, caplog: L
     assert (raised.value.limit, raised.value.value, raised.value.max) == ("value_bytes", 5000, 1000)
     [warning] = [text for text in caplog.messages if "the node closes" in text]
     assert "'member' refuses 'rules', because its limit value_bytes is 1000" in warning
-
-
-def test_closing_hands_a_write_over_without_a_warning(cluster: str, caplog: Log) -> None:
-    with plasmid.Node(cluster, "member") as member:
-        member.wait_ready(TIMEOUT)
-        with plasmid.Node(cluster) as writer:
-            writer.shared["flag"] = "on"
-        assert member.shared["flag"] == "on"
-    assert caplog.messages == []

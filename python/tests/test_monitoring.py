@@ -43,21 +43,6 @@ def test_promtool_accepts_the_metrics(cluster: str) -> None:
     assert (run.returncode, run.stdout, run.stderr) == (0, "", "")
 
 
-def test_different_limits_are_a_problem(cluster: str) -> None:
-    with plasmid.Node(cluster) as node, plasmid.Node(cluster, value_bytes=10):
-        wait_until(lambda: "value_bytes" in str(node.report()["problems"]))
-
-
-@pytest.mark.parametrize("is_sealed", [False, True], ids=["cluster", "secret"])
-def test_a_seed_of_another_cluster_or_secret_is_a_problem(cluster: str, is_sealed: bool) -> None:
-    name, secrets = (cluster, [plasmid.new_secret()]) if is_sealed else (f"{cluster}!", [])
-    with plasmid.Node(name, secrets=secrets, listen="127.0.0.1:0") as seed:
-        assert seed.address
-        with plasmid.Node(cluster, seeds=[seed.address]) as node:
-            advice = "the same cluster name and the same secrets"
-            wait_until(lambda: advice in str(node.report()["problems"]))
-
-
 class LaggingHandler(logging.Handler):
     """Holds the logging thread up until the node is closed, and then slows it down."""
 

@@ -73,8 +73,7 @@ def test_members_have_an_id_a_state_and_an_address(cluster: str) -> None:
         assert b.members() == [plasmid.Member("b", "alive", None)]
     with plasmid.Node(cluster, "a") as a, plasmid.Node(cluster, "b", listen="") as b:
         b.wait_joined(TIMEOUT)
-        wait_until(lambda: len(a.members()) == 2)
-        assert a.members() == b.members()
+        wait_until(lambda: len(a.members()) == 2 and a.members() == b.members())
         members = {member.id: (member.state, member.address) for member in a.members()}
         assert members == {"a": ("alive", a.address), "b": ("alive", None)}
 
@@ -135,8 +134,7 @@ def test_a_closed_node_has_handed_over_its_writes(cluster: str) -> None:
         with plasmid.Node(cluster, "b") as b:
             b.wait_joined(TIMEOUT)
             b.shared["result"] = "42"
-        assert a.shared["result"] == "42"
-        assert a.host.status("b") == "left"
+        wait_until(lambda: a.shared.get("result") == "42" and a.host.status("b") == "left")
         assert b.shared["result"] == "42"
         with pytest.raises(plasmid.ClosedError):
             b["k"] = "v"
@@ -232,13 +230,6 @@ def test_problems_are_logged_and_reported(cluster: str, caplog: pytest.LogCaptur
     assert {(record.name, record.levelno) for record in caplog.records} == {
         ("plasmid", logging.WARNING)
     }
-
-
-def test_a_duplicate_node_id_is_reported(cluster: str, caplog: pytest.LogCaptureFixture) -> None:
-    problem = "another process on this machine has the id a, too: give each node an id of its own"
-    with plasmid.Node(cluster, "a"), plasmid.Node(cluster, "a") as node:
-        wait_until(lambda: f"host 'a': {problem}" in caplog.messages)
-        wait_until(lambda: problem in node.report()["problems"])
 
 
 def test_stats_are_numbers(cluster: str) -> None:

@@ -62,7 +62,7 @@ def test_a_forked_child_cannot_change_or_close_the_node_of_its_parent(cluster: s
         process.start()
         process.join()
         assert process.exitcode == 0
-        assert node.host.status("child") == "left"
+        wait_until(lambda: node.host.status("child") == "left")
         node["k"] = "w"
 
 
@@ -133,11 +133,3 @@ def test_a_program_can_end_while_its_node_writes_to_the_log(cluster: str) -> Non
         with program(f"{code}; import time; time.sleep({pause / 100})", cluster) as process:
             output, _ = process.communicate(timeout=TIMEOUT)
             assert (process.returncode, output) == (0, "")
-
-
-def test_a_program_that_writes_and_ends_at_once_loses_nothing(cluster: str) -> None:
-    with plasmid.Node(cluster, "b") as b:
-        for number in range(5):
-            with program(f"with node: node.shared['{number}'] = 'done'", cluster) as process:
-                assert process.communicate(timeout=TIMEOUT) == ("", "")
-            assert b.shared.get(number) == "done"

@@ -1,4 +1,4 @@
-"""Pushes on streams, driven by the program and by asyncio."""
+"""The option `push`, and pushes that asyncio drives."""
 
 import asyncio
 import os
@@ -7,10 +7,9 @@ from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from pathlib import Path
 from types import SimpleNamespace
-from typing import Any
 
 import pytest
-from common import TIMEOUT, open_files, pump, until
+from common import TIMEOUT, open_files, until
 
 import plasmid
 from plasmid import Host
@@ -18,56 +17,12 @@ from plasmid.aio import Traffic, pull, serve, sync
 
 End = tuple[asyncio.StreamReader, asyncio.StreamWriter]
 
-SECRETS = pytest.mark.parametrize("options", [{}, {"secrets": ["07" * 32]}])
 # An interval that ends in no test, so that only the first round starts.
 NEVER = 100 * TIMEOUT
 
 
-def hosts(**options: Any) -> tuple[Host, Host]:
-    return Host("a", **options), Host("b", **options)
-
-
-def ends(
-    a: Host, b: Host, pushes: tuple[bool, bool] = (True, True), mode: Any = "push-pull"
-) -> tuple[plasmid.Stream, plasmid.Exchange]:
-    """Return the ends of a connection that has completed its first round."""
-    stream = a.create_stream(one_round=False, mode=mode, push=pushes[0])
-    exchange = b.exchange(end=False, push=pushes[1])
-    stream.gossip()
-    pump(stream, exchange)
-    return stream, exchange
-
-
-@SECRETS
-def test_own_and_shared_writes_flow_in_both_directions(options: dict[str, Any]) -> None:
-    a, b = hosts(**options)
-    stream, exchange = ends(a, b)
-    a["k"], a.shared["x"] = "of a", "1"
-    exchange.receive(stream.transmit())
-    assert (b.get("k", participant="a"), b.shared["x"]) == ("of a", "1")
-    b["k"], b.shared["y"] = "of b", "2"
-    stream.receive(exchange.transmit())
-    assert (a.get("k", participant="b"), a.shared["y"]) == ("of b", "2")
-    assert (stream.rounds, stream.transmit(), exchange.transmit()) == (1, b"", b"")
-
-
-@pytest.mark.parametrize("pushes", [(True, False), (False, True), (False, False)])
-def test_a_peer_without_push_gets_only_rounds(pushes: tuple[bool, bool]) -> None:
-    a, b = hosts()
-    stream, exchange = ends(a, b, pushes)
-    a["k"], b["k"] = "of a", "of b"
-    assert stream.transmit() == exchange.transmit() == b""
-    stream.gossip()
-    pump(stream, exchange)
-    assert (a.get("k", participant="b"), b.get("k", participant="a")) == ("of b", "of a")
-
-
-def test_an_initiator_that_pulls_only_receives() -> None:
-    a, b = hosts()
-    stream, exchange = ends(a, b, mode="pull")
-    a["k"], b["k"] = "of a", "of b"
-    pump(stream, exchange)
-    assert (a.get("k", participant="b"), b.get("k", participant="a")) == ("of b", None)
+def hosts() -> tuple[Host, Host]:
+    return Host("a"), Host("b")
 
 
 @pytest.mark.parametrize("method", ["create_stream", "exchange"])
@@ -119,9 +74,8 @@ async def arrives(writer: Host, reader: Host, key: str | int, value: str | None)
     await until(lambda: reader.get(key, participant=writer.id) == value)
 
 
-@SECRETS
-async def test_asyncio_sends_every_kind_of_write_at_once(options: dict[str, Any]) -> None:
-    a, b = hosts(**options)
+async def test_asyncio_sends_every_kind_of_write_at_once() -> None:
+    a, b = hosts()
     async with syncing(a, b):
         for writer, reader in ((a, b), (b, a)):
             for value in ("1", "2", os.urandom(200_000).hex(), "3"):

@@ -153,6 +153,7 @@ def test_a_cache_whose_thread_starts_late_drops_the_entry(start: Start) -> None:
     wait_until(lambda: cached(reader, "k", "new") == "new")
 
 
+@pytest.mark.deep
 def test_a_cache_that_misses_a_burst_drops_everything(start: Start) -> None:
     writer, reader = start("cache.Cache()"), start("cache.Cache()")
     assert cached(reader, "k", "old") == "old"

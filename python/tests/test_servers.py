@@ -58,7 +58,11 @@ def workers(node: plasmid.Node) -> dict[str, int]:
     return {id: int(pid) for id, pid in node.host.get_from_all("pid").items()}
 
 
-@pytest.mark.parametrize("command", [UVICORN, GUNICORN], ids=["uvicorn", "gunicorn"])
+@pytest.mark.parametrize(
+    "command",
+    [pytest.param(UVICORN, marks=pytest.mark.deep), GUNICORN],
+    ids=["uvicorn", "gunicorn"],
+)
 def test_the_workers_of_a_server_share_a_flag(
     node: plasmid.Node, tmp_path: Path, command: str
 ) -> None:

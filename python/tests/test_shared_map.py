@@ -138,21 +138,6 @@ def test_other_types_are_refused(wrong: Any) -> None:
     assert shared == {}
 
 
-def test_limits_refuse_a_write() -> None:
-    host = plasmid.Host("a", shared_keys=2, value_bytes=3)
-    host.shared.update(a=1, b=2)
-    for key, value, limit in (
-        ("c", "", "shared_keys"),
-        ("a", "long", "value_bytes"),
-        ("", "", "key_bytes"),
-        ("k" * 129, "", "key_bytes"),
-    ):
-        with pytest.raises(plasmid.LimitError) as caught:
-            host.shared[key] = value
-        assert caught.value.limit == limit
-    assert host.shared == {"a": "1", "b": "2"}
-
-
 def test_changes_contain_the_writer() -> None:
     a, b = pair()
     version = a.shared.set("flag", "on")

@@ -38,6 +38,7 @@ def test_wait_seen_accepts_the_version_of_a_shared_write(cluster: str) -> None:
         assert b.shared["sale"] == "on"
 
 
+@pytest.mark.deep
 def test_dropped_keys_are_counted() -> None:
     host = plasmid.Host("a")
     host.tick(1000)

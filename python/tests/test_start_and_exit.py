@@ -57,7 +57,7 @@ def test_a_write_survives_kill_9_and_a_delete_stays(cluster: str, tmp_path: Path
 
 def test_a_data_directory_keeps_the_writes_of_other_nodes(cluster: str, tmp_path: Path) -> None:
     with plasmid.Node(cluster, data_dir=tmp_path):
-        assert script(cluster, "node.shared['sale'] = 'on'").stderr == ""
+        assert script(cluster, "node.wait_seen(node.shared.set('sale', 'on'))").stderr == ""
         wait_until(lambda: any(b"sale" in file.read_bytes() for file in tmp_path.glob("*.keys")))
 
 
@@ -67,13 +67,14 @@ def test_a_file_is_refused_as_a_data_directory(cluster: str, tmp_path: Path) -> 
         plasmid.Node(cluster, data_dir=tmp_path / "file")
 
 
-BUSY_THREAD = "threading.Thread(target=lambda: time.sleep(99), daemon=True).start()"
+LOST_WRITE = "no other node is known to have received a shared write"
+BUSY_THREAD = "threading.Thread(target=threading.Event().wait, daemon=True).start()"
 
 
 @pytest.mark.parametrize("end", ["", "node.close()", "node.close(); os._exit(0)", BUSY_THREAD])
 def test_a_write_that_nobody_has_received_gives_one_warning(cluster: str, end: str) -> None:
     result = script(cluster, "node.shared['sale'] = 'on'\n" + end)
-    assert result.stderr.count("no other node is known to have received a shared write") == 1
+    assert result.stderr.count(LOST_WRITE) == 1
 
 
 def test_a_stored_write_gives_no_warning(cluster: str, tmp_path: Path) -> None:
@@ -85,9 +86,11 @@ def test_a_stored_write_gives_no_warning(cluster: str, tmp_path: Path) -> None:
 def test_a_node_that_python_never_drops_leaves_at_exit(cluster: str) -> None:
     with plasmid.Node(cluster) as watcher:
         code = f"{BUSY_THREAD}\nimport atexit; atexit.register(node.shared.set, 'last', 'word')"
-        assert script(cluster, code, "'script'").stderr == ""
-        assert watcher.shared["last"] == "word"
-        assert watcher.host.participants(status="left") == ["script"]
+        result = script(cluster, f"node.wait_joined()\n{code}", "'script'")
+        # The script warns if the confirmation takes more than two seconds.
+        assert [line for line in result.stderr.splitlines() if LOST_WRITE not in line] == []
+        wait_until(lambda: watcher.shared.get("last") == "word")
+        wait_until(lambda: watcher.host.participants(status="left") == ["script"])
 
 
 def test_the_last_node_does_not_warn_of_writes_that_others_have_received(

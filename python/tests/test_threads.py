@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from functools import partial
 
 import pytest
-from common import exchange, run_concurrently, state
+from common import TIMEOUT, exchange, run_concurrently, state
 
 import plasmid
 
@@ -260,11 +260,10 @@ def restore() -> Callable[[], object]:
 
 
 def compact() -> Callable[[], object]:
-    hosts = [large_host(auto_compact=False) for _ in range(10)]
-    for host in hosts:
-        for key in range(20_000):
-            host.delete(key)
-    return lambda: hosts.pop().compact() if hosts else None
+    host = large_host(auto_compact=False)
+    for key in range(20_000):
+        host.delete(key)
+    return host.compact
 
 
 @pytest.mark.usefixtures("no_preemption")
@@ -281,18 +280,18 @@ def compact() -> Callable[[], object]:
     ids=["receive", "restore", "compact", "snapshot", "changes", "items"],
 )
 def test_other_threads_run_during_long_calls(prepare: Callable[[], Callable[[], object]]) -> None:
-    work = prepare()
     inside = seen = False
     done = threading.Event()
 
     def run() -> None:
         nonlocal inside
-        for _ in range(50):
+        # On a busy machine, the other thread can miss a call.
+        end = time.monotonic() + TIMEOUT
+        while not seen and time.monotonic() < end:
+            work = prepare()
             inside = True
             work()
             inside = False
-            if seen:
-                break
         done.set()
 
     thread = threading.Thread(target=run)

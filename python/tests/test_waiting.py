@@ -8,11 +8,9 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 
 import pytest
-from common import exchange, run_concurrently, wait_until
+from common import TIMEOUT, exchange, run_concurrently, wait_until
 
 import plasmid
-
-TIMEOUT = 60
 
 
 @contextmanager

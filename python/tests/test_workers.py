@@ -59,7 +59,9 @@ import concurrent.futures, functools, multiprocessing, os, signal, sys
 @functools.cache
 def node():
     import plasmid
-    return plasmid.Node(CLUSTER)
+    node = plasmid.Node(CLUSTER)
+    node.wait_joined()
+    return node
 
 def work(number):
     node().shared[f"task/{number}"] = os.getpid()
@@ -100,7 +102,7 @@ def test_workers_deliver_their_writes_and_leave(call: str, cluster: str, tmp_pat
     with plasmid.Node(cluster, "test") as node:
         result = run(WORKER + call, cluster, tmp_path)
         assert result.returncode == 0, result.stderr
-        assert sorted(node.shared) == [f"task/{number}" for number in range(6)]
+        wait_until(lambda: sorted(node.shared) == [f"task/{number}" for number in range(6)])
         wait_until(lambda: [member.id for member in node.members()] == ["test"])
 
 
@@ -109,6 +111,7 @@ def test_sigterm_still_ends_a_worker_that_is_in_native_code(cluster: str, tmp_pa
 import ctypes, multiprocessing, plasmid
 def work(pipe):
     node = plasmid.Node(CLUSTER, "worker")
+    node.wait_joined()
     node.shared["sale"] = "on"
     pipe.send("started")
     while True:
@@ -123,7 +126,7 @@ print(process.exitcode)
 """
     with plasmid.Node(cluster) as node:
         assert run(code, cluster, tmp_path).stdout == f"{-signal.SIGTERM}\n"
-        assert (node.shared["sale"], node.host.status("worker")) == ("on", "left")
+        wait_until(lambda: (node.shared.get("sale"), node.host.status("worker")) == ("on", "left"))
 
 
 def test_a_worker_leaves_if_sigterm_comes_during_its_start(cluster: str, tmp_path: Path) -> None:
@@ -140,7 +143,7 @@ print(os.waitstatus_to_exitcode(os.wait()[1]))
 """
     with plasmid.Node(cluster) as node:
         assert run(code, cluster, tmp_path).stdout == f"{-signal.SIGTERM}\n"
-        assert node.host.status("worker") == "left"
+        wait_until(lambda: node.host.status("worker") == "left")
 
 
 def test_the_program_keeps_its_own_ways_to_end(cluster: str, tmp_path: Path) -> None:

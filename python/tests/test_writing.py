@@ -4,32 +4,9 @@ import time
 from collections.abc import Callable
 
 import pytest
-from common import exchange, observable_state, state
+from common import exchange, observable_state
 
 import plasmid
-
-# A time in 2030, so that the generations of new hosts are not ahead of it.
-NOW = 1_900_000_000_000
-
-
-def test_a_deletion_stays_in_the_history() -> None:
-    a, b = plasmid.Host("a", auto_compact=False), plasmid.Host("b")
-    a["k"] = "1"
-    exchange(a, b)
-    assert b.get("k", participant="a") == "1"
-    assert a.delete("k") == 2
-    assert a.get("k") is None
-    assert "k" not in a
-    assert (len(a), a.keys(), a.items(), list(a)) == (0, [], [], [])
-    exchange(a, b)
-    assert b.get("k", participant="a") is None
-    assert b.items("a") == []
-    for host in (a, b):
-        assert host.history("k", participant="a") == [(2, None), (1, "1")]
-        assert host.updates("a") == [(1, "k", "1"), (2, "k", None)]
-    assert a.set("k", "2") == 3
-    exchange(a, b)
-    assert b.get("k", participant="a") == "2"
 
 
 def test_del_raises_a_key_error_for_a_missing_key() -> None:
@@ -41,39 +18,6 @@ def test_del_raises_a_key_error_for_a_missing_key() -> None:
         del host["k"]
     assert caught.value.args == ("k",)
     assert host.max_version() == 2
-
-
-def test_a_ttl_starts_at_the_first_tick() -> None:
-    host = plasmid.Host("a")
-    host.set("k", "v", 1000)
-    host.tick(NOW)
-    assert "k" in host
-    host.tick(NOW + 1000)
-    assert "k" not in host
-
-
-def test_compaction_removes_replaced_values_at_all_hosts() -> None:
-    a, b = plasmid.Host("a", auto_compact=False), plasmid.Host("b")
-    for value in range(3):
-        a["k"] = value
-    a["deleted"] = "v"
-    del a["deleted"]
-    exchange(a, b)
-    assert a.gc_version() == b.gc_version("a") == 0
-    assert a.compact(2) == 2
-    assert a.history("k") == [(3, "2")]
-    # The first compaction had version 6, and this one has version 7.
-    assert a.compact() == 6
-    assert a.compact(2) == a.compact(0) == a.gc_version() == a.gc_version(None) == 6
-    exchange(a, b)
-    assert b.gc_version("a") == 6
-    # There is nothing to remove.
-    assert (a.compact(), a.max_version()) == (6, 7)
-    assert state(b) == state(a) == {"a": [(3, "k", "2")]}
-    assert a.gc_version("nobody") is None
-    with pytest.raises(plasmid.LimitError, match="version is 100, the limit is") as caught:
-        a.compact(100)
-    assert (caught.value.limit, caught.value.value) == ("version", 100)
 
 
 def test_a_batch_has_one_version() -> None:
@@ -158,40 +102,6 @@ def test_evict_refuses_unknown_participants_and_the_host_itself() -> None:
     assert str(unknown.value) == "this host has never heard of the participant 'nobody'"
     assert str(own.value) == "a host cannot evict itself, but it can leave"
     assert host.max_version() == 0
-
-
-def test_one_of_two_processes_with_the_same_id_stops_writing() -> None:
-    twins = [plasmid.Host("a", generation=1) for _ in range(2)]
-    reader = plasmid.Host("r")
-    refusals = 0
-    cursors = [twin.changes()[1] for twin in twins]
-    for _ in range(24):
-        for number, twin in enumerate(twins):
-            try:
-                for _ in range(1 + number):
-                    twin["k"] = "v"
-            except plasmid.ConflictError:
-                refusals += 1
-            exchange(twin, reader)
-            exchange(reader, twin)
-    assert refusals > 0
-    refused = [number for number, twin in enumerate(twins) if is_refused(twin)]
-    assert refused
-    for number in refused:
-        twin = twins[number]
-        assert twin.changes(cursors[number])[0][0].kind == "conflict"
-        before = twin.generation
-        assert twin.renew() > before
-        assert twin.set("k", "mine") == twin.max_version()
-
-
-def is_refused(host: plasmid.Host) -> bool:
-    try:
-        host["k"] = "v"
-    except plasmid.ConflictError as error:
-        assert "another process runs under this host's id" in str(error)
-        return True
-    return False
 
 
 def test_tick_refuses_seconds() -> None:

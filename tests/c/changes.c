@@ -61,23 +61,13 @@ static const char *text_of(plasmid_changes *changes) {
   return text;
 }
 
-// Like text_of, but also store the final cursor in `next` unless it is NULL, and free the reader.
-static const char *page_text(plasmid_changes *changes, cursor *next) {
-  const char *text = text_of(changes);
-  if (next) OK(plasmid_changes_cursor(changes, next->bytes, sizeof next->bytes, &next->len));
+// Whether a new reader at the cursor `from` returns this text.
+static int reads(plasmid_host *host, const cursor *from, const char *expected) {
+  plasmid_changes *changes = reader_at(host, from, 0, "", "");
+  const int is_equal = strcmp(text_of(changes), expected) == 0;
   plasmid_changes_free(changes);
-  return text;
+  return is_equal;
 }
-
-#define PAGE_IS(expected, changes, next)                                                 \
-  do {                                                                                   \
-    const char *const text_ = page_text((changes), (next));                              \
-    if (strcmp(text_, (expected)) != 0) {                                                \
-      fprintf(stderr, "%s:%d: the page is\n%sinstead of\n%s", __FILE__, __LINE__, text_, \
-              expected);                                                                 \
-      exit(1);                                                                           \
-    }                                                                                    \
-  } while (0)
 
 // Read all pending changes, and return their number.
 static int count(plasmid_changes *changes) {
@@ -85,19 +75,6 @@ static int count(plasmid_changes *changes) {
   int number = 0;
   while (plasmid_changes_next(changes, &change) == PLASMID_OK) number++;
   return number;
-}
-
-// Check that a reader with the unusable cursor `at` returns a reset, followed by the entire state.
-static void check_refused_cursor(plasmid_host *host, const cursor *at) {
-  plasmid_changes *changes = reader_at(host, at, 0, "", "");
-  plasmid_change change;
-  OK(plasmid_changes_next(changes, &change));
-  CHECK(change.kind == PLASMID_CHANGE_RESET);
-  const int after_reset = count(changes);
-  plasmid_changes_free(changes);
-  changes = reader_at(host, &START, 0, "", "");
-  CHECK(after_reset > 0 && after_reset == count(changes));
-  plasmid_changes_free(changes);
 }
 
 // A reader tracks its own position, so the program needs no cursor.
@@ -125,7 +102,7 @@ static void a_reader_remembers_what_it_has_returned(void) {
   OK(plasmid_changes_cursor(changes, at.bytes, sizeof at.bytes, &at.len));
   CHECK(strcmp(text_of(changes), "set a 3 l 3\n") == 0);
   CHECK(strcmp(text_of(changes), "set a 4 m 4\n") == 0);
-  PAGE_IS("set a 2 k 2\nset a 3 l 3\nset a 4 m 4\n", reader_at(b, &at, 0, "", ""), NULL);
+  CHECK(reads(b, &at, "set a 2 k 2\nset a 3 l 3\nset a 4 m 4\n"));
   plasmid_changes_free(changes);
   plasmid_host_free(a);
   plasmid_host_free(b);
@@ -170,79 +147,17 @@ static void a_reader_can_outlive_its_host(void) {
   plasmid_changes_free(changes);
 }
 
-// An outdated cursor causes a replace. A cursor from another host causes a reset.
-static void readers_that_are_too_late_start_again(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_change_records(config, 4));
-  plasmid_host *a = host_of("a", config), *later = host_of("a", config), *b = host_of("b", config);
-  plasmid_config_free(config);
-  cursor at = START;
-  OK(plasmid_host_set(a, BYTES("gone"), BYTES("v"), NULL));
-  OK(plasmid_host_set(a, BYTES("goes"), BYTES("v"), NULL));
-  page_text(reader_at(a, &START, 1024, "", ""), &at);
-  OK(plasmid_host_delete(a, BYTES("gone"), NULL));
-  OK(plasmid_host_delete(a, BYTES("goes"), NULL));
-  OK(plasmid_host_compact(a, PLASMID_ALL, NULL));
-  for (int i = 0; i < 100; i++) OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  const char *text = page_text(reader_at(a, &at, 1024, "", ""), NULL);
-  CHECK(strncmp(text, "replace a ", 10) == 0 && strstr(text, " k v\n") && !strstr(text, "delete"));
-  check_refused_cursor(later, &at);
-  check_refused_cursor(b, &at);
-
-  plasmid_slice all;
-  plasmid_bytes *bytes = NULL;
-  plasmid_host *restored = NULL;
-  OK(plasmid_host_snapshot(a, &bytes));
-  OK(plasmid_bytes_data(bytes, &all));
-  OK(plasmid_host_restore(all.data, all.len, NULL, &restored));
-  plasmid_bytes_free(bytes);
-  check_refused_cursor(restored, &at);
-  plasmid_host_free(restored);
-  plasmid_host_free(later);
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-// A reader still sees the departure of a participant that the host has forgotten. Once the change
-// record of that departure is dropped too, the reader gets a reset instead.
-static void forgotten_participants_are_reported_as_gone(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_departed(config, 0));
-  OK(plasmid_config_set_max_change_records(config, 1));
-  plasmid_host *keeper = host_of("keeper", config);
-  OK(plasmid_host_set(keeper, BYTES("k"), BYTES("v"), NULL));
-  cursor at = START;
-  plasmid_changes *reader = reader_at(keeper, &START, 0, "", "");
-  text_of(reader);
-  page_text(reader_at(keeper, &START, 1024, "", ""), &at);
-  for (char id[] = "a"; *id <= 'b'; ++*id) {
-    OK(plasmid_config_set_generation(config, (uint64_t)*id));
-    plasmid_host *guest = host_of(id, config);
-    OK(plasmid_host_set(guest, BYTES("k"), BYTES("v"), NULL));
-    exchange(guest, keeper);
-    OK(plasmid_host_leave(guest, NULL));
-    exchange(guest, keeper);
-    plasmid_host_free(guest);
-    if (*id == 'a')
-      CHECK(strstr(page_text(reader_at(keeper, &at, 1024, "", ""), NULL), "leave a 0\n") != NULL);
-  }
-  plasmid_config_free(config);
-  check_refused_cursor(keeper, &at);
-  // A reader that stayed open gets a reset too.
-  const char *text = text_of(reader);
-  CHECK(strncmp(text, "reset\njoin ", 11) == 0 && strstr(text, "set keeper 1 k v\n") != NULL);
-  CHECK(strcmp(text_of(reader), "") == 0);
-  plasmid_changes_free(reader);
-  plasmid_host_free(keeper);
+static void an_invalid_cursor_causes_a_reset(void) {
+  plasmid_host *host = host_of("a", NULL);
+  const cursor invalid = {"x", 1};
+  CHECK(reads(host, &invalid, "reset\njoin a 0\n"));
+  plasmid_host_free(host);
 }
 
 int main(void) {
   a_reader_remembers_what_it_has_returned();
   pages_do_not_interrupt_a_reader();
   a_reader_can_outlive_its_host();
-  readers_that_are_too_late_start_again();
-  forgotten_participants_are_reported_as_gone();
+  an_invalid_cursor_causes_a_reset();
   return 0;
 }

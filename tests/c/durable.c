@@ -227,7 +227,7 @@ static void a_forked_child_does_not_wait_for_locks(void) {
     const pid_t pid = fork();
     CHECK(pid >= 0);
     if (pid == 0) {
-      alarm(120);
+      alarm(600);
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_close(shared));
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_set(shared, BYTES("k"), BYTES("w"), NULL));
       CHECK_STATUS(PLASMID_CONFLICT, plasmid_host_tick(shared, 1));

@@ -322,21 +322,6 @@ static void iteration(void) {
   check_end_and_free(none);
 }
 
-static void without_history(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_history(config, 0));
-  plasmid_host *a = host_of("a", config);
-  plasmid_config_free(config);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("1"), NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("2"), NULL));
-  plasmid_entries *entries = NULL;
-  OK(plasmid_host_entries(a, BYTES("a"), PLASMID_BY_VERSION, &entries));
-  next_is(entries, "k", "2", 2);
-  check_end_and_free(entries);
-  plasmid_host_free(a);
-}
-
 int main(void) {
   values_and_versions();
   short_buffers();
@@ -347,6 +332,5 @@ int main(void) {
   every_host_gets_a_new_nonce();
   the_state_can_have_any_limit();
   iteration();
-  without_history();
   return 0;
 }

@@ -11,7 +11,7 @@
 
 #define TIMED_OUT(call) CHECK_STATUS(PLASMID_TIMED_OUT, call)
 
-enum { TIMEOUT_MS = 60000 };
+enum { TIMEOUT_MS = 600000 };
 
 static void read_all(plasmid_changes *changes) {
   plasmid_change change;

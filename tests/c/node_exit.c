@@ -1,5 +1,7 @@
 // A node can be used and closed in an atexit handler.
 
+#include <poll.h>
+
 #include "nodes.h"
 
 static plasmid_node *a, *b;
@@ -14,7 +16,11 @@ static void at_exit(void) {
   plasmid_node_free(a);
   plasmid_host_free(host);
   host = host_of(b);
-  if (!status) status = plasmid_shared_get(host, BYTES("last"), value, sizeof value, &len);
+  for (uint64_t ms = 0; !status; ms++) {
+    if (plasmid_shared_get(host, BYTES("last"), value, sizeof value, &len) == PLASMID_OK) break;
+    if (ms == TIMEOUT_MS) status = PLASMID_TIMED_OUT;
+    poll(NULL, 0, 1);
+  }
   plasmid_node_free(b);
   plasmid_host_free(host);
   if (status) {

@@ -3,8 +3,21 @@
 #define _POSIX_C_SOURCE 200809L
 
 #include <dirent.h>
+#include <poll.h>
 
 #include "nodes.h"
+
+enum { STARTS = 50 };
+
+#if defined(__GLIBC__) && __GLIBC_MINOR__ >= 33
+#include <malloc.h>
+static long allocated_bytes(void) { return (long)(mallinfo2().uordblks + mallinfo2().hblkhd); }
+#else
+static long allocated_bytes(void) {
+  fputs("SKIPPED: a check that needs mallinfo2\n", stderr);
+  return 0;
+}
+#endif
 
 static int entries_of(const char *path) {
   int count = 0;
@@ -38,14 +51,17 @@ int main(void) {
     fputs("SKIPPED: a test that needs /proc\n", stderr);
     return 0;
   }
-  start_and_free(100);
-  const int threads = entries_of("/proc/self/task"), files = entries_of("/proc/self/fd");
-  const long bytes = resident_bytes();
-  start_and_free(1000);
-  CHECK(entries_of("/proc/self/task") == threads);
+  const int threads = entries_of("/proc/self/task");
+  start_and_free(10);
+  const int files = entries_of("/proc/self/fd");
+  const long resident = resident_bytes(), allocated = allocated_bytes();
+  start_and_free(STARTS);
+  // The kernel can still list a thread after it has been joined.
+  for (uint64_t ms = 0; entries_of("/proc/self/task") != threads; ms++)
+    CHECK(ms < TIMEOUT_MS && poll(NULL, 0, 1) == 0);
   CHECK(entries_of("/proc/self/fd") == files);
-  // A host uses over 1,000 bytes, so leaking 1,000 hosts would exceed this bound. The bound is not
-  // 0 because the allocator may cache freed memory.
-  CHECK(resident_bytes() - bytes < 1000000);
+  // A host uses over 1,000 bytes. The bounds are not 0 because the allocator caches freed memory.
+  CHECK(allocated_bytes() - allocated < STARTS * 1000);
+  CHECK(resident_bytes() - resident < 1000000);
   return 0;
 }

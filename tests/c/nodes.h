@@ -9,7 +9,7 @@
 #include "check.h"
 
 // A generous timeout, reached only if a test hangs.
-static const uint64_t TIMEOUT_MS = 60000;
+static const uint64_t TIMEOUT_MS = 600000;
 
 // Create a config whose cluster name is unique to this process. Forked children inherit the name.
 static inline plasmid_config *cluster_config(void) {

@@ -18,7 +18,7 @@ static void meet(void) {
   OK(plasmid_config_set_cluster(config, PLASMID_TEXT(cluster)));
   OK(plasmid_node_new(NULL, 0, config, &a));
   OK(plasmid_node_new(NULL, 0, config, &b));
-  OK(plasmid_node_wait_joined(a, 60000));
+  OK(plasmid_node_wait_joined(a, 600000));
   plasmid_node_free(a);
   plasmid_node_free(b);
   plasmid_config_free(config);

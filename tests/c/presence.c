@@ -125,38 +125,13 @@ static void evicting(void) {
   plasmid_host_free(c);
 }
 
-// Beyond `max_departed`, the host keeps only the departed participants with the highest
-// generations.
-static void forgetting(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_departed(config, 1));
-  plasmid_host *keeper = host_of("keeper", config);
-  for (char id[] = "a"; *id <= 'c'; ++*id) {
-    OK(plasmid_config_set_generation(config, (uint64_t)*id));
-    plasmid_host *guest = host_of(id, config);
-    OK(plasmid_host_set(guest, BYTES("k"), BYTES("v"), NULL));
-    exchange(guest, keeper);
-    OK(plasmid_host_leave(guest, NULL));
-    exchange(guest, keeper);
-    plasmid_host_free(guest);
-  }
-  plasmid_config_free(config);
-  uint64_t forgotten = 0;
-  OK(plasmid_host_forgotten(keeper, &forgotten));
-  CHECK(forgotten == 2 && strcmp(participants(keeper, PLASMID_PARTICIPANT_LEFT), "c ") == 0);
-  plasmid_host_free(keeper);
-}
-
 static void evidence_of_life(void) {
   plasmid_config *config = NULL;
   OK(plasmid_config_new(&config));
   // This test sets the clocks to 2023. A default generation, which comes from the real clock, would
   // be refused as too far ahead.
   OK(plasmid_config_set_generation(config, 1));
-  plasmid_host *a = host_of("a", config);
-  OK(plasmid_config_set_evict_after_ms(config, 10000));
-  plasmid_host *b = host_of("b", config);
+  plasmid_host *a = host_of("a", config), *b = host_of("b", config);
   plasmid_config_free(config);
   OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
   exchange(a, b);
@@ -178,41 +153,6 @@ static void evidence_of_life(void) {
   CHECK(ms == 5000);
   OK(plasmid_host_last_heard(b, BYTES("b"), &ms));
   CHECK(ms == 0);
-  // A long gap between ticks means that this process was suspended, so it does not count as silence
-  // of `a`.
-  OK(plasmid_host_tick(b, start + 50000));
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
-  for (uint64_t now = start + 51000; now <= start + 60000; now += 1000) {
-    OK(plasmid_host_tick(b, now));
-    CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
-  }
-  // Hosts stagger their evictions, so an eviction can take almost twice `evict_after`.
-  for (uint64_t now = start + 61000; now <= start + 70000; now += 1000) {
-    OK(plasmid_host_tick(b, now));
-  }
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_EVICTED);
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_last_heard(b, BYTES("a"), &ms));
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-// A host with a clock refuses a generation that is far ahead of its clock.
-static void generations_from_the_future(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_generation(config, UINT64_C(1700000001000) << 16));
-  plasmid_host *a = host_of("a", config);
-  OK(plasmid_config_set_generation(config, 1));
-  OK(plasmid_config_set_generation_ahead_ms(config, 500));
-  plasmid_host *b = host_of("b", config);
-  plasmid_config_free(config);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("v"), NULL));
-  OK(plasmid_host_tick(b, UINT64_C(1700000000000)));
-  exchange(a, b);
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_ANY);
-  OK(plasmid_host_tick(b, UINT64_C(1700000000600)));
-  exchange(a, b);
-  CHECK(presence_of(b, "a") == PLASMID_PARTICIPANT_PRESENT);
   plasmid_host_free(a);
   plasmid_host_free(b);
 }
@@ -220,8 +160,6 @@ static void generations_from_the_future(void) {
 int main(void) {
   leaving();
   evicting();
-  forgetting();
   evidence_of_life();
-  generations_from_the_future();
   return 0;
 }

@@ -15,7 +15,7 @@ static void *work(void *config) {
   if (must_race) counter++;
   OK(plasmid_node_new(NULL, 0, config, &node));
   OK(plasmid_node_host(node, &host));
-  OK(plasmid_node_wait_joined(node, 60000));
+  OK(plasmid_node_wait_joined(node, 600000));
   for (int i = 0; i < 200; i++) {
     char value[sizeof i];
     size_t len;

@@ -116,33 +116,6 @@ static void changes_name_the_writer(void) {
   plasmid_host_free(b);
 }
 
-static void the_key_limit_applies_only_to_new_keys(void) {
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_max_shared_keys(config, 1));
-  plasmid_host *host = host_at("a", NOW, config);
-  plasmid_config_free(config);
-  uint64_t version = 77;
-  OK(plasmid_shared_set(host, BYTES("k"), BYTES("1"), NULL));
-  CHECK_STATUS(PLASMID_LIMIT, plasmid_shared_set(host, BYTES("l"), BYTES("1"), &version));
-  OK(plasmid_host_error(host, PLASMID_LIMIT, out, sizeof out - 1, &len));
-  out[len] = 0;
-  CHECK(version == 77 && strstr(out, "shared_keys") && shows(host, "l", NULL));
-  OK(plasmid_shared_set(host, BYTES("k"), BYTES("2"), NULL));
-  OK(plasmid_shared_set_expiring(host, BYTES("l"), BYTES("1"), 1000, NULL));
-  OK(plasmid_shared_delete(host, BYTES("k"), NULL));
-  OK(plasmid_shared_set(host, BYTES("m"), BYTES("1"), NULL));
-
-  // A key has at most 128 bytes.
-  char key[129] = {0};
-  OK(plasmid_shared_delete(host, BYTES("m"), NULL));
-  CHECK_STATUS(PLASMID_LIMIT, plasmid_shared_set(host, key, 129, BYTES("1"), &version));
-  OK(plasmid_host_error(host, PLASMID_LIMIT, out, sizeof out, &len));
-  CHECK(IS("key_bytes is 129, the limit is 128: use a shorter key", out, len));
-  OK(plasmid_shared_set(host, key, 128, BYTES("1"), NULL));
-  plasmid_host_free(host);
-}
-
 // The gossip carries 65,536 keys with a TTL. The host counts and keeps the live keys beyond that.
 static void dropped_keys_are_counted(void) {
   plasmid_host *host = host_at("a", NOW, NULL);
@@ -215,7 +188,6 @@ int main(int argc, char **argv) {
   entries_are_sorted_by_key();
   a_short_buffer_gets_the_needed_length();
   changes_name_the_writer();
-  the_key_limit_applies_only_to_new_keys();
   dropped_keys_are_counted();
   writes_from_the_future_are_refused();
   writes_are_durable(argc > 1 ? argv[1] : ".");

@@ -28,7 +28,7 @@ static pthread_t start_signals(void) {
   pthread_t sender;
   self = pthread_self();
   action.sa_handler = handle;
-  alarm(60);
+  alarm(600);
   CHECK(sigaction(SIGUSR1, &action, NULL) == 0);
   CHECK(pthread_create(&sender, NULL, send_signals, &self) == 0);
   return sender;

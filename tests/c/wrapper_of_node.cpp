@@ -18,13 +18,13 @@ const std::string cluster = "test-of-nodes-" + std::to_string(getpid());
 void two_nodes() {
   plasmid::Node a(plasmid::Config().set_cluster(cluster), "a"), b(cluster);
   a.wait_ready();
-  b.wait_ready(1min);
+  b.wait_ready(10min);
   a.wait_joined();
-  b.wait_joined(1min);
+  b.wait_joined(10min);
   a.host().shared().set("flag", "on");
   const auto news = b.host().news();
   for (auto changes = b.host().changes(); b.host().shared().get("flag") != "on";) {
-    CHECK(news.wait(1min));
+    CHECK(news.wait(10min));
     for (const auto& change : changes) CHECK(change.kind != plasmid::ChangeKind::conflict);
   }
 
@@ -46,7 +46,7 @@ void two_nodes() {
   moved.close();
   CHECK(moved.host().shared().get("flag") == "on");
   fails_with(PLASMID_CLOSED, "closed", [&] { moved.host().set("k", "v"); });
-  b.leave(1min);
+  b.leave(10min);
 }
 
 void options() {
@@ -90,15 +90,15 @@ void monitoring(const std::string& dir) {
   plasmid::Node b(plasmid::Config().set_cluster(cluster).set_path(dir + "/state"), "b");
   for (auto* node : {&a, &b}) {
     node->host().set("load", "17");
-    node->wait_joined(1min);
+    node->wait_joined(10min);
   }
   CHECK(!b.wait_closed(0ms));
   b.begin_close();
-  CHECK(b.wait_closed(1min));
+  CHECK(b.wait_closed(10min));
   const auto news = a.host().news();
   auto changes = a.host().changes();
   for (bool has_stopped = false; !has_stopped;) {
-    CHECK(news.wait(1min));
+    CHECK(news.wait(10min));
     for (const auto& change : changes) has_stopped |= change.kind == plasmid::ChangeKind::stop;
   }
   CHECK(a.host().get_from_all("load").size() == 2);
@@ -109,7 +109,7 @@ void monitoring(const std::string& dir) {
   // Nothing listens on these ports.
   CHECK(a.problems().empty());
   a.join("127.0.0.1:1,127.0.0.1:2");
-  for (std::uint64_t last = 0; a.problems().size() < 2;) last = a.event(last, 1min).value().number;
+  for (std::uint64_t last = 0; a.problems().size() < 2;) last = a.event(last, 10min).value().number;
   for (const auto& problem : a.problems()) {
     CHECK(problem.find("127.0.0.1:") != std::string::npos);
     CHECK(problem.find('\n') == std::string::npos);

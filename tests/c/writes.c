@@ -1,4 +1,4 @@
-// Changing a host: deletions, values that expire, and compaction.
+// Changing a host: deletions, and values that expire.
 
 #include "entries.h"
 #include "hosts.h"
@@ -8,12 +8,6 @@ static int has(const plasmid_host *host, const char *participant, const char *ke
                                                       strlen(key), out, sizeof out, &len);
   CHECK(status == PLASMID_OK || status == PLASMID_NOT_FOUND);
   return status == PLASMID_OK;
-}
-
-static uint64_t compacted_version(const plasmid_host *host, const char *participant) {
-  uint64_t version = 77;
-  OK(plasmid_host_compacted_version(host, participant, strlen(participant), &version));
-  return version;
 }
 
 // Create a host with automatic compaction disabled.
@@ -95,76 +89,8 @@ static void keys_expire(void) {
   plasmid_host_free(b);
 }
 
-static void compaction(void) {
-  plasmid_host *a = manual("a"), *b = manual("b");
-  uint64_t version = 77;
-  OK(plasmid_host_compact(a, PLASMID_ALL, &version));
-  CHECK(version == 0);
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("1"), NULL));
-  OK(plasmid_host_set(a, BYTES("k"), BYTES("2"), NULL));
-  OK(plasmid_host_set(a, BYTES("l"), BYTES("3"), NULL));
-  OK(plasmid_host_delete(a, BYTES("l"), NULL));
-  exchange(a, b);
-  CHECK(compacted_version(a, "a") == 0 && compacted_version(b, "a") == 0);
-
-  version = 77;
-  CHECK_STATUS(PLASMID_LIMIT, plasmid_host_compact(a, 5, &version));
-  CHECK(version == 77 && compacted_version(a, "a") == 0);
-  OK(plasmid_host_compact(a, 2, &version));
-  CHECK(version == 2 && compacted_version(a, "a") == 2);
-  // The compacted version never decreases.
-  OK(plasmid_host_compact(a, 1, &version));
-  CHECK(version == 2);
-  OK(plasmid_host_compact(a, PLASMID_ALL, NULL));
-  const uint64_t reached = compacted_version(a, "a");
-  CHECK(reached >= 4 && reached <= version_of(a, "a"));
-  exchange(a, b);
-  CHECK(compacted_version(b, "a") == reached && version_of(b, "a") == version_of(a, "a"));
-
-  plasmid_host *const both[] = {a, b};
-  for (int i = 0; i < 2; i++) {
-    plasmid_entries *entries = NULL;
-    OK(plasmid_host_entries(both[i], BYTES("a"), PLASMID_BY_VERSION, &entries));
-    next_is(entries, "k", "2", 2);
-    check_end_and_free(entries);
-  }
-  CHECK_STATUS(PLASMID_NOT_FOUND, plasmid_host_compacted_version(b, BYTES("nobody"), &version));
-  plasmid_host_free(a);
-  plasmid_host_free(b);
-}
-
-// By default, a host keeps its own map small, however much it writes.
-static void a_host_compacts_automatically(void) {
-  plasmid_host *automatic = host_of("a", NULL), *by_hand = manual("b");
-  for (int i = 0; i < 10000; i++) {
-    OK(plasmid_host_set(automatic, BYTES("k"), &i, sizeof i, NULL));
-    OK(plasmid_host_set(by_hand, BYTES("k"), &i, sizeof i, NULL));
-  }
-  CHECK(compacted_version(automatic, "a") > 9000 && compacted_version(by_hand, "b") == 0);
-  plasmid_host_free(automatic);
-  plasmid_host_free(by_hand);
-
-  // Old tombstones are removed.
-  plasmid_config *config = NULL;
-  OK(plasmid_config_new(&config));
-  OK(plasmid_config_set_tombstone_age_ms(config, 100));
-  automatic = host_of("a", config);
-  plasmid_config_free(config);
-  OK(plasmid_host_tick(automatic, 1000));
-  OK(plasmid_host_set(automatic, BYTES("stays"), out, sizeof out, NULL));
-  OK(plasmid_host_set(automatic, BYTES("goes"), BYTES("v"), NULL));
-  OK(plasmid_host_delete(automatic, BYTES("goes"), NULL));
-  OK(plasmid_host_tick(automatic, 1050));
-  CHECK(compacted_version(automatic, "a") == 0);
-  OK(plasmid_host_tick(automatic, 1200));
-  CHECK(compacted_version(automatic, "a") >= 3);
-  plasmid_host_free(automatic);
-}
-
 int main(void) {
   deletions();
   keys_expire();
-  compaction();
-  a_host_compacts_automatically();
   return 0;
 }

@@ -15,7 +15,7 @@ const CPP17: Language = Language::Cpp("c++17");
 const CPP20: Language = Language::Cpp("c++20");
 
 /// The programs in tests/c. Each is passed a scratch directory as its argument.
-const PROGRAMS: [(&str, Language); 38] = [
+const PROGRAMS: [(&str, Language); 36] = [
     ("tests/c/arguments.c", C99),
     ("tests/c/arguments_of_nodes.c", C99),
     ("tests/c/arguments_of_state.c", C99),
@@ -49,10 +49,8 @@ const PROGRAMS: [(&str, Language); 38] = [
     ("tests/c/uninterrupted.c", C99),
     ("tests/c/writes.c", C99),
     ("tests/c/wrapper.cpp", CPP17),
-    ("tests/c/wrapper_of_live.cpp", CPP17),
     ("tests/c/wrapper_of_node.cpp", CPP17),
     ("tests/c/wrapper_of_ranges.cpp", CPP20),
-    ("tests/c/wrapper_of_shared.cpp", CPP17),
     ("tests/c/wrapper_of_state.cpp", CPP17),
 ];
 

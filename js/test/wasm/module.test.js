@@ -7,6 +7,7 @@ const { execFileSync } = require('node:child_process')
 const { join } = require('node:path')
 const { test } = require('node:test')
 const { DurableState, Host, Node, PlasmidError } = require('../../lib/index.js')
+const { TIMEOUT } = require('../helpers.js')
 
 const ENTRY = join(__dirname, process.env.BUNDLE ? '../../dist/plasmid.js' : '../../lib/index.js')
 
@@ -27,7 +28,7 @@ function runAlone(work, { flags = [], change = () => {} } = {}) {
     import(${JSON.stringify(ENTRY)})
       .then((module) => (${work})(module.default, instance))
       .then((result) => console.log(JSON.stringify(result)))`
-  const options = { env: { ...process.env, NODE_OPTIONS: '--no-addons' }, timeout: 100_000 }
+  const options = { env: { ...process.env, NODE_OPTIONS: '--no-addons' }, timeout: TIMEOUT }
   return JSON.parse(execFileSync(process.execPath, [...flags, '-e', program], options))
 }
 

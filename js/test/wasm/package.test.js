@@ -10,7 +10,7 @@ const { join } = require('node:path')
 const { test } = require('node:test')
 const { gzipSync } = require('node:zlib')
 const { findProgram, launchChromium, needs, openInFirefox, serve } = require('../browser.js')
-const { tempDir } = require('../helpers.js')
+const { TIMEOUT, tempDir } = require('../helpers.js')
 
 const ROOT = join(__dirname, '../..')
 const MODULE = './node_modules/plasmid/dist/plasmid.js'
@@ -134,7 +134,7 @@ async function testBundlers(t, root, open) {
 
 async function testRuntime(t, folder, name, ...args) {
   const env = { ...process.env, DENO_NO_UPDATE_CHECK: '1', DO_NOT_TRACK: '1', HOME: folder }
-  const options = { cwd: folder, env, encoding: 'utf8', timeout: 100_000 }
+  const options = { cwd: folder, env, encoding: 'utf8', timeout: TIMEOUT }
   const run = (code) => {
     writeFileSync(join(folder, 'main.mjs'), code)
     return execFileSync(findProgram(name), [...args, 'main.mjs'], options)
@@ -146,7 +146,7 @@ async function testRuntime(t, folder, name, ...args) {
   })
 }
 
-test('the browser module of the tarball', { timeout: 600_000 }, async (t) => {
+test('the browser module of the tarball', async (t) => {
   const folder = install(t)
   const code = readFileSync(join(folder, MODULE))
 
@@ -180,10 +180,11 @@ test('the browser module of the tarball', { timeout: 600_000 }, async (t) => {
     assert.equal(require(manifest).name, 'plasmid')
   })
 
-  await t.test('in Chromium', { ...needs('chromium'), timeout: 400_000 }, async (t) => {
+  await t.test('in Chromium', needs('chromium'), async (t) => {
     const browser = await launchChromium(t, ['--host-resolver-rules=MAP insecure.test 127.0.0.1'])
     const open = async (t, url) => {
       const page = await browser.newPage()
+      page.setDefaultTimeout(TIMEOUT)
       t.after(() => page.close())
       await page.goto(url)
       return page

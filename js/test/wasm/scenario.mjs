@@ -49,7 +49,7 @@ async function newerFeatures({ Host, Node, PlasmidError, newSecret }) {
   const stream = a.createStream({ end: false, mode: 'push-pull', push: true })
   stream.pipe(b.exchange({ push: true })).pipe(stream)
   const rounds = setInterval(() => stream.gossip(), 10)
-  await a.waitSeen({ timeout: 60_000 })
+  await a.waitSeen({ timeout: 600_000 })
   clearInterval(rounds)
   for (let key = 0; key < 200; key += 1) a.set(key, key)
   for await (const { key } of b.changes()) if (key === '199') break
