@@ -27,6 +27,24 @@ static void free_object(object *freed) {
   memset(freed, 0, sizeof *freed);
 }
 
+// `plasmid_config_set` takes every option. The setters here get their only test from the replay.
+static plasmid_status set_number(plasmid_config *config, const char *name, uint64_t setting) {
+  static const struct {
+    const char *name;
+    plasmid_status (*set)(plasmid_config *, uint64_t);
+  } setters[] = {
+      {"change_records", plasmid_config_set_max_change_records},
+      {"departed", plasmid_config_set_max_departed},
+      {"evict_after_ms", plasmid_config_set_evict_after_ms},
+      {"generation_ahead_ms", plasmid_config_set_generation_ahead_ms},
+      {"shared_keys", plasmid_config_set_max_shared_keys},
+      {"tombstone_age_ms", plasmid_config_set_tombstone_age_ms},
+  };
+  for (size_t i = 0; i < sizeof setters / sizeof *setters; i++)
+    if (strcmp(name, setters[i].name) == 0) return setters[i].set(config, setting);
+  return plasmid_config_set(config, name, strlen(name), setting);
+}
+
 // Replay `host ID` or `restore SNAPSHOT`.
 static plasmid_status new_host(const char *call, plasmid_host **host) {
   const plasmid_slice from = next_bytes();
@@ -48,7 +66,7 @@ static plasmid_status new_host(const char *call, plasmid_host **host) {
       const plasmid_slice secret = bytes_of(value);
       OK(plasmid_config_add_secret(config, secret.data, secret.len));
     } else {
-      OK(plasmid_config_set(config, name, strlen(name), number_of(value)));
+      OK(set_number(config, name, number_of(value)));
     }
   }
   if (content.data) {
