@@ -3,8 +3,8 @@
 //! The standard library's locks are not fair: a thread can release and reacquire one before a
 //! waiting thread wakes up, and so starve it. This lock makes contending threads queue.
 //!
-//! The generic methods are compiled again for each of several hundred closures. So they only call
-//! the closure, between two methods that are not generic.
+//! The generic methods are compiled again for each of several hundred closures. So they call the
+//! closure in only one place, and their slow paths are not generic.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{
@@ -108,6 +108,7 @@ impl Lock {
     }
 
     /// Takes the write lock.
+    #[inline(always)]
     pub(crate) fn begin_write(&self) -> Result<Writing<'_>, Error> {
         let free = if self.is_contended() { None } else { self.host.try_write().ok() };
         Ok(Writing::new(match free {
@@ -117,6 +118,7 @@ impl Lock {
     }
 
     /// Releases the write lock, and wakes the armed listeners if the host has changed.
+    #[inline(always)]
     pub(crate) fn end_write(&self, Writing { host, changes, writes }: Writing<'_>) {
         let is_news = host.change_count() != changes && self.changes.disarm();
         let is_written = host.written_count() != writes && self.writes.disarm();
@@ -173,6 +175,7 @@ impl Lock {
         host.map_err(|_| Error::Panicked)
     }
 
+    #[inline]
     fn is_contended(&self) -> bool {
         self.waiting.load(Ordering::Relaxed) > 0
     }

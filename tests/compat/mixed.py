@@ -11,7 +11,7 @@ import tomllib
 from pathlib import Path
 
 from commands import ROOT, TODAYS_COMMAND
-from releases import Release
+from releases import Release, own_tests
 
 FROM_THE_RELEASE = [
     "examples",
@@ -71,7 +71,8 @@ def add_rust_workspace(release: Release) -> None:
     """Put the examples into a workspace, and add `plasmid/tests` to their package."""
     workspace = release.mixed / "rust"
     copy(release.source / "examples", workspace / "examples")
-    copy(release.source / "plasmid/tests", workspace / "examples/tests")
+    for program in own_tests(release, "plasmid/tests/*"):
+        copy(program, workspace / "examples/tests" / program.name)
     with (workspace / "examples/Cargo.toml").open("a") as examples:
         # Some of the tests exist only if their own package has this feature.
         examples.write('\n[features]\ndefault = ["node"]\nnode = []\n')

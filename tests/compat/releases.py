@@ -54,6 +54,7 @@ RELEASES = [
     Release("a18b765", stored_data_only=True),
     Release("737c5e8"),
     Release("b7c1191", has_command=True),
+    Release("e15881b9", has_command=True),
 ]
 
 # The releases whose interfaces and messages are checked too.
@@ -76,6 +77,25 @@ CARGO_SETTINGS = {
 BUILT = CACHE / "cargo" / "debug"
 
 
+def own_tests(release: Release, pattern: str) -> list[Path]:
+    """Return the files and folders of a release that no later release has unchanged.
+
+    Most tests stay the same for several releases. Each version of a test needs to run only once.
+    """
+
+    def contents(path: Path) -> dict[Path, bytes]:
+        files = [file for file in [path, *path.rglob("*")] if file.is_file()]
+        return {file.relative_to(path): file.read_bytes() for file in files}
+
+    later = RELEASES[RELEASES.index(release) + 1 :]
+    return [
+        path
+        for path in sorted(release.source.glob(pattern))
+        if contents(path)
+        not in (contents(one.source / path.relative_to(release.source)) for one in later)
+    ]
+
+
 def build(release: Release) -> None:
     """Unpack and build a release, unless the cache has a build by this recipe and compiler."""
     stamp = release.home / "built"
@@ -94,8 +114,8 @@ def build(release: Release) -> None:
     shutil.copy(BUILT / "lib_native.so", release.site / "plasmid/_native.abi3.so")
     if not release.stored_data_only:
         install_library(BUILT / "libplasmid_ffi.so", release.lib)
-        for crate in CRATES:
-            shutil.copy(describe_crate(crate, release.source, CARGO_SETTINGS), release.home)
+        for description in describe_crates(release.source, CARGO_SETTINGS).values():
+            shutil.copy(description, release.home)
     if release.has_command:
         shutil.copy(BUILT / "plasmid", release.command)
     stamp.write_text(recipe)
@@ -138,10 +158,13 @@ def install_library(library: Path, directory: Path) -> None:
     (directory / "libplasmid.so").symlink_to(soname)
 
 
-def describe_crate(crate: str, workspace: Path, settings: dict[str, str]) -> Path:
-    """Let rustdoc describe a crate with all its features. Return the path of the JSON file."""
+def describe_crates(workspace: Path, settings: dict[str, str]) -> dict[str, Path]:
+    """Let rustdoc describe the crates with all their features. Return the JSON file of each."""
     settings = {**settings, "RUSTDOC": str(HERE / "rustdoc_json.sh")}
-    output = Path(settings["CARGO_TARGET_DIR"], "doc", f"{crate.replace('-', '_')}.json")
-    output.unlink(missing_ok=True)
-    run("cargo", "rustdoc", "--lib", "--all-features", "-p", crate, cwd=workspace, env=settings)
-    return output
+    directory = Path(settings["CARGO_TARGET_DIR"], "doc")
+    outputs = {crate: directory / f"{crate.replace('-', '_')}.json" for crate in CRATES}
+    for output in outputs.values():
+        output.unlink(missing_ok=True)
+    packages = [f"--package={crate}" for crate in CRATES]
+    run("cargo", "doc", "--no-deps", "--all-features", *packages, cwd=workspace, env=settings)
+    return outputs

@@ -9,14 +9,14 @@ import left_out
 import pytest
 from c_programs import compile_program, todays_lib
 from commands import ROOT, CommandError, run
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, own_tests
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 
 TEST_PROGRAMS = [
     pytest.param(release, f"tests/c/{path.name}", id=f"{release}-{path.name}")
     for release in FULL_RELEASES
-    for path in sorted(release.source.glob("tests/c/*.c*"))
+    for path in own_tests(release, "tests/c/*.c*")
     if "int main(" in path.read_text() and path.name not in left_out.C
 ]
 

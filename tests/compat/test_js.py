@@ -7,7 +7,7 @@ import shutil
 import left_out
 import pytest
 from commands import HERE, ROOT, run
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, own_tests
 
 pytestmark = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
@@ -18,7 +18,7 @@ TSC = [MODULES / ".bin/tsc", "--typeRoots", MODULES / "@types"]
 TEST_FILES = [
     pytest.param(release, path.name, id=f"{release}-{path.name}")
     for release in FULL_RELEASES
-    for path in sorted(release.source.glob("js/test/*.test.js"))
+    for path in own_tests(release, "js/test/*.test.js")
     if path.name not in left_out.JAVASCRIPT
 ]
 

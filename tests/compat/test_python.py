@@ -8,7 +8,7 @@ import left_out
 import pytest
 import python_api
 from commands import HERE, ROOT, run
-from releases import FULL_RELEASES
+from releases import FULL_RELEASES, own_tests
 from remote import Remote
 
 import plasmid
@@ -21,13 +21,6 @@ SIZES = re.compile(
     r"((?:> .*\n)+)",
     re.MULTILINE,
 )
-
-TEST_FILES = [
-    pytest.param(release, path.name, id=f"{release}-{path.name}")
-    for release in FULL_RELEASES
-    for path in sorted(release.source.glob("python/tests/test_*.py"))
-    if path.name not in left_out.PYTHON
-]
 
 
 @each_release
@@ -103,12 +96,15 @@ def test_typed_programs_still_pass_mypy(release):
     run(sys.executable, "-m", "mypy", *flags, *programs, cwd=release.mixed, env=path)
 
 
-@pytest.mark.parametrize(("release", "name"), TEST_FILES)
-def test_file(release, name):
+@each_release
+def test_the_tests_pass(release):
+    names = [path.name for path in own_tests(release, "python/tests/test_*.py")]
+    files = [f"python/tests/{name}" for name in names if name not in left_out.PYTHON]
+    assert files
     flags = [f"--deselect=python/tests/{entry}" for entry in left_out.PYTHON]
     command = [sys.executable, "-m", "pytest", "-q", "-p", "private_names", *flags]
     path = {"PYTHONPATH": str(HERE / "programs")}
-    printed = run(*command, f"python/tests/{name}", cwd=release.mixed, env=path)
+    printed = run(*command, *files, cwd=release.mixed, env=path)
     if reasons := re.findall(r"^SKIPPED (.*)", printed, re.MULTILINE):
         pytest.skip("; ".join(reasons))
 

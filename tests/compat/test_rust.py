@@ -7,15 +7,20 @@ import left_out
 import pytest
 import rust_api
 from commands import ROOT, TODAYS_COMMAND, run
-from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, describe_crate
+from releases import CARGO_SETTINGS, CRATES, FULL_RELEASES, describe_crates
 
 each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 
 
-@pytest.fixture(scope="module", params=CRATES)
-def description(request):
+@pytest.fixture(scope="module")
+def descriptions():
+    return describe_crates(ROOT, CARGO_SETTINGS)
+
+
+@pytest.fixture(params=CRATES)
+def description(request, descriptions):
     """Return the file in which rustdoc describes one of today's crates."""
-    return describe_crate(request.param, ROOT, {"CARGO_TARGET_DIR": str(ROOT / "target")})
+    return descriptions[request.param]
 
 
 @each_release

@@ -75,7 +75,7 @@ impl Row {
     }
 }
 
-#[inline]
+#[inline(always)]
 fn hash(subject: Subject<'_>, hasher: &KeyHasher) -> u32 {
     let hash = match subject {
         Subject::Key(key) => hasher.hash_one(key),
@@ -188,7 +188,7 @@ impl Index {
 
     /// Appends the bytes and the slot of an entry. `older` is the position of the entry that it
     /// replaces.
-    #[inline]
+    #[inline(always)]
     fn push(&mut self, entry: &Entry<'_>, older: Option<usize>) {
         let older = older.filter(|_| !matches!(entry.body, Body::Batch(_)));
         let older = older.map_or(NONE, |older| older as u32);

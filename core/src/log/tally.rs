@@ -20,7 +20,7 @@ pub(crate) struct Tally {
 
 impl Tally {
     /// Counts a new entry. It is the newest entry about all of its subjects.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn add(&mut self, entry: &Entry<'_>) {
         let values = match entry.body {
             Body::One(op) => u32::from(op.value.is_some()),

@@ -101,7 +101,7 @@ impl<'a> Entry<'a> {
 
     /// Returns the entry that the caller has just encoded into `bytes` from `version` and `ops`. If
     /// there is a single op, this avoids decoding the bytes again.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn written(version: u64, ops: &[Op<'a>], bytes: &'a [u8]) -> Self {
         match ops {
             [op] => Entry { version, body: Body::One(*op), bytes },

@@ -24,46 +24,55 @@ impl Host {
     ///
     /// Same as [`set`](Host::set).
     pub fn change<R>(&self, work: impl FnOnce(&mut plasmid_core::Host) -> R) -> Result<R, Error> {
-        // Every closure gets its own copy of this code, so the other steps are not generic.
-        let mut writing = self.begin_change()?;
+        self.check_open()?;
+        let has_storage = self.inner.committer().is_some() || self.node_parts().has_data_dir();
+        if has_storage {
+            self.store_earlier_changes()?;
+        }
+        let mut writing = self.lock().begin_write()?;
+        // Another thread may have closed the host since `check_open`.
+        if self.is_closed() || !self.accepts_writes() {
+            return Err(Error::Closed);
+        }
         let shared_writes = writing.host.shared_write_count();
         let result = work(&mut writing.host);
-        self.end_change(writing, shared_writes)?;
+        if has_storage {
+            self.unlock_and_store(writing, shared_writes)?;
+        } else {
+            self.lock().end_write(writing);
+        }
         Ok(result)
     }
 
-    /// Takes the write lock, if the host accepts a change.
-    fn begin_change(&self) -> Result<Writing<'_>, Error> {
-        self.check_open()?;
+    /// A host whose file has failed accepts no change until the earlier ones are stored.
+    #[inline(never)]
+    fn store_earlier_changes(&self) -> Result<(), Error> {
         if self.inner.committer().is_some_and(Committer::has_failure) {
-            // Accept no change until the earlier ones are stored.
             self.with_store(Store::commit)?;
         }
-        let writing = self.lock().begin_write()?;
-        // Another thread may have closed the host since `check_open`.
-        if self.is_closed() || !self.accepts_writes() { Err(Error::Closed) } else { Ok(writing) }
+        Ok(())
     }
 
-    /// Releases the lock, and stores the change in the host's file and data directory, if it has
-    /// them. `shared_writes` is the host's count before the change.
-    fn end_change(&self, writing: Writing<'_>, shared_writes: u64) -> Result<(), Error> {
+    /// Releases the lock, and stores the change in the host's file and data directory.
+    /// `shared_writes` is the host's count before the change.
+    #[inline(never)]
+    fn unlock_and_store(&self, writing: Writing<'_>, shared_writes: u64) -> Result<(), Error> {
         let (lock, host) = (self.lock(), &*writing.host);
-        let file = self.inner.committer();
-        let file = file.map(|file| (file, persist::made(host), persist::unsaved_len(host)));
-        let dir = self.node_parts().data_dir();
-        let dir = dir.filter(|_| host.shared_write_count() != shared_writes);
+        let (made, unsaved) = (persist::made(host), persist::unsaved_len(host));
+        let is_shared = host.shared_write_count() != shared_writes;
         lock.end_write(writing);
 
         let count = |error: &Error| self.node_parts().count_error(error);
-        if let Some((file, made, unsaved)) = file {
+        if let Some(committer) = self.inner.committer() {
             if !self.inner.is_relaxed {
-                file.commit(lock, made).inspect_err(count)?;
+                committer.commit(lock, made).inspect_err(count)?;
             } else if unsaved >= MAX_UNSAVED {
                 // The change is already visible, so this call must succeed. The next call reports
                 // any file error.
-                let _ = file.try_commit(lock, made);
+                let _ = committer.try_commit(lock, made);
             }
         }
+        let dir = self.node_parts().data_dir().filter(|_| is_shared);
         dir.map_or(Ok(()), |dir| dir.save(lock).inspect_err(count))
     }
 

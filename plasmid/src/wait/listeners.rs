@@ -32,6 +32,7 @@ impl Listeners {
 
     /// Clears the armed flag, and returns whether it was set. The caller must hold the host's write
     /// lock.
+    #[inline]
     pub(crate) fn disarm(&self) -> bool {
         let is_armed = self.is_armed.load(Ordering::Relaxed);
         if is_armed {
