@@ -25,3 +25,4 @@ mod recordings;
 mod running;
 mod symbols;
 mod toolchain;
+mod umask;

@@ -8,9 +8,9 @@ use plasmid_tests::writer::args::Args;
 use plasmid_tests::writer::faulty_disk::Fault;
 use plasmid_tests::writer::writes::Load;
 
-use crate::process::Process;
-use crate::scenario::directory;
-use crate::writer::{Output, Writer};
+use crate::crash::process::Process;
+use crate::crash::scenario::directory;
+use crate::crash::writer::{Output, Writer};
 
 fn start(path: &Path, run: u64) -> Writer {
     Writer::start(Args {

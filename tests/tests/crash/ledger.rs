@@ -7,7 +7,7 @@ use plasmid_tests::dump::Copy;
 use plasmid_tests::writer::line::Opened;
 use plasmid_tests::writer::writes::Op;
 
-use crate::writer::Writer;
+use crate::crash::writer::Writer;
 
 /// The generation that the next process is expected to start with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -10,9 +10,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use fastrand::Rng;
 use plasmid_tests::writer::faulty_disk::Fault;
 
-use crate::scenario::{Mode, Scenario};
-use crate::stats::Stats;
-use crate::{number, run_all};
+use crate::crash::scenario::{Mode, Scenario};
+use crate::crash::stats::Stats;
+use crate::crash::{number, run_all};
 
 use self::fuse::Mounted;
 

@@ -14,11 +14,11 @@ use plasmid_tests::writer::faulty_disk::Fault;
 use plasmid_tests::writer::line::Opened;
 use plasmid_tests::writer::writes::Load;
 
-use crate::ledger::Ledger;
-use crate::moment::Moment;
-use crate::process::Process;
-use crate::stats::Stats;
-use crate::writer::{Output, Writer, text};
+use crate::crash::ledger::Ledger;
+use crate::crash::moment::Moment;
+use crate::crash::process::Process;
+use crate::crash::stats::Stats;
+use crate::crash::writer::{Output, Writer, text};
 
 /// The interval between the peer's rounds.
 const ROUND_INTERVAL: Duration = Duration::from_millis(3);

@@ -11,7 +11,7 @@ use plasmid_tests::writer::line::{Line, Opened};
 use plasmid_tests::writer::writes::{Op, Write, Writes};
 use plasmid_tests::writer::{BUDGET, ID, line};
 
-use crate::process::{Next, Process};
+use crate::crash::process::{Next, Process};
 
 /// The number of rounds within which a peer must get in sync with an idle writer.
 const MAX_ROUNDS: usize = 10;

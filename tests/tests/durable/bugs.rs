@@ -7,7 +7,7 @@ use plasmid_tests::disk::SimDisk;
 use plasmid_tests::seeds::catch;
 use plasmid_tests::world::{Schedule, Step, Storage, World, steps};
 
-use crate::power_cuts::{BUDGET, OWNER, STEPS, new_world, roll_back};
+use crate::durable::power_cuts::{BUDGET, OWNER, STEPS, new_world, roll_back};
 
 /// Asserts that one of 200 runs fails with a message that contains `expected`.
 fn assert_found(mount: fn(SimDisk) -> DurableState, steps: &[(u32, Step)], expected: &str) {

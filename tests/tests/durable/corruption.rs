@@ -10,7 +10,7 @@ use plasmid_tests::disk::SimDisk;
 use plasmid_tests::fuzz::file::frame;
 use plasmid_tests::seeds::number;
 
-use crate::common::{in_memory, kill, meet, process};
+use crate::durable::common::{in_memory, kill, meet, process};
 
 const HEADER_LEN: usize = 40;
 const FRAME_HEADER_LEN: usize = 32;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid::{Config, Error, FileError, Limits};
 use plasmid_tests::disk::{Faults, SimDisk};
 
-use crate::common::{
+use crate::durable::common::{
     entries, file_number, in_memory, kill, meet, open, open_relaxed, open_with, process,
 };
 

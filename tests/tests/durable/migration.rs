@@ -7,7 +7,7 @@ use fastrand::Rng;
 use plasmid::{Config, DurableState, Error, Host, Status};
 use plasmid_tests::disk::{Faults, SimDisk};
 
-use crate::common::{entries, kill, open, process, reached, status};
+use crate::durable::common::{entries, kill, open, process, reached, status};
 
 /// The first release wrote this file in two processes. The second one was killed in the middle of
 /// writing the key `torn`. [`check_whole`] describes the contents.

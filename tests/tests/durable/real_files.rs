@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use plasmid::{Config, Disk as _, DurableState, Error, FileDisk, FileError, Host};
 
-use crate::common::process;
+use crate::durable::common::process;
 
 /// A temporary directory that is removed on drop.
 struct TempDir(PathBuf);

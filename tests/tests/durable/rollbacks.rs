@@ -3,7 +3,7 @@
 use plasmid::{Config, DurableState, Host};
 use plasmid_tests::disk::SimDisk;
 
-use crate::common::{
+use crate::durable::common::{
     conflicts, entries, in_memory, kill, meet, open, open_relaxed, process, reached, store,
 };
 

@@ -10,7 +10,7 @@ use fastrand::Rng;
 use plasmid::{Config, Disk, DurableState, Error, Host, Node, NodeOptions};
 use plasmid_tests::disk::{Faults, SimDisk};
 
-use crate::common::{entries, file_number, in_memory, meet, open, process, reached};
+use crate::durable::common::{entries, file_number, in_memory, meet, open, process, reached};
 
 const START: Duration = Duration::from_secs(500_000 * 3600);
 const ALWAYS: Range<u64> = 0..u64::MAX;

@@ -10,7 +10,7 @@ use plasmid::{Config, Disk, DurableState, Error, Host};
 use plasmid_core::persist;
 use plasmid_tests::disk::SimDisk;
 
-use crate::common::{in_memory, meet, open, open_relaxed, process};
+use crate::durable::common::{in_memory, meet, open, open_relaxed, process};
 
 /// A disk that waits in each sync until the test lets it continue.
 #[derive(Debug)]

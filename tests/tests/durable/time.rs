@@ -6,7 +6,7 @@ use plasmid::{Config, Host};
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery, StoredCopies};
 use plasmid_tests::disk::{Faults, SimDisk};
 
-use crate::common::{entries, kill, open, process};
+use crate::durable::common::{entries, kill, open, process};
 
 const MS: Duration = Duration::from_millis(1);
 const HOUR: Duration = Duration::from_secs(3600);

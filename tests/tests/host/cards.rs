@@ -7,7 +7,7 @@ use plasmid_core::{Config, Error, Filter, Host, Limit, LocalState, Process};
 use plasmid_tests::craft::{Craft, card, tag, updates};
 use plasmid_tests::disk::SimDisk;
 
-use crate::gossip;
+use crate::host::gossip;
 
 const BUDGET: usize = 1400;
 

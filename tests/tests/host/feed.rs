@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use plasmid_core::{Change, Config, Filter, Host, Process};
 
-use crate::gossip;
+use crate::host::gossip;
 
 fn host(nonce: u64) -> Host {
     let process = Process { generation: 1, nonce, seed: nonce };

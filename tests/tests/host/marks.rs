@@ -5,7 +5,7 @@ use std::time::Duration;
 use plasmid::Host as SharedHost;
 use plasmid_core::{Change, Config, Filter, Host, MemberState, Process, Status};
 
-use crate::gossip;
+use crate::host::gossip;
 
 const BUDGET: usize = 1400;
 

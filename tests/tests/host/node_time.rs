@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::persist::{self, Checkpoint, Durability, Recovery};
 use plasmid_core::{Config, Filter, Host, Process};
 
-use crate::gossip;
+use crate::host::gossip;
 
 const NOW: u64 = 1_766_000_000_000;
 const HOUR: u64 = 3_600_000;

@@ -10,7 +10,7 @@ use plasmid_core::{Config, Error, Host, Limit, MIN_BUDGET, Mode, Process, Rounds
 use plasmid_tests::disk::{Faults, SimDisk};
 use plasmid_tests::reader::Reader;
 
-use crate::gossip;
+use crate::host::gossip;
 
 const START: u64 = 1_766_000_000_000;
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use plasmid_core::wire::Message;
 use plasmid_core::{Change, Config, Filter, Host, Process};
 
-use crate::gossip;
+use crate::host::gossip;
 
 const NOW: u64 = 1_766_000_000_000;
 const HOUR: u64 = 3_600_000;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Host, Process};
 
-use crate::gossip;
+use crate::host::gossip;
 
 const NOW: Duration = Duration::from_secs(1_766_000_000);
 const HOUR: Duration = Duration::from_secs(3600);

@@ -7,7 +7,7 @@ use std::time::Duration;
 use plasmid_core::{Batch, Config, Host, Limits, LocalState, Participant, Process, View};
 use plasmid_tests::dump::Copy;
 
-use crate::gossip;
+use crate::host::gossip;
 
 /// Larger than every message here.
 const BUDGET: usize = 1 << 20;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use plasmid_core::{Config, Host, Process};
 
-use crate::gossip;
+use crate::host::gossip;
 
 const START_NS: u64 = 1_766_000_000_000_000_000;
 const MICROSECOND: u64 = 1000;

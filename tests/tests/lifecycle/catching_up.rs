@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use plasmid_core::{Change, Config, Filter, Host};
 use plasmid_tests::world::World;
 
-use crate::{DATAGRAM, LARGE, reached, receive, values, world_of};
+use crate::lifecycle::{DATAGRAM, LARGE, reached, receive, values, world_of};
 
 const KEYS: u64 = 300;
 

@@ -2,7 +2,7 @@
 
 use plasmid_core::{Config, Digests, LocalState};
 
-use crate::{DATAGRAM, LARGE, reached, receive, restart, values, world_of};
+use crate::lifecycle::{DATAGRAM, LARGE, reached, receive, restart, values, world_of};
 
 #[test]
 fn a_restart_of_a_peer_voids_its_acknowledgement() {

@@ -1,10 +1,11 @@
 //! Repeated restarts, processes with the same id, and owners that never stop writing.
 
 use plasmid_core::{Config, Error, Host, Status};
+use plasmid_tests::memory;
 use plasmid_tests::world::World;
 use plasmid_tests::world::checkers::in_sync;
 
-use crate::{ALLOCATED, LARGE, converge, join, reached, restart, value, values, world_of};
+use crate::lifecycle::{LARGE, converge, join, reached, restart, value, values, world_of};
 
 #[test]
 fn a_thousand_restarts_of_fifty_ids_leave_fifty_participants() {
@@ -113,7 +114,7 @@ fn endless_overwriting_with_history_takes_limited_memory() {
     world.round(gone, owner, LARGE);
     world.round(gone, owner, LARGE);
 
-    let before = ALLOCATED.current_usage();
+    let before = memory::live();
     let held = |host: &Host| -> usize {
         let updates = host.participant(b"owner").into_iter().flat_map(|copy| copy.updates());
         updates.filter_map(|update| update.value).map(<[u8]>::len).sum()
@@ -131,8 +132,8 @@ fn endless_overwriting_with_history_takes_limited_memory() {
     // There are ten newest values, replaced ones of four times as many bytes, and those that were
     // written since the last compaction.
     assert!(max <= VALUE * (10 + 4 * 10 + 10), "{max} bytes, {} of newest values", 10 * VALUE);
-    // The owner wrote 400 MB. Other tests run at the same time.
-    let grown = ALLOCATED.current_usage().saturating_sub(before);
+    // The owner wrote 400 MB.
+    let grown = memory::live() - before;
     assert!(grown < 64 << 20, "{grown} bytes allocated");
     world.round(reader, owner, LARGE);
     let (copy, own) = (world[reader].participant(b"owner"), world[owner].participant(b"owner"));

@@ -4,7 +4,7 @@ use fastrand::Rng;
 use plasmid_core::Error;
 use plasmid_tests::world::World;
 
-use crate::join;
+use crate::lifecycle::join;
 
 /// Starts two twins `delay` seconds apart, among `others` other hosts. Each twin writes once, and
 /// then every `writes_every` seconds if that is set.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use plasmid_core::{Config, Error, Host, Limits};
 use plasmid_tests::memory::live;
 
-use crate::host;
-use crate::messages::{self, Messages};
+use crate::memory::host;
+use crate::memory::messages::{self, Messages};
 
 /// A log's index grows by doubling. One of these limits is reached just after a doubling, and the
 /// other just before.

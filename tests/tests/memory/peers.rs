@@ -5,7 +5,7 @@ use plasmid_core::{Config, Exchange, Host, Rounds};
 use plasmid_tests::craft::{Craft, digest, prefixed, tag, varint};
 use plasmid_tests::memory::{live, measure};
 
-use crate::host;
+use crate::memory::host;
 
 const CONNECTIONS: isize = 60;
 

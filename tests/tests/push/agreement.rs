@@ -3,7 +3,7 @@
 use plasmid_core::{Mode, Rounds};
 use plasmid_tests::craft::tag;
 
-use crate::link::{A, B, DIRECTIONS, Link, is_push, section, set};
+use crate::push::link::{A, B, DIRECTIONS, Link, is_push, section, set};
 
 fn announcements(frames: &[Vec<u8>]) -> usize {
     frames.iter().filter(|frame| section(frame, tag::FEATURES).is_some()).count()

@@ -5,7 +5,7 @@ use plasmid_core::{Batch, Config, Secret, Status};
 use plasmid_tests::craft::frames;
 use plasmid_tests::{memory, seal};
 
-use crate::link::{A, B, DIRECTIONS, Link, is_push, set, set_many, set_shared};
+use crate::push::link::{A, B, DIRECTIONS, Link, is_push, set, set_many, set_shared};
 
 const SECRET: [u8; 32] = [7; 32];
 
@@ -113,7 +113,7 @@ fn pushes_cross_the_messages_of_a_long_round() {
         let mut link = Link::agreed();
         for (end, id) in [(A, "x"), (B, "y")] {
             // Only a round carries the copy of another participant.
-            let mut other = crate::link::host(id, Config::default());
+            let mut other = crate::push::link::host(id, Config::default());
             set_many(&mut other, 1_000, [0; 1_000]);
             let syn = link.hosts[end].initiate(2 << 20).expect("a valid budget");
             let answer = other.receive(&syn, 2 << 20).expect("a Syn").message.expect("an answer");

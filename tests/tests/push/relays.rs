@@ -5,7 +5,7 @@ use plasmid_core::{Config, Host, Mode, Rounds, Status};
 use plasmid_tests::craft::frames;
 use plasmid_tests::world::map_of;
 
-use crate::link::{A, B, DIRECTIONS, Link, host, set, set_shared};
+use crate::push::link::{A, B, DIRECTIONS, Link, host, set, set_shared};
 
 fn short(id: &str) -> u64 {
     short_id(cluster_hash(b""), id.as_bytes())

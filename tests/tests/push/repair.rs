@@ -2,7 +2,7 @@
 
 use plasmid_core::{Config, Host, Limits};
 
-use crate::link::{A, B, DIRECTIONS, Link, set, set_many, set_shared};
+use crate::push::link::{A, B, DIRECTIONS, Link, set, set_many, set_shared};
 
 /// More than fits into a push.
 const LARGE: usize = 130 << 10;

@@ -5,7 +5,7 @@
 
 use std::{env, fs};
 
-use crate::files::{File, documents, root, sources};
+use crate::tidy::files::{File, documents, root, sources};
 
 const MARKER: &str = "\n<!-- ";
 

@@ -1,6 +1,6 @@
 //! Checks that each crate keeps the differences between platforms in its module `sys`.
 
-use crate::files::sources;
+use crate::tidy::files::sources;
 
 /// The public items that exist on one platform only: the file, and the end of the first line.
 const EXCEPTIONS: &[(&str, &str)] = &[

@@ -4,7 +4,7 @@
 
 use std::process::Command;
 
-use crate::files::root;
+use crate::tidy::files::root;
 
 /// Runs a line of shell as the checks. Returns whether the report passes, and what it prints.
 fn report(name: &str, checks: &str, is_strict: bool) -> (bool, String) {

@@ -4,7 +4,7 @@ use std::{env, fs};
 
 use plasmid::{Node, OptionInfo, OptionType, Settings};
 
-use crate::files::root;
+use crate::tidy::files::root;
 
 /// Checks that the table which starts with the line `head` in the document `name` has these rows.
 fn check_table(name: &str, head: &str, rows: impl Iterator<Item = String>) {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::files::{documents, root, sources};
+use crate::tidy::files::{documents, root, sources};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -1,0 +1,51 @@
+//! A command fetches the keys that it needs, and all of those.
+
+use std::time::Duration;
+
+use plasmid::Host;
+
+use crate::command::cluster::{Cluster, serve};
+
+#[test]
+fn short_commands_fetch_no_other_keys() {
+    let cluster = Cluster::of(1);
+    for at in 0..2000 {
+        let (key, noise) = (format!("other/{at}"), plasmid::new_secret().expect("entropy"));
+        cluster.host().set(&key, &noise).expect("a write");
+        cluster.host().shared().set(&key, &noise).expect("a write");
+    }
+    let own = "get other/7 --member m0";
+    for line in ["set a/b 1", "get a/b", "list a/", "export a/", "delete a/b", "members", own] {
+        let before = cluster.nodes[0].stats().bytes_out;
+        cluster.run(line).ok();
+        assert!(cluster.nodes[0].stats().bytes_out < before + 10_000, "{line}");
+    }
+}
+
+#[test]
+fn an_export_has_every_key_with_a_ttl_or_fails() {
+    let fill = |host: &Host| {
+        for key in 0..66_000 {
+            let write = |it: &mut plasmid::core::Host| {
+                it.set_shared(key.to_string().as_bytes(), b"v", Some(Duration::from_secs(3600)))
+            };
+            host.change(write).expect("an open host").expect("a write");
+        }
+    };
+    let cluster = Cluster::of(1);
+    fill(cluster.host());
+    assert_eq!(cluster.run("export").ok().matches("ttl_ms").count(), 66_000);
+    // A host without a clock reports no number of keys, like a node of an earlier release.
+    let cluster = Cluster::of(0);
+    let host = Host::new("old", cluster.config()).expect("a host");
+    fill(&host);
+    cluster.run(&format!("export --seed {}", serve(host, |_| ()))).fails(3, "keys may be missing");
+}
+
+#[test]
+fn an_oversized_seeds_file_is_refused() {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    file.as_file().set_len((1 << 20) + 1).expect("space");
+    let line = format!("members --seed file:{}", file.path().display());
+    Cluster::of(0).run(&line).fails(2, "larger than 1 MiB");
+}

@@ -1,0 +1,46 @@
+//! `members` and `evict`, and what a visit leaves behind.
+
+use plasmid::{MemberState, Status};
+
+use crate::command::cluster::{Cluster, eventually};
+
+#[test]
+fn only_a_dead_member_is_evicted() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let mut cluster = Cluster::of(1);
+    cluster.add("old", |node| node.path(directory.path().join("state")));
+    cluster.run("evict old").fails(2, "'old' is alive");
+    cluster.run("evict nobody").fails(1, "there is no member 'nobody'");
+
+    cluster.nodes.pop().expect("a node").close().expect("a clean end");
+    let old = || cluster.host().view().expect("a view");
+    eventually("it is stopped", || {
+        old().participant(b"old").is_some_and(|old| old.member_state() == MemberState::Stopped)
+    });
+    assert!(cluster.run("members --state stopped").ok().starts_with("old\tstopped\t"));
+    cluster.run("evict old --all").ok();
+    assert_eq!(old().participant(b"old").map(|old| old.status()), Some(Status::Evicted));
+    let address = cluster.nodes[0].addresses()[0];
+    let machine = cluster.nodes[0].place("m0").expect("a node").machine().expect("a machine");
+    let place = format!(r#""machine":"{machine}","zone":null"#);
+    let expected =
+        format!("[{{\"id\":\"m0\",\"state\":\"alive\",\"addresses\":[\"{address}\"],{place}}}]\n");
+    assert_eq!(cluster.run("members --json").ok(), expected);
+}
+
+#[test]
+fn commands_leave_no_member_and_no_departure_behind() {
+    let cluster = Cluster::of(2);
+    for line in
+        ["set k v --all", "get k", "delete k --all", "members", "doctor", "export"].repeat(5)
+    {
+        let mut command = cluster.command(&line.split(' ').collect::<Vec<_>>());
+        // A short command must ignore the variables that describe a long-lived node.
+        command.env("PLASMID_ID", "m0").env("PLASMID_PATH", "/nowhere/state");
+        crate::command::cluster::finish(&mut command, b"").ok();
+    }
+    for node in &cluster.nodes {
+        assert_eq!(node.host().view().expect("a view").participants().len(), 2);
+        assert_eq!(node.host().read(|host| host.conflicts()), Ok(0));
+    }
+}

@@ -1,0 +1,29 @@
+//! The output into pipes and files.
+
+use std::fs::File;
+use std::io::{Write as _, stderr};
+
+use crate::command::cluster::{Cluster, finish, plasmid};
+
+#[test]
+fn a_closed_pipe_ends_a_command_quietly() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("k", vec![b'x'; 1 << 20]).expect("a write");
+    for line in ["get k", "list", "export", "watch", "completions bash"] {
+        let (reader, writer) = std::io::pipe().expect("a pipe");
+        drop(reader);
+        let ran = finish(cluster.command(&line.split(' ').collect::<Vec<_>>()).stdout(writer), b"");
+        assert_eq!((ran.code, &*ran.error), (Some(0), ""), "{line}");
+    }
+    if !cfg!(target_os = "linux") {
+        let _ = writeln!(stderr(), "SKIPPED: a full disk, because only Linux has /dev/full");
+        return;
+    }
+    let full = File::create("/dev/full").expect("a device");
+    finish(cluster.command(&["export"]).stdout(full), b"").fails(2, "cannot write the output");
+}
+
+#[test]
+fn completions_know_the_generated_flags() {
+    assert!(finish(&mut plasmid(&["completions", "bash"]), b"").ok().contains("--secrets-file"));
+}

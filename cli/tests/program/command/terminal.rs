@@ -1,0 +1,61 @@
+//! The output on a terminal.
+
+use std::fs::File;
+use std::io::{Read as _, Write as _};
+use std::process::Command;
+
+use crate::command::cluster::{Cluster, finish, plasmid};
+
+/// Returns what the command prints on a terminal.
+fn on_terminal(mut command: Command) -> String {
+    let terminal = nix::pty::openpty(None, None).expect("a terminal");
+    let end = || terminal.slave.try_clone().expect("a descriptor");
+    command.env("TERM", "xterm").stdout(end()).stderr(end()).status().expect("the command runs");
+    // The children of other tests can inherit the terminal, so the end of the output needs a mark.
+    File::from(end()).write_all(&[3]).expect("room for a byte");
+    let mut screen = File::from(terminal.master);
+    let mut bytes = Vec::new();
+    while bytes.last() != Some(&3) {
+        let mut byte = [0];
+        screen.read_exact(&mut byte).expect("output");
+        bytes.extend(byte);
+    }
+    bytes.pop();
+    String::from_utf8(bytes).expect("UTF-8").replace("\r\n", "\n")
+}
+
+#[test]
+fn a_terminal_gets_tables_and_no_control_characters() {
+    let cluster = Cluster::of(1);
+    cluster.host().shared().set("日本", "\x1b[2J\u{9b}\u{202e}").expect("a write");
+    cluster.host().shared().set("k", b"\xff").expect("a write");
+    let escaped = r"\u{1b}[2J\u{9b}\u{202e}";
+    assert_eq!(on_terminal(cluster.command(&["get", "日本"])), format!("{escaped}\n"));
+    let mut list = cluster.command(&["list"]);
+    list.env("NO_COLOR", "1");
+    assert_eq!(
+        on_terminal(list),
+        format!("KEY   TTL  VALUE\nk          \\xff\n日本       {escaped}\n")
+    );
+    assert!(on_terminal(cluster.command(&["members"])).contains("\x1b[32malive"));
+    let confirmation = on_terminal(cluster.command(&["set", "k", "v"]));
+    assert!(confirmation.ends_with("Set 'k', confirmed by 1 member.\n"), "{confirmation}");
+}
+
+#[test]
+fn a_long_wait_shows_progress() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
+    let (cluster, seed) = (Cluster::of(0), silent.local_addr().expect("an address").to_string());
+    let terminal = nix::pty::openpty(None, None).expect("a terminal");
+    let mut get = cluster.command(&["get", "k", "--seed", &seed]);
+    let mut child = get.env("TERM", "xterm").stderr(terminal.slave).spawn().expect("a start");
+    let mut start = [0; 23];
+    File::from(terminal.master).read_exact(&mut start).expect("output");
+    child.kill().and_then(|()| child.wait()).expect("the command ends");
+    assert_eq!(&start, b"\r\x1b[KJoining the cluster");
+
+    let mut get =
+        plasmid(&["get", "k", "--timeout=1s", "--cluster", &cluster.name, "--seed", &seed]);
+    let ran = finish(get.env("TERM", "xterm"), b"").fails(3, "found no node");
+    assert!(!ran.error.contains("Joining"), "{ran:?}");
+}

@@ -1,0 +1,4 @@
+//! Tests of the program `plasmid`, in processes of its own.
+
+mod agent;
+mod command;

@@ -1,0 +1,90 @@
+//! Ordinary hosts as the followers of a read-only exchange.
+
+use std::time::Duration;
+
+use plasmid::{Error, Host, Mode, Rounds};
+
+use crate::following::helpers::{drain, host};
+
+fn is_unchanged(server: &Host, generation: u64) -> Result<bool, Error> {
+    server.read(|server| {
+        let view = server.view();
+        (view.participants().len(), view.shared_len(), server.acked_by(0)) == (1, 0, 0)
+            && (server.generation(), server.conflicts()) == (generation, 0)
+    })
+}
+
+#[test]
+fn a_follower_reads_everything_and_writes_nothing() -> Result<(), Error> {
+    for keys in [1, 3000] {
+        let (server, tab) = (host("server"), host("tab"));
+        let generation = server.view()?.generation();
+        for number in 0..keys {
+            server.set(number.to_string(), [7; 200])?;
+            tab.shared().set(number.to_string(), [8; 200])?;
+        }
+        let mut stream = tab.create_stream(Rounds::Many, Mode::PushPull)?;
+        let mut exchange = server.read_only_exchange(Rounds::Many)?;
+        stream.enable_push()?;
+        exchange.enable_push()?;
+        for _ in 0..2 {
+            stream.gossip();
+            drain(&mut stream, &mut exchange)?;
+        }
+        tab.set("own", "value")?;
+        server.set("pushed", "yes")?;
+        assert_eq!(stream.transmit(usize::MAX)?, b"", "the follower knows that it only pulls");
+        drain(&mut stream, &mut exchange)?;
+
+        assert_eq!(stream.rounds(), 2);
+        assert_eq!(tab.view()?.participant(b"server").map(|copy| copy.len()), Some(keys + 1));
+        assert!(is_unchanged(&server, generation)?);
+    }
+    Ok(())
+}
+
+#[test]
+fn neither_end_counts_the_other_as_a_holder() -> Result<(), Error> {
+    let (server, tab) = (host("server"), host("tab"));
+    let version = server.set("a", "1")?;
+    tab.shared().set("b", "2")?;
+    let mut waits = [
+        server.begin_wait_seen(Some(version), Some(1))?,
+        server.begin_wait_seen(None, Some(1))?,
+        tab.begin_wait_seen(None, Some(1))?,
+    ];
+    let mut stream = tab.create_stream(Rounds::Many, Mode::PushPull)?;
+    let mut exchange = server.read_only_exchange(Rounds::Many)?;
+    for _ in 0..3 {
+        stream.gossip();
+        drain(&mut stream, &mut exchange)?;
+    }
+    assert_eq!(tab.get_from("server", "a")?, Some(b"1".to_vec()));
+    for wait in &mut waits {
+        assert!(!wait.wait_or_signal(Some(Duration::ZERO))?);
+    }
+    Ok(())
+}
+
+#[test]
+fn a_follower_with_the_id_of_the_host_is_refused_without_a_conflict() -> Result<(), Error> {
+    let (server, twin) = (host("server"), host("server"));
+    let generation = server.view()?.generation();
+    twin.change(|twin| twin.renew())??;
+    twin.set("a", "1")?;
+    let mut stream = twin.create_stream(Rounds::One, Mode::PushPull)?;
+    let error = drain(&mut stream, &mut server.read_only_exchange(Rounds::One)?).expect_err("twin");
+    assert!(error.to_string().contains("same id"), "{error}");
+    assert!(is_unchanged(&server, generation)?);
+    Ok(())
+}
+
+#[test]
+fn the_invalid_messages_of_a_follower_are_not_counted() -> Result<(), Error> {
+    let server = host("server");
+    assert!(server.read_only_exchange(Rounds::One)?.receive(b"\x01\x00\x03abc").is_err());
+    assert_eq!(server.read(|server| server.refused_messages().malformed)?, 0);
+    assert!(server.exchange(Rounds::One)?.receive(b"\x01\x00\x03abc").is_err());
+    assert_eq!(server.read(|server| server.refused_messages().malformed)?, 1);
+    Ok(())
+}

@@ -1,0 +1,95 @@
+//! Visitors, which the command `plasmid` uses.
+
+use std::time::Duration;
+
+use plasmid::{Error, MemberState, Node, Status};
+
+use crate::operating::helpers::{TIMEOUT, builder, ready, wait_until};
+
+fn has_shared(node: &Node, key: &str, value: &str) -> bool {
+    node.host().shared().get(key) == Ok(Some(value.into()))
+}
+
+#[test]
+fn visitors_read_and_write_but_leave_nothing_behind() -> Result<(), Error> {
+    let nodes = [ready(builder("visits").id("a"))?, ready(builder("visits").id("b"))?];
+    nodes[0].host().shared().set("count", "0")?;
+    nodes[0].host().wait_seen(None, None, TIMEOUT)?;
+    for count in 0..20 {
+        let visitor = ready(builder("visits").id("ignored").visitor())?;
+        assert!(
+            visitor.addresses().is_empty() && has_shared(&visitor, "count", &count.to_string())
+        );
+        visitor.host().shared().set("count", (count + 1).to_string())?;
+        visitor.host().wait_seen(None, None, TIMEOUT)?;
+        visitor.close()?;
+        assert!(nodes.iter().all(|node| has_shared(node, "count", &(count + 1).to_string())));
+    }
+    for node in &nodes {
+        assert_eq!(node.host().view()?.count(), 2);
+        assert_eq!(node.host().read(|host| host.acked_by(0))?, 1);
+    }
+    Ok(())
+}
+
+#[test]
+fn a_visitor_gets_changes_but_does_not_count_as_a_peer() -> Result<(), Error> {
+    let node = ready(builder("no-peer"))?;
+    let visitor = ready(builder("no-peer").visitor())?;
+    let version = node.host().set("load", "1")?;
+    node.host().shared().set("sale", "on")?;
+    wait_until(|| has_shared(&visitor, "sale", "on"));
+    for version in [Some(version), None] {
+        let seen = node.host().begin_wait_seen(version, None)?;
+        // Each of these waits needs a new round.
+        (0..4).try_for_each(|_| visitor.host().wait_seen(None, None, TIMEOUT))?;
+        assert!(!seen.wait_or_signal(Some(Duration::ZERO))?, "{version:?}");
+    }
+    assert!(matches!(node.wait_joined(Duration::ZERO), Err(Error::TimedOut(_))));
+    node.close()?;
+    let events = node.events(0, Duration::ZERO);
+    assert!(events.iter().any(|event| event.text.contains("no other node is known")), "{events:?}");
+    Ok(())
+}
+
+#[test]
+fn a_visitor_brings_no_old_keys_into_a_new_cluster() -> Result<(), Error> {
+    let old = ready(builder("old-keys"))?;
+    old.host().shared().set("mode", "bad")?;
+    let visitor = ready(builder("old-keys").visitor())?;
+    assert!(has_shared(&visitor, "mode", "bad"));
+    // After a push, the connection is sure to carry the next one.
+    old.host().shared().set("mode", "worse")?;
+    wait_until(|| has_shared(&visitor, "mode", "worse"));
+    old.close()?;
+    wait_until(|| visitor.host().read(|host| host.others_alive()) == Ok(0));
+
+    let new = ready(builder("old-keys").id("new"))?;
+    visitor.join(&[new.addresses()[0].to_string()])?;
+    visitor.host().shared().set("own", "write")?;
+    visitor.host().wait_seen(None, None, TIMEOUT)?;
+    assert!(has_shared(&new, "own", "write"));
+    assert_eq!((new.host().shared().get("mode")?, new.host().view()?.count()), (None, 1));
+    Ok(())
+}
+
+#[test]
+fn a_visitor_evicts_a_member_without_becoming_one() -> Result<(), Error> {
+    let path = std::env::temp_dir().join(format!("plasmid-evict-{}", std::process::id()));
+    std::fs::create_dir_all(&path).expect("a directory");
+    let node = ready(builder("evict").id("a"))?;
+    ready(builder("evict").id("gone").path(path.join("gone")))?.close()?;
+    wait_until(|| {
+        node.members().is_ok_and(|all| all.iter().any(|one| one.state == MemberState::Stopped))
+    });
+
+    let visitor = ready(builder("evict").visitor())?;
+    visitor.host().change(|host| host.evict_as_visitor(b"gone"))??;
+    visitor.host().wait_seen(None, None, TIMEOUT)?;
+    visitor.close()?;
+    let view = node.host().view()?;
+    let all: Vec<_> = view.participants().iter().map(|one| (one.id(), one.status())).collect();
+    assert_eq!(all, [(&b"a"[..], Status::Present), (b"gone", Status::Evicted)]);
+    std::fs::remove_dir_all(&path).expect("a directory");
+    Ok(())
+}

@@ -1,0 +1,103 @@
+//! Crash tests with real processes. A process writes to a durable host and is killed at a random
+//! moment: while it writes, answers a message, opens or replaces the file, or closes the host.
+//!
+//! The next process must find every acknowledged change in the file, and no change that was never
+//! written. No version may be used for two different changes. One peer outlives all processes, and
+//! must get in sync with each of them.
+//!
+//! The feature `fuse` adds power cuts, on a file system that loses data that was not fsynced.
+//!
+//! The environment variables `KILLS` and `CUTS` set the number of kills and of power cuts. `SEED`
+//! selects different runs.
+
+mod in_use;
+mod ledger;
+mod moment;
+#[cfg(all(feature = "fuse", target_os = "linux"))]
+mod power;
+#[cfg(not(all(feature = "fuse", target_os = "linux")))]
+mod power_skipped;
+mod process;
+mod scenario;
+mod stats;
+mod writer;
+
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Instant;
+use std::{env, thread};
+
+use plasmid_tests::writer::faulty_disk::Fault;
+
+use crate::crash::scenario::{Mode, Scenario, directory};
+use crate::crash::stats::Stats;
+
+/// The default number of processes that are killed.
+const KILLS: u64 = 100;
+
+/// The number of scenarios that run in parallel, each with its own file.
+const PARALLELISM: usize = 4;
+
+fn number(name: &str, default: u64) -> u64 {
+    env::var(name).map_or(default, |value| value.parse().expect("a number"))
+}
+
+/// Calls `run` for each index below `scenarios`, in parallel. Prints and returns the total.
+fn run_all(what: &str, scenarios: u64, run: impl Fn(u64) -> Result<Stats, String> + Sync) -> Stats {
+    let started = Instant::now();
+    let (next, sum) = (AtomicU64::new(0), Mutex::new(Stats::default()));
+    let (next, sum, run) = (&next, &sum, &run);
+    thread::scope(|scope| {
+        for _ in 0..PARALLELISM {
+            scope.spawn(move || {
+                loop {
+                    let at = next.fetch_add(1, Ordering::Relaxed);
+                    if at >= scenarios {
+                        return;
+                    }
+                    let stats = run(at).unwrap_or_else(|error| panic!("file {at}: {error}"));
+                    sum.lock().expect("no thread has panicked").add(stats);
+                }
+            });
+        }
+    });
+    let (sum, seconds) = (*sum.lock().expect("no thread has panicked"), started.elapsed());
+    println!("{what} in {:.1} s: {sum:?}", seconds.as_secs_f64());
+    sum
+}
+
+/// Runs one process after another until `kills` of them have been killed.
+fn run_with_kills(scenario: &mut Scenario, kills: u64) -> Result<(), String> {
+    while scenario.stats.kills < kills {
+        scenario.run_process()?;
+    }
+    Ok(())
+}
+
+#[test]
+fn no_acknowledged_change_is_lost_when_a_process_is_killed() {
+    let (kills, seed) = (number("KILLS", KILLS), number("SEED", 1));
+    let directory = directory("kills");
+    let scenarios = kills.div_ceil(50).max(12);
+    let sum = run_all("kills", scenarios, |at| {
+        let mode = [Mode::Full, Mode::Relaxed, Mode::Mixed][at as usize % 3];
+        let path = directory.join(at.to_string());
+        let mut scenario = Scenario::new(&path, seed << 32 | at, mode, Fault::None);
+        run_with_kills(&mut scenario, kills.div_ceil(scenarios))?;
+        scenario.end()
+    });
+    assert!(sum.kills >= kills && sum.acknowledged > kills && sum.sent > kills, "{sum:?}");
+    // A few hundred processes are enough to hit each of the rare moments.
+    let is_short = kills < 400;
+    assert!(is_short || (sum.opening > 0 && sum.replacing > 0 && sum.closing > 0), "{sum:?}");
+}
+
+/// Checks the test itself: it must detect a disk that delays writes.
+#[test]
+fn delayed_writes_are_detected() {
+    let path = directory("late").join("state");
+    let mut scenario = Scenario::new(&path, 1, Mode::Full, Fault::Late);
+    let found =
+        run_with_kills(&mut scenario, 100).expect_err("the host loses acknowledged changes");
+    assert!(found.contains("lost"), "{found}");
+}

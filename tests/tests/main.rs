@@ -1,0 +1,21 @@
+//! The tests that use only public interfaces. They are one program, because Cargo links and runs
+//! several programs one after the other.
+
+mod budget;
+mod convergence;
+mod crash;
+mod deprecated;
+mod durable;
+mod fleets;
+mod host;
+mod large_states;
+mod lifecycle;
+mod memory;
+mod push;
+mod tidy;
+mod transcripts;
+
+use plasmid_tests::memory::Counted;
+
+#[global_allocator]
+static MEMORY: Counted = Counted;
