@@ -257,10 +257,10 @@ impl Host {
         let written = SharedValue { writer: self.id(), end_ms, value };
         let version = written.put(&mut bytes, key, stamp);
         // Peers would take a new value for a dead one if the ledger covered it. That can happen
-        // only after the clock was set back.
+        // only after the clock was set back, or if a peer has sent a span from the future.
         if is_permanent
             && self.state.shares_ledger()
-            && let Some(floor) = self.state.ledger.covered_until(self.state.own_short(), version)
+            && let Some(floor) = self.state.covered_until(short, version)
         {
             return self.write_shared_above(floor, key, value, end_ms, now);
         }

@@ -30,6 +30,16 @@ impl View {
             && (ledger.forgotten > 0 || ledger.is_inherited || self.time_source.is_some())
     }
 
+    /// If the ledger covers a new value of this host, returns the version that it must exceed.
+    pub(crate) fn covered_until(&self, key: ShortId, version: u64) -> Option<u64> {
+        let ledger = &self.ledger;
+        let of_key = || {
+            let end = ledger.spans.of_key(key).filter(|_| version < ledger.forgotten)?.to;
+            (version <= end && self.too_far_ahead(end).is_none()).then_some(end)
+        };
+        ledger.covered_until(self.own_short(), version).or_else(of_key)
+    }
+
     /// Returns the objection to a write that would replace `held`, if it is a dead value.
     pub(crate) fn objection(
         &self,
