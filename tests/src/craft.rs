@@ -1,6 +1,8 @@
 //! Builds valid and invalid messages by hand. This encoder follows `core/PROTOCOL.md`, and is
 //! independent of the library's.
 
+use std::collections::BTreeMap;
+
 use plasmid_core::Config;
 use plasmid_core::wire::Cell;
 
@@ -30,10 +32,28 @@ pub mod tag {
     pub const ACKED: u64 = 18;
     /// A write of a shared key that the sender has refused.
     pub const REFUSED: u64 = 20;
+    /// Arbitrary bytes.
+    pub const PADDING: u64 = 22;
     /// The optional features that the sender accepts on a stream.
     pub const FEATURES: u64 = 24;
     /// The message is a push.
     pub const PUSH: u64 = 26;
+    /// The sender's clock, for a visitor.
+    pub const TIME: u64 = 28;
+    /// A request for a receipt.
+    pub const QUESTION: u64 = 30;
+    /// The answer to a question.
+    pub const RECEIPT: u64 = 32;
+    /// A part of the sender's ledger.
+    pub const LEDGER: u64 = 34;
+    /// Values of shared keys that are dead.
+    pub const OBJECTIONS: u64 = 36;
+    /// The members that have failed or are in doubt.
+    pub const DOUBTS: u64 = 38;
+    /// Where the sender stands in the layout.
+    pub const NOTICE: u64 = 40;
+    /// The way to the sender's ring.
+    pub const INVITATION: u64 = 42;
     /// The keys that a visitor needs.
     pub const SCOPE: u64 = 44;
     /// The desired and the allowed rate of writes.
@@ -157,9 +177,44 @@ pub fn acked(generation: u64, version: u64, checksum: u32) -> Vec<u8> {
     [varint(generation), varint(version), checksum.to_be_bytes().to_vec()].concat()
 }
 
-/// Encodes a [`tag::PUSH`] section. `direct` has the short ids of the sender's direct peers.
+/// Encodes a [`tag::PUSH`] section with the short ids of the sender's direct peers, or a
+/// [`tag::NOTICE`] section with those of its path.
 pub fn push(flags: u8, direct: &[u64]) -> Vec<u8> {
     [flags].into_iter().chain(direct.iter().flat_map(|short| short.to_be_bytes())).collect()
+}
+
+/// Encodes a [`tag::QUESTION`] section. `cell` is an encoded [`cell`].
+pub fn question(number: u64, flags: u8, cell: &[u8], members: &[u64]) -> Vec<u8> {
+    let members = Vec::from_iter(members.iter().flat_map(|short| short.to_be_bytes()));
+    [&varint(number)[..], &[flags], cell, &members].concat()
+}
+
+/// Encodes a [`tag::RECEIPT`] section. Each line is a member, its verdict and the subject.
+pub fn receipt(number: u64, flags: u8, lines: &[(u64, u8, u64)]) -> Vec<u8> {
+    let lines = lines.iter().flat_map(|(member, verdict, subject)| {
+        [&member.to_be_bytes()[..], &[*verdict], &subject.to_be_bytes()].concat()
+    });
+    varint(number).into_iter().chain([flags]).chain(lines).collect()
+}
+
+/// Encodes the start of a [`tag::LEDGER`] section. A [`page`] can follow.
+pub fn outline(checksum: u64, count: u64) -> Vec<u8> {
+    [&checksum.to_be_bytes()[..], &varint(count)].concat()
+}
+
+/// Encodes the start of a page of a ledger. Any number of [spans](span) can follow.
+pub fn page(forgotten: u64, nonce: u64) -> Vec<u8> {
+    [&varint(forgotten)[..], &nonce.to_be_bytes()].concat()
+}
+
+/// Encodes a span of a ledger.
+pub fn span(key: u64, writer: u64, from: u64, to: u64) -> Vec<u8> {
+    [&key.to_be_bytes()[..], &writer.to_be_bytes(), &varint(from), &varint(to - from)].concat()
+}
+
+/// Encodes a line of a [`tag::OBJECTIONS`] section.
+pub fn objection(key: u64, version: u64, before: u64, after: u64) -> Vec<u8> {
+    [&key.to_be_bytes()[..], &varint(version), &varint(before), &varint(after)].concat()
 }
 
 /// Encodes a sketch.
@@ -328,6 +383,20 @@ pub const SHARED_PART: u8 = 16;
 pub fn shared(version: u64, writer: &[u8], end_ms: u64, value: Option<&[u8]>) -> Vec<u8> {
     let stored = shared_value(value.is_some().into(), end_ms, writer, value.unwrap_or_default());
     set(version, b"=", &stored)
+}
+
+/// Returns the bodies of the sections of a valid message, by tag.
+pub fn sections(message: &[u8]) -> BTreeMap<u64, &[u8]> {
+    let (id_len, rest) = number(&message[10..message.len() - 4]);
+    let mut rest = &number(&rest[id_len..]).1[8..];
+    let mut sections = BTreeMap::new();
+    while !rest.is_empty() {
+        let (tag, after) = number(rest);
+        let (len, after) = number(after);
+        sections.insert(tag as u64, &after[..len]);
+        rest = &after[len..];
+    }
+    sections
 }
 
 /// Splits the bytes of a stream into frames.

@@ -1,21 +1,24 @@
-//! Generators of hostile inputs, and checks of the invariants that must hold after each input.
+//! Hostile input: one [`grammar`], one [mutator](mutate), and one set of [`checks`].
 //!
-//! The tests in `tests/tests/fuzz` drive the generators with seeded random numbers. `make fuzz`
-//! drives them with libFuzzer, whose targets in `fuzz/` call the five functions below.
+//! The tests in `tests/tests/hostile` drive them with seeded random numbers. `make fuzz` drives
+//! them with libFuzzer, whose targets in `fuzz/` call the five functions below.
 
 pub mod calls;
+pub mod checks;
 pub mod choices;
+pub mod connection;
 pub mod corpus;
 pub mod file;
-pub mod follow;
+pub mod forgery;
 pub mod grammar;
 pub mod host;
-pub mod read_only;
+pub mod mutate;
 pub mod seeds;
 pub mod shared_memory;
 pub mod stream;
 
 use self::choices::Choices;
+use self::connection::Connection;
 use crate::checksum;
 
 /// The id of the host under test.
@@ -28,7 +31,7 @@ pub type Target = fn(&[u8]);
 pub const TARGETS: [(&str, Target); 5] =
     [("message", message), ("stream", stream), ("file", file), ("calls", calls), ("ring", ring)];
 
-/// Delivers `input` as a datagram, and on a read-only exchange. Its last four bytes seed the
+/// Delivers `input` as a datagram, and on a stream in every role. Its last four bytes seed the
 /// configuration of the receiving host, and are replaced with a valid checksum.
 pub fn message(input: &[u8]) {
     let mut message = input.to_vec();
@@ -36,14 +39,15 @@ pub fn message(input: &[u8]) {
     let seed = input.last_chunk().map_or(0, |seed| u32::from_le_bytes(*seed));
     let mut pick = Choices::random(seed.into());
     let mut host = host::target(&mut pick);
-    host::receive(&mut host, &message, [512, 4096][pick.usize(..2)]);
-    read_only::deliver(&mut host::target(&mut pick), &message);
+    checks::datagram(&mut host, &message, [512, 4096][pick.usize(..2)]);
+    for role in stream::ROLES {
+        Connection::deliver(&mut host::target(&mut pick), role, &message);
+    }
 }
 
 /// Generates the traffic of hostile stream peers and followers from `input`.
 pub fn stream(input: &[u8]) {
-    stream::run(&mut Choices::given(input));
-    read_only::run(&mut Choices::given(input));
+    stream::run(&mut Choices::given(input), &stream::ROLES, usize::MAX);
 }
 
 /// Generates writes, reads and damage of a ring in shared memory from `input`.

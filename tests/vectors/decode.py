@@ -5,9 +5,10 @@ It shares no code with the library, and needs only Python. It can serve as the s
 implementation.
 
     python3 decode.py            check all golden vectors, and print how many there are
-    python3 decode.py HEX        print one message
+    python3 decode.py HEX...     print a list of these messages, with all their sections
 """
 
+import contextlib
 import json
 import pathlib
 import sys
@@ -16,7 +17,8 @@ MASK = (1 << 64) - 1
 KINDS = {1: "Syn", 2: "SynAck", 3: "Ack"}
 PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
-FEATURES, PUSH, RATES = 24, 26, 46
+PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
+LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -34,6 +36,7 @@ FILES = [
     "extensions",
     "pushes",
     "rates",
+    "sections",
 ]
 
 
@@ -55,10 +58,11 @@ def crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
-def siphash24(k0, k1, data):
-    def rotate(x, bits):
-        return (x << bits | x >> (64 - bits)) & MASK
+def rotate(x, bits):
+    return (x << bits | x >> (64 - bits)) & MASK
 
+
+def siphash24(k0, k1, data):
     v = [
         k0 ^ 0x736F6D6570736575,
         k1 ^ 0x646F72616E646F6D,
@@ -338,12 +342,16 @@ def decode_want(reader):
     return lines
 
 
+def decode_cell(reader):
+    cell = reader.u64(), reader.u64(), int.from_bytes(reader.take(4), "big")
+    require(cell[1] < P and cell[2] < C, "a sum is not reduced")
+    return cell
+
+
 def decode_sketch(reader):
     cells = []
     while reader.rest:
-        cell = reader.u64(), reader.u64(), int.from_bytes(reader.take(4), "big")
-        require(cell[1] < P and cell[2] < C, "a sum is not reduced")
-        cells.append(cell)
+        cells.append(decode_cell(reader))
     size = len(cells)
     is_size = size == 1 or (size % 4 == 0 and size // 4 in ROW_LENGTHS)
     require(is_size, "a sketch has an invalid number of cells")
@@ -725,11 +733,8 @@ def optional_section(message, tag):
 
 
 def announces_pushes(message):
-    features = optional_section(message, FEATURES)
-    try:
-        return message["kind"] != "Ack" and features is not None and features.varint() & 1 == 1
-    except Malformed:
-        return False
+    features = lenient_sections(message).get(FEATURES)
+    return features is not None and features["accepts_pushes"]
 
 
 def decode_push(message):
@@ -801,14 +806,175 @@ def check_push_conversation(vector):
     assert (expected[1], rounds, is_round_due) == ("Syn", vector["rounds"], False), name
 
 
-def decode_rates(text):
-    """Decode the section `rates` of a message in hex. Return None if it is absent or invalid."""
-    reader = optional_section(decode(bytes.fromhex(text)), RATES)
-    try:
-        rates = reader and {"desired": reader.varint(), "allowed": reader.varint()}
-    except Malformed:
-        return None
-    return rates if rates and max(rates.values()) <= 1 << 48 else None
+def named_bits(flags, *names):
+    """Return the lowest bits of `flags` by name."""
+    return {name: flags >> bit & 1 == 1 for bit, name in enumerate(names)}
+
+
+def short_id_field(reader):
+    return hex64(reader.u64())
+
+
+def valid_lines(reader, read, limit=None):
+    """Decode lines up to the first invalid one."""
+    lines = []
+    with contextlib.suppress(Malformed):
+        while len(lines) != limit:
+            lines.append(read(reader))
+    return lines
+
+
+def optional(reader, read):
+    """Decode a field. Return None if it is absent or invalid."""
+    return next(iter(valid_lines(reader, read, 1)), None)
+
+
+def members(reader, read):
+    """Decode the members of a question or a receipt. An incomplete one is an error."""
+    lines = []
+    while reader.rest and len(lines) < 256:
+        lines.append(read(reader))
+    return lines
+
+
+def decode_features(reader, message):
+    require(message["kind"] != "Ack", "an Ack announces nothing")
+    return named_bits(reader.varint(), "accepts_pushes", "is_read_only", "gives_receipts")
+
+
+def decode_time(reader, _message):
+    return {"time": reader.varint(), "keys": optional(reader, Reader.varint)}
+
+
+def decode_question(reader, _message):
+    return {
+        "number": reader.varint(),
+        **named_bits(reader.byte(), "wants_round", "wants_store"),
+        "cell": "{:016x}{:016x}{:08x}".format(*decode_cell(reader)),
+        "members": members(reader, short_id_field),
+    }
+
+
+def witnessed(reader):
+    member, verdict, subject = short_id_field(reader), reader.byte(), short_id_field(reader)
+    if verdict in (0, 2):
+        return {"member": member, "verdict": verdict, "subject": None}
+    return {"member": member, "verdict": 1, "subject": subject}
+
+
+def decode_receipt(reader, _message):
+    return {
+        "number": reader.varint(),
+        **named_bits(reader.byte(), "is_same", "cannot_store"),
+        "members": members(reader, witnessed),
+    }
+
+
+def ledger_span(reader):
+    key, writer, first = short_id_field(reader), short_id_field(reader), reader.version()
+    return {"key": key, "writer": writer, "from": first, "to": first + reader.version()}
+
+
+def page(reader):
+    forgotten, nonce = reader.version(), hex64(reader.u64())
+    return {"forgotten": forgotten, "nonce": nonce, "spans": valid_lines(reader, ledger_span)}
+
+
+def decode_ledger(reader, _message):
+    checksum, count = hex64(reader.u64()), reader.varint()
+    return {"checksum": checksum, "count": count, "page": optional(reader, page)}
+
+
+def ledger_checksum(spans):
+    total = 0
+    for one in spans:
+        digest = 0
+        for word in (int(one["key"], 16), int(one["writer"], 16), one["from"], one["to"]):
+            digest = rotate((rotate(digest, 29) ^ word) * 0x9E3779B97F4A7C15 & MASK, 32)
+        total += digest
+    return hex64(total & MASK)
+
+
+def objection(reader):
+    key, version = short_id_field(reader), reader.version()
+    before, after = reader.version(), reader.version()
+    require(before <= version, "a span starts below 0")
+    return {"key": key, "version": version, "before": before, "after": after}
+
+
+def doubt(reader):
+    return {"life": reader.varint(), "left": reader.varint()}
+
+
+def decode_notice(reader, _message):
+    flags = named_bits(reader.byte(), "wants_guard", "is_warning", "is_full", "is_spare")
+    return {**flags, "path": valid_lines(reader, short_id_field, 32)}
+
+
+def decode_invitation(reader, message):
+    notice = optional_section(message, NOTICE)
+    require(notice and notice.rest, "an invitation has no notice")
+    return {name: hex64(reader.u64()) for name in ("ring", "door", "password")}
+
+
+def decode_scope(reader, message):
+    sender = bytes.fromhex(message["sender"]["id"])
+    require(sender.startswith(b"plasmid-visitor:"), "a scope is not from a visitor")
+    kind = reader.byte()
+    require(kind in (0, 1), "a scope is neither a key nor a prefix")
+    return {"prefix" if kind else "key": reader.rest.hex()}
+
+
+def decode_rates(reader, _message):
+    rates = {"desired": reader.varint(), "allowed": reader.varint()}
+    require(max(rates.values()) <= 1 << 48, "a rate exceeds 2^48")
+    return rates
+
+
+# The sections whose body cannot make a message malformed. `decode` lists them under "skipped".
+LENIENT = {
+    PADDING: lambda reader, _: {"length": len(reader.rest)},
+    FEATURES: decode_features,
+    PUSH: lambda _, message: decode_push(message),
+    TIME: decode_time,
+    QUESTION: decode_question,
+    RECEIPT: decode_receipt,
+    LEDGER: decode_ledger,
+    OBJECTIONS: lambda reader, _: valid_lines(reader, objection),
+    DOUBTS: lambda reader, _: valid_lines(reader, doubt, 12_000),
+    NOTICE: decode_notice,
+    INVITATION: decode_invitation,
+    SCOPE: decode_scope,
+    RATES: decode_rates,
+}
+
+
+def lenient_sections(message):
+    """Return the fields of these sections of a message, by tag. An invalid one has None."""
+    found = {}
+    for tag, read in LENIENT.items():
+        if reader := optional_section(message, tag):
+            try:
+                found[tag] = read(reader, message)
+            except Malformed:
+                found[tag] = None
+    return found
+
+
+def decode_fully(data):
+    """Like `decode`, but only the sections with unknown tags stay under "skipped"."""
+    message = decode(data)
+    sections = lenient_sections(message)
+    unknown = [section for section in message["skipped"] if section["tag"] not in sections]
+    return {**message, "skipped": unknown, "sections": sections}
+
+
+def check_section(vector):
+    fields = decode_fully(bytes.fromhex(vector["hex"]))["sections"][vector["tag"]]
+    assert fields == vector["fields"], vector["name"]
+    spans = vector["tag"] == LEDGER and fields and fields["page"] and fields["page"]["spans"]
+    if spans and len(spans) == fields["count"]:
+        assert ledger_checksum(spans) == fields["checksum"], vector["name"]
 
 
 def share(own, peer):
@@ -823,7 +989,8 @@ def share(own, peer):
 
 
 def check_rates(vector):
-    peer, own, after = (decode_rates(vector[field]) for field in ("hex", "answer", "next"))
+    messages = (decode(bytes.fromhex(vector[field])) for field in ("hex", "answer", "next"))
+    peer, own, after = (lenient_sections(message).get(RATES) for message in messages)
     assert peer == vector["rates"], vector["name"]
     assert (own is None) == (peer is None), vector["name"]
     assert after["allowed"] == (share(own, peer) if peer else 0), vector["name"]
@@ -864,11 +1031,13 @@ def check():
             check_push_input(vector)
     for vector in load["rates"]:
         check_rates(vector)
+    for vector in load["sections"]:
+        check_section(vector)
     print(json.dumps([len(vectors) for vectors in load.values()]))
 
 
 if __name__ == "__main__":
     if len(sys.argv) > 1:
-        print(json.dumps(decode(bytes.fromhex(sys.argv[1])), indent=2))
+        print(json.dumps([decode_fully(bytes.fromhex(text)) for text in sys.argv[1:]], indent=2))
     else:
         check()

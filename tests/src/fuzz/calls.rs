@@ -7,21 +7,27 @@ use plasmid_core::{Batch, Host};
 
 use crate::checksum;
 use crate::fuzz::choices::Choices;
-use crate::fuzz::follow::Reader;
-use crate::fuzz::{grammar, host};
+use crate::fuzz::{checks, grammar, host, mutate};
+use crate::reader::Reader;
 
 /// Runs up to `max_steps` steps. Each step delivers a message and may call the host's API.
 pub fn run(pick: &mut Choices, max_steps: usize) {
     let mut host = host::target(pick);
     let mut readers: [Reader; 3] = Default::default();
-    let mut now = Duration::from_secs(1_000);
+    let mut now = host::NOW;
     for _ in 0..max_steps {
         if pick.is_exhausted() {
             break;
         }
-        host::receive(&mut host, &message(pick), [0, 512, 4096][pick.usize(..3)]);
+        let mut message = grammar::message(pick, &host);
+        checks::well_formed(&message);
+        if pick.u8(..10) == 9 {
+            message = mutate::input(pick, &[message]);
+            checksum::fix_checksum(&mut message);
+        }
+        checks::datagram(&mut host, &message, [0, 512, 4096][pick.usize(..3)]);
         if pick.u8(..4) == 0 {
-            host::assert_well_formed(&host.initiate(512).expect("a valid budget"));
+            checks::well_formed(&host.initiate(512).expect("a valid budget"));
         }
         if pick.u8(..3) == 0 {
             read(pick, &mut host, &mut readers);
@@ -30,27 +36,15 @@ pub fn run(pick: &mut Choices, max_steps: usize) {
     }
 }
 
-/// Generates a well-formed message, and corrupts one in ten.
-fn message(pick: &mut Choices) -> Vec<u8> {
-    let mut bytes = grammar::message(pick);
-    if pick.u8(..10) == 0 {
-        let at = pick.usize(..bytes.len());
-        let end = (at + pick.usize(..12)).min(bytes.len());
-        bytes.splice(at..end, pick.bytes(12));
-        checksum::fix_checksum(&mut bytes);
-    }
-    bytes
-}
-
 /// Advances one reader. `fast` reads one large page, `paged` reads small pages, and `slow` often
 /// stops before the end of the feed.
 fn read(pick: &mut Choices, host: &mut Host, [fast, paged, slow]: &mut [Reader; 3]) {
     let limit = pick.usize(1..10);
     match pick.u8(..4) {
-        0 => fast.check(host, 1000),
-        1 => paged.check(host, limit),
-        2 => slow.check(host, limit),
-        _ => drop(slow.read(host, limit)),
+        0 => fast.catch_up(host, 1000),
+        1 => paged.catch_up(host, limit),
+        2 => slow.catch_up(host, limit),
+        _ => drop(slow.page(host, limit)),
     }
 }
 

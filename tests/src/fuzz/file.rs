@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use plasmid::{Config, DurableState, Error, Process};
-use plasmid_core::wire::Message;
 use plasmid_core::{Filter, Host, persist};
 
 use crate::checksum;
 use crate::disk::SimDisk;
 use crate::dump::Dump;
 use crate::fuzz::choices::Choices;
-use crate::fuzz::{OWN, grammar, seeds};
+use crate::fuzz::{OWN, checks, grammar, seeds};
 use crate::memory;
 
 /// The magic bytes and the format version at the start of a state file.
@@ -80,15 +79,14 @@ pub fn exercise(pick: &mut Choices, host: &mut Host) {
     for now in [1, 1_000_600, 1_200_000] {
         host.tick(Duration::from_millis(now));
         for _ in 0..3 {
-            let answer = host.receive(&grammar::message(pick), 512).unwrap_or_default().message;
-            assert!(answer.is_none_or(|answer| Message::decode(&answer).is_ok()));
+            let message = grammar::message(pick, host);
+            checks::datagram(host, &message, 512);
         }
         let _ = host.set(b"new", b"value");
         let _ = host.compact(None);
         let _ = host.set_shared(b"flag", b"value", None);
         let _ = host.delete_shared(b"mode");
-        let syn = host.initiate(512).expect("a valid budget");
-        assert!(Message::decode(&syn).is_ok(), "hosts send valid messages");
+        checks::well_formed(&host.initiate(512).expect("a valid budget"));
         host.changes(None, 5, Filter::default());
         for participant in host.view().participants() {
             assert_eq!(participant.entries().len(), participant.len());

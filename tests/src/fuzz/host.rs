@@ -1,16 +1,15 @@
-//! The host under test, and the invariants checked after each message.
+//! The host under test.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use plasmid_core::wire::Message;
-use plasmid_core::{Config, Digests, Host, Limits, LocalState, Ordering, Process, Status};
+use plasmid_core::{Config, Digests, Host, Limits, LocalState, Ordering, Process};
 
 use crate::craft::answering;
-use crate::dump::{Copy, Dump};
 use crate::fuzz::choices::Choices;
 use crate::fuzz::{OWN, seeds};
-use crate::memory;
+
+/// The time of a host that has a clock. The shared keys of the seeds were written then.
+pub const NOW: Duration = Duration::from_secs(1_000);
 
 /// Limits low enough for the generated messages to exceed them.
 const LIMITS: Limits = Limits {
@@ -50,70 +49,12 @@ pub fn target(pick: &mut Choices) -> Host {
     if pick.bool() {
         seeds::messages().iter().for_each(|message| drop(host.receive(message, 0)));
     }
+    if pick.bool() {
+        host.tick(NOW);
+    }
+    if pick.bool() {
+        host.set_shared(b"lease", b"mine", None).expect("a small value");
+        host.set_writes_per_minute(60);
+    }
     host
-}
-
-/// Delivers a message and asserts the invariants:
-///
-/// * Versions of copies and shared keys never decrease.
-/// * The host's own map is unchanged.
-/// * An error changes nothing.
-/// * The answer is well-formed, and memory use is bounded.
-pub fn receive(host: &mut Host, bytes: &[u8], budget: usize) {
-    let (dump, before, forgotten) = (Dump::of(host), progress(host), host.view().forgotten());
-    let own = own_map(host);
-    let (result, peak) = memory::measure(|| host.receive(bytes, budget));
-    // The host's cached sketch uses 72 KiB, and copy-on-write may duplicate it once.
-    assert!(peak <= 16 * bytes.len() + (160 << 10), "peak memory of {peak} bytes");
-    let after = Dump::of(host);
-    match result {
-        Ok(answer) => {
-            if let Some(answer) = answer.message {
-                assert!(answer.len() <= budget);
-                assert_well_formed(&answer);
-            }
-            assert_well_formed(bytes);
-        }
-        Err(_) => assert_eq!(after, dump, "an error changes nothing"),
-    }
-    assert_eq!(own_map(host), own, "the own map has changed");
-    for (key, (version, _)) in dump.shared {
-        // A host that has forgotten the delete of a shared key accepts older writes to that key.
-        let is_monotonic = after.shared.get(&key).is_none_or(|after| after.0 >= version);
-        let may_forget = host.config().remembered < REMEMBERED;
-        assert!(is_monotonic || may_forget, "{} reverted to an older version", key.escape_ascii());
-    }
-    let after = progress(host);
-    for (id, before) in before {
-        let is_monotonic = after.get(&id).is_some_and(|after| *after >= before);
-        assert!(is_monotonic || host.view().forgotten() > forgotten, "{}", id.escape_ascii());
-    }
-}
-
-/// Returns the host's own map, for checking that messages do not change it.
-///
-/// The generation is zeroed, because a message may cause a new one. Returns `None` if the host has
-/// left, because a peer may then change its status to evicted.
-pub fn own_map(host: &Host) -> Option<Copy> {
-    let own = Copy::of(host.participant(OWN).expect("every host knows itself"));
-    (own.status == Status::Present).then_some(Copy { generation: 0, ..own })
-}
-
-/// Asserts that a message decodes, and re-encodes to the same bytes.
-pub fn assert_well_formed(bytes: &[u8]) {
-    let message = Message::decode(bytes).expect("a valid message");
-    assert_eq!(message.encode(), bytes);
-}
-
-/// The `(generation, is_evicted, version)` of each copy, by id. This tuple must never decrease.
-type Progress = BTreeMap<Vec<u8>, (u64, bool, u64)>;
-
-fn progress(host: &Host) -> Progress {
-    let participants = host.view().participants().into_iter();
-    let others = participants.filter(|participant| participant.id() != OWN);
-    let progress = others.map(|other| {
-        let is_evicted = other.status() == Status::Evicted;
-        (other.id().to_vec(), (other.generation(), is_evicted, other.max_version()))
-    });
-    progress.collect()
 }

@@ -6,13 +6,12 @@ use crate::craft::{
     self, Craft, EVICTED, ParticipantDelta, batch, compact, delete, keep_list, leave, set, tag,
     updates,
 };
-use crate::fuzz::OWN;
 
 /// The generation of all participants.
 pub const GENERATION: u64 = 5;
 
 /// The version of all shared keys: the time of the write, and some bits of a hash.
-const SHARED_VERSION: u64 = 1_000_000 << 18 | 1;
+pub const VERSION: u64 = 1_000_000 << 18 | 1;
 
 /// Returns the seed messages. After receiving them, a host has:
 ///
@@ -54,18 +53,7 @@ pub fn messages() -> Vec<Vec<u8>> {
 
 /// Encodes a delta in which `p` sets or deletes a shared key.
 fn shared(key: &[u8], value: Option<&[u8]>) -> Vec<u8> {
-    let entry = craft::shared(SHARED_VERSION, b"p", 0, value);
-    let delta = ParticipantDelta::new(key, 0, 0, SHARED_VERSION).entries(&entry);
+    let entry = craft::shared(VERSION, b"p", 0, value);
+    let delta = ParticipantDelta::new(key, 0, 0, VERSION).entries(&entry);
     delta.option(craft::SHARED_PART, b"").finish()
-}
-
-/// Returns the `(short id, generation, version)` of each map and shared key of a host that has
-/// received [`messages`], including its own map.
-pub fn copies() -> Vec<(u64, u64, u64)> {
-    let all: [(&[u8], u64); 6] =
-        [(OWN, 4), (b"p", 3), (b"q", 2), (b"r", EVICTED), (b"s", 7), (b"t", 6)];
-    let short = |id| wire::short_id(wire::cluster_hash(b""), id);
-    let shared = |key| wire::shared_short_id(wire::cluster_hash(b""), key);
-    let shared = [&b"flag"[..], b"mode"].map(|key| (shared(key), 0, SHARED_VERSION));
-    all.map(|(id, version)| (short(id), GENERATION, version)).into_iter().chain(shared).collect()
 }

@@ -1,193 +1,122 @@
-//! Feeds hostile input to a host's stream connections.
+//! Connects one host to a series of hostile stream peers and followers.
 
-use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Secret, Stream};
+use plasmid_core::wire::{Kind, Message};
+use plasmid_core::{Host, Mode, Rounds, Secret};
 
 use crate::checksum;
-use crate::craft::{frames, number, prefixed, varint};
-use crate::dump::Dump;
+use crate::craft::{prefixed, tag, varint};
 use crate::fuzz::choices::Choices;
-use crate::fuzz::{grammar, host};
-use crate::seal::{open, seal};
+use crate::fuzz::connection::{Connection, Role, SECRET};
+use crate::fuzz::grammar::Grammar;
+use crate::fuzz::{checks, host, mutate};
+use crate::seal::seal;
 use crate::seeds::Coverage;
 
-/// The cluster secret. The hostile peers have it too, so that their messages get past decryption.
-const SECRET: [u8; 32] = [7; 32];
+/// Every role of a host.
+pub const ROLES: [Role; 4] =
+    [Role::Responder, Role::Initiator(Mode::PushPull), Role::Initiator(Mode::Pull), Role::ReadOnly];
 
-/// The host's end of a connection.
-pub enum End {
-    /// The host starts the rounds.
-    Initiator(Stream),
-    /// The peer starts the rounds.
-    Responder(Exchange),
-}
-
-impl End {
-    /// Creates an initiator or a responder, as `pick` chooses.
-    pub fn new(pick: &mut Choices, host: &Host, rounds: Rounds) -> End {
-        let mode = if pick.bool() { Mode::Pull } else { Mode::PushPull };
-        match pick.bool() {
-            true => End::Initiator(host.create_stream(rounds, mode)),
-            false => End::Responder(host.exchange(rounds)),
-        }
-    }
-
-    fn enable_push(&mut self, host: &mut Host) {
-        match self {
-            End::Initiator(stream) => stream.enable_push(host),
-            End::Responder(exchange) => exchange.enable_push(host),
-        }
-    }
-
-    /// Whether both ends have announced pushes.
-    fn is_agreed(&mut self) -> bool {
-        let pusher = match self {
-            End::Initiator(stream) => stream.pusher(),
-            End::Responder(exchange) => exchange.pusher(),
-        };
-        pusher.is_some_and(|pusher| pusher.is_agreed())
-    }
-
-    /// Delivers bytes from the peer to the host.
-    pub fn receive(&mut self, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
-        match self {
-            End::Initiator(stream) => stream.receive(host, bytes),
-            End::Responder(exchange) => exchange.receive(host, bytes),
-        }
-    }
-
-    /// Returns all pending output, with any push. An initiator first requests another round.
-    pub fn transmit(&mut self, host: &mut Host) -> Vec<u8> {
-        match self {
-            End::Initiator(stream) => {
-                stream.gossip();
-                stream.push_from(host, |_| true);
-                stream.transmit(host, usize::MAX)
-            }
-            End::Responder(exchange) => {
-                exchange.push_from(host, |_| true);
-                exchange.transmit(usize::MAX)
-            }
-        }
-    }
-
-    /// Returns whether a connection with [`Rounds::One`] has completed its round.
-    pub fn is_finished(&self) -> bool {
-        match self {
-            End::Initiator(stream) => stream.is_finished(),
-            End::Responder(exchange) => exchange.is_finished(),
-        }
-    }
-}
-
-/// Connects one host to a series of hostile peers. The first choice is whether the host enables
-/// pushes. Returns how many pushes it has accepted and refused.
-///
-/// Asserts that an error changes nothing and ends the stream, that the host's own map is unchanged,
-/// and that the host sends only well-formed messages.
-pub fn run(pick: &mut Choices) -> Coverage {
-    let (has_pushes, mut coverage) = (pick.bool(), Coverage::new());
-    let mut host = host::target(pick);
-    host.set_relaying(has_pushes && pick.bool());
-    if pick.bool() {
+/// Sends up to `max_steps` messages, on streams on which the host has one of `roles`. Returns the
+/// counts of what the host has accepted and refused.
+pub fn run(pick: &mut Choices, roles: &[Role], max_steps: usize) -> Coverage {
+    let (mut host, mut coverage) = (host::target(pick), Coverage::new());
+    host.set_relaying(pick.bool());
+    if pick.u8(..4) == 3 {
         let secret = Secret::new(SECRET).expect("32 bytes");
         host.set_secrets(vec![secret]).expect("the limits allow sealed messages");
     }
-    let own = host::own_map(&host);
-    while !pick.is_exhausted() {
-        connect(pick, &mut host, has_pushes, &mut coverage);
-        assert_eq!(host::own_map(&host), own, "the own map has changed");
+    let mut open: Option<Connection> = None;
+    for _ in 0..max_steps {
+        if pick.is_exhausted() {
+            break;
+        }
+        let mut connection = open.take().unwrap_or_else(|| connect(pick, &mut host, roles));
+        // Sometimes the peer does not read, so that its next message arrives out of turn.
+        if pick.u8(..16) < 15 {
+            connection.read(&mut host);
+        }
+        if connection.due().is_none() && pick.u8(..16) < 15 {
+            connection.read(&mut host);
+        }
+        let mut count = |situation| *coverage.entry(situation).or_default() += 1;
+        if !connection.is_finished() && step(pick, &mut host, &mut connection, &mut count) {
+            open = Some(connection);
+        }
     }
     coverage
 }
 
-/// Runs one connection until it finishes, fails, or the choices run out.
-fn connect(pick: &mut Choices, host: &mut Host, has_pushes: bool, coverage: &mut Coverage) {
-    let rounds = if !has_pushes && pick.bool() { Rounds::One } else { Rounds::Many };
-    let mut end = End::new(pick, host, rounds);
-    if has_pushes {
-        end.enable_push(host);
+fn connect(pick: &mut Choices, host: &mut Host, roles: &[Role]) -> Connection {
+    let (role, level) = (roles[pick.usize(..roles.len())], pick.u8(..6));
+    let rounds = if level == 0 { Rounds::One } else { Rounds::Many };
+    let mut connection = Connection::new(host, role, rounds, pick.u8(..));
+    if level > 1 {
+        connection.enable_push(host, level > 2);
     }
-    let (mut bytes, mut is_push) = (prefixed(&[pick.u8(..)]), false);
-    while !end.is_finished() {
-        // Sometimes skip reading, so that the peer's next message arrives out of turn.
-        if pick.u8(..8) > 0 {
-            let sent = end.transmit(host);
-            frames(&sent).into_iter().filter(|frame| frame.len() > 1).for_each(assert_well_formed);
-        }
-        let result = send(&mut end, host, &bytes);
-        if is_push && end.is_agreed() {
-            let situation = if result.is_ok() { "accepted pushes" } else { "refused pushes" };
-            *coverage.entry(situation).or_default() += 1;
-        }
-        if let Err(error) = result {
-            assert_eq!(end.receive(host, b""), Err(error), "a stream error is permanent");
-            assert!(end.transmit(host).is_empty(), "a stream that has failed sends nothing");
-            return;
-        }
-        if pick.is_exhausted() {
-            return;
-        }
-        // Most peers announce pushes first, and then send them.
-        let is_usual = has_pushes && pick.u8(..8) < 7;
-        let is_announcement = has_pushes && is_usual != end.is_agreed();
-        is_push = has_pushes && !is_announcement;
-        let message = match &end {
-            _ if !has_pushes && pick.bool() => grammar::message(pick),
-            _ if !has_pushes => pick.bytes(300),
-            _ if is_push => grammar::any_push(pick),
-            _ if !is_usual && pick.bool() => grammar::message(pick),
-            End::Initiator(_) => grammar::announcement(pick, 2),
-            End::Responder(_) => grammar::announcement(pick, 1),
-        };
-        bytes = envelope(pick, message, !host.config().secrets.is_empty());
-    }
+    connection
 }
 
-/// Delivers `bytes`, and asserts that an error caused by the last byte changes nothing.
-///
-/// The last byte is sent separately. It completes at most one message, so earlier valid messages do
-/// not affect the comparison.
-fn send(end: &mut End, host: &mut Host, bytes: &[u8]) -> Result<(), Error> {
-    let (start, last) = bytes.split_at(bytes.len().saturating_sub(1));
-    end.receive(host, start)?;
-    let before = Dump::of(host);
-    let result = end.receive(host, last);
-    let after = Dump::of(host);
-    // The one exception: a Syn with the host's own id fails, but the host counts the conflict and
-    // may start a new generation.
-    let is_conflict = after.counts != before.counts || after.generation != before.generation;
-    assert!(result.is_ok() || is_conflict || after == before, "an error changes nothing");
-    result
+/// Sends one message. Returns whether the stream can continue.
+fn step(
+    pick: &mut Choices,
+    host: &mut Host,
+    connection: &mut Connection,
+    count: &mut impl FnMut(&'static str),
+) -> bool {
+    let (due, has_pushes, choice) = (connection.due(), connection.has_pushes(), pick.u8(..16));
+    let mut grammar = Grammar::new(pick, host, &[]);
+    let mut message = match (choice, due) {
+        (7..15, _) if has_pushes => grammar.push().bytes(),
+        (0..15, Some(kind)) => grammar.in_round(kind).bytes(),
+        _ => grammar.any().bytes(),
+    };
+    if pick.u8(..16) == 15 {
+        message = mutate::input(pick, &[message]);
+        checksum::fix_checksum(&mut message);
+    }
+    let is_push = has_pushes && checks::has(&message, tag::PUSH);
+    let is_in_turn = Message::decode(&message).is_ok_and(|message| {
+        let is_stranger = message.cluster != plasmid_core::wire::cluster_hash(b"");
+        Some(message.kind) == due && !is_push && !is_stranger && message.sender.id != host.id()
+    });
+    let (frame, is_usual) = envelope(pick, &message, !host.config().secrets.is_empty());
+    if pick.u8(..64) == 63 {
+        // Without its length, the peer cannot know how much of the frame the host still awaits.
+        connection.send(host, &message, &frame);
+        return false;
+    }
+    let is_accepted = connection.send(host, &message, &prefixed(&frame));
+    assert!(is_accepted || !is_in_turn || !is_usual, "the host has refused a message in turn");
+    count(match (is_accepted, is_push) {
+        (true, true) => "accepted pushes",
+        (false, true) => "refused pushes",
+        (true, false) if due == Some(Kind::Ack) => "accepted Acks",
+        (true, false) => "accepted Syns and SynAcks",
+        (false, false) => "refused messages",
+    });
+    let slip = connection.take_slip();
+    let situations = [
+        ("questions with the same state", slip.question.is_some_and(|it| it.is_same)),
+        ("receipts", slip.receipt.is_some()),
+        ("doubts", !slip.doubts.is_empty()),
+        ("invitations", slip.notice.is_some_and(|it| it.invitation.is_some())),
+    ];
+    situations.into_iter().filter(|it| it.1).for_each(|it| count(it.0));
+    // The peer cannot follow the turns after a message that it has sent blindly.
+    is_accepted && (is_push || due.is_some())
 }
 
-/// Gives a message or garbage a valid checksum. It may then be compressed, sealed and
-/// length-prefixed. It is usually sealed if `has_secret`.
-fn envelope(pick: &mut Choices, mut message: Vec<u8>, has_secret: bool) -> Vec<u8> {
-    checksum::fix_checksum(&mut message);
-    if pick.u8(..4) == 0 {
-        message = compress(&message);
+/// Returns the frame for a message, which may be compressed, and is usually sealed if `has_secret`.
+/// Also returns whether every host accepts such a frame.
+fn envelope(pick: &mut Choices, message: &[u8], has_secret: bool) -> (Vec<u8>, bool) {
+    let mut frame = message.to_vec();
+    let (is_compressed, is_sealed) = (pick.u8(..16) == 15, has_secret != (pick.u8(..32) == 31));
+    if is_compressed {
+        let compressed = (plasmid::ZSTD.compress)(message).expect("compression succeeds");
+        frame = [&[0][..], &varint(message.len() as u64), &prefixed(b""), &compressed].concat();
     }
-    if has_secret != (pick.u8(..8) == 0) {
-        message = seal(&SECRET, [0; 12], &message);
+    if is_sealed {
+        frame = seal(&SECRET, [0; 12], &frame);
     }
-    if pick.u8(..8) == 0 { message } else { prefixed(&message) }
-}
-
-fn compress(message: &[u8]) -> Vec<u8> {
-    let compressed = (plasmid::ZSTD.compress)(message).expect("compression succeeds");
-    [&[0][..], &varint(message.len() as u64), &prefixed(b""), &compressed].concat()
-}
-
-/// Asserts that a frame contains a well-formed message, after unsealing and decompressing it.
-fn assert_well_formed(frame: &[u8]) {
-    match frame {
-        [2, ..] => assert_well_formed(&open(&SECRET, frame).expect("the host has this secret")),
-        [0, rest @ ..] => {
-            let (len, rest) = number(rest);
-            let (padding, rest) = number(rest);
-            let message = (plasmid::ZSTD.decompress)(&rest[padding..], len);
-            host::assert_well_formed(&message.expect("a whole frame"));
-        }
-        message => host::assert_well_formed(message),
-    }
+    (frame, !is_compressed && is_sealed == has_secret)
 }

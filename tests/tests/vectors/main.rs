@@ -2,6 +2,7 @@
 //! in the same way. With `UPDATE=1`, the tests regenerate `vectors/*.json`, from real hosts and
 //! from hand-written messages. A change of any vector's bytes is a change of the wire format.
 
+mod completeness;
 mod extensions;
 mod hosts;
 mod json;
@@ -13,6 +14,7 @@ mod refused_parts;
 mod refused_requests;
 mod requests;
 mod sealed;
+mod sections;
 mod shared;
 mod sketches;
 mod states;
@@ -203,6 +205,11 @@ fn hosts_tolerate_these_extensions() {
 }
 
 #[test]
+fn hosts_write_and_read_these_sections() {
+    golden("sections.json", sections::vectors).iter().for_each(sections::check);
+}
+
+#[test]
 fn an_independent_decoder_agrees() {
     let expected = [
         golden("messages.json", valid::vectors).len(),
@@ -215,14 +222,20 @@ fn an_independent_decoder_agrees() {
         golden("extensions.json", extensions::vectors).len(),
         golden("pushes.json", pushes::vectors).len(),
         golden("rates.json", rates::vectors).len(),
+        golden("sections.json", sections::vectors).len(),
     ];
+    assert_eq!(run_decoder(&[]), json!(expected));
+}
+
+/// Runs `decode.py`, and returns what it prints.
+fn run_decoder(arguments: &[&str]) -> Value {
     let lock = FILES.lock().unwrap_or_else(PoisonError::into_inner);
-    let output = Command::new("python3").arg(directory().join("decode.py")).output();
+    let output =
+        Command::new("python3").arg(directory().join("decode.py")).args(arguments).output();
     drop(lock);
     let output = output.expect("python3 is needed for this test");
     let [printed, errors] =
         [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
     assert!(output.status.success(), "{printed}{errors}");
-    let counts = printed.lines().last().unwrap_or_default();
-    assert_eq!(serde_json::from_str::<Value>(counts).ok(), Some(json!(expected)), "{printed}");
+    serde_json::from_str(&printed).expect("the decoder prints JSON")
 }

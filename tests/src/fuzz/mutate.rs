@@ -1,13 +1,14 @@
-//! Mutates valid messages. Small mutations get further into the decoder than random bytes do.
+//! The mutator of messages, sections and files. Small mutations get further into a decoder than
+//! random bytes do.
 
-use plasmid_tests::fuzz::choices::Choices;
+use crate::fuzz::choices::Choices;
 
 /// Boundary values for length fields and varints.
 const EDGES: [u8; 10] = [0, 1, 2, 0x0f, 0x7e, 0x7f, 0x80, 0x81, 0xfe, 0xff];
 
-/// Returns a mutated message from `corpus`, or occasionally random bytes.
-pub(crate) fn input(pick: &mut Choices, corpus: &[Vec<u8>]) -> Vec<u8> {
-    if pick.u8(..) < 16 {
+/// Returns a mutated input from `corpus`, or occasionally random bytes.
+pub fn input(pick: &mut Choices, corpus: &[Vec<u8>]) -> Vec<u8> {
+    if pick.u8(..) >= 240 {
         let len = pick.usize(..200);
         return (0..len).map(|_| pick.u8(..)).collect();
     }

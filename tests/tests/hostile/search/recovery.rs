@@ -1,8 +1,10 @@
-//! The check that honest hosts recover from an attack.
+//! The checks that honest hosts recover from an attack.
 
 use std::collections::BTreeSet;
 
 use plasmid_core::{Error, Host, Participant, Update};
+use plasmid_tests::craft::tag;
+use plasmid_tests::fuzz::checks;
 use plasmid_tests::world::{Call, Checker, Map, World};
 
 /// The maximum number of periods for a recovery: half an hour. Hosts without a clock measure time
@@ -32,6 +34,18 @@ impl Checker for Recovery {
         let keys: BTreeSet<_> =
             world.hosts().flat_map(|host| shared_map(host).into_keys()).collect();
         write_shared_and_settle(world, keys);
+    }
+}
+
+/// Checks that the hosts with flow control may write a few messages in a period, in all.
+pub(super) struct Paces;
+
+impl Checker for Paces {
+    fn finish(&mut self, world: &mut World) {
+        (0..40).for_each(|_| run_period(world, 1000));
+        let paces = Vec::from_iter(world.hosts().filter_map(|host| host.write_pace()));
+        let messages = paces.iter().sum::<u64>() as f64 / 1000.0 / world.random_budget() as f64;
+        assert!((0.25..2.5).contains(&messages), "the rates have not recovered: {paces:?}");
     }
 }
 
@@ -66,7 +80,20 @@ pub(super) fn write_shared_and_settle(world: &mut World, keys: impl IntoIterator
 pub(super) fn run_period(world: &mut World, ms: u64) {
     world.advance(ms);
     let budget = world.random_budget();
-    world.gossip(budget);
+    let members = world.members();
+    for at in members.clone() {
+        let (peer, mut count) = (world.random_peer(at), 0);
+        world.round_with(at, peer, budget, |world, packet| {
+            count += 1;
+            if count == 5 {
+                // The world allows four messages. Only a dead value in the fourth causes another.
+                assert!(checks::has(&packet.bytes, tag::OBJECTIONS), "a round has five messages");
+                let answer = world[packet.to].receive(&packet.bytes, budget);
+                assert_eq!(answer.map(|answer| answer.message), Ok(None), "a round does not end");
+            }
+            count < 5 && members.contains(&peer)
+        });
+    }
 }
 
 fn settle(world: &mut World) {

@@ -7,13 +7,13 @@ use plasmid_tests::checksum;
 use plasmid_tests::dump::Dump;
 use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::file::exercise;
-use plasmid_tests::fuzz::{OWN, grammar, host, seeds};
+use plasmid_tests::fuzz::{OWN, grammar, host, mutate, seeds};
 use plasmid_tests::memory;
 
-use crate::{mutate, scaled};
+use crate::scaled;
 
-const SNAPSHOTS: u64 = 10_000;
-const CURSORS: u64 = 20_000;
+const SNAPSHOTS: u64 = 600;
+const CURSORS: u64 = 1_000;
 
 /// The process that restores a host.
 const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2, seed: 2 };
@@ -21,15 +21,12 @@ const NEXT_PROCESS: Process = Process { generation: seeds::GENERATION, nonce: 2,
 /// Creates a host with varied state by delivering seed messages and random messages.
 fn populated_host(pick: &mut Choices) -> Host {
     let mut host = host::target(pick);
-    if pick.bool() {
-        host.tick(Duration::from_secs(1_000));
-    }
     host.set_expiring(b"x", b"1", Duration::from_millis(500)).expect("a small value");
     for message in seeds::messages() {
         let _ = host.receive(&message, 0);
     }
     for _ in 0..pick.usize(..6) {
-        let _ = host.receive(&grammar::message(pick), 0);
+        let _ = host.receive(&grammar::message(pick, &host), 0);
     }
     host
 }
@@ -37,7 +34,7 @@ fn populated_host(pick: &mut Choices) -> Host {
 #[test]
 fn a_snapshot_contains_everything() {
     let mut pick = Choices::random(1);
-    for _ in 0..300 {
+    for _ in 0..scaled(60) {
         let host = populated_host(&mut pick);
         let config = host.config().clone();
         let restored = Host::restore(&host.snapshot(), NEXT_PROCESS, config).expect("a snapshot");
@@ -68,7 +65,7 @@ fn a_damaged_snapshot_is_refused_or_harmless() {
     let mut pick = Choices::random(2);
     let (mut restored, mut corpus) = (0, Vec::new());
     for number in 0..scaled(SNAPSHOTS) {
-        if number % 500 == 0 {
+        if number % 100 == 0 {
             corpus = (0..8).map(|_| populated_host(&mut pick).snapshot()).collect();
         }
         let mut bytes = mutate::input(&mut pick, &corpus);
@@ -103,7 +100,7 @@ fn a_damaged_cursor_is_refused_or_harmless() {
         let last = corpus.last().filter(|_| pick.bool()).cloned();
         let page = host.changes(last.as_deref(), limit, Filter::default());
         corpus.push(page.cursor);
-        let _ = host.receive(&grammar::message(&mut pick), 0);
+        let _ = host.receive(&grammar::message(&mut pick, &host), 0);
         let mut bytes = mutate::input(&mut pick, &corpus);
         checksum::fix_checksum(&mut bytes);
         let before = Dump::of(&host);

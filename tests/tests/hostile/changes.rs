@@ -2,9 +2,9 @@
 
 use plasmid_core::{Change, Config, Filter, Limits};
 use plasmid_tests::craft::{ParticipantDelta, answering, batch, compact, keep_list, set, updates};
-use plasmid_tests::fuzz::follow::Reader;
+use plasmid_tests::reader::Reader;
 
-use crate::hostile::{host, host_with, receive};
+use crate::regressions::{host, host_with, receive};
 
 #[test]
 fn a_reader_sees_an_eviction_that_is_forgotten_at_once() {
@@ -41,7 +41,7 @@ fn a_reader_sees_a_deletion_without_a_tombstone() {
     let set = |version, key| set(version, key, b"v");
     receive(&mut host, &updates(b"p", 1, 0, 2, &[set(1, b"k"), set(2, b"l")].concat()));
     let mut reader = Reader::default();
-    reader.check(&mut host, 100);
+    reader.catch_up(&mut host, 100);
     let deletes_k = batch(3, &[(b"k", None), (b"l", Some(b"w"))]);
     receive(&mut host, &updates(b"p", 1, 2, 3, &deletes_k));
     // The owner has also deleted `l` and compacted. Only the keep list reveals this.
@@ -50,5 +50,5 @@ fn a_reader_sees_a_deletion_without_a_tombstone() {
     receive(&mut host, &delta.entries(&[set(5, b"m"), compact(6, 5)].concat()).finish());
     let updates = host.participant(b"p").map(|p| p.updates().count());
     assert_eq!(updates, Some(1), "the batch is gone");
-    reader.check(&mut host, 100);
+    reader.catch_up(&mut host, 100);
 }

@@ -1,27 +1,35 @@
 //! A random search for lasting damage. An attacker sends forged messages to honest hosts: a single
 //! one, or one per second for a while. Afterwards the hosts must recover.
 //!
-//! A failure prints the messages that are needed to cause it. To try other attacks:
-//! `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests --test hostile_peers search`.
+//! A failure prints the messages that are needed to cause it, and `tests/vectors/decode.py HEX`
+//! shows their fields. To try other attacks:
+//! `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests --test hostile search`.
 
-mod attacker;
-mod pushes;
-mod rates;
 mod recovery;
-mod show;
 
-use fastrand::Rng;
-use plasmid_core::{Config, MIN_BUDGET};
-use plasmid_tests::fuzz::read_only;
+use plasmid_core::{Config, MIN_BUDGET, Mode};
+use plasmid_tests::fuzz::checks;
+use plasmid_tests::fuzz::choices::Choices;
+use plasmid_tests::fuzz::connection::{Connection, Role};
+use plasmid_tests::fuzz::forgery::Forgery;
+use plasmid_tests::fuzz::grammar::Grammar;
 use plasmid_tests::seeds::{Coverage, catch, run_all};
 use plasmid_tests::world::checkers::OwnMaps;
 use plasmid_tests::world::{Spec, World, pick, random_config, steps};
 
-use attacker::{Forgery, HOSTS, PARTICIPANTS, id};
-use recovery::{Recovery, compare_with_owners, run_period, write, write_shared_and_settle};
+use crate::scaled;
+use recovery::{Paces, Recovery, compare_with_owners, run_period, write, write_shared_and_settle};
+
+/// The number of hosts during the attack.
+const HOSTS: usize = 8;
+/// The limit on participants at each host. One forged message can exceed it.
+const PARTICIPANTS: u64 = 12;
+
+/// A forged message, after the host that receives it.
+type Sent = (usize, Forgery);
 
 /// The forged messages of one attack, each with the second in which it is sent.
-type Attack = Vec<(usize, Forgery)>;
+type Attack = Vec<(usize, Sent)>;
 
 /// Returns hosts that are in sync, after each has set, replaced and deleted some keys.
 fn random_world(seed: u64) -> World {
@@ -44,7 +52,7 @@ fn random_world(seed: u64) -> World {
 /// Adds a host with the next id. Its generation derives from the time, like that of a real host.
 fn join(world: &mut World, spec: Spec) {
     let generation = (world.now_ms << 16) + world.rng.u64(..1 << 16);
-    world.add(Spec { id: id(world.machines.len()).into(), generation, ..spec });
+    world.add(Spec { id: [b'a' + world.machines.len() as u8].into(), generation, ..spec });
 }
 
 fn write_everywhere(world: &mut World, times: usize) {
@@ -58,22 +66,22 @@ fn only_evicts(seed: u64, world: &World) -> bool {
     seed.is_multiple_of(8) && world[0].view().now().is_some()
 }
 
-/// Whether the attacker sends pushes on streams, instead of datagrams.
+/// Whether the attacker sends pushes and other messages on streams, instead of datagrams.
 fn has_pushes(seed: u64) -> bool {
     seed % 4 == 1
 }
 
-/// Whether the hosts have flow control, and the attacker forges rates too.
+/// Whether the hosts have flow control.
 fn has_rates(seed: u64) -> bool {
     seed.is_multiple_of(3)
 }
 
 /// Runs an attack, and panics if the hosts do not recover. `forge` returns the message of a second.
-fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Forgery>) -> Coverage {
+fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Sent>) -> Coverage {
     let mut world = random_world(seed);
     if has_rates(seed) {
         world.members().into_iter().for_each(|at| world[at].set_writes_per_minute(u64::MAX));
-        world.check(rates::Paces);
+        world.check(Paces);
     }
     let only_evicts = only_evicts(seed, &world);
     if only_evicts {
@@ -92,14 +100,17 @@ fn run(seed: u64, mut forge: impl FnMut(usize, &World) -> Option<Forgery>) -> Co
     }
     let seconds = if world.rng.bool() { 1 } else { world.rng.usize(1..40) };
     for second in 0..seconds {
-        if let Some(forgery) = forge(second, &world) {
+        if let Some((to, forgery)) = forge(second, &world) {
             // The host may answer or refuse the message.
-            let (host, bytes) = (&mut world[forgery.to], forgery.bytes());
+            let (host, bytes) = (&mut world[to], forgery.bytes());
             if has_pushes(seed) {
-                let is_accepted = pushes::deliver(host, &bytes, second.is_multiple_of(2));
-                world.count(if is_accepted { "accepted pushes" } else { "refused pushes" });
+                let is_initiator = bytes[1] == 2 || bytes[1] == 3 && second.is_multiple_of(2);
+                let role =
+                    if is_initiator { Role::Initiator(Mode::PushPull) } else { Role::Responder };
+                let is_accepted = Connection::deliver(host, role, &bytes).is_some();
+                world.count(if is_accepted { "accepted on streams" } else { "refused on streams" });
             } else {
-                let _ = host.receive(&bytes, 1400);
+                checks::datagram(host, &bytes, 1400);
             }
         }
         steps::drain_streams(&mut world, 0);
@@ -128,9 +139,9 @@ fn shrink(seed: u64, mut attack: Attack, mut failure: String) -> String {
     while let Some(shorter) = smaller(&attack).into_iter().find_map(replay) {
         (attack, failure) = shorter;
     }
-    for (second, forgery) in attack {
-        let text = show::message(&forgery.bytes());
-        failure += &format!("\nsecond {second}, to host {}: {text}", forgery.to);
+    for (second, (to, forgery)) in attack {
+        let hex = String::from_iter(forgery.bytes().iter().map(|byte| format!("{byte:02x}")));
+        failure += &format!("\nsecond {second}, to host {to}: {hex}");
     }
     let World { machines, workload, .. } = random_world(seed);
     format!("{failure}\nbudgets: {:?}, host 0: {:?}", workload.budgets, machines[0].spec)
@@ -146,10 +157,10 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
         less.remove(at);
         all.push(less);
     }
-    for (at, (second, message)) in attack.iter().enumerate() {
+    for (at, (second, (to, message))) in attack.iter().enumerate() {
         for part in message.smaller() {
             let mut less = attack.clone();
-            less[at] = (*second, part);
+            less[at] = (*second, (*to, part));
             all.push(less);
         }
     }
@@ -158,16 +169,20 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
 
 #[test]
 fn no_hostile_message_does_lasting_harm() {
-    run_all(520, &[("accepted pushes", 1.0), ("refused pushes", 0.2)], |seed| {
-        let (mut rng, mut attack) = (Rng::with_seed(!seed), Attack::new());
+    let minimums = [("accepted on streams", 1.0), ("refused on streams", 0.2)];
+    run_all(scaled(24), &minimums, |seed| {
+        let (mut pick, mut attack) = (Choices::random(!seed), Attack::new());
         let forge = |second, world: &World| {
-            let draw =
-                if only_evicts(seed, world) { attacker::eviction } else { attacker::message };
-            let draw = if has_pushes(seed) { pushes::forge } else { draw };
-            let forgery = draw(&mut rng, world);
-            let forgery = if has_rates(seed) { rates::forge(&mut rng, forgery) } else { forgery };
-            attack.push((second, forgery.clone()));
-            Some(forgery)
+            let (members, to) = (Vec::from_iter(world.hosts()), pick.usize(..HOSTS));
+            let is_push = has_pushes(seed) && pick.bool();
+            let mut grammar = Grammar::new(&mut pick, members[to], &members);
+            let forgery = match only_evicts(seed, world) {
+                true => grammar.eviction(),
+                false if is_push => grammar.push(),
+                false => grammar.any(),
+            };
+            attack.push((second, (to, forgery.clone())));
+            Some((to, forgery))
         };
         catch(|| run(seed, forge))
             .unwrap_or_else(|failure| panic!("{}", shrink(seed, attack, failure)))
@@ -175,23 +190,8 @@ fn no_hostile_message_does_lasting_harm() {
 }
 
 #[test]
-fn no_hostile_message_of_a_follower_changes_a_host() {
-    run_all(100, &[("accepted messages", 15.0)], |seed| {
-        let (mut rng, mut world) = (Rng::with_seed(!seed), random_world(seed));
-        for number in 0..40 {
-            let draw = if number % 8 == 0 { attacker::eviction } else { attacker::message };
-            let forgery = draw(&mut rng, &world);
-            if read_only::deliver(&mut world[forgery.to], &forgery.bytes()) {
-                world.count("accepted messages");
-            }
-        }
-        world.finish()
-    });
-}
-
-#[test]
 fn without_an_attack_there_is_no_harm() {
-    for seed in 0..50 {
+    for seed in 0..scaled(4) {
         run(seed, |_, _| None);
     }
 }

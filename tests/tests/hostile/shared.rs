@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
-use plasmid_core::{Config, Host};
-use plasmid_tests::craft::{Craft, ParticipantDelta, answering, set, shared_value, tag};
+use plasmid_core::{Config, Host, wire};
+use plasmid_tests::craft::{
+    Craft, ParticipantDelta, answering, digest, outline, page, set, shared_value, span, tag,
+};
 
 use crate::pair::{cluster, meet, with};
 
@@ -49,6 +51,22 @@ fn deletes_from_the_future_do_not_undo_writes() {
     for host in [&a, &b] {
         assert_eq!(host.view().get_shared(b"lease"), Some(&b"mine"[..]));
         assert_eq!(host.view().get_shared(b"flag"), None);
+    }
+}
+
+/// A peer claims that the values of a key were replaced, up to a time in the future.
+#[test]
+fn a_forged_ledger_does_not_block_a_key() {
+    let (mut a, mut b) = (ticked(b"a", 1, answering()), ticked(b"b", 2, answering()));
+    let (key, until) = (wire::shared_short_id(cluster(), b"flag"), (NOW + AHEAD) << 18);
+    let ledger = [outline(0, 1), page(until, 0), span(key, 0, until, until)].concat();
+    let syn = Craft::new(1, cluster()).section(tag::DIGEST, &digest(&[]));
+    a.receive(&syn.section(tag::LEDGER, &ledger).finish(), 1400).expect("a valid message");
+    meet(&mut a, &mut b, 1400);
+    b.set_shared(b"flag", b"on", None).expect("within the limits");
+    meet(&mut a, &mut b, 1400);
+    for host in [&a, &b] {
+        assert_eq!(host.view().get_shared(b"flag"), Some(&b"on"[..]));
     }
 }
 

@@ -1,25 +1,11 @@
-//! Loads the golden vectors as fuzz seeds, and verifies the state that `seeds::messages` creates.
+//! The state that the seed messages give the host under test.
 
-use plasmid_core::wire;
+use plasmid_core::{Host, Process, Status, Update, wire};
 use plasmid_tests::craft::answering;
 use plasmid_tests::fuzz::{OWN, seeds};
-use serde_json::Value;
-
-/// Returns all valid messages of the golden vectors, and every third refused message.
-pub(crate) fn messages() -> Vec<Vec<u8>> {
-    let read = |text: &str| serde_json::from_str::<Vec<Value>>(text).expect("the vectors");
-    let valid = read(include_str!("../../vectors/messages.json"));
-    let refused = read(include_str!("../../vectors/refused.json"));
-    let hex = |vector: &Value| {
-        plasmid_tests::words::hex(vector["hex"].as_str().expect("hex")).expect("hex")
-    };
-    valid.iter().chain(refused.iter().step_by(3)).map(hex).collect()
-}
 
 #[test]
 fn the_seed_messages_create_the_documented_state() {
-    use plasmid_core::{Host, Process, Status, Update};
-
     let process = Process { generation: seeds::GENERATION, nonce: 1, seed: 0 };
     let mut host = Host::new(OWN, process, answering()).expect("a valid id");
     for message in seeds::messages() {

@@ -1,5 +1,9 @@
-//! Insider attacks: peers that know everything a member knows, but violate the protocol. Each test
-//! bounds the damage of an attack, in messages, in bytes, or in rounds until honest updates arrive.
+//! Hostile input. `fuzz`, `files` and `c_interface` check that no input breaks an invariant, and
+//! `search` checks that a cluster recovers. `RUNS` sets their number of seeds, and `FUZZ=n`
+//! multiplies the default by n.
+//!
+//! The other tests are attacks of peers that know everything a member knows. Each bounds the
+//! damage, in messages, in bytes, or in rounds until honest updates arrive.
 //!
 //! These tests show that hosts recover from forged messages soon after an attack ends:
 //!
@@ -20,21 +24,39 @@
 //! | a forged acknowledgement | `a_forged_acknowledgement_does_not_prevent_convergence` |
 //! | forged signs of life | `forged_signs_of_life_delay_an_eviction_only_while_they_come` |
 //! | shared keys from the future | `a_future_write_does_not_block_a_key_without_a_clock` |
+//! | a ledger from the future | `a_forged_ledger_does_not_block_a_key` |
 //! | fragments of many shared keys | `unfinished_shared_keys_hold_up_no_others` |
 
+mod c_interface;
+mod changes;
 mod claims;
 mod collisions;
 mod compressed;
 mod copies;
 mod crowd;
+mod files;
 mod fleet;
+mod fuzz;
 mod hiding;
 mod identity;
 mod pair;
 mod reflection;
+mod regressions;
 mod search;
+mod seeds;
 mod shared;
 mod sketches;
+mod snapshots;
 mod status;
 mod streams;
 mod wants;
+
+use plasmid_tests::memory;
+
+#[global_allocator]
+static MEMORY: memory::Counted = memory::Counted;
+
+/// Multiplies a test's default number of inputs by the environment variable `FUZZ`.
+fn scaled(default: u64) -> u64 {
+    default * plasmid_tests::seeds::number("FUZZ", 1)
+}

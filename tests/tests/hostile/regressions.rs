@@ -2,23 +2,15 @@
 
 use std::time::{Duration, Instant};
 
-use plasmid_core::wire::{self, Message};
-use plasmid_core::{
-    Batch, Config, Error, Filter, Host, Limits, LocalState, Ordering, Process, Status,
-};
+use plasmid_core::wire::Message;
+use plasmid_core::{Batch, Config, Filter, Host, Limits, LocalState, Ordering, Process, Status};
 use plasmid_tests::craft::{
     self, Craft, EVICTED, ParticipantDelta, answering, catch_up_line, compact, digest, entry,
     heard_line, keep_list, leave, prefixed, set, tag, updates,
 };
 use plasmid_tests::memory;
 
-pub(crate) fn cluster() -> u64 {
-    wire::cluster_hash(b"")
-}
-
-fn short(id: &[u8]) -> u64 {
-    wire::short_id(cluster(), id)
-}
+use crate::pair::{cluster, meet, short, version};
 
 pub(crate) const fn process(nonce: u64) -> Process {
     Process { generation: 1, nonce, seed: 1 }
@@ -43,25 +35,8 @@ pub(crate) fn receive(host: &mut Host, delta: &[u8]) {
     host.receive(&ack(&[(tag::DELTA, delta)]), 0).expect("a valid message");
 }
 
-fn version(host: &Host, id: &[u8]) -> Option<u64> {
-    host.participant(id).map(|participant| participant.max_version())
-}
-
 fn get<'a>(host: &'a Host, id: &[u8], key: &[u8]) -> Option<&'a [u8]> {
     host.participant(id)?.get(key)
-}
-
-/// Runs one round with `a` as the initiator.
-fn run_round(a: &mut Host, b: &mut Host, budget: usize) -> Result<(), Error> {
-    let mut message = Some(a.initiate(budget)?);
-    for turn in 0..5 {
-        let Some(bytes) = message else {
-            return Ok(());
-        };
-        let to = if turn % 2 == 0 { &mut *b } else { &mut *a };
-        message = to.receive(&bytes, budget)?.message;
-    }
-    panic!("a round has at most four messages");
 }
 
 /// Asserts that `call` takes under 5 s. It should take milliseconds, and took minutes with the bug.
@@ -159,10 +134,10 @@ fn a_clock_that_jumps_causes_no_invalid_message() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     b.set(b"k", b"v").expect("a small value");
     a.tick(Duration::ZERO);
-    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
-    assert_eq!(run_round(&mut b, &mut a, 4096), Ok(()));
+    meet(&mut a, &mut b, 4096);
+    meet(&mut b, &mut a, 4096);
     a.tick(Duration::MAX);
-    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
+    meet(&mut a, &mut b, 4096);
 }
 
 /// A participant that has left has no entries for a catch-up to verify. The leave must still reach
@@ -178,15 +153,15 @@ fn a_participant_can_leave_while_its_copy_is_catching_up() {
             a.set(b"counter", b"").expect("a small value");
         }
     }
-    assert_eq!(run_round(&mut a, &mut b, 1 << 16), Ok(()));
+    meet(&mut a, &mut b, 1 << 16);
     a.delete(&[139]).expect("the key exists");
     a.compact(None).expect("there is something to remove");
-    assert_eq!(run_round(&mut b, &mut a, 512), Ok(()));
+    meet(&mut b, &mut a, 512);
     let syn = b.initiate(512).expect("a valid budget");
     let message = Message::decode(&syn).expect("a valid message");
     assert!(message.catch_up.is_some(), "the copy is catching up");
     a.leave().expect("it has not left");
-    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
+    meet(&mut b, &mut a, 1 << 16);
     assert_eq!(b.participant(b"a").map(|a| a.status()), Some(Status::Left));
 }
 
@@ -194,11 +169,11 @@ fn a_participant_can_leave_while_its_copy_is_catching_up() {
 fn a_late_message_does_not_undo_an_acknowledgement() {
     let (mut a, mut b) = (host(b"a"), host(b"b"));
     a.set(b"k", b"v").expect("a small value");
-    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
+    meet(&mut a, &mut b, 4096);
     let late = b.initiate(4096).expect("a valid budget");
     a.renew().expect("there are generations left");
-    assert_eq!(run_round(&mut a, &mut b, 4096), Ok(()));
-    assert_eq!(run_round(&mut b, &mut a, 4096), Ok(()));
+    meet(&mut a, &mut b, 4096);
+    meet(&mut b, &mut a, 4096);
     assert_eq!(a.acked_version(b"b"), Some(1));
     a.receive(&late, 0).expect("a valid message");
     assert_eq!(a.acked_version(b"b"), Some(1));
@@ -290,7 +265,7 @@ fn a_deleted_key_of_a_batch_stays_deleted_while_its_copy_is_catching_up() {
     a.set(b"large", &[1; 250]).expect("a small value");
     a.set(b"here", &[2; 250]).expect("a small value");
     for budget in [512, 512, 1 << 16] {
-        assert_eq!(run_round(&mut b, &mut a, budget), Ok(()));
+        meet(&mut b, &mut a, budget);
         assert_eq!(get(&b, b"a", b"gone"), None, "at {:?}", version(&b, b"a"));
     }
     assert_eq!(get(&b, b"a", b"here"), Some(&[2; 250][..]));
@@ -304,7 +279,7 @@ fn a_deleted_key_of_a_batch_stays_deleted_after_a_compaction() {
     a.set(b"here", b"2").expect("a small value");
     assert_eq!(a.compact(Some(2)), Ok(2));
     a.set(b"here", b"3").expect("a small value");
-    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
+    meet(&mut b, &mut a, 1 << 16);
     assert_eq!(get(&b, b"a", b"here"), Some(&b"3"[..]));
     assert_eq!(get(&b, b"a", b"gone"), None);
 }
@@ -318,7 +293,7 @@ fn owner_of_a_batch() -> (Host, Host) {
     a.commit(Batch::new().set(b"gone", b"1").set(b"here", b"1"))
         .expect("a batch within the limits");
     a.delete(b"gone").expect("the key exists");
-    assert_eq!(run_round(&mut b, &mut a, 1 << 16), Ok(()));
+    meet(&mut b, &mut a, 1 << 16);
     assert_eq!((get(&b, b"a", b"gone"), version(&b, b"a")), (None, Some(2)));
     (a, b)
 }

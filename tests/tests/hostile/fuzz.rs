@@ -1,0 +1,108 @@
+//! Runs the fuzz targets with seeded random choices, and with the stored corpus.
+
+use std::panic;
+
+use plasmid_core::Host;
+use plasmid_tests::fuzz::choices::Choices;
+use plasmid_tests::fuzz::connection::Role;
+use plasmid_tests::fuzz::{
+    TARGETS, calls, checks, corpus, grammar, host, mutate, seeds, shared_memory, stream,
+};
+use plasmid_tests::seeds::{Coverage, run_all};
+use plasmid_tests::{checksum, words};
+use serde_json::Value;
+
+use crate::scaled;
+
+/// Returns the messages to mutate: the seeds, and the golden vectors.
+pub(crate) fn samples() -> Vec<Vec<u8>> {
+    let read = |text| serde_json::from_str::<Vec<Value>>(text).expect("the vectors");
+    let valid = read(include_str!("../../vectors/messages.json"));
+    let sections = read(include_str!("../../vectors/sections.json"));
+    let refused = read(include_str!("../../vectors/refused.json"));
+    let hex = |vector: &Value| words::hex(vector["hex"].as_str().expect("hex")).expect("hex");
+    let vectors = valid.iter().chain(&sections).chain(refused.iter().step_by(3));
+    vectors.map(hex).chain(seeds::messages()).collect()
+}
+
+/// Returns a message of the grammar, or a mutation of a sample or of such a message. Most mutations
+/// get a valid checksum, so that they reach the decoder.
+pub(crate) fn input(pick: &mut Choices, host: &Host, samples: &[Vec<u8>]) -> Vec<u8> {
+    let mut bytes = match pick.u8(..4) {
+        0 => return grammar::message(pick, host),
+        1 => {
+            let message = grammar::message(pick, host);
+            mutate::input(pick, &[message])
+        }
+        _ => mutate::input(pick, samples),
+    };
+    if pick.u8(..8) > 0 {
+        checksum::fix_checksum(&mut bytes);
+    }
+    bytes
+}
+
+#[test]
+fn hostile_bytes_do_no_harm() {
+    let samples = samples();
+    run_all(scaled(30), &[("accepted", 50.0), ("refused", 50.0)], |seed| {
+        let (mut pick, mut coverage) = (Choices::random(seed), Coverage::new());
+        let mut host = host::target(&mut pick);
+        for _ in 0..200 {
+            let bytes = input(&mut pick, &host, &samples);
+            let is_accepted = checks::datagram(&mut host, &bytes, [512, 4096][pick.usize(..2)]);
+            *coverage.entry(if is_accepted { "accepted" } else { "refused" }).or_default() += 1;
+        }
+        coverage
+    });
+}
+
+#[test]
+fn versions_never_decrease_and_readers_match_the_host() {
+    run_all(scaled(20), &[], |seed| {
+        calls::run(&mut Choices::random(seed), 150);
+        Coverage::new()
+    });
+}
+
+#[test]
+fn rounds_and_pushes_with_any_contents_do_no_harm() {
+    let minimums = [
+        ("accepted Acks", 5.0),
+        ("accepted pushes", 5.0),
+        ("refused pushes", 1.0),
+        ("questions with the same state", 0.05),
+        ("receipts", 0.5),
+        ("doubts", 0.5),
+        ("invitations", 0.2),
+    ];
+    run_all(scaled(40), &minimums, |seed| {
+        stream::run(&mut Choices::random(seed), &stream::ROLES[..3], 80)
+    });
+}
+
+#[test]
+fn no_message_of_a_follower_changes_the_host() {
+    let minimums =
+        [("accepted Syns and SynAcks", 10.0), ("accepted Acks", 1.0), ("accepted pushes", 5.0)];
+    run_all(scaled(15), &minimums, |seed| {
+        stream::run(&mut Choices::random(seed), &[Role::ReadOnly], 80)
+    });
+}
+
+#[test]
+fn a_ring_delivers_or_reports_a_loss_and_recovers_from_any_contents() {
+    (0..scaled(100)).for_each(|seed| shared_memory::run(&mut Choices::random(seed), 200));
+}
+
+#[test]
+fn inputs_that_the_fuzzer_has_found_do_no_harm() {
+    for (target, check) in TARGETS {
+        let inputs = corpus::read(target).expect("the corpus");
+        assert!(inputs.len() > 10, "{target} has only {} inputs", inputs.len());
+        for (number, input) in inputs.iter().enumerate() {
+            let result = panic::catch_unwind(|| check(input));
+            assert!(result.is_ok(), "tests/corpus/{target}, line {}", number + 1);
+        }
+    }
+}
