@@ -169,7 +169,7 @@ fn smaller(attack: &Attack) -> Vec<Attack> {
 
 #[test]
 fn no_hostile_message_does_lasting_harm() {
-    let minimums = [("accepted on streams", 1.0), ("refused on streams", 0.2)];
+    let minimums = [("accepted on streams", 1.0), ("refused on streams", 0.1)];
     run_all(scaled(24), &minimums, |seed| {
         let (mut pick, mut attack) = (Choices::random(!seed), Attack::new());
         let forge = |second, world: &World| {

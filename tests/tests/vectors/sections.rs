@@ -261,7 +261,8 @@ fn receipts() -> Vec<Case> {
         ),
         (
             "receipt_unknown_values",
-            "Bits 2 to 7 are ignored, and so is a needless subject. An unknown verdict counts as 1.",
+            "Bits 2 to 7 are ignored, and so is a needless subject. \
+             An unknown verdict counts as 1.",
             body(&receipt(7, 0xfc, &[(16, 0, 64), (32, 9, 64)])),
             receipt_fields(7, [false; 2], &[(16, 0, 0), (32, 1, 64)]),
         ),
@@ -302,7 +303,10 @@ fn forgetful() -> (Host, u64) {
 
 fn ledgers() -> Vec<Case> {
     let fields = |(checksum, count): (u64, u64), page: Option<(u64, u64, &[[u64; 4]])>| {
-        let span = |[key, writer, from, to]: &[u64; 4]| json!({ "key": u64_hex(*key), "writer": u64_hex(*writer), "from": from, "to": to });
+        let span = |[key, writer, from, to]: &[u64; 4]| {
+            let (key, writer) = (u64_hex(*key), u64_hex(*writer));
+            json!({ "key": key, "writer": writer, "from": from, "to": to })
+        };
         let page = page.map(|(forgotten, nonce, spans)| {
             let spans = Vec::from_iter(spans.iter().map(span));
             json!({ "forgotten": forgotten, "nonce": u64_hex(nonce), "spans": spans })
@@ -514,7 +518,8 @@ pub(crate) fn check(vector: &Value) {
             // A host shows only whether the cell equals its own.
             let read = question.map(|it| {
                 json!({
-                    "number": it.number, "wants_round": it.wants_round, "wants_store": it.wants_store,
+                    "number": it.number,
+                    "wants_round": it.wants_round, "wants_store": it.wants_store,
                     "cell": hex(&if it.is_same { reader_cell() } else { vec![0; 20] }),
                     "members": hex_list(&it.members),
                 })
