@@ -1,6 +1,6 @@
 //! Hostile input. `fuzz`, `files` and `c_interface` check that no input breaks an invariant, and
-//! `search` checks that a cluster recovers. `RUNS` sets their number of seeds, and `FUZZ=n`
-//! multiplies the default by n.
+//! `search` checks that a cluster recovers. `FUZZ=n` multiplies their inputs by n. `RUNS` and
+//! `SEED` choose the seeds of the search, and of the messages in `fuzz`.
 //!
 //! The other tests are attacks of peers that know everything a member knows. Each bounds the
 //! damage, in messages, in bytes, or in rounds until honest updates arrive.
