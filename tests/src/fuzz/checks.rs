@@ -1,6 +1,5 @@
 //! The invariants that hold after every hostile message, however it arrives.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
@@ -107,16 +106,15 @@ pub struct Observed {
     /// The numbers of changes, of peers that have acknowledged anything, and of bytes in memory.
     counts: [u64; 3],
     /// For each participant, its acknowledgement, its silence and the staleness of its copy.
-    peers: BTreeMap<Vec<u8>, (Option<u64>, [Option<Duration>; 2])>,
+    peers: Vec<(Option<u64>, Option<Duration>, Option<Duration>)>,
     refused: RefusedMessages,
 }
 
 impl Observed {
     /// Captures the state of `host`.
     pub fn of(host: &Host) -> Self {
-        let peer = |it: Participant<'_>| {
-            (it.id().to_vec(), (host.acked_version(it.id()), [it.last_heard(), it.staleness()]))
-        };
+        let peer =
+            |it: Participant<'_>| (host.acked_version(it.id()), it.last_heard(), it.staleness());
         Observed {
             dump: Dump::of(host),
             counts: [host.change_count(), host.acked_by(0), host.memory()],
