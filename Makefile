@@ -16,10 +16,6 @@ export VIRTUAL_ENV := $(VENV)
 # The backend in python/backend calls maturin.
 export MATURIN_NO_MISSING_BUILD_BACKEND_WARNING := 1
 
-# The prefix for a build of Cargo whose programs run for a shorter time than they would take to
-# optimise. It shares the crates of other projects with the optimised builds.
-unoptimised := CARGO_PROFILE_DEV_OPT_LEVEL=0
-
 # Runs a command in a network namespace of its own, if the system allows that.
 isolated = $(CURDIR)/tools/make/isolated $@
 
@@ -33,11 +29,14 @@ overlap = $(if $(and $(filter output-sync,$(.FEATURES)),$(shell tools/make/isola
 
 ##@ Building and trying
 
-all: library command ## Builds the C library and the command. This is the default
+all: ## Builds the C library and the command. This is the default
 
 demo: ## Runs a cluster in up to six languages
-	@$(MAKE) $(overlap) examples extension
-	$(BIN)/python examples/demo/run.py
+	@echo "Building the demo. The first time, this takes a minute or two."
+	@mkdir -p target/logs
+	@$(MAKE) $(overlap) examples extension > target/logs/demo.log 2>&1 \
+		|| { cat target/logs/demo.log; false; }
+	@$(BIN)/python examples/demo/run.py
 
 clean: ## Removes the build outputs and .venv
 	rm -rf target .venv

@@ -1,6 +1,7 @@
 # Builds libplasmid for C and C++ programs and the command `plasmid`, and installs them:
 #
 #   make                                          builds both into target/release
+#   make library                                  builds only the library
 #   make install [PREFIX=/usr/local] [DESTDIR=]   installs what is built (needs no Rust)
 #   make deb                                      builds Debian packages in target/deb
 #
@@ -61,16 +62,20 @@ plasmid_needs := pthread dl
 plasmid_stay := -Wl,-z,nodelete
 endif
 
-.PHONY: library command archive install deb packages
-# Rust does not build shared libraries for musl. This uses `cargo rustc` because `cargo build` would
-# also build the rlib, which disables link-time optimisation.
-library:
-	$(CARGO) rustc --release -p plasmid-ffi --lib $(addprefix --target=,$(TARGET)) \
-		$(if $(findstring musl,$(TARGET)),,--crate-type cdylib) --crate-type staticlib
+.PHONY: all library command archive install deb packages
+plasmid_cargo = $(CARGO) build --release $(addprefix --target=,$(TARGET))
+
+# One call of Cargo builds both, so that all processors have work.
+all:
+	$(plasmid_cargo) -p plasmid-ffi -p plasmid-cli
 	$(plasmid_make) archive
 
-command:
-	$(CARGO) build --release -p plasmid-cli $(addprefix --target=,$(TARGET))
+library: ## Builds only the C library
+	$(plasmid_cargo) -p plasmid-ffi
+	$(plasmid_make) archive
+
+command: ## Builds only the command
+	$(plasmid_cargo) -p plasmid-cli
 
 # The static library from rustc exports all symbols of the Rust standard library and of Zstandard.
 # They would clash with another Rust library, or with a program's own Zstandard. So this target

@@ -1,6 +1,7 @@
 'use strict'
 // Memory leak tests for connections and rounds. A few repetitions with large values find a leaked
 // message or value. `DEEP=1` adds many repetitions with small values, which find a few bytes.
+// `DEEP=10` makes ten times as many.
 
 const assert = require('node:assert/strict')
 const { test } = require('node:test')
@@ -65,8 +66,8 @@ function round(plasmid) {
 }
 
 for (const [name, prepare, manyTimes] of [
-  ['connections', connection, 10_000],
-  ['rounds', round, 1_000_000],
+  ['connections', connection, 1_000 * process.env.DEEP],
+  ['rounds', round, 100_000 * process.env.DEEP],
 ]) {
   test(`${name} leak no message`, (t) =>
     checkMemory(t, prepare, { times: 200, bytes: 40_000, collections: 20 }))

@@ -43,7 +43,14 @@ __all__ = [
 SHARED_OPTIONS = ("--profile", "--target", "--target-dir")
 
 SDIST_CRATES = ["core", "plasmid", "cli", "python"]
-SDIST_FILES = ["Cargo.toml", "Cargo.lock", "LICENSE", "README.md", "pyproject.toml"]
+SDIST_FILES = [
+    ".cargo/config.toml",
+    "Cargo.toml",
+    "Cargo.lock",
+    "LICENSE",
+    "README.md",
+    "pyproject.toml",
+]
 
 
 def build_sdist(sdist_directory: str, config_settings: Mapping[str, Any] | None = None) -> str:
@@ -83,8 +90,9 @@ def build_wheel(
     metadata_directory: str | None = None,
 ) -> str:
     """Build the wheel, and return its name."""
-    name: str = maturin.build_wheel(wheel_directory, config_settings, metadata_directory)
+    # The command comes first, so that its many dependencies compile beside the library.
     command = build_command(maturin.get_maturin_pep517_args(config_settings))
+    name: str = maturin.build_wheel(wheel_directory, config_settings, metadata_directory)
     add_script(Path(wheel_directory, name), command)
     return name
 

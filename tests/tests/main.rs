@@ -8,12 +8,14 @@ mod deprecated;
 mod durable;
 mod fleets;
 mod host;
+mod hostile;
 mod large_states;
 mod lifecycle;
 mod memory;
 mod push;
 mod tidy;
 mod transcripts;
+mod vectors;
 
 use plasmid_tests::memory::Counted;
 

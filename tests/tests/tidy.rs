@@ -1,5 +1,6 @@
 //! Checks the files of the repository: the source code and the documents.
 
+mod builds;
 mod code;
 mod docs;
 mod files;

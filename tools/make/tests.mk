@@ -7,114 +7,114 @@
 run-suites = tools/make/report $@ $(MAKE) $(overlap) --keep-going $(1)
 
 # In each list, the longest suites come first, so that the processors finish together.
-suites := test-rust-programs test-rust-simulation test-python test-js test-go test-wasm test-demo docs
-long-suites := test-real-nodes test-simulations test-random test-power test-go-deep \
-	test-python-deep test-fleets test-loom check-platforms
+rust-suites := test-library test-engine test-behaviour test-c test-units
+suites := test-python $(rust-suites) test-js test-go test-demo
+long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
+	test-go-deep test-page test-toolchains test-js-memory test-loom check-platforms docs
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
-compat-parts := python c js rust cluster stored browser go demo fleet directories command agent
+compat-parts := python js c rust cluster stored browser go demo fleet directories command agent
+linters := lint-rust lint-python lint-js lint-go
 
-.PHONY: check test test-compat test-long test-deep quick lint test-rust test-nodes test-page soak
-.PHONY: $(suites) $(deep-suites)
+.PHONY: check test test-compat test-long test-deep quick lint test-rust soak
+.PHONY: $(suites) $(deep-suites) $(linters)
 
 ##@ Checking a change
 
-quick: export CARGO_INCREMENTAL := 1
 quick: ## Runs the fastest checks, for use after each edit
 	$(CARGO) fmt --check
 	$(CARGO) clippy -q -p plasmid-core -- -D warnings
-	$(unoptimised) $(CARGO) test -q -p plasmid-core --lib
-	$(unoptimised) $(CARGO) test -q -p plasmid-tests --test transcripts --test tidy
+	$(core-tests)
+	$(cargo-test) --test behaviour -- transcripts:: tidy::
 
 check: ## Runs the tests and linters for Rust and C. It needs no pip, npm or Go
-	@+$(call run-suites,check-rust)
+	@+$(call run-suites,$(rust-suites) lint-rust NODE=)
 
 test: ## Runs the tests for all languages
 	@+$(call run-suites,$(suites))
 
+lint: ## Runs the formatters, linters and type checkers for all languages
+	@+$(call run-suites,$(linters))
+
 test-compat: ## Checks that the programs, nodes and files of earlier releases still work
 	@+$(call run-suites,$(addprefix compat-,$(or $(ONLY),$(compat-parts))))
 
-# The long tests of the bindings are worth an optimised build.
 test-long: ## Runs the slow tests that fit into CI
-	@+$(call run-suites,$(long-suites) SEARCH=25 unoptimised=)
+	@+$(call run-suites,$(long-suites) SEARCH=25)
 
 test-deep: ## Runs all slow tests
-	@+$(call run-suites,$(deep-suites) unoptimised=)
+	@+$(call run-suites,$(deep-suites))
 
 ##@ Single suites
 
-.PHONY: check-rust lint-rust test-programs bare-metal-target recordings agent-page
+.PHONY: test-programs engine-program search-programs bare-metal-target recordings
 
-# All suites select the same packages. A single one would have other features, and so would compile
-# again. The crates of Python and JavaScript have no tests in Rust.
+# The crates of Python and JavaScript have no tests in Rust.
 rust-packages := --workspace --exclude plasmid-python --exclude plasmid-js
-cargo-test := env RUSTC_WRAPPER=$(or $(RUSTC_WRAPPER),$(CURDIR)/tools/make/rustc) \
-	$(CARGO) test -q $(rust-packages)
-tests = $(isolated) $(cargo-test)
+cargo-test := $(CARGO) test -q --no-fail-fast $(rust-packages)
+
+# Unit tests compile their crate again, so they can have their own level of optimisation. Those of
+# the core are short. Those of `plasmid` include the simulation.
+opt-level = --config profile.dev.package.$(1).opt-level=$(2)
+core-tests := $(CARGO) test -q -p plasmid-core --lib $(call opt-level,plasmid-core,0)
+engine-tests := $(CARGO) test -q -p plasmid --features node --lib $(call opt-level,plasmid,2)
 
 # The long suites run the tests with these names.
 large-simulations := hundred_nodes a_thousand_nodes
-slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_without_pushes
-long-rust-tests := $(large-simulations) $(slow-simulations) when_the_power_fails \
-	network_faults:: overload:: restart::
-not-long := $(addprefix --skip=,$(long-rust-tests))
+slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_without_pushes \
+	a_large_cluster_delivers within_200_ms a_crash_within_a_second one_round_per_second \
+	the_traffic_of_a_flood within_two_seconds a_new_process_that_writes enters_each_machine \
+	any_gateway_can_be_killed
+slow-behaviour := fleets:: ten_times_too_many the_newest_write_wins_at when_the_power_fails
+toolchain-tests := embed:: neighbours:: plugins:: cmake every_way for_windows the_static_library
+without = $(addprefix --skip=,$(1))
 
 # The demo's build comes first, because it would replace the C library under the running tests.
 test-programs: | examples-cargo
-	$(cargo-test) --no-run
+	$(cargo-test) --no-run --test '*' --examples
+
+engine-program:
+	$(engine-tests) --no-run
 
 # Without this target, a test of the core says that it is skipped.
 bare-metal-target:
 	@rustup -q target add thumbv7m-none-eabi || true
 
-test-rust: test-rust-programs test-rust-simulation ## Rust and C
+test-rust: $(rust-suites) ## Rust and C
 
-test-rust-programs: test-programs bare-metal-target
-	$(tests) --no-fail-fast -- $(not-long) --skip=simulation::
+test-engine: engine-program ## The simulation of nodes, and the unit tests of the crate `plasmid`
+	SIMULATION_SCALE=0.25 $(isolated) $(engine-tests) -- \
+		$(call without,$(large-simulations) $(slow-simulations)) $(ONLY)
 
-# The simulation never waits, so it fills the pauses of the other suites.
-test-rust-simulation: test-programs
-	$(tests) --lib -- $(not-long) simulation::
+test-behaviour: test-programs bare-metal-target
+	$(isolated) $(cargo-test) --test behaviour -- $(call without,$(slow-behaviour))
 
-clippy = $(CARGO) clippy -q $(1) --all-targets \
-	--features plasmid-tests/fuse,plasmid-ffi/deep-tests -- -D warnings
+test-library: test-programs
+	$(isolated) $(cargo-test) $(addprefix --test=,library forks program examples) \
+		$(addprefix --test=,shared inherited store)
 
-lint-rust:
-	$(CARGO) fmt --check
-	$(CARGO) fmt --check --manifest-path benches/peers/rust/Cargo.toml
-	$(CARGO) fmt --check --manifest-path fuzz/Cargo.toml
-	RUSTDOCFLAGS="-D warnings" $(CARGO) doc -q --no-deps -p plasmid-core -p plasmid -p plasmid-ffi
+test-c: test-programs
+	$(isolated) $(cargo-test) --test c_abi -- $(call without,$(toolchain-tests))
 
-check-rust: lint-rust bare-metal-target
-	$(call clippy,$(rust-packages))
-	$(cargo-test) --no-run
-	$(tests) --no-fail-fast -- $(not-long)
+test-units: test-programs
+	$(core-tests)
+	$(cargo-test) --exclude plasmid --exclude plasmid-core --bins
+	$(cargo-test) --exclude plasmid --exclude plasmid-core --exclude plasmid-tests --lib
+	$(isolated) $(cargo-test) --doc
 
-lint: lint-rust $(VENV)/checked ## rustfmt, clippy, rustdoc and ruff, which `make test` leaves out
-	$(call clippy,--workspace)
-	$(BIN)/ruff check && $(BIN)/ruff format --check
+recordings: test-programs
+	target/debug/record target/recordings
 
-test-python: extension $(VENV)/checked ## Python. ONLY=FILE selects tests
-	$(BIN)/python -m mypy && $(BIN)/python -m mypy.stubtest plasmid \
-		--allowlist python/tests/stubtest.txt
+test-python: extension $(VENV)/checked recordings ## Python. ONLY=FILE selects tests
 	$(isolated) $(BIN)/python -m pytest -q $(ONLY)
 
 test-demo: examples extension
 	$(isolated) $(BIN)/python examples/demo/run.py --plain --pause 0
 
-recordings: test-programs
-	target/debug/record target/recordings
+node-test = $(isolated) node --test --test-reporter=spec --test-timeout=1800000
 
-# The page of `plasmid agent` is checked with the tools of the npm package.
-agent-page: js/node_modules test-programs
-	cd js && npx tsc -p ../cli/page && npx prettier --check ../cli/page
-
-# This uses the debug build of the demo, because a release build takes two minutes.
-js-needs := $(if $(NODE),js-types recordings agent-page)
-test-js: $(if $(NODE),examples-js) $(js-needs) ## JavaScript. ONLY=FILE selects tests
+test-js: $(if $(NODE),examples-js js/node_modules recordings) ## JavaScript. ONLY=FILE selects tests
 ifdef NODE
-	cd js && npx tsc -p browser && npx tsc -p ../docs/playground && npm run -s lint
-	cd js && $(isolated) $(if $(ONLY),node --test ../$(ONLY),npm -s test)
+	cd js && $(if $(ONLY),$(node-test) ../$(ONLY),$(isolated) npm -s test)
 else
 	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"
 endif
@@ -125,38 +125,69 @@ not-on-wasm := environment exit generated node package page runtimes start %.bro
 all-on-wasm := $(filter-out $(not-on-wasm),$(basename $(basename $(notdir \
 	$(wildcard js/test/*.test.js)))))
 
-node-test = $(isolated) node --test --test-reporter=spec
-
 # Runs the files of tests $(1), with the variables $(2).
 test-on-wasm = cd js && $(2) NODE_OPTIONS='--no-addons --require "$(CURDIR)/js/test/wasm/setup.js"' \
-	$(node-test) --test-timeout=300000 $(1:%=test/%.test.js)
+	$(node-test) $(1:%=test/%.test.js)
 
-test-wasm: $(if $(WASM),wasm js-types recordings) ## The browser module, in Node.js and Chromium
+test-wasm: $(if $(WASM),wasm js-types examples-js recordings) ## The browser module, and the package
 ifneq ($(WASM),)
-	cd js && $(node-test) test/wasm/package.test.js
+	cd js && $(node-test) test/package.test.js test/wasm/package.test.js
 	$(call test-on-wasm,recordings original wasm/module,BUNDLE=1)
 	$(call test-on-wasm,host changes follow)
 else
 	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif
 
-go-programs := ../examples/member.go ../examples/demo/process.go ../tests/compat/programs/go_api.go
 go-needs := $(if $(go-version),examples-cargo recordings)
 
-# Everything uses -race, so that Go compiles its standard library only once.
+# Builds the example that the tests start, and runs the tests. $(1) has further flags for both.
+define go-tests
+rm -f target/examples/member_$@
+$(go-static) $(GO) build $(1) $(go-flags) -o ../target/examples/member_$@ ../examples/member.go
+$(go-static) $(isolated) $(GO) test $(1) $(go-flags) -count=1 -vet=off -run='$(ONLY)' . \
+	-member=../target/examples/member_$@
+endef
+
 test-go: $(go-needs) ## Go. ONLY=TestName selects tests
+ifneq ($(go-version),)
+	$(call go-tests)
+else
+	@echo "SKIPPED: the tests of the Go package, because Go 1.24 or later is not installed"
+endif
+
+# The parts of `make lint`.
+
+lint-rust:
+	$(CARGO) fmt --check
+	$(CARGO) fmt --check --manifest-path benches/peers/rust/Cargo.toml
+	$(CARGO) fmt --check --manifest-path fuzz/Cargo.toml
+	$(CARGO) clippy -q $(if $(NODE),--workspace,$(rust-packages)) --all-targets \
+		--features plasmid-tests/fuse,plasmid-ffi/deep-tests -- -D warnings
+	RUSTDOCFLAGS="-D warnings" $(CARGO) doc -q --no-deps -p plasmid-core -p plasmid -p plasmid-ffi
+
+lint-python: extension $(VENV)/checked
+	$(BIN)/ruff check && $(BIN)/ruff format --check
+	$(BIN)/python -m mypy
+	$(BIN)/python -m mypy.stubtest plasmid --allowlist python/tests/stubtest.txt
+
+lint-js: $(if $(NODE),js-types)
+ifdef NODE
+	cd js && npx tsc -p browser && npx tsc -p ../docs/playground && npx tsc -p ../cli/page
+	cd js && npm run -s lint && npx prettier --check ../cli/page
+else
+	@echo "SKIPPED: the linters of JavaScript, because Node.js is not installed"
+endif
+
+go-programs := ../examples/member.go ../examples/demo/process.go ../tests/compat/programs/go_api.go
+
+lint-go:
 ifneq ($(go-version),)
 	@wrong=$$($$($(GO) env GOROOT)/bin/gofmt -l go examples benches/peers/go tests/compat) \
 		&& test -z "$$wrong" || { echo "Run gofmt -w on: $$wrong" >&2; exit 1; }
-	rm -f target/examples/member_go
-	$(go-static) $(GO) build -race $(go-flags) -o ../target/examples/member_go ../examples/member.go
-	$(go-static) $(isolated) $(GO) test -race $(go-flags) -count=1 -vet=off -run='$(ONLY)' . \
-		-member=../target/examples/member_go
-	$(go-static) sh -ec 'for code in . $(go-programs); do \
-		$(GO) vet -race -tags plasmid_static $$code; done'
-	$(go-static) $(GO) -C ../benches/peers/go vet -race -tags plasmid_static .
+	$(go-static) sh -ec 'for code in . $(go-programs); do $(GO) vet -tags plasmid_static $$code; done'
+	$(go-static) $(GO) -C ../benches/peers/go vet -tags plasmid_static .
 else
-	@echo "SKIPPED: the tests of the Go package, because Go 1.24 or later is not installed"
+	@echo "SKIPPED: the linters of Go, because Go 1.24 or later is not installed"
 endif
 
 # The parts of `make test-compat`. tests/compat/README.md describes them.
@@ -186,21 +217,29 @@ endif
 SEARCH ?= 100
 share = $$(( ($(1) * $(SEARCH) + 99) / 100 ))
 
-test-random: test-programs
-	RUNS=$(call share,6000) $(tests) --test convergence copies::
-	RUNS=$(call share,10000) $(tests) --test convergence long_schedules::
-	RUNS=$(call share,700) $(tests) --test convergence large_rounds::
-	RUNS=$(call share,5000) $(tests) --test convergence the_newest_write
-	RUNS=$(call share,2000) $(tests) --test hostile_peers no_hostile_message
-	RUNS=$(call share,500) $(tests) --test following random
-	DEEP=1 $(tests) --test model_check
-	FUZZ=$(call share,6) $(tests) --test fuzz
-	DIFFERENCES=$(call share,500000) $(tests) --lib sketch::peel
+search := $(CARGO) test -q --profile search -p plasmid-tests --features fuse
+search-for = $(isolated) $(search) --test behaviour --
 
-test-power: test-programs
-	RUNS=1000 $(tests) --test durable nothing_acknowledged
-	RUNS=250 $(tests) --test durable nothing_lost
-	KILLS=1000 CUTS=300 $(tests) --features plasmid-tests/fuse --test crash
+search-programs:
+	$(search) --no-run
+
+test-random: search-programs test-programs
+	RUNS=$(call share,6000) $(search-for) convergence::copies::
+	RUNS=$(call share,10000) $(search-for) convergence::long_schedules::
+	RUNS=$(call share,700) $(search-for) convergence::large_rounds::
+	RUNS=$(call share,5000) $(search-for) the_newest_write
+	RUNS=$(call share,2100) $(search-for) no_hostile_message
+	FUZZ=$(call share,100) $(search-for) hostile::fuzz:: hostile::files:: hostile::c_interface::
+	$(search-for) ten_times_too_many
+	DEEP=1 $(search-for) fleets::
+	DEEP=1 $(isolated) $(search) --test model_check
+	RUNS=$(call share,500) $(isolated) $(cargo-test) --test library following::random
+	DIFFERENCES=$(call share,500000) $(isolated) $(core-tests) sketch::peel
+
+test-power: search-programs
+	RUNS=1000 $(search-for) nothing_acknowledged
+	RUNS=250 $(search-for) nothing_lost
+	KILLS=1000 CUTS=300 $(search-for) crash::
 
 test-loom:
 	$(CARGO) fmt --check --manifest-path tests/loom/Cargo.toml
@@ -210,40 +249,44 @@ test-loom:
 # The agent's page in Chromium, also behind nginx.
 test-page: $(if $(WASM),examples-js test-programs wasm)
 ifneq ($(WASM),)
-	cd js && $(node-test) test/page.browser.test.js test/proxy.browser.test.js
+	cd js && $(node-test) test/page.test.js test/page.browser.test.js test/proxy.browser.test.js
 else
 	@echo 'SKIPPED: the tests of the page. To run them, $(wasm-fix)'
 endif
 
-test-fleets: test-programs
-	DEEP=1 $(tests) --test fleets
+test-simulations: engine-program
+	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
+	DEEP=1 $(isolated) $(engine-tests) -- $(large-simulations) --skip=a_thousand_nodes_survive
+	SIMULATION_SCALE=$(call share,15) $(isolated) $(engine-tests) -- \
+		deployment_tests fleets_keep_all_rules
 
-test-simulations: test-programs
-	DEEP=1 $(tests) --lib -- $(large-simulations) --skip=a_thousand_nodes_survive
-	SIMULATION_SCALE=$(call share,3) $(tests) --lib -- $(slow-simulations)
-	SIMULATION_SCALE=$(call share,15) $(tests) --lib -- deployment_tests fleets_keep_all_rules
-
-# Real processes, with network faults and pauses.
-test-real-nodes: test-programs
-	FAULT=10 $(tests) --test nodes -- --test-threads=1
-
-test-nodes: test-simulations test-real-nodes
+# Other compilers, build systems and runtimes with the C library.
+test-toolchains: test-programs
+	$(isolated) $(cargo-test) --test c_abi -- $(toolchain-tests)
 
 # The C tests under valgrind and with forced panics, and the recordings with a file for every host.
 # Also the examples in every standard, and a library for musl, which takes a release build.
 # They run one after the other, because valgrind needs a whole processor for programs with threads.
 test-c-deep: test-programs
 	@rustup -q target add x86_64-unknown-linux-musl || true
-	$(tests) --features plasmid-ffi/deep-tests --test c_abi -- --test-threads=1 \
-		valgrind a_panic_becomes in_c_with_files musl every_way
+	$(isolated) $(cargo-test) --features plasmid-ffi/deep-tests --test c_abi -- \
+		--test-threads=1 valgrind a_panic_becomes in_c_with_files musl every_way
 
-test-python-deep: extension $(VENV)/served
+test-python-deep: extension $(VENV)/served recordings
 	$(isolated) $(BIN)/python -m pytest -q -m deep
 
-# The tests of JavaScript with the release build that users get, and a longer memory test.
-test-js-deep: $(if $(NODE),js) $(js-needs)
+test-js-memory: $(if $(NODE),examples-js)
 ifdef NODE
-	cd js && DEEP=1 $(isolated) npm -s test
+	cd js && DEEP=1 $(node-test) test/memory.test.js
+else
+	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"
+endif
+
+# The tests of JavaScript with the release build that users get, and a longer memory test.
+test-js-deep: $(if $(NODE),js recordings)
+ifdef NODE
+	cd js && DEEP=10 $(isolated) npm -s test
+	cd js && $(node-test) test/package.test.js
 else
 	@echo "SKIPPED: the tests of the npm package, because Node.js is not installed"
 endif
@@ -259,10 +302,11 @@ else
 	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif
 
-# The same tests with the collector before every call, with all checks of pointers, and with the
-# profiler's signals. Collections are much cheaper on one core. The second run is at full speed.
+# The same tests with the race detector. Then with all checks of pointers and the profiler's signals,
+# once with the collector before every call. Collections are much cheaper on one core.
 test-go-deep: $(go-needs)
 ifneq ($(go-version),)
+	$(call go-tests,-race)
 	@mkdir -p target/go
 	$(go-static) GOEXPERIMENT=cgocheck2 MALLOC_PERTURB_=165 MallocScribble=1 $(isolated) $(GO) test \
 		-tags plasmid_static,plasmid_collect -ldflags=-s -count=1 -vet=off -short -cpu 1 \
@@ -275,10 +319,9 @@ endif
 
 ##@ Longer searches and other platforms
 
-soak: test-programs ## Simulates more seeds and 1,000 nodes, and runs real faults of two minutes
-	DEEP=1 SIMULATION_SCALE=2 $(tests) --lib simulation
-	DEEP=2 $(tests) --lib a_thousand_nodes_survive
-	FAULT=120 $(tests) --test nodes -- --test-threads=1
+soak: engine-program
+	DEEP=1 SIMULATION_SCALE=2 $(isolated) $(engine-tests) simulation
+	DEEP=2 $(isolated) $(engine-tests) a_thousand_nodes_survive
 
 # `make fuzz` runs each target for 15 minutes. `make fuzz-message` runs only that target.
 # `make fuzz-corpus` saves the inputs found in tests/corpus, where `make test` replays them.

@@ -38,8 +38,7 @@ def compile_all(targets: list[Target], profile: str) -> None:
     env = variables(targets)
     packages = [f"--package=plasmid-{name}" for name in ("cli", "python", "js")]
     run("cargo-zigbuild", "build", *options, *platforms, *packages, env=env)
-    # `build` would also make the library's rlib, which turns link-time optimisation off. With
-    # `--crate-type`, Cargo accepts only one target.
+    # With `--crate-type`, Cargo accepts only one target.
     for target, platform in zip(targets, platforms, strict=True):
         kinds = "staticlib" if target.system == "macos" else "cdylib,staticlib"
         library = ["--package=plasmid-ffi", "--lib", f"--crate-type={kinds}"]

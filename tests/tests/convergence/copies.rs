@@ -50,7 +50,7 @@ const STEPS: &[(u32, Step)] = &[
 
 #[test]
 fn copies_stay_true_to_their_owners_and_converge() {
-    run_all(1_000, &[], |seed| {
+    run_all(200, &[], |seed| {
         Schedule::random(seed, 0..70, STEPS)
             .test(|schedule| run(seed, schedule, without_limits).finish())
     });
@@ -58,7 +58,7 @@ fn copies_stay_true_to_their_owners_and_converge() {
 
 #[test]
 fn pushes_keep_copies_true_even_if_they_are_lost() {
-    run_all(400, &[("staged pushes", 0.5), ("lost pushes", 0.5)], |seed| {
+    run_all(60, &[("staged pushes", 0.5), ("lost pushes", 0.5)], |seed| {
         let set_up = if seed.is_multiple_of(3) { with_limits } else { without_limits };
         Schedule::random(seed, 20..100, &steps::with_pushes(STEPS))
             .test(|schedule| run(seed, schedule, set_up).finish())
@@ -67,7 +67,7 @@ fn pushes_keep_copies_true_even_if_they_are_lost() {
 
 #[test]
 fn limits_leave_no_gaps_and_break_nothing() {
-    run_all(1_000, &[], |seed| {
+    run_all(300, &[], |seed| {
         Schedule::random(seed, 0..70, STEPS).test(|schedule| {
             let mut world = run(seed, schedule, with_limits);
             // Rounds on streams must end even if limits refuse their updates.

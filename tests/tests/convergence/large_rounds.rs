@@ -11,7 +11,7 @@ const HUBS: usize = 2;
 
 #[test]
 fn a_round_delivers_everything_in_as_many_messages_as_it_needs() {
-    run_all(60, &[], |seed| {
+    run_all(20, &[], |seed| {
         let mut world = World::new(seed);
         world.check(CompleteRounds::default());
         for n in 0..HUBS + world.rng.usize(1..80) {

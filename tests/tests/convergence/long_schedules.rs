@@ -9,12 +9,12 @@ use plasmid_tests::world::{AnyHost, Schedule, Spec, Step, Storage, World, random
 
 #[test]
 fn honest_hosts_agree_and_then_send_no_updates() {
-    run_schedules(2_000, &[], <[_]>::to_vec);
+    run_schedules(300, &[], <[_]>::to_vec);
 }
 
 #[test]
 fn pushes_cause_no_conflicts_and_no_endless_traffic() {
-    run_schedules(300, &[("lost pushes", 3.0)], steps::with_pushes);
+    run_schedules(100, &[("lost pushes", 3.0)], steps::with_pushes);
 }
 
 type Weights = [(u32, Step)];

@@ -43,7 +43,7 @@ const MINIMUMS: [(&str, f64); 6] = [
 
 #[test]
 fn nothing_acknowledged_is_lost() {
-    run_all(200, &MINIMUMS, |seed| run(seed, Storage::Durable, STEPS));
+    run_all(50, &MINIMUMS, |seed| run(seed, Storage::Durable, STEPS));
 }
 
 /// A relaxed host can lose its last changes, but it never reuses their versions.

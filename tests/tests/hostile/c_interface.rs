@@ -8,8 +8,8 @@ use plasmid_tests::fuzz::choices::Choices;
 use plasmid_tests::fuzz::{OWN, host};
 use plasmid_tests::memory;
 
-use crate::fuzz::{input, samples};
-use crate::scaled;
+use crate::hostile::fuzz::{input, samples};
+use crate::hostile::scaled;
 
 /// An owned `plasmid_host`.
 struct CHost(*mut plasmid_host);

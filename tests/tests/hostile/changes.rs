@@ -4,7 +4,7 @@ use plasmid_core::{Change, Config, Filter, Limits};
 use plasmid_tests::craft::{ParticipantDelta, answering, batch, compact, keep_list, set, updates};
 use plasmid_tests::reader::Reader;
 
-use crate::regressions::{host, host_with, receive};
+use crate::hostile::regressions::{host, host_with, receive};
 
 #[test]
 fn a_reader_sees_an_eviction_that_is_forgotten_at_once() {

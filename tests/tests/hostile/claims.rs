@@ -8,7 +8,7 @@ use plasmid_core::wire::Cell;
 use plasmid_tests::craft::{digest, sketch, tag};
 use plasmid_tests::sketches::Salt;
 
-use crate::pair::{cluster, from, host, short};
+use crate::hostile::pair::{cluster, from, host, short};
 
 /// Creates a host that has written three updates.
 fn victim() -> Host {

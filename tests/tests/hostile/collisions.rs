@@ -8,7 +8,7 @@ use plasmid_tests::craft::answering;
 use plasmid_tests::sketches::{MAX_CELLS, Salt};
 use plasmid_tests::world::{Packet, Spec, World};
 
-use crate::pair::{BUDGET, cluster, id, ids, short, teach, version};
+use crate::hostile::pair::{BUDGET, cluster, id, ids, short, teach, version};
 
 const UPDATES: usize = 25;
 

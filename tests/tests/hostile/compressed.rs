@@ -5,7 +5,7 @@ use plasmid_core::{Config, Error, Host, Mode, Rounds, Stream};
 use plasmid_tests::craft::{frames, prefixed, varint};
 use plasmid_tests::dump::Dump;
 
-use crate::pair::with;
+use crate::hostile::pair::with;
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: u64 = 256 << 10;

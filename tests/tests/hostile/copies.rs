@@ -4,7 +4,7 @@ use plasmid_core::Host;
 use plasmid_tests::craft::{ParticipantDelta, answering, keep_list, leave, set, updates};
 use plasmid_tests::world::World;
 
-use crate::fleet::{attack, correct_copies, new_fleet};
+use crate::hostile::fleet::{attack, correct_copies, new_fleet};
 
 /// The maximum version.
 const LAST: u64 = (1 << 60) - 1;

@@ -3,7 +3,7 @@
 use plasmid_core::{Config, Limits};
 use plasmid_tests::craft::{EVICTED, answering, set, updates};
 
-use crate::fleet::{attack, correct_copies, new_fleet};
+use crate::hostile::fleet::{attack, correct_copies, new_fleet};
 
 /// The attacker evicts the honest hosts, and fills their slots with invented participants, which
 /// differ from host to host.

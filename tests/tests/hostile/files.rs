@@ -10,7 +10,7 @@ use plasmid_tests::fuzz::file::exercise;
 use plasmid_tests::fuzz::{OWN, grammar, host, mutate, seeds};
 use plasmid_tests::memory;
 
-use crate::scaled;
+use crate::hostile::scaled;
 
 const SNAPSHOTS: u64 = 600;
 const CURSORS: u64 = 1_000;

@@ -4,7 +4,7 @@ use plasmid_core::{Config, Host};
 use plasmid_tests::craft::{Craft, tag};
 use plasmid_tests::world::{Spec, World};
 
-use crate::pair::cluster;
+use crate::hostile::pair::cluster;
 
 /// Returns eight hosts that are in sync, with 20 keys each. The first host, `a`, is the victim.
 pub(crate) fn new_fleet(config: Config) -> World {

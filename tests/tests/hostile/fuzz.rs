@@ -12,7 +12,7 @@ use plasmid_tests::seeds::{Coverage, run_all};
 use plasmid_tests::{checksum, words};
 use serde_json::Value;
 
-use crate::scaled;
+use crate::hostile::scaled;
 
 /// Returns the messages to mutate: the seeds, and the golden vectors.
 pub(crate) fn samples() -> Vec<Vec<u8>> {

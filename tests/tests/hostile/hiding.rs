@@ -5,7 +5,7 @@
 use plasmid_core::Host;
 use plasmid_core::wire::Message;
 
-use crate::pair::{id, ids, sketching, teach, version};
+use crate::hostile::pair::{id, ids, sketching, teach, version};
 
 /// One in this many rounds starts with a digest.
 const DIGEST_EVERY: usize = 67;

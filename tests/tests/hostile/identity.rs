@@ -6,8 +6,8 @@ use std::time::Duration;
 use plasmid_core::{Error, Filter, Host, Status};
 use plasmid_tests::craft::{Craft, EVICTED, acked, answering, digest, set, tag, updates};
 
-use crate::fleet::{attack, correct_copies, new_fleet};
-use crate::pair::{cluster, host, meet, short};
+use crate::hostile::fleet::{attack, correct_copies, new_fleet};
+use crate::hostile::pair::{cluster, host, meet, short};
 
 /// Starts a message from another process with the victim's id.
 fn twin(generation: u64) -> Craft {

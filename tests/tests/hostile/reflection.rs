@@ -4,7 +4,7 @@
 use plasmid_core::{Config, Host, Secret};
 use plasmid_tests::craft::{digest, tag};
 
-use crate::pair::{from, version, with};
+use crate::hostile::pair::{from, version, with};
 
 fn host(id: &[u8], number: u64, pad_datagrams: bool, secrets: &[Secret]) -> Host {
     let secrets = secrets.to_vec();

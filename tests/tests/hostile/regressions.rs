@@ -1,6 +1,6 @@
 //! Regression tests for inputs that once corrupted state or used excessive time or memory.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use plasmid_core::wire::Message;
 use plasmid_core::{Batch, Config, Filter, Host, Limits, LocalState, Ordering, Process, Status};
@@ -10,7 +10,8 @@ use plasmid_tests::craft::{
 };
 use plasmid_tests::memory;
 
-use crate::pair::{cluster, meet, short, version};
+use crate::hostile::cost::assert_linear;
+use crate::hostile::pair::{cluster, meet, short, version};
 
 pub(crate) const fn process(nonce: u64) -> Process {
     Process { generation: 1, nonce, seed: 1 }
@@ -39,14 +40,6 @@ fn get<'a>(host: &'a Host, id: &[u8], key: &[u8]) -> Option<&'a [u8]> {
     host.participant(id)?.get(key)
 }
 
-/// Asserts that `call` takes under 5 s. It should take milliseconds, and took minutes with the bug.
-fn assert_fast(what: &str, call: impl FnOnce()) {
-    let start = Instant::now();
-    call();
-    let took = start.elapsed();
-    assert!(took < Duration::from_secs(5), "{what} took {took:?}");
-}
-
 #[test]
 fn fragments_of_other_updates_never_overflow_a_counter() {
     let mut host = host(b"me");
@@ -67,7 +60,7 @@ fn the_cost_of_a_batch_is_linear_in_its_size() {
     let ops: Vec<u8> = ops.collect();
     let both = [entry(1, 3, &ops), entry(2, 3, &ops), compact(3, 2)].concat();
     let mut host = host(b"me");
-    assert_fast("receiving a batch that replaces another one", || {
+    assert_linear("receiving a batch that replaces another one", KEYS, || {
         receive(&mut host, &updates(b"p", 1, 0, 3, &both));
     });
     assert_eq!((version(&host, b"p"), host.skipped()), (Some(3), 0));
@@ -76,7 +69,7 @@ fn the_cost_of_a_batch_is_linear_in_its_size() {
     for key in 0..KEYS {
         batch.set(key.to_be_bytes(), b"v");
     }
-    assert_fast("committing a batch twice, and reading it", || {
+    assert_linear("committing a batch twice, and reading it", KEYS, || {
         host.commit(&batch).expect("a batch within the limits");
         host.commit(&batch).expect("a batch within the limits");
         (0..KEYS).for_each(|key| assert!(host.get(&key.to_be_bytes()).is_some()));
@@ -93,7 +86,7 @@ fn many_batches_of_one_key_are_compacted_quickly() {
         batch.set(b"beat", number.to_be_bytes()).set((number % 64).to_be_bytes(), b"v");
         host.commit(&batch).expect("a batch within the limits");
     }
-    assert_fast("a compaction", || {
+    assert_linear("a compaction", 20_000, || {
         host.compact(None).expect("there is something to remove");
     });
     assert_eq!(host.participant(b"me").map(|own| own.len()), Some(65));

@@ -17,7 +17,7 @@ use plasmid_tests::seeds::{Coverage, catch, run_all};
 use plasmid_tests::world::checkers::OwnMaps;
 use plasmid_tests::world::{Spec, World, pick, random_config, steps};
 
-use crate::scaled;
+use crate::hostile::scaled;
 use recovery::{Paces, Recovery, compare_with_owners, run_period, write, write_shared_and_settle};
 
 /// The number of hosts during the attack.

@@ -7,7 +7,7 @@ use plasmid_tests::craft::{
     Craft, ParticipantDelta, answering, digest, outline, page, set, shared_value, span, tag,
 };
 
-use crate::pair::{cluster, meet, with};
+use crate::hostile::pair::{cluster, meet, with};
 
 const NOW: u64 = 1_766_000_000_000;
 

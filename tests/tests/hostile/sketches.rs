@@ -5,7 +5,9 @@ use plasmid_core::Host;
 use plasmid_core::wire::{Cell, Message};
 use plasmid_tests::craft::{more, sketch, tag};
 
-use crate::pair::{BUDGET, from, host, id, ids, meet, sketch_in, sketching, teach, version};
+use crate::hostile::pair::{
+    BUDGET, from, host, id, ids, meet, sketch_in, sketching, teach, version,
+};
 
 const SIZES: [usize; 8] = [1, 4, 8, 32, 96, 384, 1536, 3072];
 

@@ -4,8 +4,8 @@ use plasmid_core::Host;
 use plasmid_tests::checksum;
 use plasmid_tests::craft::{self, ParticipantDelta, answering, prefixed, set, varint};
 
-use crate::pair::cluster;
-use crate::regressions::{host, process, receive};
+use crate::hostile::pair::cluster;
+use crate::hostile::regressions::{host, process, receive};
 
 /// Encodes one participant's copy in the snapshot format.
 fn copy(id: &[u8], max_version: u64, suspects: &[u64], entries: &[u8]) -> Vec<u8> {

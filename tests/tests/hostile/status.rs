@@ -6,8 +6,8 @@ use std::time::Duration;
 use plasmid_core::{Config, Host, Status};
 use plasmid_tests::craft::{Craft, acked, answering, heard_line, tag};
 
-use crate::fleet::new_fleet;
-use crate::pair::{cluster, from, host, meet, short};
+use crate::hostile::fleet::new_fleet;
+use crate::hostile::pair::{cluster, from, host, meet, short};
 
 /// A host accepts a forged acknowledgement, but never one above its own version.
 #[test]

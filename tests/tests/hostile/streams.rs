@@ -2,14 +2,13 @@
 //! one message for each that it receives, buffers at most one unread message, and only moves
 //! forward on the ring of short ids.
 
-use std::time::{Duration, Instant};
-
 use plasmid_core::wire::Message;
 use plasmid_core::{Error, Exchange, Host, Mode, Rounds, Stream};
 use plasmid_tests::craft::{ParticipantDelta, digest, frames, more, prefixed, set, tag, updates};
 use plasmid_tests::dump::Dump;
 
-use crate::pair::{from, host, ids, short, teach, version};
+use crate::hostile::cost::assert_linear;
+use crate::hostile::pair::{from, host, ids, short, teach, version};
 
 /// The maximum size of a message on a stream.
 const MAX_MESSAGE: usize = 256 << 10;
@@ -185,15 +184,15 @@ fn a_round_advances_even_if_announced_updates_never_arrive() {
         for step in [0, 1, 16, 160] {
             let mut attacked = Attacked::new(mode);
             assert!(attacked.send(&truncated(2, 0, b"")));
-            let started = Instant::now();
-            for _ in 0..50 {
-                let (before, _) = attacked.asked.expect("the host has asked");
-                let from = if step == 0 { 0 } else { before + (step - 1) };
-                assert!(attacked.send(&truncated(3, from, b"")));
-                let (after, _) = attacked.asked.expect("the host has asked");
-                assert!(after > before, "asked from {before}, then from {after}");
-            }
-            assert!(started.elapsed() < Duration::from_secs(3), "{:?}", started.elapsed());
+            assert_linear("a round that advances", 50_000, || {
+                for _ in 0..50 {
+                    let (before, _) = attacked.asked.expect("the host has asked");
+                    let from = if step == 0 { 0 } else { before + (step - 1) };
+                    assert!(attacked.send(&truncated(3, from, b"")));
+                    let (after, _) = attacked.asked.expect("the host has asked");
+                    assert!(after > before, "asked from {before}, then from {after}");
+                }
+            });
             assert!(attacked.send(&truncated(3, LAST, b"")), "the host asks for the last one");
             assert!(!attacked.send(&truncated(3, 0, b"")), "the round is over");
         }
@@ -229,18 +228,18 @@ fn a_peer_that_always_asks_again_gets_one_answer_each_time() {
     exchange.receive(&mut victim, &[HELLO.to_vec(), syn()].concat()).expect("a Syn");
     exchange.transmit(usize::MAX);
     let dump = Dump::of(&victim);
-    let started = Instant::now();
     // The attacker alternates between an empty digest and announcing more updates.
     let requests = [(tag::DIGEST, digest(&[])), (tag::MORE, more(1, Some(0)))];
-    for (tag, body) in requests.iter().cycle().take(60) {
-        exchange.receive(&mut victim, &ack(&[(*tag, body)])).expect("a message in turn");
-        let bytes = exchange.transmit(usize::MAX);
-        let [answer] = frames(&bytes)[..] else {
-            panic!("{} answers to one message", frames(&bytes).len());
-        };
-        assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
-    }
-    assert!(started.elapsed() < Duration::from_secs(5), "{:?}", started.elapsed());
+    assert_linear("answering", 100_000, || {
+        for (tag, body) in requests.iter().cycle().take(60) {
+            exchange.receive(&mut victim, &ack(&[(*tag, body)])).expect("a message in turn");
+            let bytes = exchange.transmit(usize::MAX);
+            let [answer] = frames(&bytes)[..] else {
+                panic!("{} answers to one message", frames(&bytes).len());
+            };
+            assert!(answer.len() <= MAX_MESSAGE, "{} bytes", answer.len());
+        }
+    });
     assert_eq!(Dump::of(&victim), dump);
 }
 

@@ -4,7 +4,7 @@
 use plasmid_core::Host;
 use plasmid_tests::craft::{Craft, digest, set, tag, updates, want};
 
-use crate::pair::{BUDGET, cluster, from, host, id, short};
+use crate::hostile::pair::{BUDGET, cluster, from, host, id, short};
 
 const PARTICIPANTS: usize = 1_000;
 

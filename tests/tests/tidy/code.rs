@@ -1,4 +1,4 @@
-//! Checks the rules for source files: banned constructs, lengths and imports.
+//! Checks the rules for source files: banned constructs, long lines and imports.
 
 use std::io::Write as _;
 use std::process::Command;
@@ -7,8 +7,6 @@ use std::{env, fs};
 use crate::tidy::files::{File, root, sources};
 
 const MAX_COLUMNS: usize = 100;
-/// The maximum length of a source file. Tests can be longer.
-const MAX_LINES: usize = 450;
 
 fn core_sources() -> Vec<File> {
     sources().into_iter().filter(|file| file.name.starts_with("core/src/")).collect()
@@ -62,7 +60,7 @@ fn only_the_listed_files_contain_unsafe_code() {
             "plasmid/src/sys/unix/mapping.rs",
             "python/src/exit.rs",
             "python/src/sys/",
-            "tests/tests/fuzz/",
+            "tests/tests/hostile/c_interface.rs",
             "tests/src/memory.rs",
             "js/src/handle.rs",
             "js/src/hot.rs",
@@ -92,19 +90,6 @@ fn lines_have_at_most_a_hundred_columns() {
     check(&sources(), "too long", |file, line| {
         line.chars().count() > MAX_COLUMNS && !is_output(file, line)
     });
-}
-
-#[test]
-fn no_file_is_too_long() {
-    for File { name, text } in sources() {
-        let is_test = name.starts_with("tests/") || name.contains("/tests/");
-        // These files contain every function of the C layer and of the Python package, with its
-        // documentation.
-        let is_header =
-            name.starts_with("include/") || name == "go/declarations.h" || name.ends_with(".pyi");
-        let lines = text.lines().count();
-        assert!(is_test || is_header || lines <= MAX_LINES, "{name} has {lines} lines");
-    }
 }
 
 #[test]

@@ -28,11 +28,12 @@ pub(super) fn is_deep(level: u32) -> bool {
 }
 
 /// Runs `test` with `count` random seeds. The environment variable `SEED` sets the first seed, and
-/// `SIMULATION_SCALE` multiplies `count`.
+/// `SIMULATION_SCALE` multiplies `count`. It can be a fraction.
 pub(super) fn with_seeds<R>(count: u64, test: impl Fn(u64) -> R) {
-    let number = |name| std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(1);
-    let first: u64 = number("SEED");
-    (first..first + count * number("SIMULATION_SCALE")).for_each(|seed| {
+    let variable = |name| std::env::var(name).unwrap_or_else(|_| "1".into());
+    let first: u64 = variable("SEED").parse().expect("SEED is a whole number");
+    let scale: f64 = variable("SIMULATION_SCALE").parse().expect("SIMULATION_SCALE is a number");
+    (first..first + (count as f64 * scale).ceil() as u64).for_each(|seed| {
         // Only a failing test shows this.
         println!("SEED={seed}");
         test(seed);

@@ -33,6 +33,7 @@ mod claims;
 mod collisions;
 mod compressed;
 mod copies;
+mod cost;
 mod crowd;
 mod files;
 mod fleet;
@@ -50,11 +51,6 @@ mod snapshots;
 mod status;
 mod streams;
 mod wants;
-
-use plasmid_tests::memory;
-
-#[global_allocator]
-static MEMORY: memory::Counted = memory::Counted;
 
 /// Multiplies a test's default number of inputs by the environment variable `FUZZ`.
 fn scaled(default: u64) -> u64 {
