@@ -7,6 +7,8 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::record::{Record, put_copy, put_ledger};
 use crate::replica::held::Held;
+use crate::replica::shared::SharedKey;
+use crate::replica::state::State;
 use crate::replica::stored::Stored;
 use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
@@ -69,7 +71,7 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
 ///
 /// [`Error::Malformed`] at the first invalid record. The earlier ones are applied.
 pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, true)
+    adopt(host, records, true, State::adopt_shared)
 }
 
 /// Like [`adopt_shared`], for a store that has lost some records. The host then does not take the
@@ -79,15 +81,31 @@ pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
 ///
 /// The same as for [`adopt_shared`].
 pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, false)
+    adopt(host, records, false, State::adopt_shared)
 }
 
-fn adopt(host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
+/// Like [`adopt_shared`], or [`salvage_shared`] unless `is_whole`, for a host that is running. It
+/// leaves out the writes that the host would have forgotten by now. Otherwise readers and the
+/// host's own store could get a value whose delete comes later in `records`.
+///
+/// # Errors
+///
+/// The same as for [`adopt_shared`].
+pub fn merge_shared(host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
+    adopt(host, records, is_whole, State::merge_shared)
+}
+
+fn adopt(
+    host: &mut Host,
+    records: &[u8],
+    is_whole: bool,
+    apply: fn(&mut State, &SharedKey<'_>),
+) -> Result<(), Error> {
     let mut reader = Reader::new(records);
     while !reader.is_empty() {
         let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
         match is_copy.then(|| Stored::read(&mut reader, host.state.settings())).transpose()? {
-            Some(Stored::Key(key)) if key.version > 0 => host.state.adopt_shared(&key),
+            Some(Stored::Key(key)) if key.version > 0 => apply(&mut host.state, &key),
             Some(Stored::Ledger(record)) if is_whole => host.state.adopt_ledger(&record),
             Some(Stored::Ledger(_)) => {}
             _ => return Err(Error::Malformed("a record is not a shared key")),

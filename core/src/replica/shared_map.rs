@@ -188,6 +188,16 @@ impl State {
         self.put(short, &SharedKey { withheld, ..*stored }, &write);
     }
 
+    /// Like [`adopt_shared`](State::adopt_shared), but skips a write that is too old to be
+    /// remembered, unless it can replace something. The host may have forgotten its delete.
+    pub(crate) fn merge_shared(&mut self, stored: &SharedKey<'_>) {
+        let short = shared_short_id(self.cluster, stored.key);
+        let is_recent = |write| self.would_remember_shared(short, stored.version, &write);
+        if self.shared.get(short).is_some() || stored.write().is_some_and(is_recent) {
+            self.adopt_shared(stored);
+        }
+    }
+
     /// Returns the details if `lost` is a write of this process, and loses to a write of `winner`
     /// only because the clock of `winner` is ahead.
     pub(crate) fn overruled(

@@ -144,6 +144,40 @@ fn a_value_that_an_expired_key_has_replaced_stays_away() {
     assert_eq!(set_aside(&frozen), ["mode"]);
 }
 
+/// Returns the records of a data directory that has seen a lease and then its delete.
+fn lease_and_delete(host: &mut Host) -> [Vec<u8>; 2] {
+    let mut position = persist::SharedPosition::now(host);
+    host.set_shared(b"lease", b"mine", Some(Duration::from_secs(3600))).expect("a small value");
+    let lease = persist::shared_since(host, &mut position).expect("recent changes");
+    delete(host, "lease");
+    [lease, persist::shared_since(host, &mut position).expect("recent changes")]
+}
+
+#[test]
+fn the_file_of_an_ended_sibling_revives_no_forgotten_key() {
+    let mut host = Time::new().start("worker");
+    let file = lease_and_delete(&mut host);
+    overflow(&mut host);
+    let mut position = persist::SharedPosition::now(&mut host);
+    for records in file {
+        persist::merge_shared(&mut host, &records, true).expect("valid records");
+        assert!(!has(&host, "lease"));
+    }
+    assert_eq!(persist::shared_since(&mut host, &mut position), Some(Vec::new()));
+}
+
+#[test]
+fn a_displaced_key_survives_a_start_and_yields_to_an_old_delete() {
+    let time = Time::new();
+    let [lease, delete] = lease_and_delete(&mut time.start("ended"));
+    let mut host = time.start("worker");
+    overflow(&mut host);
+    persist::adopt_shared(&mut host, &lease).expect("valid records");
+    assert!(has(&host, "lease"));
+    persist::merge_shared(&mut host, &delete, true).expect("valid records");
+    assert!(!has(&host, "lease"));
+}
+
 #[test]
 fn the_earlier_values_of_a_deleted_key_stay_away_too() {
     for has_successor in [false, true] {

@@ -39,10 +39,10 @@ struct Orphan {
 }
 
 impl Merge {
-    /// Adds the keys of a file to `host`: always if its process has ended, and otherwise only with
-    /// `reads_all`. Fails only if the host does, or if the process lacks resources.
-    pub(super) fn add(&mut self, path: &Path, reads_all: bool, host: &Lock) -> Result<(), Error> {
-        match self.read(path, reads_all, host) {
+    /// Adds the keys of a file to `host`: always if its process has ended, and otherwise only if
+    /// this one `is_starting`. Fails only if the host does, or if the process lacks resources.
+    pub(super) fn add(&mut self, path: &Path, is_starting: bool, host: &Lock) -> Result<(), Error> {
+        match self.read(path, is_starting, host) {
             Err(error @ Error::File { .. }) if !error.is_shortage() => {
                 self.findings.problems.push(format!(
                     "{error}. Keys that only this file has are missing: give it the owner of its \
@@ -54,7 +54,7 @@ impl Merge {
         }
     }
 
-    fn read(&mut self, path: &Path, reads_all: bool, host: &Lock) -> Result<(), Error> {
+    fn read(&mut self, path: &Path, is_starting: bool, host: &Lock) -> Result<(), Error> {
         let failed = |error| io_error(path, "read", &error);
         let (file, is_orphan) = match open_and_test_claim(path) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(()),
@@ -68,19 +68,19 @@ impl Merge {
         });
         let mut damaged_at = None;
         // An unfinished file has nothing that no other file has.
-        if path.to_string_lossy().ends_with(KEYS) && (is_orphan || reads_all) {
+        if path.to_string_lossy().ends_with(KEYS) && (is_orphan || is_starting) {
             let mut bytes = Vec::new();
             (&*file).read_to_end(&mut bytes).map_err(failed)?;
             let contents =
                 keys_file::read(&bytes).map_err(|error| Error::file(Some(path), error))?;
             damaged_at = contents.damaged_at;
             for records in contents.records {
-                let adopt = if damaged_at.is_some() {
-                    persist::salvage_shared
-                } else {
-                    persist::adopt_shared
-                };
-                if host.write(|host| adopt(host, records))?.is_err() {
+                let adopted = host.write(|host| match (is_starting, damaged_at) {
+                    (true, None) => persist::adopt_shared(host, records),
+                    (true, Some(_)) => persist::salvage_shared(host, records),
+                    (false, _) => persist::merge_shared(host, records, damaged_at.is_none()),
+                });
+                if adopted?.is_err() {
                     damaged_at.get_or_insert(records.as_ptr().addr() - bytes.as_ptr().addr());
                 }
             }
