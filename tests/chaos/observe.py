@@ -1,0 +1,120 @@
+"""The controller's looks at the cluster. They record what they find, and checkers judge it."""
+
+import json
+import random
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from functools import partial
+
+from checkers.agreement import disagreements
+from cluster import Cluster, each
+from events import Confirmation, Delivery, Detection, Dump
+from process import Process
+from values import MAX_SHORT_TTL_MS
+
+
+class UnsettledError(Exception):
+    """The nodes do not agree, so the run cannot go on. The history has the differences."""
+
+
+def probe_key(process: Process) -> str:
+    return f"w/probe/{process.slot.name}"
+
+
+def confirmation(cluster: Cluster, rng: random.Random) -> None:
+    """Ask the other nodes at once whether `wait_seen` has told the truth."""
+    awake = cluster.awake()
+    # A lie shows best on a node that is cut off.
+    writers = [process for process in awake if process.slot in cluster.disturbed] or awake
+    if len(awake) < 2:
+        return
+    writer, peers = rng.choice(writers), rng.choice([min(3, len(awake) - 1), len(awake) - 1])
+    probe = writer.call("probe", probe_key(writer))
+    if probe and writer.call("work.wait_seen", peers, 0.5):
+        holders = each(lambda other: other is not writer and other.call("has", *probe), awake)
+        cluster.record(Confirmation(peers, sum(holders), process=writer.number))
+
+
+def delivery(cluster: Cluster) -> None:
+    """Wait until a shared and an own write of each undisturbed process has reached the others."""
+    processes = cluster.undisturbed()
+    for writer in processes:
+        probes = [writer.call("probe", probe_key(writer)), writer.call("probe_own")]
+        missed = cluster.poll(partial(lacking, processes, probes), lambda numbers: not numbers)
+        cluster.record(Delivery(missed, process=writer.number))
+        if missed:
+            return
+
+
+def lacking(processes: list[Process], probes: list[tuple | None]) -> list[int]:
+    return [
+        process.number
+        for process in processes
+        if not all(process.call("has", *probe) for probe in probes if probe)
+    ]
+
+
+def detection(cluster: Cluster) -> None:
+    """Wait until the undisturbed processes show each other as alive, and no silent member."""
+    successors = [process.slot for process in cluster.running() if not process.settled_id]
+    # A new process can take over a default id of its machine, or the id of its slot.
+    reused = {slot.machine for slot in successors}
+    gone = [process for process in cluster.ended if process.slot.machine not in reused]
+    frozen = [process for process in cluster.running() if process.is_frozen]
+    silent = {process.settled_id for process in gone + frozen} - {None}
+    healthy = {process.settled_id for process in cluster.undisturbed()}
+
+    def look(observer: Process) -> Detection:
+        alive = set(observer.call("alive"))
+        return Detection(sorted(silent & alive), sorted(healthy - alive), process=observer.number)
+
+    def is_right(found: Detection) -> bool:
+        return not found.still_alive and not found.still_failed
+
+    for observer in cluster.undisturbed():
+        found = cluster.poll(partial(look, observer), is_right)
+        cluster.record(found)
+        if not is_right(found):
+            return
+
+
+def dump(cluster: Cluster, process: Process) -> Dump:
+    fields = process.call("dump")
+    address = fields.pop("address")
+    ip = address and address.rpartition(":")[0].strip("[]")
+    return Dump(
+        **fields,
+        process=process.number,
+        has_current_address=ip in (None, process.slot.machine.ip),
+        is_seed=address in cluster.layout.seeds,
+    )
+
+
+@contextmanager
+def paused(cluster: Cluster) -> Iterator[None]:
+    """Pause all writers, wait until the nodes agree, and record that checkpoint."""
+    processes = cluster.running()
+    each(lambda process: process.call("pause"), processes)
+    time.sleep(MAX_SHORT_TTL_MS / 1000)
+    dumps = cluster.poll(
+        lambda: each(lambda process: dump(cluster, process), processes),
+        lambda dumps: not any(disagreements(dumps)),
+    )
+    at = time.time()
+    for process, one in zip(processes, dumps, strict=True):
+        process.settled_id, one.at = one.id, at
+        cluster.record(one)
+    if any(disagreements(dumps)):
+        reports = {process.number: process.call("node.report") for process in processes}
+        (cluster.directory / "reports.json").write_text(json.dumps(reports, indent=1))
+        raise UnsettledError
+    cluster.disturbed, cluster.ended = set(), []
+    cluster.say(f"{len(processes)} nodes agree")
+    yield
+    each(lambda process: process.call("resume"), processes)
+
+
+def checkpoint(cluster: Cluster) -> None:
+    with paused(cluster):
+        pass

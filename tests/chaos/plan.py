@@ -1,0 +1,86 @@
+"""The plan of a run. A seed chooses it, and settings on the command line replace single choices."""
+
+import random
+from dataclasses import dataclass, replace
+
+LIMITS = ["shared_keys", "state_bytes", "deletes", "ttl_keys", "displaced", "ledger"]
+
+
+@dataclass(frozen=True)
+class Plan:
+    seed: int
+    machines: int = 3
+    # The number of workers on each machine.
+    workers: int = 2
+    # "ipv4", "ipv6", or "nat", in which only the first machine takes calls.
+    network: str = "ipv4"
+    secret: bool = True
+    # The seeds are in a file, which has a wrong address at first.
+    seeds_file: bool = False
+    # A restarted worker has its "fixed" id, a "fresh" one, or the "default" one.
+    ids: str = "fixed"
+    # The number of machines whose workers share a data directory.
+    data_dirs: int = 0
+    # The number of machines that also run a durable node. The first of these can be relaxed.
+    durable: int = 0
+    relaxed: bool = False
+    # The shares of the workers that do not listen, and that use no shared memory.
+    hidden: float = 0
+    no_ring: float = 0
+    # The share of the processes that run the last release.
+    old: float = 0
+    change_records: int = 65536
+    # One of LIMITS. The cluster starts just below it.
+    limit: str = ""
+    # The episodes, as in "kill+partition,freeze". By default, the seed chooses them.
+    faults: str = ""
+    # If not 0, episodes follow for this long, and the first worker of each machine never ends.
+    seconds: int = 0
+    # The seconds after which the controller gives up a wait, on a machine that is not overloaded.
+    deadline: int = 180
+
+
+def breaks_last_release(plan: Plan) -> bool:
+    """Whether a plan can meet a known defect of the last release, and so must run without it."""
+    # When it merges the file of an ended worker, it revives keys that it has forgotten.
+    return plan.data_dirs > 0 and plan.limit in ("deletes", "ttl_keys", "displaced")
+
+
+def choose(seed: int) -> Plan:
+    rng = random.Random(seed)
+    limit = rng.choice([""] * len(LIMITS) + LIMITS)
+    machines = 2 if limit == "displaced" else rng.choice([3, 3, 4])
+    network = rng.choice(["ipv4", "ipv4", "ipv4", "ipv6", "nat"])
+    plan = Plan(
+        seed,
+        machines=machines,
+        workers=rng.choice([2, 2, 3]),
+        network=network,
+        secret=rng.random() < 0.8,
+        seeds_file=rng.random() < 0.2,
+        ids=rng.choice(["fixed", "fresh", "default"]),
+        data_dirs=rng.randint(0, machines),
+        durable=rng.choice([0, 1, 2, machines]),
+        relaxed=rng.random() < 0.3,
+        hidden=rng.choice([0, 0, 0.5]),
+        no_ring=rng.choice([0, 0, 0.3]),
+        old=rng.choice([0, 0.4]),
+        change_records=rng.choice([65536, 256]),
+        limit=limit,
+    )
+    if limit in ("ttl_keys", "displaced"):
+        # A state file can lag behind a delete by seconds. The guide then lets a lease return.
+        plan = replace(plan, durable=0)
+    return replace(plan, old=0) if breaks_last_release(plan) else plan
+
+
+def parse(words: list[str]) -> Plan:
+    """Read `SEED [NAME=VALUE]...`. With `plain`, the seed chooses no setting of the plan."""
+    seed, *settings = words
+    plan = Plan(int(seed)) if "plain" in settings else choose(int(seed))
+    for name, _, text in (word.partition("=") for word in settings if word != "plain"):
+        kind = Plan.__annotations__[name]
+        plan = replace(plan, **{name: bool(int(text)) if kind is bool else kind(text)})
+    if plan.old and breaks_last_release(plan):
+        raise ValueError("this plan meets a known defect of the last release: add old=0")
+    return plan

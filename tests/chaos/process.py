@@ -1,0 +1,102 @@
+"""The controller's handle of one worker."""
+
+import signal
+import subprocess
+import time
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from events import Ended, Recorder, Spawned
+from layout import Slot
+from patience import pauses
+from plan import Plan
+from testbed import HERE, LAST_RELEASE, TODAY, Remote, RemoteError
+
+START = f"""
+import sys
+sys.path.insert(0, {str(HERE)!r})
+from worker import Worker
+worker = Worker(*arguments)
+"""
+
+
+class Process:
+    """`record` takes the controller's events. The worker records its own in `directory`."""
+
+    def __init__(
+        self, plan: Plan, number: int, slot: Slot, is_old: bool, directory: Path, record: Recorder
+    ) -> None:
+        self.plan, self.number, self.slot, self.record = plan, number, slot, record
+        self.build = LAST_RELEASE if is_old else TODAY
+        self.history = directory / f"{number}.jsonl"
+        self.stderr = directory / f"{number}.stderr"
+        self.is_frozen = self.has_ended = False
+        # The id that the node had at the last checkpoint. None if it has started since.
+        self.settled_id: str | None = None
+        self.patience = partial(pauses, plan.deadline)
+        self.remote: Remote | None = None
+
+    def start(self, options: dict[str, Any], die_after: float = 0) -> None:
+        """`options` replace those of the slot."""
+        slot, options = self.slot, self.slot.options | options
+        ids = {"fixed": slot.name, "fresh": f"{slot.name}-{self.number}", "default": None}
+        id = slot.name if slot.is_durable else ids[self.plan.ids]
+        spawned = Spawned(slot.name, slot.machine.name, str(self.build), id, options)
+        spawned.process = self.number
+        self.record(spawned)
+        with self.stderr.open("wb") as stderr:
+            self.remote = Remote(self.build, slot.machine.enter, stderr, self.patience)
+        owner = slot.name if slot.is_durable else str(self.number)
+        arguments = (self.history, self.number, self.plan.seed, owner, id, options, die_after)
+        if die_after:
+            self.end_by(f"{START}import time; time.sleep(1e6)", signal.SIGALRM, arguments=arguments)
+        else:
+            self.remote.run(START, arguments=arguments)
+
+    def call(self, method: str, *arguments: object) -> Any:
+        """Call a method of the `Worker`."""
+        try:
+            return self.remote.run(f"worker.{method}(*arguments)", arguments=arguments)
+        except (RemoteError, TimeoutError) as error:
+            error.add_note(f"in process {self.number}")
+            raise
+
+    def signal(self, number: signal.Signals) -> None:
+        self.remote.process.send_signal(number)
+
+    def kill(self) -> None:
+        since = time.time()
+        self.signal(signal.SIGKILL)
+        self.wait(since, -signal.SIGKILL)
+
+    def close(self) -> None:
+        since = time.time()
+        self.call("close_node")
+        self.remote.process.stdin.close()
+        self.wait(since, 0)
+
+    def end_by(self, code: str, expected: int, **variables: object) -> None:
+        """Run code that kills the process with the signal `expected`."""
+        since = time.time()
+        try:
+            self.remote.run(code, **variables)
+        except RemoteError:
+            if self.remote.process.poll() is None:
+                raise
+        self.wait(since, -expected)
+
+    def wait(self, since: float, expected_status: int) -> None:
+        for seconds in self.patience():
+            with suppress(subprocess.TimeoutExpired):
+                status = self.remote.process.wait(seconds)
+                break
+        else:
+            raise TimeoutError(f"process {self.number} does not exit")
+        self.has_ended = True
+        with suppress(BrokenPipeError):
+            self.remote.kill()
+        stderr = self.stderr.read_text(errors="replace")
+        self.stderr.unlink()
+        self.record(Ended(since, status, expected_status, stderr, process=self.number))

@@ -1,0 +1,27 @@
+"""The fixed runs. Each is a command line of run.py."""
+
+# The lanes run beside each other. Together they have every fault, and every limit but `displaced`,
+# which takes too long. Ballast travels without a secret, because unoptimised encryption is slow.
+CI = [
+    [
+        "1 plain old=0.4 data_dirs=2 durable=1 hidden=0.3 ids=fresh change_records=256 faults="
+        "broken_route,partition+confirm_and_die+burst,freeze+kill,full_disk+restart,kill_all",
+        "2 plain machines=2 workers=1 limit=ledger secret=0 faults=close_machine",
+        "3 plain machines=2 workers=1 data_dirs=1 limit=deletes secret=0 faults=kill_machine",
+    ],
+    [
+        "4 plain network=ipv6 workers=1 durable=3 relaxed=1 limit=shared_keys faults="
+        "one_way+crash_loop,move,restart_without_seeds",
+        "5 plain machines=1 data_dirs=1 limit=ttl_keys secret=0 faults=close",
+    ],
+    [
+        "6 plain network=nat old=0.4 seeds_file=1 ids=default no_ring=0.3 faults="
+        "throttle,freeze_machine,firewall+pause",
+        "7 plain workers=1 data_dirs=2 limit=state_bytes secret=0 faults=restart,loss,close_all",
+    ],
+]
+
+
+def long_run(seed: int, seconds: int) -> str:
+    """A run whose first workers live for the whole time, so that their leaks add up."""
+    return f"{seed} plain data_dirs=2 durable=1 seconds={seconds}"
