@@ -1,6 +1,6 @@
 //! A test program that runs one node.
 //!
-//! Usage: `node CLUSTER ID [secret=TEXT] [listen=ADDRESS] [seed=SEED]... [file=PATH]`
+//! Usage: `node CLUSTER ID [secret=TEXT]`
 //!
 //! It reads one command per line, and prints one line in response:
 //!
@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use plasmid::{DurableState, Error, MemberState, Node, NodeOptions, Secret};
+use plasmid::{Error, MemberState, Node, NodeOptions, Secret};
 
 /// The interval between checks for failed members.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -30,9 +30,6 @@ fn main() -> Result<(), Error> {
     for argument in arguments {
         match argument.split_once('=') {
             Some(("secret", secret)) => options.config.secrets.push(Secret::new(secret)?),
-            Some(("listen", address)) => options.listen = Some(address.to_owned()),
-            Some(("seed", place)) => options.seeds.push(place.to_owned()),
-            Some(("file", path)) => options.state = Some(DurableState::new(path)),
             _ => return Err(Error::Address(format!("unknown argument: {argument}"))),
         }
     }

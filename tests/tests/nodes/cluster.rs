@@ -1,33 +1,21 @@
 //! A cluster of node processes, with assertions about its state.
 
 use std::collections::BTreeMap;
-use std::io::Write as _;
-use std::process::{self, Command};
+use std::process;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use plasmid_tests::seeds::number;
+use crate::process::Process;
 
-use crate::process::{PROGRAM, Process};
-
-/// The command-line argument that sets a secret. Nodes on several machines need one.
+/// The command-line argument that sets a secret.
 pub(crate) const SECRET: &str =
     "secret=0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef";
 
-/// The time limit for a cluster to converge after a fault.
+/// The time limit for a cluster to converge.
 const CONVERGE_WITHIN: Duration = Duration::from_secs(30);
 
-/// The interval between polls of a cluster, and between periodic writes.
+/// The interval between polls of a cluster.
 const PAUSE: Duration = Duration::from_millis(200);
-
-/// The duration of each fault, from the environment variable `FAULT`. `None` skips the long tests.
-pub(crate) fn fault_duration() -> Option<Duration> {
-    let duration = Some(Duration::from_secs(number("FAULT", 0))).filter(|time| !time.is_zero());
-    if duration.is_none() {
-        let _ = writeln!(std::io::stderr(), "SKIPPED: a long test of real nodes needs FAULT=10");
-    }
-    duration
-}
 
 /// The processes of one cluster.
 #[derive(Debug)]
@@ -47,13 +35,7 @@ impl Cluster {
 
     /// Starts a node on this machine.
     pub(crate) fn start(&mut self, id: &str, arguments: &[&str]) {
-        self.start_with(id, Command::new(PROGRAM), arguments);
-    }
-
-    /// Starts a node with a command that runs [`PROGRAM`].
-    pub(crate) fn start_with(&mut self, id: &str, mut command: Command, arguments: &[&str]) {
-        command.args([&self.name, id]).args(arguments);
-        self.processes.push(Process::start(id, command));
+        self.processes.push(Process::start(&self.name, id, arguments));
     }
 
     pub(crate) fn name(&self) -> &str {
@@ -75,15 +57,6 @@ impl Cluster {
         }
     }
 
-    /// Makes all processes write periodically for `time`.
-    pub(crate) fn write_for(&mut self, time: Duration) {
-        let end = Instant::now() + time;
-        while Instant::now() < end {
-            self.write();
-            thread::sleep(PAUSE);
-        }
-    }
-
     /// Waits until every node sees all nodes as alive, and has every value that was written.
     #[track_caller]
     pub(crate) fn wait_converged(&mut self) {
@@ -102,15 +75,6 @@ impl Cluster {
         self.wait(CONVERGE_WITHIN, |process| {
             let held = process.ask("held");
             if held == written { Ok(()) } else { Err(format!("holds {held} of {written} values")) }
-        });
-    }
-
-    /// Waits until every node has marked the member `id` as failed.
-    #[track_caller]
-    pub(crate) fn wait_failed(&mut self, id: &str, within: Duration) {
-        self.wait(within, |process| match states(process).get(id).map(String::as_str) {
-            Some("failed") => Ok(()),
-            state => Err(format!("sees {id} as {state:?}")),
         });
     }
 

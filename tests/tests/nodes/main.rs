@@ -1,15 +1,7 @@
-//! Tests of nodes in real processes, under crashes, pauses, network faults and attacks.
-//!
-//! `make test` runs the short tests. `make test-deep` and `make soak` run the others too. They set
-//! `FAULT` to the number of seconds for which each fault lasts.
+//! Tests of nodes in real processes, under attack. tests/chaos has the crashes and network faults.
 
 #![cfg(target_os = "linux")]
 
 mod cluster;
-mod crash;
-mod network;
-mod network_faults;
-mod overload;
 mod process;
-mod restart;
 mod strangers;

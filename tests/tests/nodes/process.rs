@@ -8,15 +8,13 @@ use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::Duration;
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use serde_json::Value;
 
 /// The time limit for a process to answer a command.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The program that runs a node.
-pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_node");
+const PROGRAM: &str = env!("CARGO_BIN_EXE_node");
 
 /// A running node process, which is killed when dropped.
 #[derive(Debug)]
@@ -28,8 +26,9 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    /// Spawns `command`, which must run [`PROGRAM`] with all its arguments.
-    pub(crate) fn start(id: &str, mut command: Command) -> Process {
+    pub(crate) fn start(cluster: &str, id: &str, arguments: &[&str]) -> Process {
+        let mut command = Command::new(PROGRAM);
+        command.args([cluster, id]).args(arguments);
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("a process");
         let commands = child.stdin.take().expect("a pipe");
@@ -69,10 +68,6 @@ impl Process {
         let report = self.report();
         let address = report["addresses"][0].as_str().expect("an address");
         address.parse::<SocketAddr>().expect("an address").port()
-    }
-
-    pub(crate) fn signal(&self, signal: Signal) {
-        kill(Pid::from_raw(self.child.id() as i32), signal).expect("a running process");
     }
 
     /// The number of open descriptors.
