@@ -39,8 +39,8 @@ def confirmation(cluster: Cluster, rng: random.Random) -> None:
 def delivery(cluster: Cluster) -> None:
     """Wait until a shared and an own write of each undisturbed process has reached the others."""
     processes = cluster.undisturbed()
-    for writer in processes:
-        probes = [writer.call("probe", probe_key(writer)), writer.call("probe_own")]
+    written = [[one.call("probe", probe_key(one)), one.call("probe_own")] for one in processes]
+    for writer, probes in zip(processes, written, strict=True):
         missed = cluster.poll(partial(lacking, processes, probes), lambda numbers: not numbers)
         cluster.record(Delivery(missed, process=writer.number))
         if missed:

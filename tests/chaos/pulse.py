@@ -1,5 +1,6 @@
 """Records the times at which a process runs freely. Checkers judge delays only in those times."""
 
+import threading
 import time
 from collections.abc import Iterable
 from contextlib import suppress
@@ -26,7 +27,7 @@ def runnable_seconds() -> dict[str, float]:
     return {thread: sum(times) for thread, times in thread_times(threads).items()}
 
 
-def record_calm(record: Recorder) -> None:
+def record_calm(record: Recorder, is_calm: threading.Event) -> None:
     """Run forever. This never calls the node, so a deadlock does not excuse itself."""
     since, before = time.time(), runnable_seconds()
     while True:
@@ -35,4 +36,7 @@ def record_calm(record: Recorder) -> None:
         busiest = max((after[thread] - before.get(thread, 0) for thread in after), default=INTERVAL)
         if busiest < INTERVAL / 2 and at - since < INTERVAL * 1.5:
             record(Calm(since, at=at))
+            is_calm.set()
+        else:
+            is_calm.clear()
         since, before = at, after

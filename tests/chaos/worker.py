@@ -39,7 +39,8 @@ class Worker(logging.Handler):
         self.record, self.seed = Recorder(history, number), f"{seed} {number}"
         self.is_closing = False
         logging.getLogger("plasmid").addHandler(self)
-        self.start(record_calm, self.record)
+        self.is_calm = threading.Event()
+        self.start(record_calm, self.record, self.is_calm)
 
         signal.setitimer(signal.ITIMER_REAL, die_after)
         self.node = node = plasmid.Node("chaos", id, **options)
@@ -85,6 +86,8 @@ class Worker(logging.Handler):
         rng = random.Random(f"{self.seed} {step.__name__}")
         while True:
             time.sleep(rng.expovariate(rate))
+            # A starved process works less. Otherwise its node could fall behind for good.
+            self.is_calm.wait(timeout=10 / rate)
             with gate:
                 step(rng)
 
