@@ -193,7 +193,8 @@ class Dump(Event):
     """The state of a process while no process writes. All dumps of a checkpoint have one time."""
 
     id: str
-    # The node publishes the current address of its machine, or does not listen.
+    # The node publishes no address that its machine has lost. It can have only the loopback
+    # address, because it learns the others from its connections with other machines.
     has_current_address: bool
     # Whether the node listens at the address of a seed.
     is_seed: bool

@@ -86,7 +86,7 @@ def dump(cluster: Cluster, process: Process) -> Dump:
     return Dump(
         **fields,
         process=process.number,
-        has_current_address=ip in (None, process.slot.machine.ip),
+        has_current_address=ip in (None, "127.0.0.1", "::1", process.slot.machine.ip),
         is_seed=address in cluster.layout.seeds,
     )
 
