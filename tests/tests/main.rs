@@ -12,6 +12,7 @@ mod hostile;
 mod large_states;
 mod lifecycle;
 mod memory;
+mod nodes;
 mod push;
 mod tidy;
 mod transcripts;

@@ -15,7 +15,7 @@ deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-s
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent
 linters := lint-rust lint-python lint-js lint-go
 
-.PHONY: check test test-compat test-long test-deep quick lint test-rust soak
+.PHONY: check test test-compat test-long test-deep quick lint test-rust soak soak-simulation
 .PHONY: $(suites) $(deep-suites) $(linters)
 
 ##@ Checking a change
@@ -254,6 +254,13 @@ else
 	@echo 'SKIPPED: the tests of the page. To run them, $(wasm-fix)'
 endif
 
+# Without the git history, the chaos test says that it skips the last release.
+chaos-needs := extension $(VENV)/checked $(if $(can-compat),compat-releases)
+
+test-chaos: $(chaos-needs) ## Real processes under random faults
+	cd tests/chaos && $(BIN)/python -m pytest
+	$(isolated) $(BIN)/python tests/chaos/run.py ci
+
 test-simulations: engine-program
 	$(isolated) $(engine-tests) -- $(call without,$(large-simulations)) simulation::
 	DEEP=1 $(isolated) $(engine-tests) -- $(large-simulations) --skip=a_thousand_nodes_survive
@@ -319,7 +326,12 @@ endif
 
 ##@ Longer searches and other platforms
 
-soak: engine-program
+SOAK_SECONDS ?= 3600
+
+soak: $(chaos-needs) ## Runs the chaos test with fresh seeds for an hour
+	$(BIN)/python tests/chaos/run.py soak $(SOAK_SECONDS)
+
+soak-simulation: engine-program ## Simulates more seeds, and faults in 1,000 nodes
 	DEEP=1 SIMULATION_SCALE=2 $(isolated) $(engine-tests) simulation
 	DEEP=2 $(isolated) $(engine-tests) a_thousand_nodes_survive
 

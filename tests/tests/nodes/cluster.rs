@@ -5,7 +5,7 @@ use std::process;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::process::Process;
+use crate::nodes::process::Process;
 
 /// The command-line argument that sets a secret.
 pub(crate) const SECRET: &str =

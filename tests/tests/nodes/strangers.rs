@@ -11,7 +11,7 @@ use fastrand::Rng;
 use plasmid::{Config, Host, Mode, Rounds};
 use plasmid_tests::craft::{prefixed, varint};
 
-use crate::cluster::{Cluster, SECRET, assert_none_failed};
+use crate::nodes::cluster::{Cluster, SECRET, assert_none_failed};
 
 /// The number of connections that an attacker keeps open. Each further one replaces the oldest.
 const MAX_OPEN: usize = 300;
