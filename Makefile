@@ -9,7 +9,7 @@ CARGO  ?= cargo
 PYTHON ?= python3
 VENV   := $(CURDIR)/.venv
 BIN    := $(VENV)/bin
-PIP    := -m pip install -q --disable-pip-version-check
+PIP    := -m pip install -q --no-compile --disable-pip-version-check
 # All programs share one target directory, so that nothing is built twice.
 export CARGO_TARGET_DIR := $(CURDIR)/target
 export VIRTUAL_ENV := $(VENV)

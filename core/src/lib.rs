@@ -6,7 +6,7 @@
 //!
 //! Each process has a [`Host`]. The host owns a map of keys and values, and holds copies of the
 //! maps of all other participants. Two hosts bring each other up to date in a *round* of two to
-//! four messages, here three:
+//! five messages, here three:
 //!
 //! ```
 //! use plasmid_core::{Config, Host, Process};

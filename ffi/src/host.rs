@@ -147,7 +147,7 @@ pub unsafe extern "C" fn plasmid_host_initiate(
 }
 
 /// Process a message from a peer, and write the answer to `out`. If `*out_len` > 0, send the answer
-/// back to that peer. Otherwise the round is over. A round has two to four messages, which may be
+/// back to that peer. Otherwise the round is over. A round has two to five messages, which may be
 /// delayed, duplicated or reordered.
 ///
 /// `out_cap` is the budget of the answer, as in `plasmid_host_initiate`. If it is 0, the host

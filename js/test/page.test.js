@@ -1,6 +1,6 @@
 'use strict'
 // Tests the page of `plasmid agent` in Chromium, which is found through $CHROMIUM or $PATH.
-// cli/tests/agent tests the routes.
+// cli/tests/program/agent tests the routes.
 
 const assert = require('node:assert/strict')
 const { randomUUID } = require('node:crypto')

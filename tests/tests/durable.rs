@@ -1,7 +1,7 @@
 //! Hosts with a file, mostly on a simulated disk that fails. No acknowledged change is lost, no
 //! reader or peer sees a change that can still be lost, and no version is used for two changes.
 //!
-//! To try other runs: `RUNS=10000 SEED=50000 cargo test -p plasmid-tests --test durable`.
+//! To try other runs: `RUNS=10000 SEED=50000 cargo test -p plasmid-tests durable::`.
 
 mod bugs;
 mod common;

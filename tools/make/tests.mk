@@ -52,11 +52,11 @@ test-deep: ## Runs all slow tests
 rust-packages := --workspace --exclude plasmid-python --exclude plasmid-js
 cargo-test := $(CARGO) test -q --no-fail-fast $(rust-packages)
 
-# Unit tests compile their crate again, so they can have their own level of optimisation. Those of
-# the core are short. Those of `plasmid` include the simulation.
-opt-level = --config profile.dev.package.$(1).opt-level=$(2)
-core-tests := $(CARGO) test -q -p plasmid-core --lib $(call opt-level,plasmid-core,0)
-engine-tests := $(CARGO) test -q -p plasmid --features node --lib $(call opt-level,plasmid,2)
+# Unit tests compile their crate again, so they can have their own settings. Those of the core run
+# for a shorter time than they would take to optimise.
+core-tests := $(CARGO) test -q -p plasmid-core --lib \
+	--config profile.dev.package.plasmid-core.opt-level=0
+engine-tests := $(CARGO) test -q -p plasmid --features node --lib --config tools/make/engine.toml
 
 # The long suites run the tests with these names.
 large-simulations := hundred_nodes a_thousand_nodes
@@ -64,7 +64,8 @@ slow-simulations := thirty_nodes pauses_and_latency a_thousand_dead faults_witho
 	a_large_cluster_delivers within_200_ms a_crash_within_a_second one_round_per_second \
 	the_traffic_of_a_flood within_two_seconds a_new_process_that_writes enters_each_machine \
 	any_gateway_can_be_killed
-slow-behaviour := fleets:: ten_times_too_many the_newest_write_wins_at when_the_power_fails
+slow-behaviour := ten_times_too_many hostile::collisions:: with_a_secret_withstands
+searches := fleets:: the_newest_write_wins_at when_the_power_fails
 toolchain-tests := embed:: neighbours:: plugins:: cmake every_way for_windows the_static_library
 without = $(addprefix --skip=,$(1))
 
@@ -81,12 +82,13 @@ bare-metal-target:
 
 test-rust: $(rust-suites) ## Rust and C
 
-test-engine: engine-program ## The simulation of nodes, and the unit tests of the crate `plasmid`
+test-engine: engine-program ## The simulation, and the unit tests of nodes. ONLY=NAME selects tests
 	SIMULATION_SCALE=0.25 $(isolated) $(engine-tests) -- \
-		$(call without,$(large-simulations) $(slow-simulations)) $(ONLY)
+		$(or $(ONLY),$(call without,$(large-simulations) $(slow-simulations)))
 
-test-behaviour: test-programs bare-metal-target
-	$(isolated) $(cargo-test) --test behaviour -- $(call without,$(slow-behaviour))
+test-behaviour: test-programs bare-metal-target ## The tests in tests/tests. ONLY=NAME selects tests
+	$(isolated) $(cargo-test) --test behaviour -- \
+		$(or $(ONLY),$(call without,$(slow-behaviour) $(searches)))
 
 test-library: test-programs
 	$(isolated) $(cargo-test) $(addprefix --test=,library forks program examples) \
@@ -229,8 +231,8 @@ test-random: search-programs test-programs
 	RUNS=$(call share,700) $(search-for) convergence::large_rounds::
 	RUNS=$(call share,5000) $(search-for) the_newest_write
 	RUNS=$(call share,2100) $(search-for) no_hostile_message
-	FUZZ=$(call share,100) $(search-for) hostile::fuzz:: hostile::files:: hostile::c_interface::
-	$(search-for) ten_times_too_many
+	FUZZ=$(call share,200) $(search-for) hostile::fuzz:: hostile::files:: hostile::c_interface::
+	$(search-for) $(slow-behaviour)
 	DEEP=1 $(search-for) fleets::
 	DEEP=1 $(isolated) $(search) --test model_check
 	RUNS=$(call share,500) $(isolated) $(cargo-test) --test library following::random
@@ -258,7 +260,7 @@ endif
 chaos-needs := extension $(VENV)/checked $(if $(can-compat),compat-releases)
 
 test-chaos: $(chaos-needs) ## Real processes under random faults
-	cd tests/chaos && $(BIN)/python -m pytest
+	$(BIN)/python -m pytest tests/chaos
 	$(isolated) $(BIN)/python tests/chaos/run.py ci
 
 test-simulations: engine-program

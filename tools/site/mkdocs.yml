@@ -56,6 +56,7 @@ nav:
       - Contributing: CONTRIBUTING.md
       - Tests: tests/README.md
       - Compatibility tests: tests/compat/README.md
+      - The chaos test: tests/chaos/README.md
       - Changelog: CHANGELOG.md
   - Appendices:
       - docs/first-release.md

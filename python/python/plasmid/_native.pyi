@@ -449,7 +449,7 @@ class Host(Generic[T]):
     So are values, unless you choose another `encoding`.
 
     The host of a `plasmid.Node` gossips automatically. For any other host, your program transports
-    the messages. Two hosts bring each other up to date in a round of two to four messages. Continue
+    the messages. Two hosts bring each other up to date in a round of two to five messages. Continue
     until the answer is empty:
 
         message = a.initiate()

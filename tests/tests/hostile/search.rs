@@ -3,7 +3,7 @@
 //!
 //! A failure prints the messages that are needed to cause it, and `tests/vectors/decode.py HEX`
 //! shows their fields. To try other attacks:
-//! `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests --test hostile search`.
+//! `RUNS=1000000 SEED=50000 cargo test -p plasmid-tests hostile::search`.
 
 mod recovery;
 

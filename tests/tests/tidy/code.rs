@@ -75,7 +75,7 @@ fn only_the_listed_files_contain_unsafe_code() {
 #[test]
 fn modules_of_the_core_import_from_the_module_that_defines_a_name() {
     check(&core_sources(), "import from the module that defines the name", |file, line| {
-        let imported = line.trim_start().strip_prefix("use crate::tidy::");
+        let imported = line.trim_start().strip_prefix("use crate::");
         let is_root = imported.is_some_and(|name| name.starts_with(|c: char| !c.is_lowercase()));
         is_root && file.name != "core/src/lib.rs"
     });

@@ -104,7 +104,7 @@ impl Visit<'_> for Names {
         self.add_tokens(call.tokens.clone());
     }
 
-    /// `pub(in crate::tidy::node)` imports nothing.
+    /// `pub(in crate::node)` imports nothing.
     fn visit_visibility(&mut self, _: &syn::Visibility) {}
 }
 
@@ -166,17 +166,16 @@ fn imports_form_no_cycles() {
 #[test]
 fn every_way_to_name_a_module_counts() {
     let child_imports_parent = [
-        "use crate::tidy::a::A;",
+        "use crate::a::A;",
         "use super::A;",
         "use super::*;",
-        "use crate::tidy::{c::{C, D}, a::{self as other}};",
-        "#[cfg(test)]\nmod tests;\nuse crate::tidy::a::A;",
-        "#[cfg(test)]\nuse std::fmt;\nfn f() -> Option<crate::tidy::a::A> { None }",
-        "fn f() { assert!(crate::tidy::a::is_a()); }",
+        "use crate::{c::{C, D}, a::{self as other}};",
+        "#[cfg(test)]\nmod tests;\nuse crate::a::A;",
+        "#[cfg(test)]\nuse std::fmt;\nfn f() -> Option<crate::a::A> { None }",
+        "fn f() { assert!(crate::a::is_a()); }",
         "mod inner { use super::super::A; }",
     ];
-    for parent in ["use crate::tidy::a::b::B;", "mod b;\npub use b::B;", "fn f() { self::b::g() }"]
-    {
+    for parent in ["use crate::a::b::B;", "mod b;\npub use b::B;", "fn f() { self::b::g() }"] {
         for child in child_imports_parent {
             let found = cycles(&[("a.rs", parent), ("a/b.rs", child), ("c.rs", "")]);
             assert_eq!(found, ["a.rs -> a/b.rs -> a.rs", "a/b.rs -> a.rs -> a/b.rs"], "{child}");
@@ -186,9 +185,9 @@ fn every_way_to_name_a_module_counts() {
 
 #[test]
 fn tests_comments_and_visibilities_import_nothing() {
-    let child = "/// See [`crate::tidy::a::A`].
-        pub(in crate::tidy::a) fn f() -> &'static str { \"crate::tidy::a::A\" }
+    let child = "/// See [`crate::a::A`].
+        pub(in crate::a) fn f() -> &'static str { \"crate::a::A\" }
         #[cfg(test)]
-        mod tests { use crate::tidy::a::A; }";
+        mod tests { use crate::a::A; }";
     assert_eq!(cycles(&[("a.rs", "use b::f;"), ("a/b.rs", child)]), [""; 0]);
 }
