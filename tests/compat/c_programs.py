@@ -22,7 +22,8 @@ def todays_lib(part: str) -> Path:
 
 def compile_program(source: Path, include: Path, lib: Path, program: Path) -> Path:
     """Compile and link a program. It has no run path, so LD_LIBRARY_PATH chooses its library."""
-    compiler = ["gcc", "-std=c11"] if source.suffix == ".c" else ["g++", "-std=c++17"]
+    standard = "-std=c++20" if "std::ranges" in source.read_text() else "-std=c++17"
+    compiler = ["gcc", "-std=c11"] if source.suffix == ".c" else ["g++", standard]
     compiler += [*FLAGS, f"-I{include}"]
     inputs = [source]
     if source.name == "no_exceptions.cpp":

@@ -77,6 +77,7 @@ RUST = {
 GO = {
     "TestRecordings": BYTES,
     "TestAReplayFailsAtEveryChangedLine": "checks the replay of the tests, not the interface",
+    "TestAVendoredCopyCompiles": REPOSITORY,
 }
 
 # The classes whose constructors only the npm package itself calls. Their arguments are private.

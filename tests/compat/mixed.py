@@ -11,7 +11,7 @@ import tomllib
 from pathlib import Path
 
 from commands import ROOT, TODAYS_COMMAND
-from releases import Release, own_tests
+from releases import PROFILE, Release, own_tests
 
 FROM_THE_RELEASE = [
     "examples",
@@ -86,7 +86,7 @@ def add_rust_workspace(release: Release) -> None:
         members.append("cli")
         add_tests_of_the_command(release, workspace)
     text = WORKSPACE.format(members=json.dumps(members), package="\n".join(package), root=ROOT)
-    (workspace / "Cargo.toml").write_text(text)
+    (workspace / "Cargo.toml").write_text(text + PROFILE)
 
 
 def add_tests_of_the_command(release: Release, workspace: Path) -> None:

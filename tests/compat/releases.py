@@ -26,7 +26,7 @@ class Release:
 
     @property
     def source(self) -> Path:
-        """The files of the release. Only the version in `Cargo.toml` is changed."""
+        """The files of the release. Only the version and the profiles are changed."""
         return self.home / "source"
 
     @property
@@ -63,14 +63,31 @@ COMMAND_RELEASES = [release for release in RELEASES if release.has_command]
 CRATES = ["plasmid-core", "plasmid"]
 WASM_TARGET = "wasm32-unknown-unknown"
 
-# These builds are unoptimised, because they run for a shorter time than they compile. They share
-# their dependencies with each other. They cannot use `target/` itself: Cargo would overwrite
-# today's libraries, which have the same file names.
+# These builds are unoptimised, because they run for a shorter time than they compile. One profile
+# replaces those of the releases, so that they share their dependencies.
+PROFILE = """
+[profile.dev]
+debug = false
+codegen-units = 1
+incremental = false
+
+[profile.dev.package]
+aes.opt-level = 1
+aes-gcm-siv.opt-level = 1
+crc-fast.opt-level = 1
+polyval.opt-level = 1
+
+[profile.wasm]
+inherits = "release"
+opt-level = 0
+panic = "abort"
+strip = true
+"""
+
+# The builds cannot use `target/` itself: Cargo would overwrite today's libraries, which have the
+# same file names.
 CARGO_SETTINGS = {
     "CARGO_TARGET_DIR": str(CACHE / "cargo"),
-    "CARGO_PROFILE_DEV_OPT_LEVEL": "0",
-    "CARGO_PROFILE_DEV_DEBUG": "false",
-    "CARGO_INCREMENTAL": "0",
     "PYO3_PYTHON": str(ROOT / ".venv/bin/python"),
     "PYO3_BUILD_EXTENSION_MODULE": "1",
 }
@@ -125,10 +142,8 @@ def build_browser_module(release: Release) -> Path:
     """Build the browser module with the release's own script, unless the cache has it."""
     package = release.source / "js"
     if not (package / "dist/plasmid.js").exists():
-        unoptimised = {"OPT_LEVEL": "0", "LTO": "off", "CODEGEN_UNITS": "16"}
-        settings = {f"CARGO_PROFILE_WASM_{name}": value for name, value in unoptimised.items()}
         flags = ["-p", "plasmid-js", "--target", WASM_TARGET, "--profile", "wasm"]
-        run("cargo", "build", *flags, cwd=release.source, env=CARGO_SETTINGS | settings)
+        run("cargo", "build", *flags, cwd=release.source, env=CARGO_SETTINGS)
         code = BUILT.parent / WASM_TARGET / "wasm/plasmid_js.wasm"
         (package / "node_modules").unlink(missing_ok=True)
         (package / "node_modules").symlink_to(ROOT / "js/node_modules")
@@ -147,7 +162,8 @@ def unpack(release: Release) -> None:
     # another, and a running process can tell which build it has loaded.
     manifest = release.source / "Cargo.toml"
     version = re.compile(r'^version = "(.*)"', re.MULTILINE)
-    manifest.write_text(version.sub(rf'version = "\1+{release}"', manifest.read_text(), count=1))
+    text = version.sub(rf'version = "\1+{release}"', manifest.read_text(), count=1)
+    manifest.write_text(text.partition("\n[profile.")[0] + PROFILE)
 
 
 def install_library(library: Path, directory: Path) -> None:

@@ -15,15 +15,20 @@ pytestmark = [
 ]
 
 
+def names_of_tests(release):
+    sources = "".join(path.read_text() for path in release.source.glob("go/*_test.go"))
+    return set(re.findall(r"^func (Test\w+)", sources, re.MULTILINE))
+
+
 def test_tests_and_examples_pass(release, tmp_path):
     member = tmp_path / "member"
     go(release, "build", "-o", member, "../examples/member.go")
     skip = f"-skip=^({'|'.join(left_out.GO)})$"
     printed = go(release, "test", "-v", "-count=1", "-vet=off", skip, ".", f"-member={member}")
-    sources = "".join(path.read_text() for path in release.source.glob("go/*_test.go"))
-    tests = set(re.findall(r"^func (Test\w+)", sources, re.MULTILINE))
-    assert set(left_out.GO) < tests
-    assert set(re.findall(r"^--- PASS: (Test\w+)", printed, re.MULTILINE)) == tests - {*left_out.GO}
+    passed = set(re.findall(r"^--- PASS: (Test\w+)", printed, re.MULTILINE))
+    assert passed == names_of_tests(release) - set(left_out.GO)
+    assert passed
+    assert set(left_out.GO) < set().union(*map(names_of_tests, COMMAND_RELEASES))
 
 
 def test_names_keep_their_types_and_values(release):

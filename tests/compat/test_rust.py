@@ -14,7 +14,7 @@ each_release = pytest.mark.parametrize("release", FULL_RELEASES, ids=str)
 
 @pytest.fixture(scope="module")
 def descriptions():
-    return describe_crates(ROOT, CARGO_SETTINGS)
+    return describe_crates(ROOT, {"CARGO_TARGET_DIR": str(ROOT / "target")})
 
 
 @pytest.fixture(params=CRATES)
