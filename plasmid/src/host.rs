@@ -347,8 +347,9 @@ impl Host {
     }
 
     /// Whether this process has inherited the host through a fork.
+    #[doc(hidden)]
     #[inline]
-    pub(crate) fn is_inherited(&self) -> bool {
+    pub fn is_inherited(&self) -> bool {
         self.inner.forks != forks()
     }
 }

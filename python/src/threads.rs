@@ -264,7 +264,7 @@ impl HostHandle {
     }
 
     fn is_forked(&self) -> bool {
-        matches!(self.inner().check_open(), Err(plasmid::Error::Forked))
+        self.inner().is_inherited()
     }
 
     /// The underlying host. Release the GIL before any call that can block.

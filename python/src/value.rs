@@ -29,6 +29,7 @@ impl HostHandle {
     }
 
     /// Decodes the value of `key`. Raises `DecodeError` if it is invalid.
+    #[inline]
     pub(crate) fn decode<'py>(
         &self,
         py: Python<'py>,

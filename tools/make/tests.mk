@@ -311,8 +311,8 @@ else
 	@echo 'SKIPPED: the tests of the browser module. To run them, $(wasm-fix)'
 endif
 
-# The same tests with the race detector. Then with all checks of pointers and the profiler's signals,
-# once with the collector before every call. Collections are much cheaper on one core.
+# The same tests with the race detector. Then with all checks of pointers and the profiler's
+# signals, once with the collector before every call. Collections are cheaper on one core.
 test-go-deep: $(go-needs)
 ifneq ($(go-version),)
 	$(call go-tests,-race)

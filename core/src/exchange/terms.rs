@@ -99,6 +99,7 @@ impl View {
     }
 
     /// Returns the terms for a message on a stream and its answer.
+    #[inline]
     pub fn stream_terms(&self, terms: StreamTerms) -> Terms {
         self.terms(terms.message_bytes.0, terms.message_bytes.1 as u64, Some(terms))
     }

@@ -47,6 +47,7 @@ impl Host {
     /// [`Error::Limit`] if the key has more than 128 bytes, if the value is too large, or if there
     /// are too many shared keys. [`Error::Store`] if the host's file has failed or was closed.
     /// After an error, nothing has changed.
+    #[inline]
     pub fn set_shared(
         &mut self,
         key: &[u8],

@@ -204,6 +204,7 @@ impl Index {
         reserve_tight(&mut self.bytes, len);
     }
 
+    #[inline]
     pub(crate) fn find(
         &self,
         batches: &Batches,

@@ -35,11 +35,13 @@ impl Broadcast {
     }
 
     /// Whether changes are left for another push.
+    #[inline]
     pub fn has_changes(&self, host: &Host) -> bool {
         self.0.has_changes(host)
     }
 
     /// Returns whether some change fits into no push. Rounds must then carry all changes so far.
+    #[inline]
     pub fn take_need_for_rounds(&mut self, host: &mut Host) -> bool {
         let needs_rounds = self.0.needs_round();
         if needs_rounds {
@@ -49,6 +51,7 @@ impl Broadcast {
     }
 
     /// The terms with which a reader unpacks and decodes a push.
+    #[inline]
     pub fn terms(host: &Host) -> Terms {
         host.view().stream_terms(stream_terms())
     }

@@ -31,6 +31,7 @@ impl View {
     }
 
     /// If the ledger covers a new value of this host, returns the version that it must exceed.
+    #[inline]
     pub(crate) fn covered_until(&self, key: ShortId, version: u64) -> Option<u64> {
         let ledger = &self.ledger;
         let of_key = || {

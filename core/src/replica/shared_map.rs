@@ -86,6 +86,7 @@ impl View {
     }
 
     /// Returns the value of a shared key.
+    #[inline]
     pub fn get_shared(&self, key: &[u8]) -> Option<&[u8]> {
         self.shared_value(&self.shared_key(key)?)
     }

@@ -112,6 +112,7 @@ impl View {
     }
 
     /// Returns the newest value of one of the host's own keys.
+    #[inline]
     pub fn get(&self, key: &[u8]) -> Option<&[u8]> {
         let update = self.own.log.get(key, &self.hasher)?;
         update.value.filter(|_| self.deadlines().is_none_or(|all| !all.has_expired(update.version)))
@@ -202,6 +203,7 @@ impl View {
     }
 
     /// The fields that identify this host as the sender in the header of its messages.
+    #[inline]
     pub(crate) fn sender(&self) -> Sender<'_> {
         Sender {
             id: &self.own.id,

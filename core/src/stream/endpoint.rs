@@ -141,6 +141,7 @@ impl Endpoint {
 
     /// Queues a push with the changes from the sources that `wants` accepts, if the queue is
     /// empty.
+    #[inline]
     pub(super) fn push(&mut self, host: &mut Host, wants: impl Fn(Source) -> bool) {
         let (terms, is_responder) = (self.terms(None), self.first_kind.is_some());
         let Some(pusher) = self.pusher.as_mut().filter(|_| self.error.is_none()) else {
