@@ -68,6 +68,9 @@ RUST = {
     "members::only_a_dead_member_is_evicted": (
         "pins the bytes of `members --json`, which may gain fields. test_command.py compares them"
     ),
+    "watch::the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated": (
+        "leaves its command running for ever, so only today's version of it runs"
+    ),
     "keys::all_names_the_member_that_has_not_confirmed": (
         "pins a wrong result: that a member which does not listen never confirms a write"
     ),

@@ -204,7 +204,8 @@ fn the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated() {
     // With a terminal, only the time limit gives the command a group of its own.
     let (inner, mut outer) = (cluster.command(&limits), std::process::Command::new("python3"));
     outer.args(["-c", "import pty, sys; pty.spawn(sys.argv[1:])"]);
-    outer.stdin(std::process::Stdio::null());
+    // The test can only kill Python, so the command must end with its parent.
+    outer.args(["setpriv", "--pdeathsig", "KILL"]).stdin(std::process::Stdio::null());
     outer.arg(inner.get_program()).args(inner.get_args()).arg(file.path());
     let mut child = outer.stdout(std::process::Stdio::piped()).spawn().expect("a start");
     let watcher = Watcher { out: lines(child.stdout.take()), error: channel().1, child };
