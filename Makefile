@@ -16,6 +16,9 @@ export VIRTUAL_ENV := $(VENV)
 # The backend in python/backend calls maturin.
 export MATURIN_NO_MISSING_BUILD_BACKEND_WARNING := 1
 
+# The flag of Cargo for programs that run for a shorter time than the core would take to optimise.
+unoptimised := --config=profile.dev.package.plasmid-core.opt-level=0
+
 # Runs a command in a network namespace of its own, if the system allows that.
 isolated = $(CURDIR)/tools/make/isolated $@
 
@@ -34,8 +37,8 @@ all: ## Builds the C library and the command. This is the default
 demo: ## Runs a cluster in up to six languages
 	@echo "Building the demo. The first time, this takes a minute or two."
 	@mkdir -p target/logs
-	@$(MAKE) $(overlap) examples extension > target/logs/demo.log 2>&1 \
-		|| { cat target/logs/demo.log; false; }
+	@$(MAKE) $(overlap) examples extension dev-flags=$(unoptimised) \
+		> target/logs/demo.log 2>&1 || { cat target/logs/demo.log; false; }
 	@$(BIN)/python examples/demo/run.py
 
 clean: ## Removes the build outputs and .venv

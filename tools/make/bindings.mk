@@ -5,7 +5,7 @@
 ##@ Packages for other languages
 
 extension: $(VENV)/installed ## Installs a debug build of the Python package into .venv
-	$(BIN)/maturin develop -q
+	$(BIN)/maturin develop -q $(dev-flags)
 
 $(VENV)/installed: examples/demo/requirements.txt
 	$(PYTHON) -m venv $(VENV)
@@ -83,7 +83,7 @@ examples: target/examples/process_c target/examples/process_cpp $(if $(NODE),exa
 # This target always runs, because only Cargo can tell what is out of date.
 examples-cargo:
 	@mkdir -p target/examples
-	$(CARGO) build -q -p plasmid-ffi -p plasmid-examples $(if $(NODE),-p plasmid-js)
+	$(CARGO) build -q $(dev-flags) -p plasmid-ffi -p plasmid-examples $(if $(NODE),-p plasmid-js)
 	install target/debug/demo_process target/examples/process_rs
 
 target/debug/libplasmid_ffi.a: examples-cargo ;

@@ -52,10 +52,8 @@ test-deep: ## Runs all slow tests
 rust-packages := --workspace --exclude plasmid-python --exclude plasmid-js
 cargo-test := $(CARGO) test -q --no-fail-fast $(rust-packages)
 
-# Unit tests compile their crate again, so they can have their own settings. Those of the core run
-# for a shorter time than they would take to optimise.
-core-tests := $(CARGO) test -q -p plasmid-core --lib \
-	--config profile.dev.package.plasmid-core.opt-level=0
+# Unit tests compile their crate again, so they can have their own settings.
+core-tests := $(CARGO) test -q -p plasmid-core --lib $(unoptimised)
 engine-tests := $(CARGO) test -q -p plasmid --features node --lib --config tools/make/engine.toml
 
 # The long suites run the tests with these names.
@@ -69,7 +67,7 @@ searches := fleets:: the_newest_write_wins_at when_the_power_fails
 toolchain-tests := embed:: neighbours:: plugins:: cmake every_way for_windows the_static_library
 without = $(addprefix --skip=,$(1))
 
-# The demo's build comes first, because it would replace the C library under the running tests.
+# The examples come first, because their build could replace the C library under the running tests.
 test-programs: | examples-cargo
 	$(cargo-test) --no-run --test '*' --examples
 
