@@ -47,9 +47,11 @@ else()
 endif()
 set(shared "${CMAKE_CURRENT_BINARY_DIR}/${name}")
 
-# This target always runs, because only Cargo can tell what is out of date.
+# This target always runs, because only Cargo can tell what is out of date. A program can use the
+# Zstandard in the static library, so the variable replaces the flags in .cargo/config.toml.
 add_custom_target(plasmid_cargo
-  COMMAND "${PLASMID_CARGO}" rustc --locked --release -p plasmid-ffi --lib ${target_option}
+  COMMAND "${CMAKE_COMMAND}" -E env HOST_CFLAGS=-DWHOLE_ZSTD
+    "${PLASMID_CARGO}" rustc --locked --release -p plasmid-ffi --lib ${target_option}
     --crate-type cdylib,staticlib --target-dir "${PLASMID_CARGO_DIR}"
   COMMAND "${CMAKE_COMMAND}" -E copy_if_different "${original}" "${shared}"
   BYPRODUCTS "${static}" "${shared}" ${import}

@@ -63,15 +63,21 @@ plasmid_stay := -Wl,-z,nodelete
 endif
 
 .PHONY: all library command archive install deb packages
-plasmid_cargo = $(CARGO) build --release $(addprefix --target=,$(TARGET))
+
+# Only ELF archives always hide Zstandard. A program can use the copy in another one, so that copy
+# must be whole. Any value of this variable replaces that in .cargo/config.toml.
+plasmid_zstd := $(if $(filter elf,$(plasmid_format)),,HOST_CFLAGS=-DWHOLE_ZSTD)
+plasmid_cargo = $(plasmid_zstd) $(CARGO) build --release $(addprefix --target=,$(TARGET))
 
 # One call of Cargo builds both, so that all processors have work.
 all:
 	$(plasmid_cargo) -p plasmid-ffi -p plasmid-cli
 	$(plasmid_make) archive
 
+# An existing command is brought up to date too, because `install` would copy it.
 library: ## Builds only the C library
-	$(plasmid_cargo) -p plasmid-ffi
+	$(plasmid_cargo) -p plasmid-ffi \
+		$(if $(wildcard $(PLASMID_BUILD)/plasmid$(plasmid_exe)),-p plasmid-cli)
 	$(plasmid_make) archive
 
 command: ## Builds only the command
@@ -81,7 +87,8 @@ command: ## Builds only the command
 # They would clash with another Rust library, or with a program's own Zstandard. So this target
 # prelinks it into one object file that exports only the functions of plasmid.h. It drops unused
 # code. It also drops embedded LLVM bitcode, which a linker plugin from another LLVM version would
-# try to read, and fail.
+# try to read, and fail. And it drops the undefined symbols that only unused code has named, because
+# the linker would demand them even if they were weak.
 #
 # Mach-O puts an underscore before each name.
 archive: built = $(PLASMID_BUILD)/libplasmid_ffi.a
@@ -104,7 +111,9 @@ define plasmid_archive_elf
 @$(LD) -r --force-group-allocation $(plasmid_collect) $$(sed 's/^/-u /' $(names)) \
 	-o $(object) $(built) $(if $(findstring musl,$(TARGET)),\
 		$$(rustc --print target-libdir --target $(TARGET))/self-contained/libunwind.a)
-@$(OBJCOPY) --strip-debug -R .llvmbc -R .llvmcmd --keep-global-symbols=$(names) $(object)
+@$(OBJCOPY) -R .llvmbc -R .llvmcmd --keep-global-symbols=$(names) $(object)
+@$(NM) -u $(object) | sed 's/.* //' > $(names).undefined
+@$(OBJCOPY) --strip-debug --strip-unneeded-symbols=$(names).undefined $(object)
 @$(AR) rcs $(PLASMID_BUILD)/libplasmid.a $(object)
 endef
 
@@ -152,17 +161,20 @@ plasmid_fill = sed -e 's|@VERSION@|$(plasmid_version)|g' -e 's|@SONAME@|$(plasmi
 	-e 's|@NEEDS@|$(call plasmid_join,;,$(plasmid_needs) $(plasmid_stay))|g' \
 	-e 's|@NEEDS_FLAGS@|$(addprefix -l,$(plasmid_needs)) $(plasmid_stay)|g' -e 's| *$$||'
 
-# Windows looks for a DLL where it looks for programs.
+# Windows looks for a DLL where it looks for programs. On Linux, the files of other versions must go,
+# because ldconfig would choose the newest.
 ifeq ($(plasmid_format),pe)
 plasmid_install_shared = install -d $(DESTDIR)$(BINDIR) && \
 	install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(DESTDIR)$(BINDIR)/$(plasmid_soname) && \
 	install -m 644 $(PLASMID_BUILD)/$(plasmid_link) $(lib)
 else
 plasmid_install_shared = install -m 755 $(PLASMID_BUILD)/$(plasmid_built) $(lib)/$(plasmid_file) && \
-	ln -sf $(plasmid_file) $(lib)/$(plasmid_soname) && ln -sf $(plasmid_soname) $(lib)/$(plasmid_link)
+	ln -sf $(plasmid_file) $(lib)/$(plasmid_soname) && ln -sf $(plasmid_soname) $(lib)/$(plasmid_link) && \
+	find $(lib)/ -maxdepth 1 -name '$(plasmid_soname).*' ! -name $(plasmid_file) -delete
 endif
 
 install: lib = $(DESTDIR)$(LIBDIR)
+install: | $(filter all library command,$(MAKECMDGOALS))
 install: ## Installs the C library and the command below PREFIX
 	@test -e $(PLASMID_BUILD)/libplasmid.a || \
 		{ echo "There is no $(PLASMID_BUILD)/libplasmid.a: run make first" >&2; exit 1; }

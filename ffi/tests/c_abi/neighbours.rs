@@ -1,7 +1,7 @@
 //! Checks that libplasmid links alongside another Rust library and a program's own Zstandard.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use crate::toolchain::{Language, Linking, compiler, prefix, repository, run, scratch};
@@ -14,14 +14,14 @@ pub extern "C" fn neighbour_divide(a: i32, b: i32) -> i32 {
 }
 "#;
 
-/// Builds [`LIBRARY`] as a static library, whose copy of the standard library provides as many
-/// potentially clashing symbols as possible.
-fn neighbour() -> PathBuf {
+/// Builds [`LIBRARY`] as a static library. With link-time optimisation, its copy of the standard
+/// library provides the most symbols that could clash. Without, it names the most undefined ones.
+fn neighbour(lto: &str) -> PathBuf {
     let dir = scratch("neighbour");
     let (source, archive) = (dir.join("neighbour.rs"), dir.join("libneighbour.a"));
     fs::write(&source, LIBRARY).expect("a file");
     run(Command::new("rustc")
-        .args(["--edition=2024", "--crate-type=staticlib", "-Copt-level=2", "-Clto=fat", "-o"])
+        .args(["--edition=2024", "--crate-type=staticlib", "-Copt-level=2", lto, "-o"])
         .arg(&archive)
         .arg(&source)
         .current_dir(repository()));
@@ -30,7 +30,11 @@ fn neighbour() -> PathBuf {
 
 #[test]
 fn symbols_do_not_clash_with_other_libraries() {
-    let neighbour = neighbour();
+    link_beside(&neighbour("-Clto=fat"));
+    link_beside(&neighbour("-Clto=off"));
+}
+
+fn link_beside(neighbour: &Path) {
     for linking in [Linking::Shared, Linking::Static, Linking::FullyStatic] {
         let program = scratch("program").join("program");
         run(compiler(Language::C("c99"))
@@ -38,7 +42,7 @@ fn symbols_do_not_clash_with_other_libraries() {
             .arg(prefix().join("include"))
             .arg(repository().join("tests/c/neighbours.c"))
             .args(linking.flags(prefix()))
-            .arg(&neighbour)
+            .arg(neighbour)
             .arg("-o")
             .arg(&program));
         run(&mut Command::new(&program));
