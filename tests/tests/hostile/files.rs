@@ -43,9 +43,12 @@ fn a_snapshot_contains_everything() {
         // Ignore the counters, which restart at zero, and the new generation. Fragments are not
         // stored either, so copies at version 0 are ignored below.
         (before.counts, before.generation) = (after.counts, after.generation);
-        // A running host delays showing recent evictions, but a restored host does not. Ignore the
-        // copies whose status differs.
-        before.copies.retain(|id, copy| copy.status == after.copies[id].status || id == OWN);
+        // A running host delays showing a recent eviction, also after the participant has returned
+        // in a new generation. A restored host does not. Ignore these copies.
+        before.copies.retain(|id, shown| {
+            let held = &after.copies[id];
+            id == OWN || (shown.status == held.status && shown.generation >= held.generation)
+        });
         after.copies.retain(|id, _| before.copies.contains_key(id));
         for dump in [&mut before, &mut after] {
             dump.copies.remove(OWN);
