@@ -41,13 +41,36 @@ func (h *Host) waitFor(ctx context.Context, poll func() error) error {
 // [ErrTimedOut] and [context.DeadlineExceeded]. If peers refuse a write, and too few others are
 // left, the error is [ErrLimit].
 func (h *Host) WaitSeen(ctx context.Context, version uint64, peers int) error {
-	if peers < 0 {
-		return invalid("the number of peers is negative: %d", peers)
+	return h.WaitSeenBy(ctx, version, Quorum{Peers: peers})
+}
+
+// Quorum says who must confirm in [Host.WaitSeenBy].
+type Quorum struct {
+	// Peers is the number of peers, as in [Host.WaitSeen]. They can all run on this machine.
+	Peers int
+	// All demands all live members instead. A node that is ready and alone then needs nobody.
+	All bool
+	// Machines is the number of other machines on which a node must confirm too. With 1, the data
+	// outlives this machine. Only the host of a node can wait for that.
+	Machines int
+}
+
+// WaitSeenBy is like [Host.WaitSeen], but can also wait for other machines, or for all members.
+func (h *Host) WaitSeenBy(ctx context.Context, version uint64, quorum Quorum) error {
+	if quorum.Peers < 0 {
+		return invalid("the number of peers is negative: %d", quorum.Peers)
+	}
+	if quorum.Machines < 0 {
+		return invalid("the number of machines is negative: %d", quorum.Machines)
+	}
+	peers, machines := C.uint64_t(quorum.Peers), C.uint64_t(quorum.Machines)
+	if quorum.All {
+		peers = ^C.uint64_t(0)
 	}
 	var receipt *C.plasmid_receipt
 	err := holding(&h.watcher.woken, func() error {
 		return h.call(func(host *C.plasmid_host) status {
-			return C.plasmid_receipt_new(host, C.uint64_t(version), C.uint64_t(peers), &receipt)
+			return C.plasmid_receipt_new_by(host, C.uint64_t(version), peers, machines, &receipt)
 		})
 	})
 	defer func() {

@@ -519,7 +519,7 @@ plasmid_status plasmid_shared_set(plasmid_host *host,
  * Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
  * If the clock has never been set, the value expires at the first tick.
  *
- * Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+ * Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
  * `plasmid_shared_dropped`.
  *
  * `version` and errors: as for `plasmid_shared_set`.
@@ -1514,7 +1514,7 @@ PLASMID_API plasmid_status plasmid_shared_key_count(const plasmid_host *host, si
 
 /**
  * Get the number of shared keys that this host has dropped from its gossip before they expired,
- * because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get
+ * because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
  * it. A host that has it keeps it until it expires, up to 65,536 such keys.
  */
 PLASMID_API plasmid_status plasmid_shared_dropped(const plasmid_host *host, uint64_t *count);
@@ -1782,7 +1782,8 @@ plasmid_status plasmid_host_acked_version(const plasmid_host *host,
  * lacked something counts after the next round on that stream.
  *
  * `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
- * but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
+ * but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
+ * A `timeout_ms` of `UINT64_MAX` means no timeout.
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
@@ -1818,6 +1819,26 @@ plasmid_status plasmid_receipt_new(const plasmid_host *host,
                                    uint64_t version,
                                    uint64_t peers,
                                    plasmid_receipt **receipt);
+
+/**
+ * Like `plasmid_receipt_new`, with two more choices.
+ *
+ * A `peers` of `UINT64_MAX` means all live members. A node first waits until it is ready, and then
+ * needs no confirmation if it is alone.
+ *
+ * Nodes on `machines` machines other than this one must confirm too. With 1, the state survives
+ * the loss of this machine.
+ *
+ * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `machines` is not 0, and the host has no node.
+ * - `PLASMID_CLOSED`: the host is closed.
+ */
+PLASMID_API
+plasmid_status plasmid_receipt_new_by(const plasmid_host *host,
+                                      uint64_t version,
+                                      uint64_t peers,
+                                      uint64_t machines,
+                                      plasmid_receipt **receipt);
 
 /**
  * Block until enough hosts have confirmed the state, for at most `timeout_ms`. `UINT64_MAX` means

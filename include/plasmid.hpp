@@ -1642,6 +1642,17 @@ class Host {
     detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
   }
 
+  /// Like wait_seen_uninterrupted, but nodes on `machines` other machines must confirm too. A
+  /// `peers` of UINT64_MAX means all live members, so a ready node that is alone returns at once.
+  void wait_seen_by(std::chrono::milliseconds timeout, std::uint64_t version, std::uint64_t peers,
+                    std::uint64_t machines) const {
+    plasmid_receipt* receipt = nullptr;
+    const auto status = plasmid_receipt_new_by(handle(), version, peers, machines, &receipt);
+    const detail::Owned<plasmid_receipt, plasmid_receipt_free> owned(receipt);
+    check(status);
+    detail::check(plasmid_receipt_wait(receipt, detail::ms(timeout)), receipt);
+  }
+
   /// The number of peers that have acknowledged this host's own map up to at least `version`. Peers
   /// that have left or were evicted do not count.
   [[nodiscard]] std::uint64_t acked_by(std::uint64_t version) const {
@@ -1833,7 +1844,7 @@ class Shared {
   /// when its own clock reaches the deadline. Without a node, the TTL counts from the latest
   /// Host::tick, so tick first.
   ///
-  /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See dropped().
+  /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See dropped().
   std::uint64_t set_expiring(View key, View value, std::chrono::milliseconds ttl) {
     std::uint64_t version = 0;
     check(plasmid_shared_set_expiring(host_, key.data(), key.size(), value.data(), value.size(),
@@ -1875,7 +1886,7 @@ class Shared {
   }
 
   /// The number of keys that this host has dropped from its gossip before they expired, because
-  /// 65,536 keys with a TTL were written after them.
+  /// 65,536 newer keys with a TTL expire after them.
   [[nodiscard]] std::uint64_t dropped() const {
     return detail::number(host_, plasmid_shared_dropped);
   }

@@ -407,6 +407,11 @@ plasmid_status plasmid_receipt_new(const plasmid_host *host,
                                    uint64_t version,
                                    uint64_t peers,
                                    plasmid_receipt **receipt);
+plasmid_status plasmid_receipt_new_by(const plasmid_host *host,
+                                      uint64_t version,
+                                      uint64_t peers,
+                                      uint64_t machines,
+                                      plasmid_receipt **receipt);
 plasmid_status plasmid_receipt_wait(plasmid_receipt *receipt, uint64_t timeout_ms);
 void plasmid_receipt_free(plasmid_receipt *receipt);
 plasmid_status plasmid_host_key_count(const plasmid_host *host,

@@ -143,6 +143,9 @@ pub(crate) struct Quorum {
     /// Wait until every live member has confirmed
     #[arg(long)]
     pub(crate) all: bool,
+    /// Wait until members on this many other machines have confirmed
+    #[arg(long, value_name = "N", default_value_t = 0, hide_default_value = true)]
+    pub(crate) machines: u64,
 }
 
 #[derive(Args, Debug)]

@@ -27,7 +27,9 @@ pub(crate) type Writes = BTreeMap<Vec<u8>, u64>;
 /// Waits for the confirmations that `quorum` demands. Returns the number of members that gave one.
 pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<usize> {
     let mut progress = Progress::start(visit.timeout);
-    let waiting = visit.host().begin_wait_stored(quorum.all)?;
+    let needed = plasmid::Quorum::default().machines(quorum.machines);
+    let waiting =
+        visit.host().begin_wait_stored_by(if quorum.all { needed.all_peers() } else { needed })?;
     let (mut first_at, mut sent) = (None, visit.node.stats().bytes_out);
     let answers = loop {
         let is_over = match waiting.wait_or_signal(Some(progress.step())) {
@@ -45,7 +47,8 @@ pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<
         }
         // A large write that took long for one member takes as long for the others.
         let is_late = first_at.is_some_and(|at| progress.elapsed() > at + GRACE.max(at));
-        if is_over || is_late && !quorum.all || progress.left().is_zero() {
+        let is_enough = !quorum.all && answers.missing_machines == 0;
+        if is_over || is_late && is_enough || progress.left().is_zero() {
             break answers;
         }
         progress.show(&format!("Waiting for {}", count(answers.unanswered.len(), "member")));
@@ -55,9 +58,9 @@ pub(crate) fn confirm(visit: &Visit, writes: &Writes, quorum: Quorum) -> Result<
 }
 
 fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
-    let Answers { confirmed, objections, is_refused, unanswered, .. } = answers;
+    let Answers { confirmed, missing_machines, objections, is_refused, unanswered, .. } = answers;
     let has_all = objections.is_empty() && unanswered.is_empty();
-    if confirmed > 0 && !is_refused && (has_all || !quorum.all) {
+    if confirmed > 0 && missing_machines == 0 && !is_refused && (has_all || !quorum.all) {
         return Ok(confirmed);
     }
     let silent = unanswered
@@ -65,6 +68,11 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
         .map(|id| format!("{} has not confirmed: check it with `plasmid doctor`", quoted(id)));
     let message = match confirmed {
         0 => "no member has confirmed the change, so it may be lost".to_owned(),
+        _ if missing_machines > 0 => format!(
+            "the change has reached {} of {}, so it may end with this one",
+            quorum.machines - missing_machines as u64,
+            count(quorum.machines as usize, "other machine")
+        ),
         some => format!("only {} confirmed the change", count(some, "member")),
     };
     Err(Failure::new(Code::NotConfirmed, message)

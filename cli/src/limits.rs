@@ -99,17 +99,17 @@ impl Bounds {
     }
 }
 
-/// Returns the index of the first entry that would push a live key out of the gossip, and the
-/// cause. The oldest writes with a TTL go first, also those that have ended.
+/// Returns the index of the first entry that would take the place of an unexpired key in the
+/// gossip, and the cause. A deleted key keeps its place until its TTL ends.
 pub(crate) fn first_displacing(view: &plasmid::View, entries: &[Entry]) -> Option<(usize, String)> {
     let written: BTreeSet<&[u8]> = entries.iter().map(|entry| &*entry.key).collect();
-    let others = view.shared_writes().filter(|it| it.end_ms.is_some() && !written.contains(it.key));
-    let (others, now_ms, max) = (Vec::from_iter(others), now_ms(), Config::default().remembered);
-    let live = others.iter().filter(|it| it.value.is_some() && it.end_ms > Some(now_ms));
-    let oldest = live.min_by_key(|it| it.version)?;
-    let kept = others.iter().filter(|it| it.version >= oldest.version).count();
+    let (now_ms, max) = (now_ms(), Config::default().remembered);
+    let others = view.shared_writes().filter(|it| it.end_ms > Some(now_ms));
+    let others = Vec::from_iter(others.filter(|it| !written.contains(it.key)));
+    let first = others.iter().filter(|it| it.value.is_some()).min_by_key(|it| it.end_ms)?;
+    let kept = others.iter().filter(|it| it.end_ms >= first.end_ms).count();
     let mut expiring = entries.iter().enumerate().filter(|(_, it)| it.ttl_ms.is_some());
     let (at, _) = expiring.nth(max.saturating_sub(kept))?;
-    let key = quoted(oldest.key);
+    let key = quoted(first.key);
     Some((at, format!("a cluster gossips at most {max} keys with a TTL, and would drop {key}")))
 }

@@ -79,6 +79,8 @@ pub struct Host {
     pub(crate) learned: u64,
     pub(crate) refused: RefusedMessages,
     pub(crate) outbox: Outbox,
+    /// The section `unheard` of the message that is being applied.
+    pub(crate) unheard: Vec<ShortId>,
     /// `None` while flow control is off.
     flow: Option<Box<Flow>>,
     /// The buffer in which the host encodes its own entries.
@@ -145,6 +147,9 @@ pub(crate) struct Upkeep {
     /// Set between a restore and the first tick after it. The TTLs of own values above this version
     /// start at that tick.
     pub(crate) untimed_above: Option<u64>,
+    /// The shared writes of this process that outlast all later ones: the count of writes up to
+    /// each, and its expiry time.
+    pub(crate) lasting_writes: Vec<(u64, u64)>,
     /// The wall-clock time at which the host's node started. `None` if it has no node.
     pub(crate) node_started: Option<Duration>,
 }
@@ -177,6 +182,7 @@ impl Host {
             learned: 0,
             refused: RefusedMessages::default(),
             outbox: Outbox::default(),
+            unheard: Vec::new(),
             flow: None,
             scratch: Vec::new(),
             durable: None,

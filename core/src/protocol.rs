@@ -19,7 +19,7 @@ use alloc::vec::Vec;
 use crate::error::Error;
 use crate::exchange::answer::{Answer, AnswerBuilder};
 use crate::exchange::apply::{self, Applied};
-use crate::exchange::compare::Comparison;
+use crate::exchange::compare::{Comparison, Missing};
 use crate::exchange::describe::Request;
 use crate::exchange::sample::Sample;
 use crate::exchange::terms::{StreamTerms, Terms};
@@ -28,10 +28,12 @@ use crate::host::Host;
 use crate::push::outbox::{Item, Source};
 use crate::push::receipt::{Slip, body};
 use crate::replica::catch_up::Sendable;
+use crate::replica::member_state::MemberState;
 use crate::replica::view::View;
 use crate::wire::delta::ParticipantDelta;
 use crate::wire::message::{Kind, Message, tag};
 use crate::wire::scope::Scope;
+use crate::wire::unheard;
 
 impl Host {
     /// Starts a round and returns its Syn, which has at most `budget` bytes. The host keeps no
@@ -108,6 +110,9 @@ impl Host {
             self.state.settle_ledger();
         }
         message.objections().into_iter().flatten().for_each(|one| self.accept_objection(one));
+        if let Some(unheard) = unheard::read(message).filter(|_| self.state.is_node()) {
+            self.unheard = unheard;
+        }
         let peer = message.sender.short;
         // Copies with gaps must reach no peer. Their checksums would alarm their owners.
         let has_whole_copies = self.state.own_scope.is_none();
@@ -119,6 +124,7 @@ impl Host {
             peer,
             source: (has_whole_copies && self.outbox.relays(peer)).then(source),
             permanent_keys: self.state.remembered.permanent,
+            oldest_recent: self.state.remembered.oldest_recent(),
             rates: self.rates(),
             seed: self.rng.u64(..),
             ..Applied::default()
@@ -128,7 +134,7 @@ impl Host {
     /// Applies the updates of one participant. This is the second part of [`apply`](Host::apply).
     /// If threads share the host, the caller can release its lock between calls.
     pub fn apply_updates(&mut self, updates: &ParticipantDelta<'_>, applied: &mut Applied) {
-        let before = self.change_count();
+        let (before, is_unheard) = (self.change_count(), self.is_new_and_unheard(updates));
         let is_complete = if let Some(source) = applied.source {
             self.apply_and_record(updates, source, applied)
         } else {
@@ -137,6 +143,16 @@ impl Host {
         applied.has_skipped |= !is_complete;
         self.skipped += u64::from(!is_complete);
         self.learned += self.change_count() - before;
+        if is_unheard {
+            self.mark(updates.id, MemberState::Suspect);
+        }
+    }
+
+    /// Whether these updates bring a process of which neither this host nor their sender has heard.
+    fn is_new_and_unheard(&self, updates: &ParticipantDelta<'_>) -> bool {
+        !self.unheard.is_empty()
+            && self.unheard.binary_search(&updates.short(self.state.cluster)).is_ok()
+            && self.state.copy(updates.id).is_none_or(|copy| copy.generation < updates.generation)
     }
 
     /// Applies the updates of one participant, and lists them in the outbox if they are new.
@@ -191,6 +207,13 @@ impl View {
         let lacks_no_shared_key = found.lacks_no_shared_key();
         let excerpts: Vec<_>;
         let Comparison { mut missing, wants, summary } = found;
+        if self.peer_scope.is_none() && body(message, tag::LASTING).is_none() {
+            // The peer keeps only the keys with a TTL that were written last.
+            missing.retain(|Missing { short, copy, .. }| {
+                (copy.reached().1, *short) >= applied.oldest_recent
+                    || copy.write().is_none_or(|write| write.end_ms == 0)
+            });
+        }
         if let Some(scope) = &self.peer_scope {
             excerpts = missing.iter().map(|it| it.excerpt(self, scope, terms.budget)).collect();
             for (missing, excerpt) in missing.iter_mut().zip(&excerpts) {

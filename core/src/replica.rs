@@ -4,6 +4,7 @@
 //! own. All changes go through [`State`](state::State). Readers and outgoing messages use the
 //! read-only [`View`](view::View).
 
+pub(crate) mod admit;
 mod alive;
 mod blocks;
 pub(crate) mod catch_up;
@@ -17,6 +18,7 @@ pub(crate) mod extras;
 pub(crate) mod forget;
 pub(crate) mod former;
 pub(crate) mod fragments;
+mod freeing;
 pub(crate) mod held;
 pub(crate) mod id;
 pub(crate) mod journal;
@@ -27,6 +29,7 @@ pub(crate) mod ledger;
 pub(crate) mod losses;
 pub(crate) mod member_state;
 pub(crate) mod participant;
+mod ranking;
 pub(crate) mod refusal;
 pub(crate) mod remembered;
 mod set_aside;
@@ -38,6 +41,7 @@ pub(crate) mod state;
 pub(crate) mod status;
 pub(crate) mod stored;
 pub(crate) mod stored_ledger;
+pub(crate) mod stubs;
 pub(crate) mod suspects;
 pub(crate) mod table;
 mod tie_cache;

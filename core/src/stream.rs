@@ -95,6 +95,19 @@ impl Stream {
         self.is_round_requested |= self.end.rounds == Rounds::Many;
     }
 
+    /// Makes this end talk without a seal, to a peer that has no secret. Its host must
+    /// [accept](crate::Config::accept_unsealed) the answers.
+    #[doc(hidden)]
+    pub const fn unseal(&mut self) {
+        self.end.is_unsealed = true;
+    }
+
+    /// Whether [`unseal`](Stream::unseal) was called.
+    #[doc(hidden)]
+    pub const fn is_unsealed(&self) -> bool {
+        self.end.is_unsealed
+    }
+
     /// Lets this end send and receive *pushes*: messages that deliver a change at once, without a
     /// round. Pushes start after the next complete round, if the other end has enabled them too.
     /// With [`Rounds::One`], this has no effect.

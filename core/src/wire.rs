@@ -38,6 +38,7 @@ pub(crate) mod shared;
 pub(crate) mod short;
 pub(crate) mod sketch;
 pub(crate) mod time;
+pub(crate) mod unheard;
 pub(crate) mod varint;
 pub(crate) mod want;
 

@@ -3,7 +3,7 @@
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
-use plasmid::{Host, WaitSeen};
+use plasmid::{Host, Quorum, WaitSeen};
 
 use crate::boundary::Out;
 use crate::handle::{Inner, Ref, free, impl_handle};
@@ -26,7 +26,8 @@ fn begin(host: &Host, version: u64, peers: u64) -> Outcome<WaitSeen> {
 /// lacked something counts after the next round on that stream.
 ///
 /// `peers` is the number of hosts to wait for. 0 means three, or all live peers if there are fewer,
-/// but at least one. A `timeout_ms` of `UINT64_MAX` means no timeout.
+/// but at least one. They can all run on this machine: `plasmid_receipt_new_by` can demand more.
+/// A `timeout_ms` of `UINT64_MAX` means no timeout.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired, or a signal handler ran in this thread. The error
@@ -77,6 +78,37 @@ pub unsafe extern "C" fn plasmid_receipt_new(
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (host, receipt) = unsafe { (Ref::new(host), Out::new("receipt", receipt)) };
     host.create(receipt, |host| Ok(Mutex::new(begin(host, version, peers)?)))
+}
+
+/// Like `plasmid_receipt_new`, with two more choices.
+///
+/// A `peers` of `UINT64_MAX` means all live members. A node first waits until it is ready, and then
+/// needs no confirmation if it is alone.
+///
+/// Nodes on `machines` machines other than this one must confirm too. With 1, the state survives
+/// the loss of this machine.
+///
+/// Errors:
+/// - `PLASMID_INVALID_ARGUMENT`: `machines` is not 0, and the host has no node.
+/// - `PLASMID_CLOSED`: the host is closed.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn plasmid_receipt_new_by(
+    host: *const plasmid_host,
+    version: u64,
+    peers: u64,
+    machines: u64,
+    receipt: *mut *mut plasmid_receipt,
+) -> plasmid_status {
+    // SAFETY: the C program passes valid pointers, as the header requires.
+    let (host, receipt) = unsafe { (Ref::new(host), Out::new("receipt", receipt)) };
+    let quorum = Quorum::default().machines(machines);
+    let quorum = match peers {
+        0 => quorum,
+        u64::MAX => quorum.all_peers(),
+        count => quorum.peers(count),
+    };
+    let version = Some(version).filter(|version| *version > 0);
+    host.create(receipt, |host| Ok(Mutex::new(host.begin_wait_seen_by(version, quorum)?)))
 }
 
 /// Block until enough hosts have confirmed the state, for at most `timeout_ms`. `UINT64_MAX` means

@@ -53,7 +53,7 @@ pub unsafe extern "C" fn plasmid_shared_set(
 /// Without a node, the TTL counts from the latest `plasmid_host_tick`, so call that function first.
 /// If the clock has never been set, the value expires at the first tick.
 ///
-/// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+/// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
 /// `plasmid_shared_dropped`.
 ///
 /// `version` and errors: as for `plasmid_shared_set`.
@@ -176,7 +176,7 @@ pub unsafe extern "C" fn plasmid_shared_key_count(
 }
 
 /// Get the number of shared keys that this host has dropped from its gossip before they expired,
-/// because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get
+/// because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get
 /// it. A host that has it keeps it until it expires, up to 65,536 such keys.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_shared_dropped(

@@ -331,16 +331,25 @@ class Host extends Maps {
    * @param {object} [options]
    * @param {number} [options.version] Wait only for the host's own map, up to this version.
    *   Default: wait for the host's full state at the time of the call.
-   * @param {number} [options.peers] The number of peers to wait for. Default: three, or all live
-   *   peers if there are fewer, but at least one.
+   * @param {number | 'all'} [options.peers] The number of peers to wait for. Default: three, or all
+   *   live peers if there are fewer, but at least one. `'all'` waits for all live members, so a
+   *   node that is ready and alone needs nobody.
+   * @param {number} [options.machines] The number of other machines on which a node must confirm
+   *   too. With 1, the state outlives this machine. Default: 0.
    * @param {number} [options.timeout] In milliseconds. Default: no timeout.
    * @param {AbortSignal} [options.signal] Ends the wait with an `AbortError`.
    * @returns {Promise<void>}
    */
   async waitSeen(options = {}) {
-    const { version, peers } = checkOptions(options, ['version', 'peers', 'timeout', 'signal'])
-    const goal = [checkInteger('version', version), checkInteger('peers', peers)]
-    const wait = native.beginWaitSeen(this.#handle.host, ...goal)
+    const names = ['version', 'peers', 'machines', 'timeout', 'signal']
+    const { version, peers, machines = 0 } = checkOptions(options, names)
+    const wait = native.beginWaitSeen(
+      this.#handle.host,
+      checkInteger('version', version),
+      peers === 'all' ? undefined : checkInteger('peers', peers),
+      peers === 'all',
+      checkInteger('machines', machines),
+    )
     try {
       await waitUntil(this.#handle.news, (isLast) => native.isSeen(wait, isLast), options)
     } finally {

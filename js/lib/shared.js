@@ -51,8 +51,8 @@ class SharedMap {
    * @param {import('./encoding.js').Input<E>} value
    * @param {object} [options]
    * @param {number} [options.ttl] The value expires on all hosts after this many milliseconds, even
-   *   if this process has crashed. Hosts gossip only the 65,536 most recently written shared keys
-   *   with a TTL. See `dropped`.
+   *   if this process has crashed. Hosts gossip up to 65,536 shared keys whose TTL has not
+   *   ended. See `dropped`.
    * @returns {bigint}
    */
   set(key, value, options = {}) {
@@ -140,7 +140,7 @@ class SharedMap {
 
   /**
    * The number of keys that this host has dropped from its gossip before they expired, because
-   * 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get it. A
+   * 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get it. A
    * host that has it keeps it until it expires, up to 65,536 such keys.
    * @returns {number}
    */

@@ -5,7 +5,7 @@ use std::time::Duration;
 use napi::Result;
 use napi::bindgen_prelude::{BufferSlice, Either};
 use napi_derive::napi;
-use plasmid::WaitSeen;
+use plasmid::{Quorum, WaitSeen};
 
 use crate::error::js_error;
 use crate::handle::Handle;
@@ -34,16 +34,24 @@ pub(crate) fn receive(
     Ok(if answer.again { Either::B(vec![message]) } else { Either::A(message) })
 }
 
-/// Starts a wait for `peers` hosts to receive this host's own map up to `version`, or its full
-/// state if `version` is `None`. Check the wait with [`is_seen`].
+/// Starts a wait for `peers` hosts, or for `all`, to receive this host's own map up to `version`,
+/// or its full state if `version` is `None`. Check the wait with [`is_seen`].
 #[napi(catch_unwind)]
 pub fn begin_wait_seen(
     host: Handle<Host>,
     version: Option<Number>,
     peers: Option<Number>,
+    all: bool,
+    machines: Number,
 ) -> Result<Handle<Slot<WaitSeen>>> {
-    let (version, peers) = (version.map(|number| number.0), peers.map(|number| number.0));
-    let wait = host.flush().begin_wait_seen(version, peers).map_err(js_error)?;
+    let quorum = Quorum::default().machines(machines.0);
+    let quorum = match peers {
+        Some(count) => quorum.peers(count.0),
+        None if all => quorum.all_peers(),
+        None => quorum,
+    };
+    let version = version.map(|number| number.0);
+    let wait = host.flush().begin_wait_seen_by(version, quorum).map_err(js_error)?;
     Ok(Handle::new(Slot::new(wait)))
 }
 

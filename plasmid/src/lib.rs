@@ -111,6 +111,7 @@ pub use crate::sys::exports::*;
 #[doc(hidden)]
 pub use crate::throttle::Throttle;
 pub use crate::wait::news::News;
+pub use crate::wait::quorum::Quorum;
 #[doc(hidden)]
 pub use crate::wait::seen::Answers;
 pub use crate::wait::seen::WaitSeen;

@@ -55,7 +55,7 @@ impl Shared<'_> {
     /// Sets a key that expires after `ttl`. Each host hides the value when its own clock reaches
     /// the deadline. Without a node, the TTL counts from the last [`Host::tick`].
     ///
-    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
+    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
     /// [`dropped`](Shared::dropped).
     ///
     /// # Errors
@@ -120,7 +120,7 @@ impl Shared<'_> {
     }
 
     /// Returns the number of keys that this host has dropped from its gossip before they expired,
-    /// because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not
+    /// because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not
     /// get it. [`plasmid_core::Host::shared_dropped`] has the details.
     ///
     /// # Errors

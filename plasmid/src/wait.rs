@@ -14,6 +14,7 @@ pub(crate) mod listeners;
 pub(crate) mod news;
 mod objection;
 pub(crate) mod pause;
+pub(crate) mod quorum;
 pub(crate) mod receipts;
 pub(crate) mod seen;
 pub(crate) mod waiters;

@@ -99,5 +99,7 @@ impl From<CallError> for PyErr {
 pub(crate) fn catch_panic<R>(work: impl FnOnce() -> Result<R, CallError>) -> Result<R, CallError> {
     // Every call into the library passes here, before its result or error runs Python code.
     crate::sys::guard_this_thread();
-    catch_unwind(AssertUnwindSafe(work)).unwrap_or(Err(CallError::Host(Error::Panicked)))
+    let result = catch_unwind(AssertUnwindSafe(work));
+    crate::sys::stop_if_terminating();
+    result.unwrap_or(Err(CallError::Host(Error::Panicked)))
 }

@@ -30,17 +30,29 @@ pub(crate) fn start_node(py: Python<'_>, settings: &Settings) -> PyResult<Arc<No
     hook_into_exit();
     hook_into_worker(py)?;
     let start = || {
+        let _starting = Starting::begin();
         let log = NodeLog::new(NodeBuilder::from(settings.clone()).start()?);
         logs().retain(|log| log.strong_count() > 0);
         logs().push(Arc::downgrade(&log));
         Ok(log)
     };
-    Ok(py.detach(|| {
+    Ok(py.detach(|| catch_panic(start))?)
+}
+
+/// Counts in [`STARTING`] until it is dropped.
+struct Starting;
+
+impl Starting {
+    fn begin() -> Self {
         STARTING.fetch_add(1, Ordering::SeqCst);
-        let log = catch_panic(start);
+        Starting
+    }
+}
+
+impl Drop for Starting {
+    fn drop(&mut self) {
         STARTING.fetch_sub(1, Ordering::SeqCst);
-        log
-    })?)
+    }
 }
 
 #[expect(unsafe_code, reason = "the module `atexit` would close nodes that other handlers need")]

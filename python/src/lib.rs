@@ -24,6 +24,7 @@ mod node_log;
 mod option_docs;
 mod options;
 mod read;
+mod receipt;
 mod secrets;
 mod shared_map;
 mod state;
@@ -53,6 +54,8 @@ mod _native {
     use crate::node::Node;
     #[pymodule_export]
     use crate::option_docs::option_types;
+    #[pymodule_export]
+    use crate::receipt::Receipt;
     #[pymodule_export]
     use crate::secrets::new_secret;
     #[pymodule_export]

@@ -1,8 +1,8 @@
-//! Blocking waits: for a host to change, and for peers to receive its updates.
+//! The wait for a host to change.
 
 use pyo3::prelude::*;
 
-use crate::argument::{Seconds, Unsigned};
+use crate::argument::Seconds;
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::threads::HostHandle;
@@ -34,42 +34,5 @@ impl News {
     #[pyo3(signature = (timeout=None))]
     fn wait(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
         wait(py, Cause::Own(&self.news), timeout, |timeout| self.news.wait_or_signal(Some(timeout)))
-    }
-}
-
-#[pymethods]
-impl Host {
-    /// Wait until peers have received this host's state, so that it survives this process. A node
-    /// or another thread must gossip meanwhile.
-    ///
-    /// With a `version` that `set` has returned, this waits for the host's own map up to that
-    /// version.
-    ///
-    /// Without one, it waits for everything that the host held at the start of the call, including
-    /// shared keys. Without a node, only rounds on streams can confirm that. If this host created
-    /// the stream, the mode must be `"push-pull"`. It can take two rounds.
-    ///
-    /// `peers` is the number of peers to wait for. The default is three, or all live peers if there
-    /// are fewer, but at least one.
-    ///
-    /// Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
-    /// names a peer that has not confirmed. Raises `LimitError` if peers refuse a write, and too
-    /// few others are left. Raises `ClosedError` if the host is closed before or during the call.
-    #[pyo3(signature = (version=None, peers=None, timeout=None))]
-    pub(crate) fn wait_seen(
-        &self,
-        py: Python<'_>,
-        version: Option<Unsigned>,
-        peers: Option<Unsigned>,
-        timeout: Option<Seconds>,
-    ) -> PyResult<()> {
-        let (version, peers) = (version.map(|version| version.0), peers.map(|peers| peers.0));
-        let waiting = self.host.detached(py, |host| Ok(host.begin_wait_seen(version, peers)?))?;
-        if wait(py, Cause::Of(self.host.inner()), timeout, |timeout| {
-            waiting.wait_or_signal(Some(timeout))
-        })? {
-            return Ok(());
-        }
-        Err(CallError::from(waiting.timed_out().unwrap_or_else(|error| error)).into())
     }
 }

@@ -12,6 +12,7 @@ use crate::argument::{Key, Seconds, StringList, Unsigned};
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::options::Options;
+use crate::receipt::Peers;
 use crate::shared_map::SharedMap;
 use crate::threads::HostHandle;
 use crate::wait::{Cause, SIGNAL_INTERVAL, interruptible, wait};
@@ -200,15 +201,17 @@ impl Node {
 
     /// Wait until other nodes have received this node's state, so that it survives this process.
     /// The arguments are those of `plasmid.Host.wait_seen`.
-    #[pyo3(signature = (version=None, peers=None, timeout=None))]
+    #[pyo3(signature = (version=None, peers=None, timeout=None, *, machines=Unsigned(0)))]
+    #[pyo3(text_signature = "($self, version=None, peers=None, timeout=None, *, machines=0)")]
     fn wait_seen(
         &self,
         py: Python<'_>,
         version: Option<Unsigned>,
-        peers: Option<Unsigned>,
+        peers: Option<Peers>,
         timeout: Option<Seconds>,
+        machines: Unsigned,
     ) -> PyResult<()> {
-        self.host.get().wait_seen(py, version, peers, timeout)
+        self.host.get().wait_seen(py, version, peers, timeout, machines)
     }
 
     /// Leave the cluster, and close the node. `timeout` is in seconds.

@@ -57,7 +57,7 @@ impl SharedMap {
     /// own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
     /// counted from the last `Host.tick`, so call `tick` first.
     ///
-    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See `dropped`.
+    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See `dropped`.
     ///
     /// A host with a file returns when the write is on the disk, as `Host.set` does.
     ///
@@ -212,7 +212,7 @@ impl SharedMap {
     }
 
     /// The number of keys that this host has dropped from its gossip before they expired, because
-    /// 65,536 keys with a TTL were written after them. Hosts that lack such a key do not get it. A
+    /// 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not get it. A
     /// host that has it keeps it until it expires, up to 65,536 such keys.
     #[getter]
     fn dropped(&self, py: Python<'_>) -> Result<u64, CallError> {

@@ -58,6 +58,10 @@ pub mod tag {
     pub const SCOPE: u64 = 44;
     /// The desired and the allowed rate of writes.
     pub const RATES: u64 = 46;
+    /// The sender also keeps the keys that expire last.
+    pub const LASTING: u64 = 48;
+    /// The participants that the sender knows only from a file.
+    pub const UNHEARD: u64 = 50;
 }
 
 /// The version that stands for an eviction.

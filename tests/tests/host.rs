@@ -1,6 +1,7 @@
 //! Tests single features of a host that transcripts cannot express.
 
 mod cards;
+mod expired;
 mod feed;
 mod flow;
 mod marks;

@@ -19,6 +19,7 @@ PULL, DELTA, MORE, WANT, DIGEST, SKETCH = 1, 3, 4, 5, 7, 9
 CATCH_UP, FRAGMENTS, HEARD, ACKED, REFUSED = 11, 13, 16, 18, 20
 PADDING, FEATURES, PUSH, TIME, QUESTION, RECEIPT = 22, 24, 26, 28, 30, 32
 LEDGER, OBJECTIONS, DOUBTS, NOTICE, INVITATION, SCOPE, RATES = 34, 36, 38, 40, 42, 44, 46
+LASTING, UNHEARD = 48, 50
 EVICTED = 1 << 60
 STEP = 16
 P, C = (1 << 61) - 1, (1 << 32) - 5
@@ -946,6 +947,8 @@ LENIENT = {
     INVITATION: decode_invitation,
     SCOPE: decode_scope,
     RATES: decode_rates,
+    LASTING: lambda _reader, _message: {},
+    UNHEARD: lambda reader, _: valid_lines(reader, lambda it: hex64(it.u64()), 8192),
 }
 
 

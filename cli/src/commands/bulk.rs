@@ -181,7 +181,7 @@ fn apply(visit: &Visit, edits: &[Edit<'_>], quorum: Quorum) -> Result<usize> {
         let write = |host: &mut Host| step.iter().map(|edit| edit.write(host)).collect();
         let writes: Result<Writes> = visit.host().change(write)?;
         // One silent member must not keep the rest of the file from the others.
-        let quorum = Quorum { all: quorum.all && is_last };
+        let quorum = if is_last { quorum } else { Quorum { all: false, machines: 0 } };
         let confirmed = writes.and_then(|it| confirm(visit, &it, quorum)).map_err(|failure| {
             Failure { code: Code::NotConfirmed, ..failure }.with_details(standing().take())
         })?;

@@ -3,7 +3,7 @@
 mod examine;
 mod findings;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::Duration;
@@ -48,8 +48,9 @@ pub(crate) fn run(
     drop(progress);
 
     let live = visit.live_members()?;
-    let mut addresses = seeds.clone();
-    addresses.extend(live.iter().flat_map(|member| &member.addresses));
+    let mut addresses = Vec::from_iter(live.iter().flat_map(|member| &member.addresses).copied());
+    let seeds = BTreeSet::from_iter(seeds.iter().map(|seed| Node::seed_address(*seed, &addresses)));
+    addresses.extend(&seeds);
     let needs_ports = live.is_empty() || live.iter().any(|member| member.addresses.is_empty());
     let ports = if needs_ports { open_local_ports() } else { Vec::new() };
     addresses.extend(&ports);
@@ -115,8 +116,6 @@ fn check_names(
         let check = if seed.starts_with("file:") { "seed" } else { "dns" };
         problems.into_iter().for_each(|text| findings.add(State::Problem, check, text));
     }
-    all.sort_unstable();
-    all.dedup();
     Ok(all)
 }
 

@@ -19,11 +19,12 @@ use crate::push::section::{Features, Push};
 use crate::replica::held::Held;
 use crate::replica::view::View;
 use crate::wire::bounds::{EVICTED, MIN_BUDGET};
-use crate::wire::message::{Kind, Message, More, Writer, tag};
+use crate::wire::message::{FLAG_LEN, Kind, Message, More, Writer, tag};
 use crate::wire::rates::Rates;
 use crate::wire::scope::Scope;
 use crate::wire::short::ShortId;
 use crate::wire::time::{TIME_LEN, VISITOR_PREFIX, put_time};
+use crate::wire::unheard::{self, MAX_UNHEARD};
 
 /// The minimum budget at which space is always reserved for the status sections (`heard` and
 /// `acked`). With a smaller budget, only the request has reserved space.
@@ -363,7 +364,14 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     }
     let scope = view.own_scope.as_ref().filter(|_| is_stream);
     let rates = contents.rates.filter(|_| !is_stream);
-    let last_len = scope.map_or(0, |_| Scope::LEN) + rates.map_or(0, |_| Rates::LEN);
+    // A host without a node saves these bytes until the section can matter.
+    let keeps_lasting = view.is_node() || view.shared.len() >= view.config.remembered;
+    let unheard = missing.iter().filter(|missing| is_stream && view.is_unheard(&missing.copy));
+    let unheard = Vec::from_iter(unheard.map(|missing| missing.short).take(MAX_UNHEARD));
+    let last_len = scope.map_or(0, |_| Scope::LEN)
+        + rates.map_or(0, |_| Rates::LEN)
+        + usize::from(keeps_lasting) * FLAG_LEN
+        + unheard::len(&unheard);
     let trailers = announces.len() + time.map_or(0, |_| TIME_LEN) + last_len;
     let space = out.remaining() - MORE_LEN - trailers;
     let reserved =
@@ -400,6 +408,10 @@ fn write(view: &View, contents: Draft<'_>, seed: u64, terms: &Terms) -> EncodedM
     out.within(out.remaining() - last_len, |out| vouching.put(out, view, seed));
     scope.into_iter().for_each(|scope| scope.put(&mut out));
     rates.into_iter().for_each(|rates| rates.put(&mut out));
+    if keeps_lasting {
+        out.flag(tag::LASTING);
+    }
+    unheard::put(&mut out, &unheard);
     // The budget at which the largest update would fit as the only update in a message.
     let needed = budget - max_delta + omitted.largest;
     let is_too_large = needed > terms.full_budget;

@@ -47,6 +47,8 @@ pub struct Applied {
     pub(crate) seed: u64,
     /// The number of permanent shared keys, which a view does not know.
     pub(crate) permanent_keys: u64,
+    /// The (version, short id) below which a key with a TTL stays only for its late expiry.
+    pub(crate) oldest_recent: (u64, ShortId),
     /// The rates of the host before this message, if it has flow control.
     pub(crate) rates: Option<Rates>,
 }

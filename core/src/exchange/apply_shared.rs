@@ -2,11 +2,12 @@
 //! host verifies neither the writer nor the sender.
 
 use crate::exchange::fragment::{Outcome, add_fragment};
+use crate::replica::admit::{Origin, Refused};
 use crate::replica::fragments;
 use crate::replica::shared::SharedKey;
 use crate::replica::state::State;
 use crate::wire::delta::{Fragment, ParticipantDelta};
-use crate::wire::entry::{Entry, Op};
+use crate::wire::entry::Entry;
 use crate::wire::shared::SharedValue;
 use crate::wire::short::ShortId;
 
@@ -32,38 +33,10 @@ fn apply_write(
     entry: &Entry<'_>,
     peer: ShortId,
 ) -> Outcome {
-    let Some(write @ SharedValue { writer, value, end_ms }) = SharedValue::of(entry) else {
-        return Outcome::Skipped;
-    };
-    let Ok(held) = state.replaced_by(short, key) else { return Outcome::Skipped };
-    let (held, new) = (held.as_ref(), SharedKey::of(key, entry));
-    if held.is_some_and(|held| !held.loses_to(entry)) {
-        return Outcome::Complete;
+    match state.admit(short, &SharedKey::of(key, entry), Origin::Peer(peer)) {
+        Ok(()) => Outcome::Complete,
+        Err(Refused(limit)) => limit.map_or(Outcome::Skipped, Outcome::Exceeds),
     }
-    if let Some(objection) = state.objection(short, held, entry.version, &write) {
-        state.view_mut().ledger.object(peer, objection);
-        return Outcome::Complete;
-    }
-    if !state.would_remember_shared(short, entry.version, &write) {
-        if held.is_none_or(|held| held.version < entry.version) {
-            state.note_missed(entry.version, &write);
-        }
-        return Outcome::Complete;
-    }
-    let fits = state.config.limits.check_op(Op { key, value });
-    if let Err(error) = fits.and_then(|()| state.check_shared_limits(held, &new, &write)) {
-        return error.into();
-    }
-    let overruled = held.and_then(|held| state.overruled(held, entry.version, writer));
-    if state.refuses(entry.version, Some(writer)) {
-        return Outcome::Skipped;
-    }
-    state.note_overruled(overruled);
-    state.put_shared(short, &new, &write);
-    if end_ms > 0 {
-        state.note_arrival(entry.version, short);
-    }
-    Outcome::Complete
 }
 
 /// Adds a fragment of a write, and applies the write once it is complete. Until then, readers see

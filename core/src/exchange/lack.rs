@@ -22,6 +22,10 @@ pub struct Lack {
 
 impl Lack {
     pub(super) fn of(Missing { short, copy, payload, .. }: &Missing<'_>) -> Option<Lack> {
+        // A peer whose clock is behind ignores a stub for a while. It has lost nothing by that.
+        if copy.write().is_some_and(|write| write.is_stub()) {
+            return None;
+        }
         let (copy, is_shared) = (copy.head(), copy.is_key());
         let to = copy.max_version;
         match *payload {

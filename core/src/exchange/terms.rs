@@ -51,6 +51,8 @@ pub struct StreamTerms {
     pub(crate) is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
     pub(crate) is_read_only: bool,
+    /// Whether this end starts its rounds without a seal.
+    pub(crate) is_unsealed: bool,
     /// The host at the other end, or `None` before its first message.
     pub(crate) peer: Option<ShortId>,
     /// Whether the other end accepts compressed messages.
@@ -112,7 +114,7 @@ impl View {
             message_bytes,
             budget,
             full_budget: budget,
-            is_sealed: !self.config.secrets.is_empty(),
+            is_sealed: !self.config.secrets.is_empty() && !stream.is_some_and(|it| it.is_unsealed),
             stream,
         }
     }

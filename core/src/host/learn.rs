@@ -47,6 +47,7 @@ impl Host {
             Finding::AnotherProcess => self.conflict(),
             Finding::BadCopy => self.request_renewal(),
         }
+        self.unheard.clear();
         self.note_refusal(message);
         self.peers.permanent_keys = self.peers.permanent_keys.max(message.permanent_keys());
         self.learn_ledger(message, answer);

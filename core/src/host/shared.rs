@@ -6,8 +6,8 @@ use core::time::Duration;
 
 use crate::config::millis;
 use crate::error::{Error, Limit};
-use crate::host::Host;
 use crate::host::stamp::version_at;
+use crate::host::{Host, Upkeep};
 use crate::push::outbox::{Item, Source};
 use crate::record::put_copy;
 use crate::replica::held::Held;
@@ -25,8 +25,8 @@ impl Host {
     /// stays when this host leaves. With a `ttl`, each host hides the value once it has expired by
     /// that host's clock.
     ///
-    /// Hosts gossip only the 65,536 most recently written shared keys with a TTL. See
-    /// [`shared_dropped`](Host::shared_dropped) for what happens to older ones.
+    /// Hosts gossip up to 65,536 shared keys whose TTL has not ended. See
+    /// [`shared_dropped`](Host::shared_dropped) for what happens to further ones.
     ///
     /// Concurrent writes are ordered by the clocks of their hosts ([`tick`](Host::tick)). But a
     /// write always wins over the writes that its host has seen.
@@ -93,15 +93,16 @@ impl Host {
         let now = self.write_time();
         let held = self.written_shared(key, self.state.shared_key(key));
         let held = held.as_ref();
-        let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.end_ms);
-        let (remembered, max) = (&self.state.remembered, self.config().remembered);
+        let end_ms = held.and_then(SharedKey::write).map_or(0, |held| held.expiry_ms());
+        // A higher number would make the delete a stub.
+        let (end_ms, remembered) = (end_ms.min(MAX_VERSION), &self.state.remembered);
         if held.is_some_and(|held| self.state.shared_value_at(held, || millis(now)).is_some()) {
             // Hosts forget the oldest delete first, so an old time must not make this one the next.
-            let newest_ms = time_of(remembered.newest_if_crowded(end_ms, max));
+            let newest_ms = time_of(remembered.newest_if_crowded(end_ms));
             let time = now.min(until.max(Duration::from_millis(newest_ms)));
             return self.write_shared(key, None, end_ms, time).map(Some);
         }
-        let floor = remembered.floor(end_ms, max);
+        let floor = remembered.floor(end_ms);
         let is_possible = self.upkeep.node_started.is_some()
             && (1..=MAX_ID_BYTES).contains(&key.len())
             && held.map_or(0, SharedKey::gossiped_version).max(floor) < version_at(until);
@@ -113,9 +114,9 @@ impl Host {
 
     /// The number of shared keys that this host has dropped from its gossip before they expired.
     ///
-    /// Hosts gossip only the 65,536 most recently written keys with a TTL, counting expired and
-    /// deleted ones. A host that lacks an older key does not get it, and its readers get
-    /// [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps the key
+    /// A key is dropped if 65,536 keys with a TTL were written after it, and as many expire after
+    /// it. Deleted keys count too. A host that lacks such a key does not get it, and its readers
+    /// get [`Change::Reset`](crate::Change::Reset). A host that has the key and a clock keeps it
     /// until it expires, up to 65,536 such keys.
     pub const fn shared_dropped(&self) -> u64 {
         self.state.losses.dropped.count
@@ -125,6 +126,21 @@ impl Host {
     #[doc(hidden)]
     pub const fn shared_write_count(&self) -> u64 {
         self.state.shared_writes
+    }
+
+    /// The number of shared sets and deletes that this process has made, up to the last one that
+    /// has not expired.
+    #[doc(hidden)]
+    pub fn unexpired_write_count(&self) -> u64 {
+        let (writes, now_ms) = (&self.upkeep.lasting_writes, self.state.shared_now());
+        writes.iter().rfind(|(_, end_ms)| now_ms < *end_ms).map_or(0, |(count, _)| *count)
+    }
+
+    /// Whether the host holds a value or a delete of a shared key that has not expired.
+    #[doc(hidden)]
+    pub fn has_unexpired_writes(&self) -> bool {
+        let now_ms = self.state.shared_now();
+        self.view().shared_writes().any(|write| write.end_ms.is_none_or(|end_ms| now_ms < end_ms))
     }
 
     /// The number of shared sets and deletes that this process has made or received.
@@ -247,11 +263,7 @@ impl Host {
         // Hosts remember only the newest deleted and expiring keys, and a peer can fill these lists
         // with future times. This write must be newer than the oldest one in its list, or hosts
         // would forget it immediately.
-        let floor = if is_permanent {
-            floor
-        } else {
-            self.state.remembered.floor(end_ms, config.remembered)
-        };
+        let floor = if is_permanent { floor } else { self.state.remembered.floor(end_ms) };
         let stamp = self.stamp(now, held.as_ref(), floor, value.is_none())?;
 
         let mut bytes = Vec::new();
@@ -267,15 +279,23 @@ impl Host {
         }
         Limit::MessageBytes.check(bytes.len() as u64, 0, config.limits.message_bytes)?;
         let new = SharedKey::new(key, &bytes);
-        self.state.check_shared_limits(shown.as_ref(), &new, &written)?;
+        if let Err(error) = self.state.check_shared_limits(shown.as_ref(), &new, &written) {
+            return match self.state.free_expired(0) {
+                true => self.write_shared_above(floor, key, value, end_ms, now),
+                false => Err(error),
+            };
+        }
         if self.is_untimed() {
             // With a file, the write outlives this process, which could not warn of it later.
             self.state.losses.untimed.add(value.is_some() && end_ms > 0 || self.durable.is_some());
         }
         self.flow.iter_mut().for_each(|flow| flow.on_write(key.len() + bytes.len()));
-        let Host { state, durable, outbox, .. } = self;
+        let Host { state, durable, outbox, upkeep: Upkeep { lasting_writes, .. }, .. } = self;
         state.note_own_write(version);
         state.shared_writes += 1;
+        let until_ms = if end_ms == 0 { u64::MAX } else { end_ms };
+        while lasting_writes.pop_if(|(_, earlier)| *earlier <= until_ms).is_some() {}
+        lasting_writes.push((state.shared_writes, until_ms));
         if let Some(durable) = durable {
             durable.push(|out| put_copy(out, Held::Key(new)));
             if !durable.is_relaxed() {
@@ -284,6 +304,7 @@ impl Host {
             }
         }
         let Some(write) = new.write() else { return Ok(version) };
+        state.shared_changes += 1;
         state.put_shared(short, &new, &write);
         outbox.add(Item { short, source: Source::own(state.own_short()), version });
         Ok(version)

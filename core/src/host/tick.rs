@@ -27,8 +27,9 @@ impl Host {
     /// back, the host's clock continues from where it was. If it jumps ahead, values expire
     /// earlier. So call this only after the time of the machine is set.
     ///
-    /// The host deletes expired values ([`set_expiring`](Host::set_expiring)), removes old
-    /// tombstones ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
+    /// The host frees the values of expired shared keys. It also deletes its own expired values
+    /// ([`set_expiring`](Host::set_expiring)), removes old tombstones
+    /// ([`Config::tombstone_age`](crate::Config::tombstone_age)), and evicts
     /// participants that have been silent for too long
     /// ([`Config::evict_after`](crate::Config::evict_after), off by default). If it has yielded to
     /// another process with its id, it resumes writing when that process has been silent for a
@@ -46,6 +47,7 @@ impl Host {
             self.withhold_future_writes();
         }
         self.state.release_future_writes();
+        self.state.review_expired(before.map(|before| before.wall_ms));
         self.state.settle_ledger();
         let now_ms = clock.now_ms;
         self.pass_time(clock.step_ms);

@@ -1,6 +1,7 @@
 //! Stores only the shared keys of a host. The newest write of a key wins, so any number of such
 //! stores can be merged, in any order.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use crate::error::Error;
@@ -8,11 +9,12 @@ use crate::host::Host;
 use crate::record::{Record, put_copy, put_ledger};
 use crate::replica::held::Held;
 use crate::replica::shared::SharedKey;
-use crate::replica::state::State;
 use crate::replica::stored::Stored;
 use crate::replica::stored_ledger::LedgerMark;
 use crate::replica::view::View;
+use crate::wire::ledger::MAX_LINE_LEN;
 use crate::wire::reader::Reader;
+use crate::wire::short::{ShortId, shared_short_id};
 
 /// The size at which [`all_shared`] ends a group of records.
 const GROUP_BYTES: usize = 64 << 10;
@@ -46,6 +48,11 @@ pub fn all_shared(view: &View) -> impl Iterator<Item = Vec<u8>> {
     keys.chain((!ledger.is_empty()).then_some(ledger))
 }
 
+/// Returns the approximate size of the records of [`all_shared`], in bytes.
+pub fn all_shared_len(view: &View) -> u64 {
+    view.shared.bytes() as u64 + view.ledger.spans.outline().len * MAX_LINE_LEN as u64
+}
+
 /// Returns the records of the shared keys that have changed since `position`, and advances it.
 /// Returns `None` if the host no longer knows which these are. Use [`all_shared`] then.
 pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Vec<u8>> {
@@ -71,7 +78,7 @@ pub fn shared_since(host: &mut Host, position: &mut SharedPosition) -> Option<Ve
 ///
 /// [`Error::Malformed`] at the first invalid record. The earlier ones are applied.
 pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, true, State::adopt_shared)
+    adopt(host, records, true, |_| true)
 }
 
 /// Like [`adopt_shared`], for a store that has lost some records. The host then does not take the
@@ -81,34 +88,72 @@ pub fn adopt_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
 ///
 /// The same as for [`adopt_shared`].
 pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
-    adopt(host, records, false, State::adopt_shared)
+    adopt(host, records, false, |_| true)
 }
 
-/// Like [`adopt_shared`], or [`salvage_shared`] unless `is_whole`, for a host that is running. It
-/// leaves out the writes that the host would have forgotten by now. Otherwise readers and the
-/// host's own store could get a value whose delete comes later in `records`.
+/// Tells a host that has ticked that its shared keys come from processes that have ended. Its clock
+/// may be wrong, so it does not count the time since their last write when it frees expired values.
+pub fn note_restart(host: &mut Host) {
+    host.state.note_restart();
+}
+
+/// Adds a store to a host that has readers. They see no write that the store has replaced since.
 ///
-/// # Errors
-///
-/// The same as for [`adopt_shared`].
-pub fn merge_shared(host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
-    adopt(host, records, is_whole, State::merge_shared)
+/// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply).
+#[derive(Debug, Default)]
+pub struct Merge {
+    /// The version in the last record of each key.
+    last: BTreeMap<ShortId, u64>,
+}
+
+impl Merge {
+    /// Takes note of the next records of the store.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Malformed`] at the first invalid record.
+    pub fn survey(&mut self, records: &[u8]) -> Result<(), Error> {
+        read(records, |stored| {
+            if let Stored::Key(key) = stored {
+                self.last.insert(shared_short_id(0, key.key), key.version);
+            }
+        })
+    }
+
+    /// Like [`adopt_shared`], or like [`salvage_shared`] unless the store `is_whole`.
+    ///
+    /// # Errors
+    ///
+    /// The same as for [`adopt_shared`].
+    pub fn apply(&self, host: &mut Host, records: &[u8], is_whole: bool) -> Result<(), Error> {
+        let is_last =
+            |key: &SharedKey<'_>| self.last.get(&shared_short_id(0, key.key)) == Some(&key.version);
+        adopt(host, records, is_whole, is_last)
+    }
 }
 
 fn adopt(
     host: &mut Host,
     records: &[u8],
     is_whole: bool,
-    apply: fn(&mut State, &SharedKey<'_>),
+    is_wanted: impl Fn(&SharedKey<'_>) -> bool,
 ) -> Result<(), Error> {
+    read(records, |stored| match stored {
+        Stored::Key(key) if is_wanted(&key) => host.state.adopt_shared(&key),
+        Stored::Ledger(record) if is_whole => host.state.adopt_ledger(&record),
+        _ => {}
+    })
+}
+
+fn read<'a>(records: &'a [u8], mut take: impl FnMut(Stored<'a>)) -> Result<(), Error> {
     let mut reader = Reader::new(records);
     while !reader.is_empty() {
         let is_copy = matches!(Record::read(&mut reader)?, Record::Copy);
-        match is_copy.then(|| Stored::read(&mut reader, host.state.settings())).transpose()? {
-            Some(Stored::Key(key)) if key.version > 0 => apply(&mut host.state, &key),
-            Some(Stored::Ledger(record)) if is_whole => host.state.adopt_ledger(&record),
-            Some(Stored::Ledger(_)) => {}
-            _ => return Err(Error::Malformed("a record is not a shared key")),
+        match is_copy.then(|| Stored::read_shared(&mut reader)).transpose()? {
+            None | Some(Stored::Key(SharedKey { version: 0, .. })) => {
+                return Err(Error::Malformed("a record is not a shared key"));
+            }
+            Some(stored) => take(stored),
         }
     }
     Ok(())

@@ -84,6 +84,7 @@ fn stream_terms() -> StreamTerms {
         progress: None,
         is_pull: false,
         is_read_only: false,
+        is_unsealed: false,
         peer: None,
         accepts_compressed: false,
     }

@@ -383,6 +383,8 @@ fn put_outbox(
             Some(Held::Key(key)) if key.version == 0 => true,
             // If the key was written again, a later item stands for it.
             Some(Held::Key(key)) => key.version != version || put_shared(out, &key, &mut free),
+            // Only a round can tell the peer that nobody has heard this member.
+            Some(copy) if view.is_unheard(&copy) => true,
             // An earlier item covers this one, unless a new generation has restarted the versions.
             Some(_) if written.get(&short).is_some_and(|lowest| *lowest <= version) => true,
             Some(Held::Map(copy)) => {

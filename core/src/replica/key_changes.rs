@@ -81,6 +81,16 @@ impl State {
         self.account(short, before, after);
     }
 
+    /// Replaces the entry of a key by another form of the same write, which no reader can tell.
+    pub(super) fn rewrite_key(&mut self, short: ShortId, new: &SharedKey<'_>) {
+        let mut before = Share::default();
+        self.view.shared.put(short, new, |old| {
+            before = old.as_ref().map(Share::of).unwrap_or_default();
+            old.map_or(0, |old| old.changed_at)
+        });
+        self.account(short, before, Share::of(new));
+    }
+
     /// Removes a key, without a record in the journal.
     pub(crate) fn remove_key(&mut self, short: ShortId) {
         let Some(before) = self.shared.get(short).as_ref().map(Share::of) else { return };

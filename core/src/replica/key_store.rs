@@ -29,6 +29,8 @@ const WITHHELD: [Option<Withheld>; 4] =
 pub(crate) struct KeyStore {
     parts: Arc<Parts>,
     len: usize,
+    /// The size of all records.
+    bytes: usize,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -40,6 +42,10 @@ struct Parts {
 impl KeyStore {
     pub(crate) const fn len(&self) -> usize {
         self.len
+    }
+
+    pub(crate) const fn bytes(&self) -> usize {
+        self.bytes
     }
 
     #[inline]
@@ -82,6 +88,7 @@ impl KeyStore {
             self.len += usize::from(row.is_none());
             let old = row.map(|row| read(row, blocks));
             let place = row.map(Row::address).zip(old.as_ref().map(len));
+            self.bytes = self.bytes + len(new) - place.map_or(0, |(_, len)| len);
             let marks = marks(new.withheld, note(old));
             let (address, record) = blocks.replace(place, len(new));
             let (head, body) = record.split_at_mut(HEAD_LEN);
@@ -106,8 +113,9 @@ impl KeyStore {
     pub(super) fn remove(&mut self, short: ShortId) {
         let Parts { rows, blocks } = Arc::make_mut(&mut self.parts);
         if let Some(address) = rows.remove(short) {
-            blocks.release(address, len(&decode(blocks.at(address))));
-            self.len -= 1;
+            let len = len(&decode(blocks.at(address)));
+            blocks.release(address, len);
+            (self.len, self.bytes) = (self.len - 1, self.bytes - len);
         }
     }
 

@@ -100,7 +100,7 @@ impl Losses {
         let dropped = self.dropped.take(elapsed_ms).map(|count| {
             format!(
                 "{count} shared keys were dropped from the gossip before they expired, because it \
-                 carries only the {max} most recently written keys with a TTL. Nodes that lack \
+                 carries only {max} unexpired keys with a TTL, deleted or not. Nodes that lack \
                  these keys will not get them. Write fewer keys with a TTL, or use shorter TTLs"
             )
         });

@@ -7,7 +7,7 @@ pub enum MemberState {
     /// No failure of the participant has been reported.
     #[default]
     Alive,
-    /// A program has marked the participant as doubtful. A node never does.
+    /// The participant is doubtful. A node says so of a member that it knows only from a file.
     Suspect,
     /// The participant does not answer. Its process has probably ended.
     Failed,

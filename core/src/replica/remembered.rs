@@ -2,12 +2,14 @@
 //! time, after which hosts hide the value.
 //!
 //! A deleted key is kept as a tombstone, so that hosts that missed the delete learn of it. Every
-//! host keeps the same fixed number of the newest tombstones, regardless of their age. So hosts
-//! that are in sync forget the same keys, and do not send them to each other again.
+//! host keeps the same fixed number of the newest tombstones, regardless of their age. Of the keys
+//! with a TTL, it keeps as many that were written last, and as many that expire last. No rule reads
+//! a clock. So hosts that are in sync forget the same keys, and do not send them to each other.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
+use crate::replica::ranking::Ranking;
 use crate::replica::shared::Withheld;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
@@ -25,40 +27,76 @@ pub(crate) struct Retention {
 impl Retention {
     pub(crate) fn new(version: u64, shared: &SharedValue<'_>, withheld: Option<Withheld>) -> Self {
         let has_value = shared.value.is_some();
-        Retention { version, end_ms: shared.end_ms, has_value, withheld }
+        Retention { version, end_ms: shared.expiry_ms(), has_value, withheld }
     }
 
     /// Whether the key has a value and no TTL, and is gossiped. Hosts never forget such a key.
     pub(crate) const fn is_permanent(&self) -> bool {
         self.has_value && self.end_ms == 0 && self.withheld.is_none()
     }
+
+    /// The key as it is ranked, if it has a TTL and is gossiped.
+    fn ranked(&self, short: ShortId) -> Option<Expiring> {
+        (self.end_ms > 0 && self.withheld.is_none()).then_some(self.expiring(short))
+    }
+
+    /// The key as it is listed among the values with a TTL, if it is one.
+    fn valued(&self, short: ShortId) -> Option<Expiring> {
+        (self.end_ms > 0 && self.has_value).then_some(self.expiring(short))
+    }
+
+    const fn expiring(&self, short: ShortId) -> Expiring {
+        Expiring { end_ms: self.end_ms, version: self.version, short }
+    }
+}
+
+/// A key with a TTL. These sort by their expiry times.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Expiring {
+    pub(crate) end_ms: u64,
+    pub(crate) version: u64,
+    pub(crate) short: ShortId,
+}
+
+impl Expiring {
+    /// The first key that expires after `time_ms`.
+    const fn after(time_ms: u64) -> Self {
+        Expiring { end_ms: time_ms.saturating_add(1), version: 0, short: 0 }
+    }
+
+    const fn by_version(self) -> (u64, ShortId, u64) {
+        (self.version, self.short, self.end_ms)
+    }
 }
 
 /// Short ids, sorted by a version or by a time.
 type Sorted = BTreeSet<(u64, ShortId)>;
 
-/// Short ids, sorted by version. Each has the time at which its write arrived from a peer, or 0.
-type List = BTreeMap<(u64, ShortId), u64>;
-
 /// An index of the deleted and the expiring shared keys, in the order in which they are forgotten.
 #[derive(Debug, Default)]
 pub(crate) struct Remembered {
+    /// The number of keys that each list keeps.
+    max: usize,
     /// The number of keys with a value and no TTL, which are never forgotten.
     pub(crate) permanent: u64,
     /// The deleted keys that had no TTL, sorted by version.
     deleted: Sorted,
-    /// The keys with a TTL, sorted by version. They stay in this list when deleted, so that
-    /// short-lived keys do not displace the tombstones in `deleted`.
-    expiring: List,
-    /// The keys with a TTL that are not deleted, sorted by expiry time.
-    by_expiry: Sorted,
+    /// The keys with a TTL, each with the time at which it has arrived from a peer, or 0. They stay
+    /// here when deleted, so that short-lived keys do not displace the tombstones in `deleted`.
+    by_version: Ranking<(u64, ShortId, u64), u64>,
+    /// The same keys. An expired one ranks below all that are live.
+    by_end: Ranking<Expiring, ()>,
+    /// The keys that have lost their place on top of one ranking, and may have none in the other.
+    demoted: Vec<Expiring>,
+    /// The keys with a TTL that have a value, withheld or not.
+    values: BTreeSet<Expiring>,
     /// The keys that are [`Withheld::Displaced`], sorted by expiry time.
     displaced: Sorted,
     /// The keys that are [`Withheld::Ahead`], sorted by version.
     ahead: Sorted,
     /// The keys that are [`Withheld::Dead`], sorted by version.
     dead: Sorted,
-    /// The latest time of arrival in `expiring`.
+    /// The latest time of arrival in `by_version`.
     last_arrival_ms: u64,
     /// The value of `last_arrival_ms` when [`note_arrival`](Remembered::note_arrival) last found a
     /// gap. Arrivals up to then are no evidence of another gap.
@@ -66,6 +104,10 @@ pub(crate) struct Remembered {
 }
 
 impl Remembered {
+    pub(crate) fn new(max: usize) -> Self {
+        Remembered { max, ..Remembered::default() }
+    }
+
     /// Records that a key has changed from `before` to `after`.
     pub(crate) fn change(
         &mut self,
@@ -78,6 +120,22 @@ impl Remembered {
         }
         before.into_iter().for_each(|before| self.set_listed(short, before, false));
         after.into_iter().for_each(|after| self.set_listed(short, after, true));
+        let [before, after] = [before, after].map(|it| it?.ranked(short));
+        if before != after {
+            self.rank(before, after);
+        }
+    }
+
+    fn rank(&mut self, before: Option<Expiring>, after: Option<Expiring>) {
+        if let Some(key) = after {
+            let old = self.by_version.insert(key.by_version(), 0, self.max);
+            let old = old.map(|(version, short, end_ms)| Expiring { end_ms, version, short });
+            self.demoted.extend(old.into_iter().chain(self.by_end.insert(key, (), self.max)));
+        }
+        if let Some(key) = before {
+            self.by_version.remove(&key.by_version());
+            self.by_end.remove(&key);
+        }
     }
 
     /// Adds a key to the lists that it belongs on, or removes it from them.
@@ -90,66 +148,93 @@ impl Remembered {
                 list.remove(&(number, short))
             };
         };
-        if end_ms > 0 && has_value {
-            set(&mut self.by_expiry, end_ms);
+        match retention.valued(short) {
+            Some(key) if is_listed => drop(self.values.insert(key)),
+            Some(key) => drop(self.values.remove(&key)),
+            None => {}
         }
         match withheld {
             Some(Withheld::Displaced) => set(&mut self.displaced, end_ms),
             Some(Withheld::Ahead) => set(&mut self.ahead, version),
             Some(Withheld::Dead) => set(&mut self.dead, version),
-            None if end_ms > 0 && is_listed => drop(self.expiring.insert((version, short), 0)),
-            None if end_ms > 0 => drop(self.expiring.remove(&(version, short))),
+            None if end_ms > 0 => {}
             None if !has_value => set(&mut self.deleted, version),
             None if is_listed => self.permanent += 1,
             None => self.permanent -= 1,
         }
     }
 
-    /// Returns the oldest key of the list for this expiry time, if that list has at least `len`
-    /// keys. The list is `expiring`, or `deleted` if the time is 0.
+    /// Returns the oldest of the recently written keys, if there are at least `len`. These are the
+    /// keys with a TTL, or the deleted ones if `end_ms` is 0.
     fn oldest(&self, end_ms: u64, len: usize) -> Option<(u64, ShortId)> {
         if end_ms > 0 {
-            (self.expiring.len() >= len).then(|| self.expiring.keys().next().copied())?
+            self.by_version.lowest(len).map(|(version, short, _)| (version, short))
         } else {
             (self.deleted.len() >= len).then(|| self.deleted.first().copied())?
         }
     }
 
-    /// Returns whether a write would be kept rather than forgotten immediately, if each list holds
-    /// at most `max` keys.
-    pub(crate) fn would_keep(&self, short: ShortId, retention: Retention, max: usize) -> bool {
+    /// The keys with a TTL below this (version, short id) stay only for their late expiry.
+    pub(crate) fn oldest_recent(&self) -> (u64, ShortId) {
+        self.oldest(1, self.max).unwrap_or_default()
+    }
+
+    /// Returns whether a write would be gossiped rather than forgotten immediately.
+    pub(crate) fn would_keep(&self, short: ShortId, retention: Retention) -> bool {
         // Equality counts, because the write may replace the oldest key itself with the same
         // version.
-        let is_after = |oldest: (u64, ShortId)| oldest <= (retention.version, short);
+        let is_recent = || {
+            let oldest = self.oldest(retention.end_ms, self.max);
+            oldest.is_none_or(|oldest| oldest <= (retention.version, short))
+        };
+        let is_lasting = |key| self.by_end.lowest(self.max).is_none_or(|lowest| lowest <= key);
         retention.is_permanent()
-            || max > 0 && self.oldest(retention.end_ms, max).is_none_or(is_after)
+            || self.max > 0 && (is_recent() || retention.ranked(short).is_some_and(is_lasting))
+    }
+
+    /// Returns whether there is room for a displaced value that expires at `end_ms`.
+    pub(crate) fn would_withhold(&self, short: ShortId, end_ms: u64) -> bool {
+        self.displaced.len() < self.max || self.displaced.first() < Some(&(end_ms, short))
     }
 
     /// Returns the version that a delete or an expiring write must exceed in order not to be
-    /// forgotten immediately. Returns 0 if its list has fewer than `max` keys.
-    pub(crate) fn floor(&self, end_ms: u64, max: usize) -> u64 {
-        self.oldest(end_ms, max).map_or(0, |(version, _)| version)
+    /// forgotten immediately. Returns 0 if its list has room.
+    pub(crate) fn floor(&self, end_ms: u64) -> u64 {
+        self.oldest(end_ms, self.max).map_or(0, |(version, _)| version)
     }
 
     /// Returns the highest version in the list for this expiry time, if that list is at least half
     /// full. Otherwise returns 0.
-    pub(crate) fn newest_if_crowded(&self, end_ms: u64, max: usize) -> u64 {
-        let newest =
-            if end_ms > 0 { self.expiring.keys().next_back() } else { self.deleted.last() };
-        self.oldest(end_ms, max / 2).and(newest).map_or(0, |(version, _)| *version)
+    pub(crate) fn newest_if_crowded(&self, end_ms: u64) -> u64 {
+        let newest = if end_ms > 0 { self.newest() } else { self.deleted.last().map(|it| it.0) };
+        self.oldest(end_ms, self.max / 2).and(newest).unwrap_or(0)
     }
 
-    /// Returns the next key to forget: the oldest one of a list that has more than `max` keys.
-    pub(crate) fn surplus(&self, max: usize) -> Option<(u64, ShortId)> {
-        let len = max.saturating_add(1);
-        self.oldest(0, len).or_else(|| self.oldest(1, len))
+    /// The highest version of a key with a TTL.
+    fn newest(&self) -> Option<u64> {
+        self.by_version.top.keys().next_back().map(|newest| newest.0)
     }
 
-    /// Returns the displaced key that expires first, if it has expired or there are more than
-    /// `max`.
-    pub(crate) fn spare_displaced(&self, max: usize, now: impl Fn() -> u64) -> Option<ShortId> {
-        let (end_ms, short) = *self.displaced.first()?;
-        (self.displaced.len() > max || end_ms <= now()).then_some(short)
+    /// Returns the next key to forget, which the caller must remove or withhold.
+    pub(crate) fn take_surplus(&mut self) -> Option<(u64, ShortId)> {
+        while let Some(key) = self.demoted.pop() {
+            if self.by_version.rest.contains_key(&key.by_version())
+                && self.by_end.rest.contains_key(&key)
+            {
+                return Some((key.version, key.short));
+            }
+        }
+        self.oldest(0, self.max.saturating_add(1))
+    }
+
+    /// Returns the displaced key that expires first, if there are too many.
+    pub(crate) fn spare_displaced(&self) -> Option<ShortId> {
+        self.displaced.first().filter(|_| self.displaced.len() > self.max).map(|first| first.1)
+    }
+
+    /// The displaced keys that have expired at `time_ms`.
+    pub(crate) fn displaced_until(&self, time_ms: u64) -> impl Iterator<Item = ShortId> {
+        self.displaced.range(..=(time_ms, ShortId::MAX)).map(|(_, short)| *short)
     }
 
     /// The number of keys that are [`Withheld::Ahead`].
@@ -173,14 +258,14 @@ impl Remembered {
     /// A host with a gap has caught up from a full list. So the oldest key of its own list arrived
     /// after all others had been written. The test is wider than that, to allow for skewed clocks:
     /// the key arrived in the second half of the time that the list covers.
-    pub(crate) fn note_arrival(&mut self, write: (u64, ShortId), now_ms: u64, max: usize) -> bool {
-        let newest_ms = self.expiring.keys().next_back().map_or(0, |newest| time_of(newest.0));
-        if let Some(arrival_ms) = self.expiring.get_mut(&write) {
+    pub(crate) fn note_arrival(&mut self, key: Expiring, now_ms: u64) -> bool {
+        let (newest_ms, recent) = (self.newest().map_or(0, time_of), &mut self.by_version.top);
+        if let Some(arrival_ms) = recent.get_mut(&key.by_version()) {
             *arrival_ms = now_ms.max(newest_ms).max(self.gap_ms + 1);
             self.last_arrival_ms = self.last_arrival_ms.max(*arrival_ms);
         }
-        let oldest = self.expiring.first_key_value().filter(|_| self.expiring.len() >= max);
-        let is_gap = oldest.is_some_and(|((version, _), arrival_ms)| {
+        let oldest = recent.first_key_value().filter(|_| recent.len() >= self.max);
+        let is_gap = oldest.is_some_and(|((version, ..), arrival_ms)| {
             *arrival_ms > self.gap_ms && *arrival_ms >= time_of(*version).midpoint(newest_ms)
         });
         if is_gap {
@@ -191,14 +276,19 @@ impl Remembered {
 
     /// Whether any value has a TTL.
     pub(crate) fn has_expiries(&self) -> bool {
-        !self.by_expiry.is_empty()
+        !self.values.is_empty()
     }
 
-    /// Returns the keys that expire between two times, given in either order. The earlier time is
+    /// Returns the values that expire between two times, given in either order. The earlier time is
     /// exclusive, and the later one inclusive.
-    pub(crate) fn expiring_between(&self, one: u64, other: u64) -> Vec<ShortId> {
-        let (first, last) = (one.min(other) + 1, one.max(other) + 1);
-        self.by_expiry.range((first, 0)..(last, 0)).map(|(_, short)| *short).collect()
+    pub(crate) fn expiring_between(&self, one: u64, other: u64) -> impl Iterator<Item = Expiring> {
+        self.values.range(Expiring::after(one.min(other))..Expiring::after(one.max(other))).copied()
+    }
+
+    /// Returns the gossiped keys that expire after `time_ms`, with or without a value.
+    pub(crate) fn expiring_after(&self, time_ms: u64) -> impl Iterator<Item = Expiring> {
+        let parts = [&self.by_end.rest, &self.by_end.top].into_iter();
+        parts.flat_map(move |part| part.range(Expiring::after(time_ms)..)).map(|(key, ())| *key)
     }
 }
 
@@ -212,43 +302,42 @@ mod tests {
 
     #[test]
     fn deleted_and_expiring_keys_have_separate_limits() {
-        let mut all = Remembered::default();
+        let mut all = Remembered::new(1);
         all.change(1, None, Some(retention(10, 0, false)));
         all.change(2, None, Some(retention(20, 500, true)));
         all.change(3, None, Some(retention(30, 0, true)));
-        assert_eq!((all.permanent, all.surplus(1)), (1, None));
-        assert!(!all.would_keep(4, retention(9, 0, false), 1), "the delete is older");
-        assert!(all.would_keep(4, retention(11, 0, false), 1));
-        assert!(
-            !all.would_keep(4, retention(11, 500, false), 1),
-            "it is older than the expiring key"
-        );
-        assert!(all.would_keep(4, retention(1, 0, true), 1), "hosts never forget it");
+        assert_eq!((all.permanent, all.take_surplus()), (1, None));
+        assert!(!all.would_keep(4, retention(9, 0, false)), "the delete is older");
+        assert!(all.would_keep(4, retention(11, 0, false)));
+        assert!(!all.would_keep(4, retention(11, 500, false)), "it is older than the expiring key");
+        assert!(all.would_keep(4, retention(11, 501, false)), "it expires later");
+        assert!(all.would_keep(4, retention(1, 0, true)), "hosts never forget it");
 
         all.change(2, Some(retention(20, 500, true)), Some(retention(21, 500, false)));
         all.change(4, None, Some(retention(15, 900, true)));
-        assert_eq!(all.surplus(1), Some((15, 4)), "it has the lowest version of the expiring keys");
+        assert_eq!(all.take_surplus(), None, "one was written last, and one expires last");
+        all.change(5, None, Some(retention(22, 600, true)));
+        assert_eq!(all.take_surplus(), Some((21, 2)));
     }
 
     #[test]
     fn a_value_is_visible_until_it_expires() {
-        let mut all = Remembered::default();
+        let mut all = Remembered::new(1);
+        let count = |all: &Remembered, one, other| all.expiring_between(one, other).count();
         all.change(1, None, Some(retention(10, 500, true)));
-        assert_eq!(all.expiring_between(499, 500), [1]);
-        assert_eq!(all.expiring_between(500, 499), [1], "the clock was set back");
-        assert!(
-            all.expiring_between(500, 900).is_empty() && all.expiring_between(0, 499).is_empty()
-        );
+        assert_eq!(count(&all, 499, 500), 1);
+        assert_eq!(count(&all, 500, 499), 1, "the clock was set back");
+        assert_eq!((count(&all, 500, 900), count(&all, 0, 499)), (0, 0));
         all.change(1, Some(retention(10, 500, true)), None);
-        assert!(all.expiring_between(0, 900).is_empty());
+        assert_eq!(count(&all, 0, 900), 0);
     }
 
     /// Two hosts can delete a key at the same time. Then the versions of the deletes can be equal.
     #[test]
     fn the_oldest_delete_can_be_replaced_by_one_of_the_same_version() {
-        let mut all = Remembered::default();
+        let mut all = Remembered::new(1);
         all.change(7, None, Some(retention(5, 0, false)));
-        assert!(all.would_keep(7, retention(5, 0, false), 1));
-        assert!(!all.would_keep(6, retention(5, 0, false), 1), "it would be forgotten first");
+        assert!(all.would_keep(7, retention(5, 0, false)));
+        assert!(!all.would_keep(6, retention(5, 0, false)), "it would be forgotten first");
     }
 }

@@ -15,7 +15,8 @@ use crate::wire::shared::{SharedValue, tie};
 /// The reason why a host stores a shared key, but does not gossip it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Withheld {
-    /// The key has not expired, but too many keys with a TTL were written after it.
+    /// The key has not expired, but too many others were written later, and expire later. Or only
+    /// its stub is here.
     Displaced,
     /// The time of the write is too far ahead of the host's clock.
     Ahead,
@@ -75,14 +76,14 @@ impl<'a> SharedKey<'a> {
         if self.withheld.is_some() { 0 } else { self.version }
     }
 
-    /// Returns whether `entry` wins over this write.
-    pub(crate) fn loses_to(&self, entry: &Entry<'_>) -> bool {
+    /// Compares the [orders](SharedKey::order) of two writes of one key.
+    pub(crate) fn cmp_writes(&self, other: &SharedKey<'_>) -> Ordering {
         // The tie-breakers are hashes of the whole values, and are rarely needed.
-        let by_tie = || match self.bytes == entry.bytes {
+        let by_tie = || match self.bytes == other.bytes {
             true => Ordering::Equal,
-            false => self.order().1.cmp(&tie(self.key, entry)),
+            false => self.order().1.cmp(&other.order().1),
         };
-        self.gossiped_version().cmp(&entry.version).then_with(by_tie).is_lt()
+        self.version.cmp(&other.version).then_with(by_tie)
     }
 
     /// Compares this shared key with a peer's. `theirs` is the peer's (tie-breaker, version), or

@@ -8,7 +8,7 @@ use crate::log::subject::Update;
 use crate::replica::held::Held;
 use crate::replica::losses::Overruled;
 use crate::replica::refusal::Refusal;
-use crate::replica::remembered::Retention;
+use crate::replica::remembered::Expiring;
 use crate::replica::set_aside::Successor;
 use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::State;
@@ -132,18 +132,13 @@ impl View {
 }
 
 impl State {
-    /// Stores a write of a shared key. The caller has checked that it wins over the current one.
+    /// Stores a write of a shared key. The caller has made it, or has [admitted](State::admit) it.
     pub(crate) fn put_shared(
         &mut self,
         short: ShortId,
         new: &SharedKey<'_>,
         write: &SharedValue<'_>,
     ) {
-        self.shared_changes += 1;
-        self.put(short, new, write);
-    }
-
-    fn put(&mut self, short: ShortId, new: &SharedKey<'_>, write: &SharedValue<'_>) {
         let successor = Successor::new(self, new.version, write);
         let mut found = successor.follows(None);
         self.store_key(short, new, Some(write), |old| found = successor.follows(Some(old)));
@@ -153,50 +148,6 @@ impl State {
             self.note_expiries();
         }
         self.forget_shared();
-    }
-
-    /// Applies a write of a shared key from the store, unless the host has a newer one. A peer may
-    /// have sent that one while the disk was busy.
-    pub(crate) fn adopt_shared(&mut self, stored: &SharedKey<'_>) {
-        let short = shared_short_id(self.cluster, stored.key);
-        let (Some(write), Ok(held)) = (stored.write(), self.replaced_by(short, stored.key)) else {
-            return;
-        };
-        let held = held.as_ref();
-        if stored.is_set_aside() || self.objection(short, held, stored.version, &write).is_some() {
-            if held.is_none_or(|held| held.order() <= stored.order()) {
-                self.put(short, &SharedKey { withheld: Some(Withheld::Dead), ..*stored }, &write);
-            }
-            return;
-        }
-        // The clock may have been set back since either write was made.
-        let is_ahead = |copy: &SharedKey<'_>| self.too_far_ahead(copy.version).is_some();
-        let is_withheld = is_ahead(stored);
-        if let Some(held) = held {
-            let is_absent = !held.is_set_aside() && (held.withheld.is_some() || is_ahead(held));
-            let is_wanted = if is_withheld {
-                held.order() <= stored.order()
-            } else {
-                is_absent || held.order() < stored.order()
-            };
-            if !is_wanted {
-                let winner = held.write().map_or(&[][..], |held| held.writer);
-                let overruled = self.overruled(stored, held.version, winner);
-                return self.note_overruled(overruled);
-            }
-        }
-        let withheld = is_withheld.then_some(Withheld::Ahead);
-        self.put(short, &SharedKey { withheld, ..*stored }, &write);
-    }
-
-    /// Like [`adopt_shared`](State::adopt_shared), but skips a write that is too old to be
-    /// remembered, unless it can replace something. The host may have forgotten its delete.
-    pub(crate) fn merge_shared(&mut self, stored: &SharedKey<'_>) {
-        let short = shared_short_id(self.cluster, stored.key);
-        let is_recent = |write| self.would_remember_shared(short, stored.version, &write);
-        if self.shared.get(short).is_some() || stored.write().is_some_and(is_recent) {
-            self.adopt_shared(stored);
-        }
     }
 
     /// Returns the details if `lost` is a write of this process, and loses to a write of `winner`
@@ -226,25 +177,6 @@ impl State {
         }
     }
 
-    /// Records that a write with a TTL has arrived from a peer. Resets all readers if the host may
-    /// have missed other such writes for good.
-    pub(crate) fn note_arrival(&mut self, version: u64, short: ShortId) {
-        let (now, max) = (self.shared_now(), self.config.remembered);
-        if self.remembered.note_arrival((version, short), now, max) {
-            self.journal.reset_readers();
-        }
-    }
-
-    /// Records that a write has arrived too late to be stored. If it has a value, readers have
-    /// missed it, and are reset. A reset covers all older writes too.
-    pub(crate) fn note_missed(&mut self, version: u64, write: &SharedValue<'_>) {
-        let is_new = write.value.is_some() && version > self.losses.newest_missed;
-        if is_new && self.shared_now() < write.end_ms {
-            self.losses.newest_missed = version;
-            self.journal.reset_readers();
-        }
-    }
-
     /// Checks that replacing `held` with `new` stays within `state_bytes`. A delete, or a value
     /// that does not grow, always fits.
     pub(crate) fn check_shared_limits(
@@ -260,18 +192,6 @@ impl State {
         }
         let all = (self.others_cost.memory - held + needed) as u64;
         Limit::StateBytes.check(all, 0, self.config.limits.state_bytes)
-    }
-
-    /// Returns whether this write of a shared key would be kept, rather than forgotten immediately
-    /// as too old.
-    pub(crate) fn would_remember_shared(
-        &self,
-        short: ShortId,
-        version: u64,
-        write: &SharedValue<'_>,
-    ) -> bool {
-        let retention = Retention::new(version, write, None);
-        self.remembered.would_keep(short, retention, self.config.remembered)
     }
 
     /// Removes a shared key if it has neither an entry nor a partial update.
@@ -293,7 +213,8 @@ impl State {
         if before == now {
             return;
         }
-        for short in self.remembered.expiring_between(before, now) {
+        for Expiring { short, .. } in Vec::from_iter(self.remembered.expiring_between(before, now))
+        {
             self.mark_key(short, self.shared.get(short).and_then(|held| held.withheld), true);
         }
     }

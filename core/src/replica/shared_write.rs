@@ -10,7 +10,7 @@ use crate::wire::shared::{SharedValue, time_of};
 pub struct SharedWrite<'a> {
     /// The key.
     pub key: &'a [u8],
-    /// The value, or `None` for a delete.
+    /// The value, or `None` for a delete and for an expired value that the host has freed.
     pub value: Option<&'a [u8]>,
     /// The id of the host that made the write.
     pub writer: &'a [u8],
@@ -23,8 +23,8 @@ pub struct SharedWrite<'a> {
 }
 
 fn write_of(copy: SharedKey<'_>) -> Option<SharedWrite<'_>> {
-    let SharedValue { writer, end_ms, value } = copy.write()?;
-    let (version, end_ms) = (copy.version, Some(end_ms).filter(|end_ms| *end_ms > 0));
+    let write @ SharedValue { writer, value, .. } = copy.write()?;
+    let (version, end_ms) = (copy.version, Some(write.expiry_ms()).filter(|end_ms| *end_ms > 0));
     Some(SharedWrite { key: copy.key, value, writer, version, time_ms: time_of(version), end_ms })
 }
 

@@ -19,6 +19,7 @@ use crate::replica::member_state::MemberState;
 use crate::replica::refusal::Refusals;
 use crate::replica::remembered::Remembered;
 use crate::replica::status::Status;
+use crate::replica::stubs::Stubs;
 use crate::replica::table::Table;
 use crate::replica::view::View;
 use crate::wire::bounds::EVICTED;
@@ -66,6 +67,7 @@ pub(crate) struct State {
     /// The participants that left or were evicted, sorted by generation, without the host's own.
     departed: BTreeSet<(u64, ShortId)>,
     pub(crate) remembered: Remembered,
+    pub(crate) stubs: Stubs,
     pub(crate) own_writes: OwnWrites,
     pub(crate) losses: Losses,
     /// The last received update that has exceeded a limit.
@@ -89,6 +91,7 @@ impl State {
         let own_short = short_id(cluster, &own.id);
         let mut journal = Journal::new(config.limits.change_records);
         let changed_at = journal.note(own_short, 0, CopyState::UNKNOWN);
+        let remembered = Remembered::new(config.remembered);
         State {
             view: View {
                 config,
@@ -119,7 +122,8 @@ impl State {
             with_partial: BTreeSet::new(),
             refusals: 0,
             departed: BTreeSet::new(),
-            remembered: Remembered::default(),
+            remembered,
+            stubs: Stubs::default(),
             own_writes: OwnWrites::default(),
             losses: Losses::default(),
             excess: None,

@@ -43,10 +43,21 @@ pub(crate) enum Stored<'a> {
 impl<'a> Stored<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>, settings: Settings<'_>) -> Result<Self, Error> {
         let (id, generation) = (reader.id()?, reader.generation()?);
-        if reader.rest().first() != Some(&SHARED) {
-            return Replica::new(id, generation).read_rest(reader, settings).map(Stored::Map);
+        match reader.rest().first() {
+            Some(&SHARED) => Stored::read_key(id, generation, reader),
+            _ => Replica::new(id, generation).read_rest(reader, settings).map(Stored::Map),
         }
-        let (_status, max_version) = (reader.byte()?, reader.version()?);
+    }
+
+    /// Like [`read`](Stored::read), but refuses a participant's map.
+    pub(crate) fn read_shared(reader: &mut Reader<'a>) -> Result<Self, Error> {
+        let (id, generation) = (reader.id()?, reader.generation()?);
+        Stored::read_key(id, generation, reader)
+    }
+
+    /// Reads all fields of a shared key after the generation.
+    fn read_key(id: &'a [u8], generation: u64, reader: &mut Reader<'a>) -> Result<Self, Error> {
+        let (status, max_version) = (reader.byte()?, reader.version()?);
         let (gc_version, horizon) = (reader.version()?, reader.version()?);
         let (catch_up, suspects) = (reader.byte()?, reader.varint()?);
         let key = SharedKey::new(id, reader.slice()?);
@@ -56,7 +67,7 @@ impl<'a> Stored<'a> {
             0 => None,
             _ => Some(SharedValue::of(&Entry::read(&mut entries)?).ok_or(MALFORMED)?),
         };
-        let is_plain = (gc_version, catch_up, suspects) == (0, 0, 0);
+        let is_plain = (status, gc_version, catch_up, suspects) == (SHARED, 0, 0, 0);
         if !is_plain || horizon.max(key.version) > max_version || !entries.is_empty() {
             return Err(MALFORMED);
         }

@@ -198,6 +198,17 @@ impl View {
         }
     }
 
+    /// Whether this is the host of a node.
+    pub(crate) const fn is_node(&self) -> bool {
+        self.time_source.is_some()
+    }
+
+    /// Whether a node knows this participant only from a file, its own or that of a peer.
+    pub(crate) fn is_unheard(&self, held: &Held<'_>) -> bool {
+        matches!(held, Held::Map(copy) if copy.extras.member_state == MemberState::Suspect)
+            && self.is_node()
+    }
+
     pub(crate) fn settings(&self) -> Settings<'_> {
         Settings { config: &self.config, hasher: &self.hasher }
     }

@@ -12,13 +12,11 @@ use crate::replica::state::State;
 use crate::wire::short::ShortId;
 
 impl State {
-    /// Stops gossiping the oldest deleted keys and the oldest expiring keys beyond
-    /// `Config::remembered`. Those that still have a value are withheld, and the others forgotten.
+    /// Stops gossiping the deleted and the expiring keys beyond `Config::remembered`. Those that
+    /// still have a value are withheld, and the others forgotten.
     pub(crate) fn forget_shared(&mut self) {
-        let max = self.config.remembered;
-        while let Some((version, short)) = self.remembered.surplus(max) {
-            let ledger = &mut self.view_mut().ledger;
-            ledger.forgotten = ledger.forgotten.max(version);
+        while let Some((version, short)) = self.remembered.take_surplus() {
+            self.note_forgotten(version);
             let is_live =
                 self.shared.get(short).is_some_and(|copy| self.shared_value(&copy).is_some());
             self.losses.dropped.count += u64::from(is_live);
@@ -28,14 +26,20 @@ impl State {
             } else {
                 self.forget(short);
             }
-            while let Some(short) = self.remembered.spare_displaced(max, || self.shared_now()) {
-                self.forget(short);
-            }
+        }
+        while let Some(short) = self.remembered.spare_displaced() {
+            self.forget(short);
         }
     }
 
+    /// Records that a write with this version may no longer keep older values away.
+    pub(super) fn note_forgotten(&mut self, version: u64) {
+        let ledger = &mut self.view_mut().ledger;
+        ledger.forgotten = ledger.forgotten.max(version);
+    }
+
     /// Removes a shared key, and records its removal for the change feed.
-    fn forget(&mut self, short: ShortId) {
+    pub(super) fn forget(&mut self, short: ShortId) {
         let Some(copy) = self.view().shared.get(short) else {
             return;
         };
@@ -72,6 +76,8 @@ impl State {
             && self.too_far_ahead(version).is_none()
         {
             self.mark_key(short, None, true);
+            // It may be a stub.
+            self.stubs.latest_end_ms = u64::MAX;
         }
         self.forget_shared();
     }

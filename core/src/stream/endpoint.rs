@@ -42,6 +42,8 @@ pub(super) struct Endpoint {
     is_pull: bool,
     /// Whether this end only sends updates, and learns nothing from the other end.
     pub(super) is_read_only: bool,
+    /// Whether this end starts its rounds without a seal.
+    pub(super) is_unsealed: bool,
     /// The host at the other end, or `None` before its first message.
     peer: Option<ShortId>,
     /// The kind of message that must arrive next, or `None` if no message is expected.
@@ -75,6 +77,7 @@ impl Endpoint {
             rounds,
             is_pull,
             is_read_only: false,
+            is_unsealed: false,
             peer: None,
             expected: first_kind,
             first_kind,
@@ -108,6 +111,7 @@ impl Endpoint {
             progress: self.progress,
             is_pull: self.is_pull,
             is_read_only: self.is_read_only,
+            is_unsealed: self.is_unsealed,
             peer: self.peer,
             accepts_compressed: self.accepts_compressed == Some(true),
         }

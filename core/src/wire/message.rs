@@ -52,12 +52,18 @@ pub(crate) mod tag {
     pub(crate) const SCOPE: u64 = 44;
     /// And the rates, which count only in a datagram.
     pub(crate) const RATES: u64 = 46;
+    /// And these two, which count only in a round.
+    pub(crate) const LASTING: u64 = 48;
+    pub(crate) const UNHEARD: u64 = 50;
 }
 
 /// The maximum number of sections in a message. It bounds the memory that decoding uses.
 const MAX_SECTIONS: usize = 32;
 
 pub(crate) const CRC_LEN: usize = 4;
+
+/// The size of a section without a body.
+pub(crate) const FLAG_LEN: usize = 2;
 
 /// The initial capacity of a message buffer, in bytes. Most messages fit without reallocation.
 pub(crate) const INITIAL_CAPACITY: usize = 256;

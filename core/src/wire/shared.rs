@@ -19,6 +19,11 @@ pub(crate) const HASH_BITS: u32 = 18;
 /// The number of additional hash bits that break ties between writes with equal versions.
 const TIE_BITS: u32 = 14;
 
+/// The bit of `end` that marks a [stub](crate::replica::stubs). The tie-breaker of its write
+/// follows, and the low [`END_BITS`] have the expiry time.
+const STUB: u64 = 1 << 62;
+const END_BITS: u32 = 48;
+
 /// The capacity that is reserved for an entry's header, and for encoding its final version.
 const MAX_HEAD_LEN: usize = 32;
 
@@ -36,7 +41,8 @@ pub(crate) struct Stamp {
 pub struct SharedValue<'a> {
     /// The id of the participant that wrote the key.
     pub writer: &'a [u8],
-    /// The expiry time in milliseconds since 1970, or 0 if the value never expires.
+    /// The expiry time in milliseconds since 1970, or 0 if the value never expires. If a host has
+    /// freed the expired value, this field is at least 2⁶², and its low 48 bits are the time.
     pub end_ms: u64,
     /// The value, or `None` if the key was deleted.
     pub value: Option<&'a [u8]>,
@@ -58,6 +64,22 @@ impl<'a> SharedValue<'a> {
     /// Whether the write sets a value without a TTL.
     pub(crate) const fn is_permanent(&self) -> bool {
         self.value.is_some() && self.end_ms == 0
+    }
+
+    /// Whether this stands for a write whose value has expired, and was freed.
+    pub(crate) const fn is_stub(&self) -> bool {
+        self.value.is_none() && self.end_ms >= STUB
+    }
+
+    /// The expiry time, also of a stub, or 0 if the value never expires.
+    #[inline]
+    pub(crate) fn expiry_ms(&self) -> u64 {
+        if self.is_stub() { (self.end_ms % (1 << END_BITS)).max(1) } else { self.end_ms }
+    }
+
+    /// Returns the stub of this write, which has the tie-breaker `tie`, and has expired.
+    pub(crate) const fn stub(&self, tie: u64) -> Self {
+        SharedValue { end_ms: STUB | tie << END_BITS | self.end_ms, value: None, ..*self }
     }
 
     /// Extracts the writer's id from a prefix of an encoded entry. Returns `None` if the prefix is
@@ -116,7 +138,10 @@ pub(crate) const fn time_of(version: u64) -> u64 {
 /// Returns the tie-breaker of a write. If two writes of a key have equal versions, the one with the
 /// greater tie-breaker wins.
 pub(crate) fn tie(key: &[u8], entry: &Entry<'_>) -> u64 {
-    hash(key, stored(entry).unwrap_or_default()) >> HASH_BITS & ((1 << TIE_BITS) - 1)
+    let stored = stored(entry).unwrap_or_default();
+    let stub = SharedValue::read(stored).filter(SharedValue::is_stub);
+    let bits = stub.map_or_else(|| hash(key, stored) >> HASH_BITS, |stub| stub.end_ms >> END_BITS);
+    bits % (1 << TIE_BITS)
 }
 
 fn hash(key: &[u8], stored: &[u8]) -> u64 {

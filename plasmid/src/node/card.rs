@@ -5,6 +5,7 @@
 //!
 //! ```text
 //! at 10.0.0.7:7527               the node accepts connections here; preferred address first
+//! also 7527                      and on this port of these addresses, while no other node wants it
 //! push                           the node accepts pushes, and serves as a relay
 //! starting                       the node does not have the cluster's state yet: see `Phase`
 //! fetching                       it receives that state from another machine, which takes a while
@@ -66,6 +67,8 @@ impl Phase {
 pub(crate) struct Card {
     /// The addresses at which the node accepts connections, in order of preference.
     pub(crate) addresses: Vec<SocketAddr>,
+    /// A further port, which the node can give up at any time.
+    pub(crate) borrowed_port: Option<u16>,
     /// Whether the node accepts pushes. Those of the second release do not.
     pub(crate) accepts_pushes: bool,
     /// Whether the node was closed and may resume from its file.
@@ -88,6 +91,7 @@ impl Card {
                 ["at", address] if card.addresses.len() < MAX_ADDRESSES => {
                     card.addresses.extend(address.parse::<SocketAddr>());
                 }
+                ["also", port] => card.borrowed_port = port.parse().ok(),
                 ["push"] => card.accepts_pushes = true,
                 ["stopped"] => card.is_stopped = true,
                 ["limit", name, value] => {
@@ -111,6 +115,9 @@ impl Card {
         // Writing to a string cannot fail.
         for address in &self.addresses {
             let _ = writeln!(text, "at {address}");
+        }
+        if let Some(port) = self.borrowed_port {
+            let _ = writeln!(text, "also {port}");
         }
         if self.accepts_pushes {
             text.push_str("push\n");
@@ -156,7 +163,7 @@ mod tests {
         };
         let (addresses, accepts_pushes, is_stopped) = (addresses.to_vec(), true, true);
         let mut card = Card { addresses, accepts_pushes, is_stopped, liveness, ..Card::default() };
-        card.limits = vec![("value_bytes".to_owned(), 100)];
+        (card.limits, card.borrowed_port) = (vec![("value_bytes".to_owned(), 100)], Some(7527));
         let (zone, is_preferred, is_open) = (Some("eu-1a".into()), true, true);
         card.place = Place { zone, is_preferred, is_open, ..Place::on(b"one") };
         for phase in [Phase::Starting, Phase::Searched, Phase::Unseeded, Phase::Ready] {

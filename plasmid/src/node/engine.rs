@@ -18,6 +18,7 @@ mod admission;
 mod answers;
 mod asking;
 mod attempts;
+mod borrowing;
 mod checks;
 mod closing;
 mod confirmations;
@@ -46,6 +47,7 @@ mod readiness;
 mod ring_link;
 mod roster;
 mod search;
+mod seed_ports;
 mod sharing;
 pub(crate) mod storage;
 mod twins;
@@ -56,6 +58,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use fastrand::Rng;
+use plasmid_core::MemberState;
 use plasmid_core::wire::ShortId;
 
 use crate::error::Error;
@@ -63,11 +66,12 @@ use crate::host::Host;
 use crate::node::card::place::Place;
 use crate::node::card::{Card, Phase};
 use crate::node::engine::asking::OpenQuestion;
+use crate::node::engine::borrowing::Borrowing;
 use crate::node::engine::identity::Identity;
 use crate::node::engine::io::{Action, Event, LinkId, Note, Now, Request};
 use crate::node::engine::layout::Layout;
 use crate::node::engine::lifecycle::Lifecycle;
-use crate::node::engine::link::{CONNECT_TIMEOUT, CloseReason, Link};
+use crate::node::engine::link::{CONNECT_TIMEOUT, Call, Link};
 use crate::node::engine::liveness::Liveness;
 use crate::node::engine::lookups::Lookups;
 use crate::node::engine::own_addresses::OwnAddresses;
@@ -102,6 +106,8 @@ pub(crate) struct Setup {
     pub(crate) own_addresses: OwnAddresses,
     /// The port on which the node listens.
     pub(crate) port: Option<u16>,
+    /// Whether the node has taken the first free port, and other machines can reach its ports.
+    pub(crate) can_borrow: bool,
     pub(crate) seeds: Vec<Seed>,
     /// The loopback addresses at which other nodes on this machine may listen.
     pub(crate) local_ports: Vec<SocketAddr>,
@@ -141,6 +147,7 @@ pub(crate) struct Engine {
     reported: Status,
     notes: Vec<Note>,
     own_addresses: OwnAddresses,
+    borrowing: Borrowing,
     links: BTreeMap<LinkId, Link>,
     ring: Option<RingLink>,
     /// The connection that carries the pushes to each peer. Two nodes can have several.
@@ -148,8 +155,7 @@ pub(crate) struct Engine {
     max_inbound: usize,
     /// The value of [`Counts::dismissed`].
     dismissed: u64,
-    /// The connection attempts in progress, each with its address and its deadline.
-    attempts: BTreeMap<LinkId, (SocketAddr, Duration)>,
+    attempts: BTreeMap<LinkId, Call>,
     /// The peers' questions that are not fully answered.
     questions: BTreeMap<LinkId, OpenQuestion>,
     /// For the ticket of each pending wait, the time at which the engine has first seen it.
@@ -201,6 +207,14 @@ impl Engine {
         }
         // Store the card now. Until then, peers would see the card of the previous process.
         host.tick_at(now.wall)?;
+        // The members in a file may have ended long ago.
+        host.lock().write(|host| {
+            let ids = Vec::from_iter(host.view().participants().iter().map(|it| it.id().to_vec()));
+            ids.iter().for_each(|id| host.mark(id, MemberState::Suspect));
+        })?;
+        let mut receipts = host.receipts();
+        (receipts.machine, receipts.is_searching) = (setup.place.machine(), true);
+        drop(receipts);
         let has_state = host.read(|host| host.view().shared_len() > 0)?;
         let mut peers = Peers::new(rng.fork());
         if purpose == Purpose::Member {
@@ -212,7 +226,7 @@ impl Engine {
         peers.book.add_former(setup.former);
         let mut lookups = Lookups::default();
         lookups.add(setup.seeds);
-        peers.book.seeds = lookups.addresses();
+        peers.book.set_seeds(lookups.addresses());
         let lifecycle = Lifecycle::new(has_state);
         let (progress, addresses) =
             (lifecycle.progress().clone(), own_card.card().addresses.clone());
@@ -237,6 +251,7 @@ impl Engine {
             status,
             notes: Vec::new(),
             own_addresses,
+            borrowing: Borrowing::new(setup.port.filter(|_| setup.can_borrow)),
             links: BTreeMap::new(),
             ring: None,
             carriers: BTreeMap::new(),
@@ -286,8 +301,12 @@ impl Engine {
             Event::Connected(id, ends) => self.on_connected(id, ends, now)?,
             Event::Accepted(id, ends) => self.on_accepted(id, ends, now)?,
             Event::ConnectFailed(id, error) => self.on_connect_failed(id, &error, now),
-            Event::Closed(id) => self.close(id, CloseReason::Disconnected, now),
+            Event::Closed(id) => self.on_closed(id, now)?,
             Event::AddressGone(ip) => self.on_address_gone(ip, now),
+            Event::Borrowed(port) => {
+                self.borrowing.on_borrowed(port);
+                self.must_plan |= self.roster.schedule_scan(now.uptime);
+            }
             // Seeds lead to the first connections.
             Event::Requested(Request::Join(join)) => self.on_join(join, now),
             Event::LookedUp(seed, found) => self.on_looked_up(&seed, found),

@@ -4,6 +4,7 @@
 pub(crate) mod address_file;
 pub(crate) mod close_on_fork;
 pub(crate) mod listen;
+mod listeners;
 mod loan;
 pub(crate) mod look_up;
 mod port;
@@ -19,14 +20,14 @@ use std::io::{self, ErrorKind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use mio::net::{TcpListener, TcpStream};
-use mio::{Interest, Token};
+use mio::Token;
+use mio::net::TcpStream;
 
 use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::io::{Action, Ending, Event, LinkId, Now};
 use crate::node::mailbox::Mailbox;
-use crate::node::net::close_on_fork::CloseOnFork;
+use crate::node::net::listeners::{LISTENER, Listeners};
 use crate::node::net::shared_memory::{BELL, DOOR, SharedMemory};
 use crate::node::net::socket::Socket;
 use crate::node::net::workers::Workers;
@@ -42,9 +43,6 @@ const MAX_READS: usize = 16;
 /// The maximum number of connections accepted per iteration, so that open ones are not starved.
 const MAX_ACCEPTED: usize = 16;
 
-/// No connection has this id.
-const LISTENER: Token = Token(0);
-
 /// The size of one read.
 const BUFFER_BYTES: usize = 64 << 10;
 
@@ -55,7 +53,7 @@ pub(crate) struct Driver {
     /// Wakes the loop after local writes, and when other threads have something for it.
     news: Arc<News>,
     poll: Sockets,
-    listener: Option<CloseOnFork<TcpListener>>,
+    listeners: Listeners,
     started: Instant,
     sockets: BTreeMap<LinkId, Socket>,
     memory: SharedMemory,
@@ -95,17 +93,14 @@ impl Driver {
         listener: Option<std::net::TcpListener>,
         workers: Workers,
     ) -> io::Result<Self> {
-        let mut listener = listener.map(TcpListener::from_std);
         let poll = Sockets::new()?;
-        if let Some(listener) = &mut listener {
-            poll.registry().register(listener, LISTENER, Interest::READABLE)?;
-        }
+        let listeners = Listeners::new(listener, poll.registry())?;
         Ok(Driver {
             engine,
             mailbox,
             news,
             poll,
-            listener: listener.map(CloseOnFork::new),
+            listeners,
             started: Instant::now(),
             sockets: BTreeMap::new(),
             memory: SharedMemory::default(),
@@ -242,6 +237,13 @@ impl Driver {
                 None
             }
             Action::Verify(ip) => port::is_foreign(ip).then_some(Event::AddressGone(ip)),
+            Action::Borrow(ports) => {
+                self.listeners.borrow(ports, self.poll.registry()).map(Event::Borrowed)
+            }
+            Action::GiveBack => {
+                self.listeners.give_back();
+                None
+            }
             Action::Store(job) => {
                 self.workers.store(job);
                 None
@@ -334,9 +336,11 @@ impl Driver {
     fn accept(&mut self) -> Result<(), Error> {
         self.has_backlog |= std::mem::take(&mut self.must_retry_accept);
         for _ in 0..MAX_ACCEPTED {
-            let Some(listener) = self.listener.as_ref().filter(|_| self.has_backlog) else { break };
-            match listener.accept() {
-                Ok((tcp, _)) => {
+            if !self.has_backlog {
+                break;
+            }
+            match self.listeners.accept() {
+                Ok(Some(tcp)) => {
                     let id = self.engine.new_id();
                     if let Ok(ends) = socket::ends(&tcp)
                         && self.add(id, tcp, false).is_ok()
@@ -344,11 +348,8 @@ impl Driver {
                         self.report(Event::Accepted(id, ends))?;
                     }
                 }
-                Err(error) => {
-                    // After a failure, retry at the next wakeup. Retrying at once could spin.
-                    self.must_retry_accept = error.kind() != ErrorKind::WouldBlock;
-                    self.has_backlog = false;
-                }
+                // After a failure, retry at the next wakeup. Retrying at once could spin.
+                other => (self.must_retry_accept, self.has_backlog) = (other.is_err(), false),
             }
         }
         Ok(())

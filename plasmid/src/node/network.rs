@@ -19,6 +19,8 @@ pub(super) struct Network {
     pub(super) seeds: Vec<Seed>,
     pub(super) listener: Option<TcpListener>,
     pub(super) port: Option<u16>,
+    /// Whether the node has taken the first free port, and other machines can reach its ports.
+    pub(super) can_borrow: bool,
     pub(super) own_addresses: OwnAddresses,
     /// The addresses at which other nodes on this machine may listen.
     pub(super) local_ports: Vec<SocketAddr>,
@@ -49,6 +51,9 @@ impl Network {
         let advertised = advertised.transpose()?;
         let own_addresses = OwnAddresses::new(listens_on, advertised);
         let local_ports = local_ports(listens_on);
+        let can_borrow = listen::has_no_port(listen)
+            && listens_on.is_some_and(|at| !at.ip().to_canonical().is_loopback())
+            && advertised.is_none_or(|at| Some(at.port()) == port);
 
         let is_remote = |at: SocketAddr| Seed::Address(at).is_remote() && !at.ip().is_unspecified();
         if advertised.is_some_and(is_remote) && !allows_remote {
@@ -72,7 +77,16 @@ impl Network {
         }
         warnings.extend(cluster_warning(&config.cluster));
         warnings.extend(config.secrets.iter().find_map(Secret::warning).map(str::to_owned));
-        Ok(Network { seeds, listener, port, own_addresses, local_ports, allows_remote, warnings })
+        Ok(Network {
+            seeds,
+            listener,
+            port,
+            can_borrow,
+            own_addresses,
+            local_ports,
+            allows_remote,
+            warnings,
+        })
     }
 }
 

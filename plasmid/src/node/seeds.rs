@@ -24,6 +24,19 @@ pub(crate) const fn ports() -> Range<u16> {
     FIRST_PORT..FIRST_PORT + PORTS
 }
 
+/// The port of a seed that names a machine. Its nodes can have any of the default [`ports`].
+pub(crate) const ANY_PORT: u16 = 0;
+
+/// Returns the address at which a node first calls a seed.
+pub(crate) const fn first_address(mut seed: SocketAddr) -> SocketAddr {
+    seed.set_port(first_port(seed.port()));
+    seed
+}
+
+const fn first_port(port: u16) -> u16 {
+    if port == ANY_PORT { FIRST_PORT } else { port }
+}
+
 /// A configured source of addresses through which a node finds its cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Seed {
@@ -87,7 +100,7 @@ impl SeedParser {
         }
         let address = Address::parse(entry)?;
         check_destination(&address, &mut self.warnings)?;
-        let port = address.port.unwrap_or(FIRST_PORT);
+        let port = address.port.unwrap_or(ANY_PORT);
         Ok(match address.machine {
             Machine::Name(name) => Seed::Name(name, port),
             // The name can have an IPv4 and an IPv6 address.
@@ -146,8 +159,8 @@ impl Seed {
 impl fmt::Display for Seed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Seed::Address(address) => address.fmt(f),
-            Seed::Name(name, port) => write!(f, "{name}:{port}"),
+            Seed::Address(address) => first_address(*address).fmt(f),
+            Seed::Name(name, port) => write!(f, "{name}:{}", first_port(*port)),
             Seed::File(path) => write!(f, "file:{}", path.display()),
         }
     }

@@ -9,12 +9,13 @@ use crate::node::Node;
 use crate::node::card::Card;
 use crate::node::net::look_up::look_up;
 use crate::node::network::parse_seeds;
-use crate::node::seeds::{Seed, ports};
+use crate::node::seeds::{ANY_PORT, Seed, first_address, ports};
 use crate::options::values::Options;
 
 impl Node {
     /// Looks up an item of the option `seeds`, which can block for half a minute. Returns its
-    /// addresses, and a message for each name, file or line that has none.
+    /// addresses, and a message for each name, file or line that has none. The port of a seed that
+    /// names only a machine is 0.
     ///
     /// # Errors
     ///
@@ -36,6 +37,15 @@ impl Node {
         addresses.sort_unstable();
         addresses.dedup();
         Ok((addresses, problems))
+    }
+
+    /// Returns the address at which to call a result of [`look_up_seed`](Node::look_up_seed), given
+    /// the addresses of the live members.
+    #[doc(hidden)]
+    pub fn seed_address(seed: SocketAddr, members: &[SocketAddr]) -> SocketAddr {
+        let is_there = |at: &&SocketAddr| at.ip() == seed.ip() && ports().contains(&at.port());
+        let lowest = members.iter().filter(is_there).min().filter(|_| seed.port() == ANY_PORT);
+        lowest.copied().unwrap_or(first_address(seed))
     }
 
     /// Whether every seed has closed the connection without an answer. A node keeps trying, because

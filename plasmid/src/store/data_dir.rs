@@ -16,6 +16,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use plasmid_core::persist;
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
@@ -58,6 +59,7 @@ impl DataDir {
                 }
             }
         }
+        host.write(persist::note_restart)?;
         let dir = DataDir { place, own: None.into(), turn: Turn { is_closed: false }.into() };
         let created = dir.replace(&*dir.turn()?, host);
         match created {
@@ -91,6 +93,7 @@ impl DataDir {
     /// they could bring back keys whose deletes are long forgotten.
     pub(crate) fn maintain(&self, host: &Lock) -> Result<Findings, Error> {
         let (turn, mut merge) = (self.turn()?, Merge::default());
+        self.save_in_turn(&turn, host)?;
         // The keys are stored, so a failure only postpones the next attempt.
         if self.is_oversized() && self.replace(&turn, host).is_err() {
             self.own().iter_mut().for_each(OwnFile::postpone_replacement);

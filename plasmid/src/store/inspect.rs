@@ -5,7 +5,7 @@ use plasmid_core::{Config, Host, Process, View};
 
 use crate::error::FileError;
 use crate::store::file::{self, Contents};
-use crate::store::keys_file;
+use crate::store::keys_file::{self, Frames};
 
 /// The process of the host that receives the contents. It never gossips.
 const PROCESS: Process = Process { generation: 1, nonce: 0, seed: 0 };
@@ -83,12 +83,16 @@ fn snapshot(bytes: &[u8]) -> Result<Inspection, FileError> {
 }
 
 fn keys(bytes: &[u8]) -> Result<Inspection, FileError> {
-    let (contents, mut host) = (keys_file::read(bytes)?, empty_host()?);
-    let mut damage = contents.damaged_at.map(|at| FileError::Damaged { at: at as u64 });
-    for records in contents.records {
-        let result = persist::salvage_shared(&mut host, records);
-        damage = damage.or(result.err().map(malformed));
-    }
+    let failed = |error| FileError::io("read", &error);
+    let (mut frames, mut host) = (Frames::new(bytes).map_err(failed)??, empty_host()?);
+    let mut invalid = None;
+    let read = frames.read(|records| {
+        invalid = invalid.or(persist::salvage_shared(&mut host, records).err());
+        true
+    });
+    read.map_err(failed)?;
+    let damage = frames.damaged_at.map(|at| FileError::Damaged { at: at as u64 });
+    let damage = damage.or(invalid.map(malformed));
     Ok(Inspection::new("keys of a data directory", keys_file::FORMAT, host.view(), damage))
 }
 

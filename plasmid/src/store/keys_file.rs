@@ -8,6 +8,8 @@
 //! Numbers are little-endian. The records are those of `plasmid_core::persist::all_shared`. Each
 //! frame is valid by itself, so damage costs only the frames that it touches.
 
+use std::io::{self, Read};
+
 use crate::error::FileError;
 use crate::sys::crc32c;
 
@@ -37,40 +39,67 @@ fn checksum(bytes: &[u8]) -> [u8; 4] {
     crc32c(&[bytes]).to_le_bytes()
 }
 
-/// The readable part of a file.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Contents<'a> {
-    pub(super) records: Vec<&'a [u8]>,
-    /// The offset of the first damage. A last frame that is only incomplete is none: its writer is
-    /// still at work, or was killed before its call returned.
+/// The minimum size of a read.
+const READ_BYTES: usize = 64 << 10;
+
+/// Finds the valid frames of a file, and holds only one at a time.
+pub(super) struct Frames<R> {
+    source: R,
+    buffer: Vec<u8>,
+    /// The offset in the file at which the buffer starts, and that of the next frame.
+    start: usize,
+    at: usize,
+    /// The offset of the first damage so far. A last frame that is only incomplete is none: its
+    /// writer is still at work, or was killed before its call returned.
     pub(super) damaged_at: Option<usize>,
 }
 
-/// Finds all valid frames.
-pub(super) fn read(bytes: &[u8]) -> Result<Contents<'_>, FileError> {
-    let mut contents = Contents::default();
-    let format = bytes.strip_prefix(MAGIC).and_then(|rest| rest.first_chunk());
-    let mut at = match format.map(|format| u32::from_le_bytes(*format)) {
-        Some(FORMAT) => header().len(),
-        Some(format) if format > FORMAT => return Err(FileError::Newer { format }),
-        _ => *contents.damaged_at.insert(0),
-    };
-    while let Some((head, rest)) = bytes[at..].split_first_chunk::<HEAD_LEN>() {
-        let len = [head[0], head[1], head[2], head[3]];
-        let is_head = checksum(&len) == head[4..8];
-        match rest.get(..u32::from_le_bytes(len) as usize) {
-            Some(records) if is_head && checksum(records) == head[8..] => {
-                contents.records.push(records);
-                at += HEAD_LEN + records.len();
-            }
-            None if is_head && contents.damaged_at.is_none() => break,
-            _ => {
-                contents.damaged_at.get_or_insert(at);
-                at += 1;
+impl<R: Read> Frames<R> {
+    /// Reads the header. The inner error is that of a file of a later release.
+    pub(super) fn new(source: R) -> io::Result<Result<Self, FileError>> {
+        let mut frames = Frames { source, buffer: Vec::new(), start: 0, at: 0, damaged_at: None };
+        let format = frames.peek(header().len())?.and_then(|header| header.strip_prefix(MAGIC));
+        match format.and_then(|it| it.first_chunk()).map(|format| u32::from_le_bytes(*format)) {
+            Some(FORMAT) => frames.at = header().len(),
+            Some(format) if format > FORMAT => return Ok(Err(FileError::Newer { format })),
+            _ => frames.damaged_at = Some(0),
+        }
+        Ok(Ok(frames))
+    }
+
+    /// Passes the records of each frame to `take`, which returns whether they are valid. Returns
+    /// the offset up to which the file was read.
+    pub(super) fn read(&mut self, mut take: impl FnMut(&[u8]) -> bool) -> io::Result<usize> {
+        while let Some(&head) = self.peek(HEAD_LEN)?.and_then(<[u8]>::first_chunk::<HEAD_LEN>) {
+            let (len, at) = ([head[0], head[1], head[2], head[3]], self.at);
+            let is_head = checksum(&len) == head[4..8];
+            let len = (u32::from_le_bytes(len) as usize).saturating_add(HEAD_LEN);
+            let (is_whole, frame) =
+                (self.damaged_at.is_none(), if is_head { self.peek(len)? } else { None });
+            match frame.map(|frame| &frame[HEAD_LEN..]) {
+                Some(records) if checksum(records) == head[8..] => {
+                    if !take(records) {
+                        self.damaged_at.get_or_insert(at + HEAD_LEN);
+                    }
+                    self.at += len;
+                }
+                None if is_head && is_whole => break,
+                _ => (self.damaged_at, self.at) = (self.damaged_at.or(Some(at)), at + 1),
             }
         }
+        Ok(self.at)
     }
-    Ok(contents)
+
+    /// Returns the next `len` bytes, unless the file ends before.
+    fn peek(&mut self, len: usize) -> io::Result<Option<&[u8]>> {
+        if self.buffer.len() - (self.at - self.start) < len {
+            self.buffer.drain(..self.at - self.start);
+            self.start = self.at;
+            let missing = (len - self.buffer.len()).max(READ_BYTES);
+            self.source.by_ref().take(missing as u64).read_to_end(&mut self.buffer)?;
+        }
+        Ok(self.buffer[self.at - self.start..].get(..len))
+    }
 }
 
 #[cfg(test)]
@@ -81,6 +110,29 @@ mod tests {
 
     fn file() -> Vec<u8> {
         [header()].into_iter().chain(RECORDS.map(frame)).collect::<Vec<_>>().concat()
+    }
+
+    #[derive(Debug, PartialEq)]
+    struct Contents {
+        records: Vec<&'static [u8]>,
+        damaged_at: Option<usize>,
+    }
+
+    fn read(bytes: &[u8]) -> Result<Contents, FileError> {
+        let (mut frames, mut records) = (Frames::new(bytes).expect("memory")?, Vec::new());
+        let read = frames.read(|one| {
+            records.push(&*one.to_vec().leak());
+            true
+        });
+        read.expect("memory");
+        Ok(Contents { records, damaged_at: frames.damaged_at })
+    }
+
+    #[test]
+    fn frames_can_span_reads() {
+        let all = [1, READ_BYTES - 40, 3 * READ_BYTES, 7].map(|len| vec![len as u8; len]);
+        let bytes = [header(), all.iter().flat_map(|one| frame(one)).collect()].concat();
+        assert_eq!(read(&bytes).expect("format 1").records, all);
     }
 
     #[test]

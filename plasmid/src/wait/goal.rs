@@ -1,25 +1,15 @@
 //! What a wait needs, and how far the receipts are from that.
 
+use std::collections::BTreeSet;
+
 use plasmid_core::wire::ShortId;
 use plasmid_core::{Host, MemberState, Objection, Participant, Status};
 
+use crate::wait::quorum::{Peers, Quorum};
 use crate::wait::receipts::Receipts;
 
 /// The number of peers that a wait needs by default.
 const DEFAULT_PEERS: usize = 3;
-
-/// The peers that must confirm. At least one always must.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[cfg_attr(not(feature = "node"), expect(dead_code, reason = "only nodes use some of these"))]
-pub(crate) enum Quorum {
-    /// Three, or all live members if there are fewer.
-    Some,
-    Count(usize),
-    /// All live members.
-    All,
-    /// These members, for which a node is the witness.
-    Members(Vec<ShortId>),
-}
 
 /// The query of one wait.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +35,12 @@ pub(crate) struct Tally {
     pub(crate) holders: usize,
     /// The number that must do so.
     pub(crate) needed: usize,
+    /// The other machines on which a peer has confirmed, if the goal asks for any.
+    pub(crate) machines: BTreeSet<Vec<u8>>,
+    /// The number of further ones that it needs.
+    pub(crate) missing_machines: usize,
+    /// Whether the goal needs all members, and the node may not know them yet.
+    pub(crate) is_searching: bool,
     pub(crate) objections: Vec<(Vec<u8>, Objection)>,
     /// Whether the objections leave too few live members.
     pub(crate) has_failed: bool,
@@ -54,6 +50,10 @@ impl Tally {
     /// The number of further confirmations that the wait needs.
     pub(crate) const fn missing(&self) -> usize {
         self.needed.saturating_sub(self.holders)
+    }
+
+    pub(crate) const fn is_met(&self) -> bool {
+        self.missing() == 0 && self.missing_machines == 0 && !self.is_searching
     }
 
     pub(crate) fn is_refused(&self) -> bool {
@@ -103,8 +103,8 @@ impl Goal {
 
     /// Whether the answer of this peer counts.
     pub(crate) fn concerns(&self, host: &Host, peer: &[u8]) -> bool {
-        match &self.quorum {
-            Quorum::Members(members) => members.contains(&host.view().short_id(peer)),
+        match &self.quorum.peers {
+            Peers::Members(members) => members.contains(&host.view().short_id(peer)),
             _ => true,
         }
     }
@@ -121,21 +121,40 @@ impl Goal {
             }
         }
         let unanswered = || self.unanswered(host, receipts).len();
-        let needed = match self.quorum {
-            Quorum::Count(count) => count,
-            Quorum::Some => host.others_alive().min(DEFAULT_PEERS),
-            Quorum::All | Quorum::Members(_) => {
-                tally.holders + tally.objections.len() + unanswered()
-            }
+        let everybody = || tally.holders + tally.objections.len() + unanswered();
+        tally.needed = match self.quorum.peers {
+            Peers::Count(count) => count.max(1),
+            Peers::Some => host.others_alive().clamp(1, DEFAULT_PEERS),
+            Peers::All => everybody(),
+            Peers::Members(_) => everybody().max(1),
         };
-        tally.needed = needed.max(1);
+        tally.is_searching = self.quorum.peers == Peers::All && receipts.is_searching;
+        let open_machines = self.tally_machines(host, receipts, &mut tally);
         // A full disk does not keep the others from storing, so their answers still matter.
         tally.has_failed = match tally.is_refused() {
-            _ if tally.objections.is_empty() || tally.missing() == 0 => false,
-            true => unanswered() < tally.missing(),
+            _ if tally.objections.is_empty() || tally.is_met() => false,
+            true => unanswered() < tally.missing() || open_machines < tally.missing_machines,
             false => unanswered() == 0,
         };
         tally
+    }
+
+    /// Enters the machines into `tally`. Returns the number of further ones that can still confirm.
+    fn tally_machines(&self, host: &Host, receipts: &Receipts, tally: &mut Tally) -> usize {
+        let Quorum { machines, is_modest, .. } = self.quorum;
+        let (members, mut open) =
+            ((machines > 0).then(|| Self::live_members(host)), BTreeSet::new());
+        for peer in members.iter().flatten().map(Participant::id) {
+            match (receipts.other_machine(host, peer), self.verdict(host, receipts, peer)) {
+                (Some(machine), Some(Ok(()))) => drop(tally.machines.insert(machine.to_vec())),
+                (Some(machine), None) => drop(open.insert(machine)),
+                _ => {}
+            }
+        }
+        let open = open.iter().filter(|machine| !tally.machines.contains(**machine)).count();
+        let missing = machines.saturating_sub(tally.machines.len());
+        tally.missing_machines = if is_modest { missing.min(open) } else { missing };
+        open
     }
 
     /// The live members whose answers count and are still open, sorted by id.

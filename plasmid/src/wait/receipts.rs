@@ -69,6 +69,10 @@ pub(crate) struct Receipts {
     peers: BTreeMap<Vec<u8>, Receipt>,
     /// The highest `brought` among the dropped peers.
     orphaned: u64,
+    /// The machine of this host's node, as on its card.
+    pub(crate) machine: Option<String>,
+    /// Whether that node is not ready yet.
+    pub(crate) is_searching: bool,
 }
 
 impl Receipts {
@@ -126,7 +130,7 @@ impl Receipts {
 
     fn entry(&mut self, host: &Host, peer: &[u8]) -> &mut Receipt {
         if self.peers.len() >= MAX_PEERS + host.view().count() {
-            let Receipts { peers, orphaned } = self;
+            let Receipts { peers, orphaned, .. } = self;
             peers.retain(|id, receipt| {
                 let is_member =
                     host.participant(id).is_some_and(|it| it.status() == Status::Present);
@@ -142,6 +146,13 @@ impl Receipts {
     /// Returns the receipt of a peer, unless it has gone or restarted since.
     pub(crate) fn get(&self, host: &Host, peer: &[u8]) -> Option<&Receipt> {
         self.peers.get(peer).filter(|receipt| stays(host, peer, receipt.generation))
+    }
+
+    /// Returns the machine on the card of a peer, unless it is this one.
+    pub(crate) fn other_machine<'a>(&self, host: &'a Host, peer: &[u8]) -> Option<&'a [u8]> {
+        let mut lines = host.participant(peer)?.card()?.split(|byte| *byte == b'\n');
+        let machine = lines.find_map(|line| line.strip_prefix(b"machine "))?;
+        (machine != self.machine.as_ref()?.as_bytes()).then_some(machine)
     }
 
     /// Iterates over the peers that have a receipt, whether it still counts or not.
@@ -163,7 +174,7 @@ impl Receipts {
     pub(crate) fn is_last_holder(&self, host: &Host) -> bool {
         let gone = self.iter().filter(|(peer, _)| !stays(host, peer, u64::MAX));
         let changes = gone.map(|(_, receipt)| receipt.brought).fold(self.orphaned, u64::max);
-        let writes = host.shared_write_count();
+        let writes = host.unexpired_write_count();
         let mut staying = self.iter().filter_map(|(peer, _)| self.get(host, peer));
         (changes > 0 || writes > 0)
             && !staying.any(|one| one.holds.changes >= changes && one.holds.writes >= writes)

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use plasmid_core::Status;
 
-use crate::error::Error;
+use crate::error::{Error, InvalidOption};
 use crate::host::Host;
 use crate::sys::Instant;
 use crate::wait::event_loop::Outcome;
-use crate::wait::goal::{Goal, Quorum, Tally};
+use crate::wait::goal::{Goal, Tally};
 use crate::wait::objection::{exceeded, explain};
+use crate::wait::quorum::Quorum;
 use crate::wait::receipts::Receipts;
 use crate::wait::waiters::Waiter;
 
@@ -29,7 +30,8 @@ impl Host {
     /// A peer does not count if it refuses a write of this host.
     ///
     /// `peers` is the number of hosts to wait for. The default is three, or all live hosts if there
-    /// are fewer. The call always waits for at least one.
+    /// are fewer. The call always waits for at least one. These can all run on this machine:
+    /// [`wait_seen_by`](Host::wait_seen_by) can demand more.
     ///
     /// # Errors
     ///
@@ -43,23 +45,52 @@ impl Host {
         peers: Option<u64>,
         timeout: Duration,
     ) -> Result<(), Error> {
-        let waiting = self.begin_wait_seen(version, peers)?;
+        self.wait_seen_by(version, counted(peers), timeout)
+    }
+
+    /// Like [`wait_seen`](Host::wait_seen), but can also wait for other machines, or for all live
+    /// members.
+    ///
+    /// # Errors
+    ///
+    /// Same as [`wait_seen`](Host::wait_seen). [`Error::Option`] if `quorum` needs machines, and
+    /// the host has no node.
+    pub fn wait_seen_by(
+        &self,
+        version: Option<u64>,
+        quorum: Quorum,
+        timeout: Duration,
+    ) -> Result<(), Error> {
+        let waiting = self.begin_wait_seen_by(version, quorum)?;
         if waiting.wait(Some(timeout), false)? { Ok(()) } else { Err(waiting.timed_out()?) }
     }
 
-    /// Starts a [`wait_seen`](Host::wait_seen) without blocking. Language bindings use this to
-    /// react to Ctrl-C while they wait.
+    /// Starts a [`wait_seen`](Host::wait_seen) without blocking.
     #[doc(hidden)]
     pub fn begin_wait_seen(
         &self,
         version: Option<u64>,
         peers: Option<u64>,
     ) -> Result<WaitSeen, Error> {
+        self.begin_wait_seen_by(version, counted(peers))
+    }
+
+    /// Starts a [`wait_seen_by`](Host::wait_seen_by) without blocking. Language bindings use this
+    /// to react to Ctrl-C while they wait.
+    #[doc(hidden)]
+    pub fn begin_wait_seen_by(
+        &self,
+        version: Option<u64>,
+        quorum: Quorum,
+    ) -> Result<WaitSeen, Error> {
         self.check_open()?;
+        if quorum.machines > 0 && self.receipts().machine.is_none() {
+            let text = "only a node knows the machines of its peers: leave out `machines`";
+            return Err(InvalidOption(text.into()).into());
+        }
         // Peers do not acknowledge single shared writes. The whole state includes the write.
         let version = self.read(|host| version.filter(|at| !host.is_shared_version(*at)))?;
-        let count = |count| Quorum::Count(usize::try_from(count).unwrap_or(usize::MAX));
-        Ok(self.announce_wait(Goal { version, ..Goal::new(peers.map_or(Quorum::Some, count)) }))
+        Ok(self.announce_wait(Goal { version, ..Goal::new(quorum) }))
     }
 
     /// Starts a wait for the whole state, in which members with a disk confirm only what they have
@@ -71,8 +102,18 @@ impl Host {
     #[cfg(feature = "node")]
     #[doc(hidden)]
     pub fn begin_wait_stored(&self, all: bool) -> Result<WaitSeen, Error> {
+        self.begin_wait_stored_by(if all { Quorum::default().all_peers() } else { counted(None) })
+    }
+
+    /// Like [`begin_wait_stored`](Host::begin_wait_stored), for any quorum.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Closed`] and [`Error::Forked`].
+    #[cfg(feature = "node")]
+    #[doc(hidden)]
+    pub fn begin_wait_stored_by(&self, quorum: Quorum) -> Result<WaitSeen, Error> {
         self.check_open()?;
-        let quorum = if all { Quorum::All } else { Quorum::Some };
         Ok(self.announce_wait(Goal { wants_store: true, ..Goal::new(quorum) }))
     }
 
@@ -104,6 +145,10 @@ impl Host {
     }
 }
 
+fn counted(peers: Option<u64>) -> Quorum {
+    peers.map_or_else(Quorum::default, |count| Quorum::default().peers(count))
+}
+
 /// A pending call of [`Host::wait_seen`].
 #[doc(hidden)]
 #[derive(Debug)]
@@ -119,6 +164,8 @@ pub struct WaitSeen {
 pub struct Answers {
     /// The number of peers that have confirmed.
     pub confirmed: usize,
+    /// The number of further machines on which a peer must confirm.
+    pub missing_machines: usize,
     /// A sentence about each peer that has refused a write, or cannot store it.
     pub objections: Vec<String>,
     /// Whether one of these has refused a write.
@@ -188,7 +235,7 @@ impl WaitSeen {
                 self.host.read(|host| objections.find_map(|(id, it)| exceeded(host, id, *it)))?;
             return Err(Error::Refused { text: self.answers()?.objections.join("; "), limit });
         }
-        Ok(tally.missing() == 0)
+        Ok(tally.is_met())
     }
 
     /// Returns the answers so far.
@@ -203,6 +250,7 @@ impl WaitSeen {
             let unanswered = self.goal().unanswered(host, receipts).into_iter().map(Vec::from);
             Answers {
                 confirmed: tally.holders,
+                missing_machines: tally.missing_machines,
                 objections: objections.collect(),
                 is_refused: tally.is_refused(),
                 unanswered: unanswered.collect(),
@@ -216,7 +264,7 @@ impl WaitSeen {
     ///
     /// [`Error::Panicked`].
     pub fn timed_out(&self) -> Result<Error, Error> {
-        let (goal, needed) = (self.goal(), self.tally()?.needed);
+        let (goal, tally @ Tally { needed, .. }) = (self.goal(), &self.tally()?);
         let thing = match goal.version {
             Some(version) => format!("version {version}"),
             None => "everything that this host held".to_owned(),
@@ -229,6 +277,15 @@ impl WaitSeen {
             (ids.len(), missing.map(|id| id.to_vec()).collect::<Vec<_>>())
         })?;
         let text = match &missing[..] {
+            _ if tally.is_searching => {
+                "the node is not ready, so it may not know all members".into()
+            }
+            _ if tally.missing_machines > 0 => format!(
+                "nodes on {} other machines are known to have {thing}, but {} must: check that \
+                 such nodes run, and can be reached",
+                tally.machines.len(),
+                goal.quorum.machines
+            ),
             [] => format!(
                 "this host knows {known} other hosts, but {needed} must have {thing}: connect it \
                  to more hosts"

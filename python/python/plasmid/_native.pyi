@@ -329,7 +329,12 @@ class Node(Generic[T]):
         Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
         """
     def wait_seen(
-        self, version: int | None = None, peers: int | None = None, timeout: float | None = None
+        self,
+        version: int | None = None,
+        peers: int | Literal["all"] | None = None,
+        timeout: float | None = None,
+        *,
+        machines: int = 0,
     ) -> None:
         """Wait until other nodes have received this node's state, so that it survives this process.
         The arguments are those of `plasmid.Host.wait_seen`.
@@ -946,7 +951,12 @@ class Host(Generic[T]):
         this host. Returns None if the peer has acknowledged nothing yet, or has restarted since.
         """
     def wait_seen(
-        self, version: int | None = None, peers: int | None = None, timeout: float | None = None
+        self,
+        version: int | None = None,
+        peers: int | Literal["all"] | None = None,
+        timeout: float | None = None,
+        *,
+        machines: int = 0,
     ) -> None:
         """Wait until peers have received this host's state, so that it survives this process. A
         node or another thread must gossip meanwhile.
@@ -959,7 +969,11 @@ class Host(Generic[T]):
         the stream, the mode must be `"push-pull"`. It can take two rounds.
 
         `peers` is the number of peers to wait for. The default is three, or all live peers if there
-        are fewer, but at least one.
+        are fewer, but at least one. `"all"` waits for all live members, so a node that is ready and
+        alone returns at once.
+
+        These peers can all run on this machine. With `machines`, a node also waits for that many
+        other machines. So with `machines=1`, the state survives the loss of this one.
 
         Raises `TimedOutError`, a `TimeoutError`, after `timeout` seconds (None: never). Its message
         names a peer that has not confirmed. Raises `LimitError` if peers refuse a write, and too
@@ -1145,7 +1159,7 @@ class SharedMap(MutableMapping[T, T]):
     @property
     def dropped(self) -> int:
         """The number of keys that this host has dropped from its gossip before they expired,
-        because 65,536 keys with a TTL were written after them. Hosts that lack such a key do not
+        because 65,536 newer keys with a TTL expire after them. Hosts that lack such a key do not
         get it. A host that has it keeps it until it expires, up to 65,536 such keys.
         """
     @property
@@ -1166,7 +1180,7 @@ class SharedMap(MutableMapping[T, T]):
         own clock reaches the deadline, even if the writer has crashed. Without a node, the TTL is
         counted from the last `Host.tick`, so call `tick` first.
 
-        Hosts gossip only the 65,536 most recently written shared keys with a TTL. See `dropped`.
+        Hosts gossip up to 65,536 shared keys whose TTL has not ended. See `dropped`.
 
         A host with a file returns when the write is on the disk, as `Host.set` does.
 
@@ -1365,6 +1379,13 @@ class _News:
         def take_tickets() -> list[int]: ...
     else:
         def fileno(self) -> int: ...
+
+@final
+class _Receipt:
+    def __new__(
+        cls, host: Host[Any], version: int | None, peers: int | Literal["all"] | None, machines: int
+    ) -> _Receipt: ...
+    def is_seen(self, is_last: bool) -> bool: ...
 
 @final
 class _Watch(Generic[T]):

@@ -36,6 +36,21 @@ pub(crate) fn run_at_exit(work: extern "C" fn()) {
 static WAITING_PROCESS: AtomicU32 = AtomicU32::new(0);
 static PIPE: AtomicI32 = AtomicI32::new(-1);
 
+/// The process that has got SIGTERM, and runs its last work.
+static TERMINATING_PROCESS: AtomicU32 = AtomicU32::new(0);
+
+/// Never returns if SIGTERM is about to end the process. The program would otherwise see its nodes
+/// close, and could take that for the end of its task.
+#[inline]
+pub(crate) fn stop_if_terminating() {
+    let process = TERMINATING_PROCESS.load(Ordering::SeqCst);
+    if process > 0 && process == std::process::id() {
+        loop {
+            thread::park();
+        }
+    }
+}
+
 /// If SIGTERM would kill this process at once, makes it run `work` first. A second SIGTERM does not
 /// wait. The program can still set a handler of its own, which replaces this one.
 ///
@@ -57,6 +72,7 @@ pub(crate) fn run_before_sigterm(work: extern "C" fn()) -> io::Result<()> {
     thread::Builder::new().name("plasmid-term".into()).spawn(move || {
         block_signals();
         if reader.read_exact(&mut [0]).is_ok() {
+            TERMINATING_PROCESS.store(std::process::id(), Ordering::SeqCst);
             work();
             terminate();
         }

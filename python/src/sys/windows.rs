@@ -19,6 +19,9 @@ pub(crate) const fn run_before_sigterm(_: extern "C" fn()) -> std::io::Result<()
 }
 
 /// There is no such signal.
+pub(crate) const fn stop_if_terminating() {}
+
+/// There is no such signal.
 pub(crate) fn ignoring_sigterm(work: extern "C" fn()) {
     work();
 }

@@ -129,7 +129,7 @@ impl<'a, 'b> Grammar<'a, 'b> {
         }
         // The decoder accepts these sections in any message and with any body. Each row says where
         // the section counts.
-        let lenient: [(u64, bool, u8, Rule); 14] = [
+        let lenient: [(u64, bool, u8, Rule); 16] = [
             (tag::PADDING, true, 16, Self::garbage),
             (tag::FEATURES, kind != Kind::Ack, 1, Self::features),
             (tag::PUSH, is_push, 1, Self::push_flags),
@@ -143,6 +143,8 @@ impl<'a, 'b> Grammar<'a, 'b> {
             (tag::INVITATION, is_push, 3, Self::invitation),
             (tag::SCOPE, is_visitor, 1, Self::scope),
             (tag::RATES, kind != Kind::Ack, 2, Self::rates),
+            (tag::LASTING, !is_push, 2, |_| Vec::new()),
+            (tag::UNHEARD, !is_push, 8, Self::unheard),
             (UNKNOWN_TAG, true, 16, Self::garbage),
         ];
         for (tag, counts, one_in, rule) in lenient {
@@ -584,6 +586,10 @@ impl<'a, 'b> Grammar<'a, 'b> {
     fn scope(&mut self) -> Vec<u8> {
         let keys = [self.one_of(&KEYS), self.shared_version().0, b"k", b""];
         [&[self.pick.u8(..2)][..], self.one_of(&keys)].concat()
+    }
+
+    fn unheard(&mut self) -> Vec<u8> {
+        self.short_ids(32).into_iter().flat_map(u64::to_be_bytes).collect()
     }
 
     fn rates(&mut self) -> Vec<u8> {

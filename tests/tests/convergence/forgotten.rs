@@ -159,8 +159,10 @@ fn the_file_of_an_ended_sibling_revives_no_forgotten_key() {
     let file = lease_and_delete(&mut host);
     overflow(&mut host);
     let mut position = persist::SharedPosition::now(&mut host);
+    let mut merge = persist::Merge::default();
+    file.iter().for_each(|records| merge.survey(records).expect("valid records"));
     for records in file {
-        persist::merge_shared(&mut host, &records, true).expect("valid records");
+        merge.apply(&mut host, &records, true).expect("valid records");
         assert!(!has(&host, "lease"));
     }
     assert_eq!(persist::shared_since(&mut host, &mut position), Some(Vec::new()));
@@ -174,7 +176,7 @@ fn a_displaced_key_survives_a_start_and_yields_to_an_old_delete() {
     overflow(&mut host);
     persist::adopt_shared(&mut host, &lease).expect("valid records");
     assert!(has(&host, "lease"));
-    persist::merge_shared(&mut host, &delete, true).expect("valid records");
+    persist::adopt_shared(&mut host, &delete).expect("valid records");
     assert!(!has(&host, "lease"));
 }
 

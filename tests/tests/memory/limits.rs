@@ -52,12 +52,9 @@ fn state_bytes_counts_the_memory_of_every_kind_of_copy() {
     for (name, messages) in messages::copies() {
         for state_bytes in BYTES {
             let limits = Limits { state_bytes, ..unlimited() };
-            // Shared keys count as in all releases, which must agree on what fits. They take less.
-            let percent = match name {
-                "shared keys" => 37,
-                "shared keys with a time to live" => 70,
-                _ => 100,
-            };
+            // Shared keys count as in all releases, which must agree on what fits. Those
+            // without a TTL take less.
+            let percent = if name == "shared keys" { 37 } else { 100 };
             check(name, fill(limits, &messages), state_bytes * percent / 100);
         }
     }

@@ -44,6 +44,8 @@ pub(crate) fn vectors() -> Vec<Value> {
         (tag::INVITATION, invitations()),
         (tag::SCOPE, scopes()),
         (tag::RATES, rates()),
+        (tag::LASTING, lasting()),
+        (tag::UNHEARD, unheard()),
     ];
     let vector = |tag, (name, meaning, message, fields): Case| {
         let is_crafted = Message::decode(&message).expect(name).sender.nonce == 0;
@@ -153,6 +155,17 @@ fn rates() -> Vec<Case> {
     let syn = crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::RATES, &body).finish();
     let fields = json!({ "desired": 1u64 << 48, "allowed": 900_000 });
     vec![("rates", "The sender desires the highest rate.", syn, fields)]
+}
+
+fn lasting() -> Vec<Case> {
+    let syn = crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::LASTING, &[]).finish();
+    vec![("lasting", "The sender also keeps the keys that expire last.", syn, json!({}))]
+}
+
+fn unheard() -> Vec<Case> {
+    let body = [&7u64.to_be_bytes()[..], &[1, 2, 3]].concat();
+    let syn = crafted(1).section(tag::DIGEST, &digest(&[])).section(tag::UNHEARD, &body).finish();
+    vec![("unheard", "A rest of fewer than 8 bytes is ignored.", syn, json!([u64_hex(7)]))]
 }
 
 fn times() -> Vec<Case> {
@@ -498,7 +511,8 @@ fn scopes() -> Vec<Case> {
 }
 
 /// Delivers the message of a vector to the reader, and asserts that it acts on the vector's fields.
-/// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`.
+/// `pushes.json` and `rates.json` show the effects of `features`, `push` and `rates`. The tests
+/// of TTLs and the simulation show those of `lasting` and `unheard`.
 pub(crate) fn check(vector: &Value) {
     let (name, message) = (text(vector, "name"), bytes(vector, "hex"));
     let (mut host, fields) = (reader().0, &vector["fields"]);

@@ -12,6 +12,8 @@ use fastrand::Rng;
 use crate::node::engine::attempts::{
     Attempts, FIRST_BACKOFF, FULL_BACKOFFS, MAX_BACKOFF, MAX_SEED_BACKOFF, Outcome,
 };
+use crate::node::engine::seed_ports;
+use crate::node::seeds::{ANY_PORT, first_address};
 
 /// A local port whose program stays silent this many times has no node behind it.
 const MAX_SILENT_ATTEMPTS: u32 = 2;
@@ -47,12 +49,16 @@ pub(crate) struct AddressBook {
     /// The delay after the first failed attempt. It differs from node to node. Otherwise nodes that
     /// start together would overload their seeds again at each retry.
     pub(crate) first_backoff: Duration,
-    /// The resolved addresses of the seeds.
-    pub(crate) seeds: Vec<SocketAddr>,
+    /// The resolved seeds. One with [`ANY_PORT`] names a machine.
+    given: Vec<SocketAddr>,
+    /// For each of them, the address that leads to the cluster, or else its first one.
+    seeds: Vec<SocketAddr>,
+    /// The further [ports to call](seed_ports) on the machines that lead nowhere so far.
+    guesses: Vec<SocketAddr>,
     /// The addresses at which other nodes on this machine may listen, in the order of the scan.
     pub(crate) local_ports: VecDeque<SocketAddr>,
     /// The seeds and local ports that a live member publishes as its address.
-    pub(crate) known: BTreeSet<SocketAddr>,
+    known: BTreeSet<SocketAddr>,
     /// The current members, excluding this node.
     members: Vec<Contact>,
     /// Maps a member's id to its index in `members`.
@@ -83,9 +89,101 @@ impl AddressBook {
         !self.failed.is_empty()
     }
 
-    /// Whether members have failed, and no seed is among the live ones.
+    pub(crate) fn seeds(&self) -> &[SocketAddr] {
+        &self.seeds
+    }
+
+    /// Sets the resolved seeds. Returns whether they have changed.
+    pub(crate) fn set_seeds(&mut self, mut given: Vec<SocketAddr>) -> bool {
+        // The scan of the local ports covers this machine.
+        let local = given.iter_mut().filter(|seed| seed.ip().to_canonical().is_loopback());
+        local.for_each(|seed| *seed = first_address(*seed));
+        let is_new = self.given != given;
+        self.given = given;
+        self.update_seeds();
+        is_new
+    }
+
+    pub(crate) fn is_known(&self, address: SocketAddr) -> bool {
+        self.known.contains(&address)
+    }
+
+    /// Sets the seeds and local ports that live members publish. Returns whether they have changed.
+    pub(crate) fn set_known(&mut self, known: BTreeSet<SocketAddr>) -> bool {
+        let is_new = self.known != known;
+        if is_new {
+            self.known = known;
+            self.update_seeds();
+        }
+        is_new
+    }
+
+    /// Returns the machine among the seeds that has `address` as a default port.
+    fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
+        let has = |seed: &SocketAddr| {
+            seed.port() == ANY_PORT && seed_ports::all(*seed).contains(&address)
+        };
+        self.given.iter().copied().find(has)
+    }
+
+    /// Whether a seed names this address, or its machine.
+    pub(crate) fn is_of_seed(&self, address: SocketAddr) -> bool {
+        self.given.contains(&address) || self.machine_of(address).is_some()
+    }
+
+    /// Returns the lowest default port of a machine that has this node, or one of its cluster.
+    fn lead(&self, machine: SocketAddr) -> Option<SocketAddr> {
+        let tried = self.attempts.range(seed_ports::all(machine));
+        let mut leads = tried.filter(|(_, one)| !one.is_open()).map(|(at, _)| at);
+        let known = self.known.range(seed_ports::all(machine)).next();
+        leads.next().into_iter().chain(known).min().copied()
+    }
+
+    fn update_seeds(&mut self) {
+        let (mut seeds, mut guesses) = (Vec::new(), Vec::new());
+        for &seed in &self.given {
+            let lead = if seed.port() == ANY_PORT { self.lead(seed) } else { Some(seed) };
+            seeds.push(lead.unwrap_or(first_address(seed)));
+            if lead.is_none() {
+                guesses.extend(seed_ports::guesses(seed, |at| self.attempts(&at)?.outcome));
+            }
+        }
+        (self.seeds, self.guesses) = (seeds, guesses);
+    }
+
+    /// Changes the history of an address.
+    fn note(&mut self, address: SocketAddr, change: impl FnOnce(&mut Attempts)) {
+        change(self.attempts.entry(address).or_default());
+        if self.machine_of(address).is_some() {
+            self.update_seeds();
+        }
+    }
+
+    /// The guesses whose first call has no result yet.
+    fn untried_guesses(&self) -> impl Iterator<Item = SocketAddr> {
+        let is_untried = |at: &SocketAddr| self.attempts(at).is_none_or(|it| it.outcome.is_none());
+        self.guesses.iter().copied().filter(is_untried)
+    }
+
+    /// If the call of `address` was the last hope of a seed, returns that seed's first address.
+    pub(crate) fn exhausted_seed(&self, address: SocketAddr) -> Option<SocketAddr> {
+        let seed = self.machine_of(address).map_or(address, first_address);
+        let is_open = self.untried_guesses().any(|at| at.ip() == seed.ip());
+        (!is_open && self.seeds.contains(&seed)).then_some(seed)
+    }
+
+    /// The first addresses of the machines that lead to the cluster.
+    pub(crate) fn found_machines(&self) -> impl Iterator<Item = SocketAddr> {
+        let machines = self.given.iter().filter(|seed| seed.port() == ANY_PORT);
+        machines.filter(|seed| self.lead(**seed).is_some()).copied().map(first_address)
+    }
+
+    /// Whether no seed is among the live members.
     pub(crate) fn has_lost_seeds(&self) -> bool {
-        self.has_failed() && !self.seeds.iter().any(|seed| self.known.contains(seed))
+        let has_answered = |one: &Attempts| one.outcome == Some(Outcome::Answered);
+        let leads =
+            |at: &SocketAddr| self.is_known(*at) || self.attempts(at).is_some_and(has_answered);
+        !self.seeds.iter().any(leads)
     }
 
     /// Replaces the list of members. The addresses of the `evicted` ones are kept, because a live
@@ -108,6 +206,16 @@ impl AddressBook {
         let indices = members.iter().enumerate().map(|(index, member)| (member.id.clone(), index));
         self.indices = indices.collect();
         let before = std::mem::replace(&mut self.members, members);
+        // A seed whose member has gone may start again, and would not know whom to call.
+        let is_up = |it: &Contact| it.standing == Standing::Up;
+        let gone = before.iter().filter(|it| is_up(it) && !self.member(&it.id).is_some_and(is_up));
+        let gone = BTreeSet::from_iter(gone.map(|it| &it.id));
+        for seed in &self.seeds {
+            let attempts = self.attempts.get_mut(seed);
+            let attempts =
+                attempts.filter(|it| it.member.as_ref().is_some_and(|id| gone.contains(id)));
+            attempts.and_then(|it| it.outcome.take_if(|outcome| *outcome == Outcome::Answered));
+        }
         let is_kept = |it: &Contact| it.standing != Standing::Stopped && evicted.contains(&it.id);
         self.add_former(before.into_iter().filter(is_kept).flat_map(|it| it.addresses).collect());
         let standings = || self.members.iter().map(|member| member.standing);
@@ -118,9 +226,11 @@ impl AddressBook {
         });
         self.failed = BTreeSet::from_iter(failed).into_iter().map(|(_, index)| index).collect();
         let members = self.members.iter().flat_map(|member| &member.addresses);
-        let all = self.seeds.iter().chain(members).chain(&self.former).chain(&self.local_ports);
-        let known: BTreeSet<SocketAddr> = all.copied().collect();
-        self.attempts.retain(|address, _| known.contains(address));
+        let known = BTreeSet::from_iter(members.chain(&self.former).chain(&self.local_ports));
+        let mut attempts = std::mem::take(&mut self.attempts);
+        attempts.retain(|address, _| known.contains(address) || self.is_of_seed(*address));
+        self.attempts = attempts;
+        self.update_seeds();
     }
 
     /// Adds addresses of former members, given most recent first. Skips those of current members.
@@ -154,16 +264,16 @@ impl AddressBook {
 
     /// Records that the member `id` answered at `address`.
     pub(crate) fn on_answered(&mut self, address: SocketAddr, id: &[u8]) {
-        let attempts = self.attempts.entry(address).or_default();
-        (attempts.failures, attempts.member) = (0, Some(id.to_vec()));
-        attempts.outcome = Some(Outcome::Answered);
+        self.note(address, |it| {
+            (it.failures, it.member, it.outcome) = (0, Some(id.to_vec()), Some(Outcome::Answered));
+        });
     }
 
     /// Records that no host of this cluster answered at `address`.
     pub(crate) fn on_failed(&mut self, address: SocketAddr, outcome: Outcome) {
-        let attempts = self.attempts.entry(address).or_default();
-        (attempts.failures, attempts.outcome) =
-            (attempts.failures.saturating_add(1), Some(outcome));
+        self.note(address, |it| {
+            (it.failures, it.outcome) = (it.failures.saturating_add(1), Some(outcome))
+        });
     }
 
     /// Returns the member that publishes `address`, provided that it has answered before. If there
@@ -201,28 +311,35 @@ impl AddressBook {
     /// The seeds that have not led to any node so far.
     fn open_seeds(&self) -> impl Iterator<Item = (SocketAddr, Option<&Attempts>)> {
         let all = self.seeds.iter().filter(|seed| !self.known.contains(seed));
-        let is_open = |one: &Attempts| !one.is_own && one.outcome != Some(Outcome::Answered);
-        all.map(|at| (*at, self.attempts(at))).filter(move |(_, one)| one.is_none_or(is_open))
+        all.map(|at| (*at, self.attempts(at))).filter(|(_, one)| one.is_none_or(Attempts::is_open))
     }
 
     /// Returns the seeds that have not led to any node, each with the time of its next attempt.
-    /// Without `retries`, omits those that have failed.
+    /// Without `retries`, omits those that have failed, and the guesses.
     pub(crate) fn seeds_to_try(
         &self,
         retries: bool,
     ) -> impl Iterator<Item = (SocketAddr, Duration)> {
-        self.open_seeds().filter_map(move |(at, attempts)| match attempts {
+        let seeds = self.open_seeds().filter_map(move |(at, attempts)| match attempts {
             Some(one) if one.failures > 0 => {
                 retries.then(|| (at, one.due_at(self.first_backoff, MAX_SEED_BACKOFF)))
             }
             _ => Some((at, Duration::ZERO)),
-        })
+        });
+        let due_at = |one: &Attempts| match one.outcome {
+            // Another cluster can have many ports, and will keep them.
+            Some(Outcome::Rejected) => one.last_at + MAX_BACKOFF,
+            _ => one.due_at(self.first_backoff, MAX_SEED_BACKOFF),
+        };
+        let guesses = self.guesses.iter().filter(move |_| retries);
+        seeds.chain(guesses.map(move |at| (*at, self.attempts(at).map_or(Duration::ZERO, due_at))))
     }
 
     /// Returns a seed behind which there may be a node that this one does not know.
     pub(crate) fn pending_seed(&self) -> Option<SocketAddr> {
         let is_refused = |one: &Attempts| one.outcome == Some(Outcome::Refused);
-        self.open_seeds().find(|(_, one)| !one.is_some_and(is_refused)).map(|(at, _)| at)
+        let seed = self.open_seeds().find(|(_, one)| !one.is_some_and(is_refused));
+        seed.map(|(at, _)| at).or_else(|| self.untried_guesses().next())
     }
 
     /// Returns the local ports behind which there may be a node that has not answered.
@@ -260,7 +377,9 @@ impl AddressBook {
     /// Whether there are seeds, and each has closed the last connection without an answer.
     pub(crate) fn do_seeds_reject(&self) -> bool {
         let rejects = |one: &Attempts| one.outcome == Some(Outcome::Rejected);
-        !self.seeds.is_empty() && self.seeds.iter().all(|at| self.attempts(at).is_some_and(rejects))
+        !self.seeds.is_empty()
+            && self.seeds.iter().all(|at| self.attempts(at).is_some_and(rejects))
+            && self.untried_guesses().next().is_none()
     }
 
     /// Whether a seed leads to the member `id`.
@@ -281,7 +400,7 @@ impl AddressBook {
 
     /// Records that `address` leads back to this node.
     pub(crate) fn mark_own(&mut self, address: SocketAddr) {
-        self.attempts.entry(address).or_default().is_own = true;
+        self.note(address, |it| it.is_own = true);
     }
 
     /// Ends the backoff of the addresses at which live members have answered before.

@@ -9,7 +9,8 @@ use crate::error::Error;
 use crate::node::engine::Engine;
 use crate::node::engine::asking::OpenQuestion;
 use crate::node::engine::io::{LinkId, Now};
-use crate::wait::goal::{Goal, Quorum};
+use crate::wait::goal::Goal;
+use crate::wait::quorum::{Peers, Quorum};
 use crate::wait::seen::WaitSeen;
 
 impl Engine {
@@ -24,7 +25,8 @@ impl Engine {
             self.hurry_round(id);
         }
         let writer = self.links.get(&id).and_then(|link| link.push_peer);
-        let goal = (!members.is_empty()).then(|| Goal::new(Quorum::Members(members)));
+        let peers = (!members.is_empty()).then_some(Peers::Members(members));
+        let goal = peers.map(|peers| Goal::new(Quorum { peers, ..Quorum::default() }));
         let witnessed = goal.map(|goal| self.host.begin_wait(Goal { wants_store, writer, ..goal }));
         let store = (wants_store && self.storage.has_disk()).then(|| self.storage.request());
         let mut receipt = Receipt::default();

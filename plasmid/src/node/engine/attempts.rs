@@ -50,6 +50,11 @@ impl Attempts {
         matches!(self.outcome, Some(Outcome::Full { .. }))
     }
 
+    /// Whether the address has led neither to this node nor to another one of its cluster.
+    pub(super) fn is_open(&self) -> bool {
+        !self.is_own && self.outcome != Some(Outcome::Answered)
+    }
+
     pub(super) fn is_due(&self, first_backoff: Duration, now: Duration) -> bool {
         !self.is_own && self.due_at(first_backoff, MAX_BACKOFF) <= now
     }

@@ -27,7 +27,7 @@ impl Engine {
         for &tag in &calls {
             if self.links_with(tag).next().is_none() || self.links_with(tag).any(is_overdue) {
                 let member = self.roster.get(tag);
-                for address in member.map(|it| it.card.addresses.clone()).unwrap_or_default() {
+                for address in member.map(|it| it.addresses.clone()).unwrap_or_default() {
                     if self.peers.begin_call(address, now.uptime) {
                         self.connect(address, times::CHECK, now);
                     } else if self.peers.awaits_answer(address) {

@@ -5,13 +5,21 @@ use std::time::Duration;
 use plasmid_core::{MemberState, Status};
 
 use crate::error::Error;
+use crate::host::Host;
 use crate::node::engine::hand_over::{Facts, HandOver};
 use crate::node::engine::io::{Action, Ending, Now};
 use crate::node::engine::own_card::ignore_nonfatal;
 use crate::node::engine::peers::scan::Scan;
 use crate::node::engine::{Engine, Purpose};
-use crate::wait::goal::{Goal, Quorum};
+use crate::wait::goal::Goal;
+use crate::wait::quorum::Quorum;
 use crate::wait::seen::{Answers, WaitSeen};
+
+/// Begins the wait of a closing node. Its machine may end with it, so its writes should leave that.
+fn begin_wait(host: &Host) -> Result<WaitSeen, Error> {
+    let machines = host.read(|host| usize::from(host.unexpired_write_count() > 0))?;
+    Ok(host.begin_wait(Goal::new(Quorum { machines, is_modest: true, ..Quorum::default() })))
+}
 
 impl Engine {
     /// Announces the end. A node with a file remains a member, and any other node leaves.
@@ -43,7 +51,7 @@ impl Engine {
             return Ok(());
         };
         if self.storage.result(hand_over.store).is_some() {
-            hand_over.begin(self.host.begin_wait(Goal::new(Quorum::Some)), bytes, now.uptime);
+            hand_over.begin(begin_wait(&self.host)?, bytes, now.uptime);
             self.notice_writes(now)?;
         }
         Ok(())
@@ -54,12 +62,13 @@ impl Engine {
         let Some(waiting) = self.lifecycle.hand_over().and_then(|it| it.waiting.as_ref()) else {
             return Ok(Duration::MAX);
         };
-        let Answers { confirmed, objections, unanswered, .. } = waiting.answers()?;
+        let Answers { confirmed, missing_machines, objections, unanswered, .. } =
+            waiting.answers()?;
         let is_confirmed = confirmed >= waiting.tally()?.needed;
         if is_confirmed && self.host.query(|host, receipts| receipts.is_last_holder(host))? {
             // A peer that has gone has brought a write after the question.
             if let Some(hand_over) = self.lifecycle.hand_over() {
-                hand_over.waiting = Some(self.host.begin_wait(Goal::new(Quorum::Some)));
+                hand_over.waiting = Some(begin_wait(&self.host)?);
             }
             self.seek_receipts(now)?;
             return self.continue_hand_over(now);
@@ -68,7 +77,7 @@ impl Engine {
             || unanswered.is_empty() && !objections.is_empty()
             || self.host.read(plasmid_core::Host::others_alive)? == 0
             || self.silent_member()?.is_none();
-        let facts = self.closing_facts(is_answered)?;
+        let facts = self.closing_facts(is_answered, missing_machines > 0)?;
         if facts.is_parting {
             // The wait asks only the peers that stay.
             self.links.keys().for_each(|id| self.peers.request_round(*id));
@@ -86,7 +95,7 @@ impl Engine {
         Ok(deadline)
     }
 
-    fn closing_facts(&self, is_answered: bool) -> Result<Facts, Error> {
+    fn closing_facts(&self, is_answered: bool, lacks_machine: bool) -> Result<Facts, Error> {
         let is_unreceived = self.unreceived_writes()? > 0;
         let is_last_holder = self.host.query(|host, receipts| receipts.is_last_holder(host))?;
         let has_keys = || {
@@ -101,10 +110,10 @@ impl Engine {
         let mut peers = self.links.values().filter(|it| it.member().is_some() && !it.is_silent);
         let is_asking = peers.any(|link| is_unreceived || link.asking.is_busy());
         Ok(Facts {
-            is_answered,
+            is_answered: is_answered && !(lacks_machine && self.silent_member()?.is_some()),
             is_parting: is_answered && is_asking && self.silent_member()?.is_none(),
             is_looking: !self.lifecycle.has_searched() && !is_one_enough,
-            is_at_risk: is_unreceived || is_last_holder,
+            is_at_risk: is_unreceived || is_last_holder || lacks_machine,
             is_unheard: is_awaited && !is_sent,
             bytes: self.stats.bytes_in + self.stats.bytes_out,
         })
@@ -114,7 +123,7 @@ impl Engine {
     fn unreceived_writes(&self) -> Result<u64, Error> {
         self.host.query(|host, receipts| {
             let received = self.lifecycle.has_searched().then(|| receipts.received_writes(host));
-            host.shared_write_count().saturating_sub(received.unwrap_or(0))
+            host.unexpired_write_count().saturating_sub(received.unwrap_or(0))
         })
     }
 
@@ -122,7 +131,9 @@ impl Engine {
     /// they are refused.
     fn loss(&self, waiting: &WaitSeen, is_saved: bool) -> Result<Option<String>, Error> {
         let (tally, lost) = (waiting.tally()?, self.unreceived_writes()?);
-        let is_last_holder = self.host.query(|host, receipts| receipts.is_last_holder(host))?;
+        let is_last_holder = self
+            .host
+            .query(|host, receipts| receipts.is_last_holder(host) && host.has_unexpired_writes())?;
         let reason = if tally.holders < tally.needed && !tally.objections.is_empty() {
             Some(waiting.answers()?.objections.join("; "))
         } else if is_saved {

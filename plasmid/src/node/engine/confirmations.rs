@@ -15,14 +15,15 @@ use crate::node::engine::asking::{Asked, Wish};
 use crate::node::engine::io::{LinkId, Now};
 use crate::node::engine::link::Link;
 use crate::node::engine::{Engine, Purpose};
-use crate::wait::goal::{Goal, Quorum};
+use crate::wait::goal::Goal;
+use crate::wait::quorum::Peers;
 use crate::wait::receipts::{Position, Receipts, Refused, stays};
 
 /// The time after which a wait asks twice as many peers.
 const PATIENCE: Duration = Duration::from_millis(10);
 
 /// The time that witnesses get, before the node connects to the members themselves. For the members
-/// of this machine, it is [`PATIENCE`].
+/// of this machine, and when a wait needs another machine, it is [`PATIENCE`].
 const HEAD_START: Duration = Duration::from_millis(100);
 
 /// What the waits need now.
@@ -31,6 +32,15 @@ struct Plan {
     wishes: BTreeMap<LinkId, Wish>,
     /// The members to connect to, and to stay connected to.
     wanted: BTreeSet<Vec<u8>>,
+}
+
+/// The confirmations of one kind that a goal lacks.
+struct Need<'a> {
+    goal: &'a Goal,
+    age: Duration,
+    count: usize,
+    /// If set, they must come from machines other than this one and these.
+    machines: Option<&'a BTreeSet<Vec<u8>>>,
 }
 
 impl Engine {
@@ -77,12 +87,22 @@ impl Engine {
         (goal, age): (&Goal, Duration),
         plan: &mut Plan,
     ) -> bool {
-        let missing = goal.tally(host, receipts).missing();
-        if missing == 0 {
-            return false;
+        let tally = goal.tally(host, receipts);
+        let needs = [(tally.missing(), None), (tally.missing_machines, Some(&tally.machines))];
+        for (count, machines) in needs.into_iter().filter(|(count, _)| *count > 0) {
+            self.plan_need(host, receipts, &Need { goal, age, count, machines }, plan);
         }
+        !tally.is_met()
+    }
+
+    fn plan_need(&self, host: &Host, receipts: &Receipts, need: &Need<'_>, plan: &mut Plan) {
+        let Need { goal, age, count, machines } = *need;
         let factor = 1 << (age.as_millis() / PATIENCE.as_millis()).min(16);
-        let width = missing.saturating_mul(factor);
+        let width = count.saturating_mul(factor);
+        let helps = |peer: &[u8]| {
+            let machine = || receipts.other_machine(host, peer);
+            machines.is_none_or(|counted| machine().is_some_and(|it| !counted.contains(it)))
+        };
         let wish = |members| Wish {
             ticket: goal.ticket,
             wants_round: goal.version.is_none() || factor > 1,
@@ -97,17 +117,19 @@ impl Engine {
         });
         let is_open = |peer: &[u8]| {
             goal.concerns(host, peer)
+                && helps(peer)
                 && goal.verdict(host, receipts, peer).is_none()
                 && stays(host, peer, u64::MAX)
         };
         let open: Vec<_> = links.iter().filter(|(_, _, peer)| is_open(peer)).take(width).collect();
         open.iter().for_each(|(id, ..)| plan.wishes.entry(*id).or_default().add(wish(Vec::new())));
-        if open.len() == width || matches!(goal.quorum, Quorum::Members(_)) {
-            return true;
+        if open.len() == width || matches!(goal.quorum.peers, Peers::Members(_)) {
+            return;
         }
         let linked: BTreeSet<&[u8]> = links.iter().map(|(_, _, peer)| *peer).collect();
         let unlinked =
             goal.unanswered(host, receipts).into_iter().filter(|id| !linked.contains(id));
+        let unlinked = unlinked.filter(|id| helps(id));
         let unlinked: Vec<&[u8]> = unlinked.take(width - open.len()).collect();
         let members: Vec<ShortId> = unlinked.iter().map(|id| host.view().short_id(id)).collect();
         let witnesses = links.iter().filter(|(_, link, peer)| {
@@ -122,11 +144,11 @@ impl Engine {
         }
         let has_witness = links.iter().any(|(_, link, _)| link.push_peer.is_some());
         let is_due = |id: &&[u8]| {
-            !has_witness || age >= HEAD_START || age >= PATIENCE && self.roster.is_sibling(id)
+            let is_soon = machines.is_some() || self.roster.is_sibling(id);
+            !has_witness || age >= if is_soon { PATIENCE } else { HEAD_START }
         };
         let peers = open.iter().filter(|(_, link, _)| link.is_outbound()).map(|(.., peer)| *peer);
         plan.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
-        true
     }
 
     /// The connections on which this node can make a member answer, with that member.

@@ -27,7 +27,7 @@ impl Engine {
         }
         if pause > MAX_DELAY {
             self.plan_at = now.uptime;
-            let attempts = self.attempts.values_mut().map(|(_, deadline)| deadline);
+            let attempts = self.attempts.values_mut().map(|call| &mut call.deadline);
             for deadline in attempts.chain(self.links.values_mut().map(|link| &mut link.deadline)) {
                 *deadline = deadline.saturating_add(pause);
             }
@@ -53,7 +53,7 @@ impl Engine {
     }
 
     fn deadlines(&self) -> impl Iterator<Item = (LinkId, Duration)> {
-        let attempts = self.attempts.iter().map(|(id, (_, deadline))| (*id, *deadline));
+        let attempts = self.attempts.iter().map(|(id, call)| (*id, call.deadline));
         attempts.chain(self.links.iter().map(|(id, link)| {
             let deadline =
                 link.asked_at.map_or(link.deadline, |at| link.deadline.min(at + ROUND_TIMEOUT));

@@ -28,6 +28,10 @@ impl Engine {
 
     /// Reports the status, if it has changed, and the new notes.
     pub(super) fn report(&mut self) {
+        let problems = &mut self.status.problems.seeds;
+        if !problems.is_empty() {
+            self.peers.book.found_machines().for_each(|at| drop(problems.remove(&at.to_string())));
+        }
         let (progress, addresses) = (self.lifecycle.progress(), &self.own_card.card().addresses);
         if self.status.progress != *progress || self.status.addresses != *addresses {
             (self.status.progress, self.status.addresses) = (progress.clone(), addresses.clone());
@@ -124,16 +128,21 @@ impl Engine {
         }
     }
 
-    /// Whether `address` is a seed other than this node. Nodes often share one list of seeds, so a
-    /// node can be its own seed.
-    fn is_seed(&self, address: SocketAddr) -> bool {
-        self.peers.book.seeds.contains(&address)
-            && !self.own_addresses.addresses().contains(&address)
+    /// Records a failed call. It is a problem if `address` is a seed other than this node, which is
+    /// logged once no other port of the seed's machine is left to try.
+    fn note_failed_call(&mut self, address: SocketAddr, text: String) {
+        let (book, problems) = (&self.peers.book, &mut self.status.problems.seeds);
+        // Nodes often share one list of seeds, so a node can be its own seed.
+        if book.seeds().contains(&address) && !self.own_addresses.addresses().contains(&address) {
+            problems.insert(address.to_string(), text);
+        }
+        let text = book.exhausted_seed(address).and_then(|seed| problems.get(&seed.to_string()));
+        text.cloned().into_iter().for_each(|text| self.log(text));
     }
 
     /// Logs that a connection closed before completing a round, if `address` is a seed.
     pub(super) fn report_failed_round(&mut self, address: SocketAddr, reason: CloseReason) {
-        if !self.is_seed(address) {
+        if !self.peers.book.is_of_seed(address) {
             return self.report_neighbours();
         }
         let text = match reason {
@@ -150,12 +159,12 @@ impl Engine {
             }
             CloseReason::Refused(error) => format!("{address} has answered, but {error}"),
         };
-        self.note_problem(address.to_string(), text);
+        self.note_failed_call(address, text);
     }
 
     /// Logs a failed connection attempt, if `address` is a seed.
     pub(super) fn report_unreachable(&mut self, address: SocketAddr, error: &io::Error) {
-        if !self.is_seed(address) {
+        if !self.peers.book.is_of_seed(address) {
             return;
         }
         let text = match error.kind() {
@@ -167,6 +176,6 @@ impl Engine {
             }
             _ => format!("{address} cannot be reached: {error}"),
         };
-        self.note_problem(address.to_string(), text);
+        self.note_failed_call(address, text);
     }
 }

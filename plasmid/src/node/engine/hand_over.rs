@@ -1,7 +1,8 @@
 //! Decides how long a closing node waits for its peers.
 //!
-//! It first has its own last changes stored, and then waits for receipts like `wait_seen`. It is
-//! done when enough peers have answered or none is left. Otherwise it gives up after:
+//! It first has its own last changes stored, and then waits for receipts like `wait_seen`. If it
+//! has written shared keys, one must come from another machine. It is done when enough peers have
+//! answered or none is left. Otherwise it gives up after:
 //!
 //! | The node | Time |
 //! |---|---|

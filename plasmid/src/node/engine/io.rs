@@ -2,7 +2,7 @@
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::ops::Deref;
+use std::ops::{Deref, Range};
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
@@ -186,6 +186,8 @@ pub(crate) enum Event<'a> {
     Closed(LinkId),
     /// The answer to [`Action::Verify`], if the machine no longer has this address.
     AddressGone(IpAddr),
+    /// An [`Action::Borrow`] has found this port free.
+    Borrowed(u16),
     Requested(Request),
     /// An [`Action::Store`] has finished.
     Stored(Job, Stored),
@@ -206,6 +208,10 @@ pub(crate) enum Action {
     Close(LinkId),
     /// Find out whether the machine still has this address.
     Verify(IpAddr),
+    /// Also listen on the first of these ports that is free, in place of any borrowed one.
+    Borrow(Range<u16>),
+    /// Stop listening on the borrowed port.
+    GiveBack,
     /// Do this job, without blocking.
     Store(Job),
     /// Resolve this name or read this file, without blocking.

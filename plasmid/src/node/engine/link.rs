@@ -1,5 +1,6 @@
 //! One open connection, as the engine sees it: this node's end of a stream, and its deadline.
 
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use plasmid_core::wire::ShortId;
@@ -18,6 +19,14 @@ use crate::wait::delivery::{Arrivals, Delivery};
 
 /// The time limit for establishing a TCP connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// An attempt to open a connection.
+#[derive(Debug)]
+pub(super) struct Call {
+    pub(super) address: SocketAddr,
+    pub(super) deadline: Duration,
+    pub(super) is_unsealed: bool,
+}
 
 /// The protocol state of this node's end of a connection.
 #[derive(Debug)]

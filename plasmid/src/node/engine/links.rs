@@ -4,11 +4,11 @@ use std::io::{self, ErrorKind};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use plasmid_core::{Mode, Rounds};
+use plasmid_core::{Host, Mode, Rounds};
 
 use crate::error::Error;
 use crate::node::engine::io::{Action, Ends, LinkId, Now};
-use crate::node::engine::link::{CloseReason, Endpoint, Holds, Link};
+use crate::node::engine::link::{CONNECT_TIMEOUT, Call, CloseReason, Endpoint, Holds, Link};
 use crate::node::engine::pace::MESSAGE_BYTES;
 use crate::node::engine::storage::Storage;
 use crate::node::engine::{Engine, Purpose};
@@ -35,15 +35,24 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
 
 impl Engine {
     pub(super) fn connect(&mut self, address: SocketAddr, timeout: Duration, now: Now) {
+        self.call(Call { address, deadline: now.uptime + timeout, is_unsealed: false });
+    }
+
+    fn call(&mut self, call: Call) {
         let id = self.new_id();
-        self.attempts.insert(id, (address, now.uptime + timeout));
-        self.actions.push_back(Action::Connect(id, address));
+        self.actions.push_back(Action::Connect(id, call.address));
+        self.attempts.insert(id, call);
     }
 
     pub(super) fn on_connected(&mut self, id: LinkId, ends: Ends, now: Now) -> Result<(), Error> {
-        let Some((address, _)) = self.attempts.remove(&id) else { return Ok(()) };
+        let Some(Call { address, is_unsealed, .. }) = self.attempts.remove(&id) else {
+            return Ok(());
+        };
         self.learn_address(ends.local.ip());
         let mut stream = self.host.create_stream(Rounds::Many, Mode::PushPull)?;
+        if is_unsealed {
+            stream.stream.unseal();
+        }
         stream.enable_push()?;
         self.add(id, Endpoint::Initiator(stream), ends, now);
         self.peers.on_connected(id, address, now.uptime);
@@ -52,7 +61,7 @@ impl Engine {
     }
 
     pub(super) fn on_connect_failed(&mut self, id: LinkId, error: &io::Error, now: Now) {
-        let Some((address, _)) = self.attempts.remove(&id) else { return };
+        let Some(Call { address, .. }) = self.attempts.remove(&id) else { return };
         self.peers.on_connect_failed(address, error.kind());
         if error.kind() == ErrorKind::ConnectionRefused {
             self.note_refused(address, None, now);
@@ -260,7 +269,7 @@ impl Engine {
                 }
                 self.status.problems.seeds.remove(&address.to_string());
                 let is_remote = link.ends.local.ip() != link.ends.remote.ip();
-                self.peers.has_remote_seed |= is_remote && self.peers.book.seeds.contains(&address);
+                self.peers.has_remote_seed |= is_remote && self.peers.book.is_of_seed(address);
             }
         } else {
             self.peers.on_alive(now.uptime);
@@ -360,6 +369,36 @@ impl Engine {
         }
         self.actions.push_back(Action::Close(id));
         Some(link)
+    }
+
+    /// Handles a connection that its other end has closed.
+    pub(super) fn on_closed(&mut self, id: LinkId, now: Now) -> Result<(), Error> {
+        let link = self.links.get(&id).filter(|link| link.peer().is_none());
+        match link.map(|link| (&link.endpoint, link)) {
+            // The peer may have no secret. It says nothing to a message that it cannot open.
+            Some((Endpoint::Initiator(it), _)) if !it.stream.is_unsealed() => {
+                let is_optional = |host: &Host| {
+                    host.config().accept_unsealed && !host.config().secrets.is_empty()
+                };
+                if self.host.read(is_optional)?
+                    && let Some(address) = self.peers.call_again(id)
+                {
+                    self.remove(id, now);
+                    let deadline = now.uptime + CONNECT_TIMEOUT;
+                    self.call(Call { address, deadline, is_unsealed: true });
+                    self.must_plan = true;
+                }
+            }
+            Some((Endpoint::Responder(_), link))
+                if link.unanswered_bytes == 0 && self.borrowing.on_knock(link.ends, now.uptime) =>
+            {
+                self.actions.push_back(Action::GiveBack);
+                self.roster.scan_now();
+            }
+            _ => {}
+        }
+        self.close(id, CloseReason::Disconnected, now);
+        Ok(())
     }
 
     /// Closes a connection, and reports the reason.

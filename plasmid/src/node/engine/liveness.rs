@@ -23,6 +23,7 @@
 //!    member itself, or from a peer while a chain covers the member and no card reports it.
 //! 5. A new node takes over the doubts and verdicts of its first peers. One that returns treats
 //!    their verdicts like closed connections.
+//! 6. A member that is known only from a file is *suspect*, until a chain covers it or it fails.
 //!
 //! Only a member that receives can answer a ping or a report. One that only sends is not alive.
 
@@ -277,7 +278,7 @@ impl Liveness {
         let (contacts, turn) = (&self.contacts, times::URGENT_TURNS.mul_f64(self.turn));
         let facts = verdicts::Facts { roster, contacts, reports: &reports, watched, linked, turn };
         self.verdicts.review(&facts, &mut self.orders.pings, now);
-        let mut changed = self.set_states(roster);
+        let mut changed = self.set_states(roster, linked);
 
         let is_killing = now < self.killing_until;
         let is_urgent = is_killing || self.verdicts.is_healing(now);
@@ -330,7 +331,7 @@ impl Liveness {
             self.contacts.on_failed(member.tag);
             self.verdicts.add(member, report, now);
         }
-        changed.extend(self.set_states(roster));
+        changed.extend(self.set_states(roster, linked));
         let choose_at = if now < self.awake_at { self.awake_at } else { self.watch.choose_at() };
         self.judge_at = found.next_at.min(choose_at).min(self.verdicts.review_at());
         self.poll_at = self.watch.poll_at(&self.contacts);
@@ -393,12 +394,33 @@ impl Liveness {
         self.heritage.expire(is_settled, now);
     }
 
-    fn set_states(&self, roster: &mut Roster) -> Vec<usize> {
+    fn set_states(&self, roster: &mut Roster, linked: &BTreeSet<Vec<u8>>) -> Vec<usize> {
+        let unheard = self.unheard(roster, linked);
         roster.set_states(|member| match self.verdicts.get(member.tag) {
             _ if member.card.is_stopped => MemberState::Stopped,
             Some(_) => MemberState::Failed,
+            None if unheard.contains(&member.tag) => MemberState::Suspect,
             None => MemberState::Alive,
         })
+    }
+
+    /// Returns the suspect members that stay so. No chain is sure to cover an earlier release.
+    fn unheard(&self, roster: &Roster, linked: &BTreeSet<Vec<u8>>) -> BTreeSet<Tag> {
+        let members = roster.members();
+        let mut suspects = members
+            .iter()
+            .enumerate()
+            .filter(|(_, member)| {
+                member.state == MemberState::Suspect && (member.takes_part() || !member.is_heard)
+            })
+            .peekable();
+        let mut chain = Chain::new(roster);
+        if suspects.peek().is_some() {
+            let linked = linked.iter().filter_map(|id| Some(members[roster.index_of_id(id)?].tag));
+            let first = linked.chain(self.watch.members());
+            first.for_each(|tag| chain.extend(tag, |at| members[at].is_up()));
+        }
+        suspects.filter(|(index, _)| !chain.covers(*index)).map(|(_, member)| member.tag).collect()
     }
 
     pub(super) fn take_orders(&mut self) -> Orders {

@@ -61,6 +61,8 @@ impl Engine {
             let failed_at = |member: &Member| liveness.failed_at(member.tag);
             peers.set_members(roster, failed_at);
             self.layout.set_members(roster, own);
+            host.receipts().is_searching = !is_settled;
+            host.wake_waiters();
         }
         let kept = roster.members().iter().filter(|member| liveness.watches(member.tag));
         let successors = liveness.successors().iter().filter_map(|tag| roster.get(*tag));
@@ -85,7 +87,8 @@ impl Engine {
         let (addresses, phase) = (self.own_addresses.addresses(), self.peers.phase);
         let liveness = self.liveness.lines(&self.roster);
         let card = Card { addresses, accepts_pushes: true, phase, liveness, ..Card::default() };
-        let card = Card { place: self.place.clone(), is_fetching: self.is_fetching(), ..card };
+        let (place, borrowed_port) = (self.place.clone(), self.borrowing.port());
+        let card = Card { place, borrowed_port, is_fetching: self.is_fetching(), ..card };
         if self.purpose == Purpose::Member && self.own_card.update(&self.host, card)? {
             self.storage.on_own_change();
         }

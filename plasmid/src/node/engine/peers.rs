@@ -355,6 +355,13 @@ impl Peers {
         Some(connection.address)
     }
 
+    /// Replaces a connection by an attempt that the engine makes now. Returns its address.
+    pub(crate) fn call_again(&mut self, id: LinkId) -> Option<SocketAddr> {
+        let address = self.connections.remove(&id)?.address;
+        self.connecting.insert(address);
+        Some(address)
+    }
+
     /// Forgets a connection that this node has given up. One that worked is opened again.
     pub(crate) fn on_abandoned(&mut self, id: LinkId) {
         if let Some(connection) = self.connections.remove(&id).filter(|one| one.peer.is_some()) {

@@ -94,7 +94,7 @@ impl Engine {
         let (peers, book) = (&self.peers, &self.peers.book);
         let lookup = self.lookups.pending().next().map(ToString::to_string);
         // A seed on this machine is only a sibling, unless the whole cluster is here.
-        let is_local = lookup.is_none() && book.seeds.iter().all(|seed| seed.ip().is_loopback());
+        let is_local = lookup.is_none() && book.seeds().iter().all(|seed| seed.ip().is_loopback());
         let facts = Facts {
             has_seeds: self.lookups.has_seeds(),
             is_rejected: lookup.is_none() && book.do_seeds_reject(),

@@ -34,6 +34,11 @@ pub(super) struct Member {
     /// Changes whenever the member answers a report. An earlier release answers with any update.
     pub(super) life: Tag,
     pub(super) card: Card,
+    /// The addresses on its card, and then those with its borrowed port. Only the first kind says
+    /// anything about the member if it refuses a call.
+    pub(super) addresses: Vec<SocketAddr>,
+    /// Whether any host is known to have heard from the member.
+    pub(super) is_heard: bool,
     /// The card as it was written. It is empty if the member is no node.
     text: Vec<u8>,
     /// The last time at which any host has heard from the member, or else when it was first seen.
@@ -67,6 +72,7 @@ impl Member {
     fn update(&mut self, copy: &Participant<'_>, now: Duration) -> bool {
         self.state = copy.member_state();
         self.heard_at = copy.last_heard().map_or(self.heard_at, |age| now.saturating_sub(age));
+        self.is_heard = copy.last_heard().is_some();
         if self.version == copy.max_version() {
             return false;
         }
@@ -74,7 +80,11 @@ impl Member {
         let text = copy.card().unwrap_or_default();
         let before = (self.text != text).then(|| {
             self.text = text.to_vec();
-            std::mem::replace(&mut self.card, Card::parse(text))
+            let card = Card::parse(text);
+            let borrowed = |at: &SocketAddr| Some(SocketAddr::new(at.ip(), card.borrowed_port?));
+            let own = card.addresses.iter();
+            self.addresses = own.clone().copied().chain(own.filter_map(borrowed)).collect();
+            std::mem::replace(&mut self.card, card)
         });
         self.life = self.tag.in_life(self.card.liveness.life.unwrap_or(self.version));
         before.is_some_and(|before| self.card.place != before.place)

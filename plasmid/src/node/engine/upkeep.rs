@@ -41,9 +41,7 @@ impl Engine {
 
     /// Passes the known addresses of the seeds to the address book.
     pub(super) fn use_seeds(&mut self) {
-        let seeds = self.lookups.addresses();
-        if self.peers.book.seeds != seeds {
-            self.peers.book.seeds = seeds;
+        if self.peers.book.set_seeds(self.lookups.addresses()) {
             self.peers.reconsider();
         }
         self.must_plan = true;
@@ -116,6 +114,9 @@ impl Engine {
         self.strain.ease(now.uptime);
         self.dismiss_surplus(now);
         self.take_ring_step();
+        let may_borrow = self.peers.phase.is_settled() && self.lifecycle.is_running();
+        let ports = self.borrowing.wish(&self.roster, now.uptime).filter(|_| may_borrow);
+        self.actions.extend(ports.map(Action::Borrow));
         // The program can bring changes in by a transport of its own.
         self.pushes.on_arrival();
         self.pushes.on_drained(self.layout.routes().peers());

@@ -1,7 +1,7 @@
 //! Opens the port on which a node accepts connections.
 
-use std::io;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener};
+use std::io::{self, Read as _};
+use std::net::{Ipv4Addr, Ipv6Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::thread;
 use std::time::Duration;
 
@@ -18,6 +18,10 @@ const BACKLOG: i32 = 128;
 /// The time after which another node has surely ended its test of a port, which binds the port.
 const PROBE_TIME: Duration = Duration::from_millis(50);
 
+/// The time that a node gets to give a borrowed port back: to a node that can take another port,
+/// and to one that cannot.
+const KNOCK_TIMES: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
+
 /// Opens the node's listening socket.
 ///
 /// `wanted` is the `listen` option: an IP address, a port or both. An empty string disables
@@ -33,6 +37,11 @@ pub(crate) fn listen(
         None if allows_remote => bind_all(None).map(Some),
         None => bind((Ipv4Addr::LOCALHOST, 0).into(), None).map(Some),
     }
+}
+
+/// Whether the option `listen` leaves the port to the node.
+pub(crate) fn has_no_port(wanted: Option<&str>) -> bool {
+    wanted.is_none_or(|text| Address::parse_option(text).is_ok_and(|it| it.port.is_none()))
 }
 
 fn listen_at(text: &str) -> Result<TcpListener, Error> {
@@ -62,7 +71,8 @@ fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error
     if port.is_none() {
         for port in ports() {
             address.set_port(port);
-            match open(address) {
+            let is_wanted = port == FIRST_PORT && !address.ip().is_loopback();
+            match if is_wanted { claim(address, KNOCK_TIMES.0) } else { open(address) } {
                 Ok(listener) => return Ok(listener),
                 Err(error) if is_taken(&error) => {}
                 Err(_) => break,
@@ -70,7 +80,7 @@ fn bind(mut address: SocketAddr, port: Option<u16>) -> Result<TcpListener, Error
         }
     }
     address.set_port(port.unwrap_or(0));
-    let opened = open(address).or_else(|error| {
+    let opened = claim(address, KNOCK_TIMES.1).or_else(|error| {
         if !REFUSES_SLOWLY {
             return Err(error);
         }
@@ -101,8 +111,31 @@ fn is_taken(error: &io::Error) -> bool {
         || RESERVES_PORTS && error.kind() == io::ErrorKind::PermissionDenied
 }
 
+/// Like [`open`], but asks a node that has only borrowed the port to give it back.
+fn claim(address: SocketAddr, time: Duration) -> io::Result<TcpListener> {
+    open(address).or_else(|error| {
+        if !is_taken(&error) || !ports().contains(&address.port()) {
+            return Err(error);
+        }
+        // Whatever the knock finds, the second attempt decides.
+        let _ = knock(address, time);
+        open(address)
+    })
+}
+
+/// Connects, sends nothing, and waits until the listener closes the connection.
+fn knock(mut address: SocketAddr, time: Duration) -> io::Result<usize> {
+    if address.ip().is_unspecified() {
+        address.set_ip(Ipv4Addr::LOCALHOST.into());
+    }
+    let mut tcp = TcpStream::connect_timeout(&address, time)?;
+    tcp.set_read_timeout(Some(time))?;
+    tcp.shutdown(Shutdown::Write)?;
+    tcp.read(&mut [0])
+}
+
 /// Opens a non-blocking listener.
-fn open(address: SocketAddr) -> io::Result<TcpListener> {
+pub(super) fn open(address: SocketAddr) -> io::Result<TcpListener> {
     // Of two nodes with one port, the one on loopback would hide the other from the scan.
     if SHARES_PORTS && address.port() != 0 && port::is_in_use(address) {
         return Err(io::ErrorKind::AddrInUse.into());

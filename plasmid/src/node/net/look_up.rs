@@ -1,17 +1,12 @@
 //! Finds the addresses of seeds, in DNS and in files.
 
+mod denial;
 pub(crate) mod seeds_file;
-
-use std::time::{Duration, Instant};
 
 use dns_lookup::{AddrInfoHints, LookupErrorKind, SockType, getaddrinfo};
 
 use crate::node::engine::io::Found;
 use crate::node::seeds::Seed;
-
-/// A resolver waits at least a second for a silent name server. It may then ask another source,
-/// such as /etc/hosts, and report that the name does not exist. So only a quicker answer proves it.
-const MAX_DENIAL_TIME: Duration = Duration::from_millis(900);
 
 /// Resolves a name, or reads a file. This can block for half a minute. `allows_remote` is whether
 /// the node may talk to other machines.
@@ -23,7 +18,6 @@ pub(crate) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
     };
     // Unlike the standard library, this tells a missing name from a silent name server.
     let hints = AddrInfoHints { socktype: SockType::Stream.into(), ..AddrInfoHints::default() };
-    let start = Instant::now();
     let (seeds, is_absent) = match getaddrinfo(Some(name), Some(&port), Some(hints)) {
         Ok(found) => {
             let seeds = found.flatten().map(|found| Seed::Address(found.sockaddr));
@@ -33,7 +27,7 @@ pub(crate) fn look_up(seed: &Seed, allows_remote: bool) -> Found {
         Err(error) => {
             let is_denial =
                 matches!(error.kind(), LookupErrorKind::NoName | LookupErrorKind::NoData);
-            (Vec::new(), is_denial && start.elapsed() < MAX_DENIAL_TIME)
+            (Vec::new(), is_denial && denial::is_true(name))
         }
     };
     let problem = || {

@@ -210,3 +210,16 @@ fn leaving_takes_the_time_that_the_program_sets() {
     let error = cluster.nodes[WRITER].ending.take().and_then(|(ending, _)| ending.unconfirmed);
     assert!(matches!(error, Some(Error::TimedOut(text)) if text.contains("'node-0'")));
 }
+
+#[test]
+fn a_write_that_has_expired_causes_no_warning() {
+    for (ttl, warns) in [(SECOND, false), (100 * SECOND, true)] {
+        let mut cluster = machine(&[MEMBER, WRITER]);
+        cluster.pause(MEMBER, 100 * SECOND);
+        let shared = cluster.host(WRITER).expect("a node").shared();
+        shared.set_expiring("cached", "page", ttl).expect("an open host");
+        cluster.wake(WRITER);
+        cluster.advance(2 * SECOND);
+        assert_eq!(loss(&mut cluster, WRITER).is_some(), warns, "{ttl:?}");
+    }
+}

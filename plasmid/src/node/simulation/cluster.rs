@@ -67,9 +67,9 @@ pub(super) enum Task {
 pub(super) struct Record {
     /// Whether programs follow the changes of their nodes. Only then are changes recorded.
     pub(super) is_following: bool,
-    /// The ids of the members that any node has marked as suspect or failed.
+    /// The ids of the members that any node has marked as failed.
     pub(super) failed: BTreeSet<Vec<u8>>,
-    /// Each time that a node has shown a member as suspect or failed: when, who, and about whom.
+    /// Each time that a node has shown a member as failed: when, who, and about whom.
     pub(super) accusations: Vec<(Duration, usize, Vec<u8>)>,
     /// The time from each write until each other node had it.
     pub(super) latencies: Vec<Duration>,
@@ -115,6 +115,7 @@ impl<C> World<C> {
             },
             is_confined: false,
             port: Some(FIRST_PORT + (at % per_machine) as u16),
+            can_borrow: false,
             seeds: vec![Seed::Name("seeds".into(), FIRST_PORT)],
             disk: (at % 2 == 1).then(MemoryDisk::default),
             dir: None,

@@ -10,6 +10,7 @@ use crate::node::simulation::checks::SECOND;
 use crate::node::simulation::cluster::Task;
 use crate::node::simulation::disk::{MemoryDir, MemoryDisk};
 use crate::node::simulation::tcp::Cluster;
+use crate::wait::quorum::Quorum;
 
 const ROUND_TRIP: Duration = Duration::from_micros(450);
 
@@ -298,4 +299,44 @@ fn a_question_behind_many_pushes_is_sent_although_the_program_writes_meanwhile()
     cluster.wake(0);
     cluster.set_flag(0, "meanwhile");
     assert_eq!(cluster.wait(0, ("19", seen), SECOND / 5).0, Ok(3));
+}
+
+/// Starts two machines with four nodes each. Returns them with a paused second machine.
+fn beside_paused_machine(time: Duration) -> Cluster {
+    let mut cluster = Cluster::new(8, 4, 1).settle();
+    (4..8).for_each(|at| cluster.pause(at, time));
+    cluster
+}
+
+fn confirm_by(cluster: &mut Cluster, quorum: Quorum) -> Outcome {
+    cluster.write_flag(0, "rules", 8);
+    let seen = cluster.host(0).expect("a node").begin_wait_seen_by(None, quorum).expect("a host");
+    cluster.wait(0, ("rules", seen), 5 * SECOND)
+}
+
+#[test]
+fn siblings_confirm_a_write_but_not_for_another_machine() {
+    let mut cluster = beside_paused_machine(SECOND);
+    assert!(confirm_by(&mut cluster, Quorum::default()).1 < SECOND / 10);
+    let (result, time) = confirm_by(&mut cluster, Quorum::default().machines(1));
+    assert!(result.is_ok() && time > SECOND / 2, "{result:?} {time:?}");
+    assert!(confirm_by(&mut cluster, Quorum::default().machines(1)).1 < SECOND / 10);
+    let error = confirm_by(&mut cluster, Quorum::default().machines(2)).0.expect_err("one other");
+    assert!(error.to_string().contains("machines"), "{error}");
+}
+
+#[test]
+fn all_peers_are_the_live_members_or_nobody() {
+    let mut cluster = beside_paused_machine(SECOND);
+    assert_eq!(confirm_by(&mut cluster, Quorum::default().all_peers()).0, Ok(7));
+    (1..8).for_each(|at| drop(cluster.close_node(at)));
+    assert_eq!(confirm_by(&mut cluster, Quorum::default().all_peers()), (Ok(0), Duration::ZERO));
+}
+
+#[test]
+fn a_closing_node_hands_its_writes_to_another_machine() {
+    let mut cluster = beside_paused_machine(SECOND);
+    cluster.write_flag(0, "rules", 8);
+    assert_eq!(cluster.close_node(0).1, [""; 0]);
+    assert!((4..8).any(|at| cluster.has_flag(at, "rules")));
 }

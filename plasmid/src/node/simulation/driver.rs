@@ -2,16 +2,16 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::io::ErrorKind;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
 use plasmid_core::wire::Message;
 use plasmid_core::{Change, Filter};
 
 use crate::node::engine::Engine;
-use crate::node::engine::io::{Action, Event, Found, Job, Now, Stored};
+use crate::node::engine::io::{Action, Ends, Event, Found, Job, Now, Stored};
 use crate::node::net::storage::store_file;
-use crate::node::seeds::{FIRST_PORT, Seed};
+use crate::node::seeds::{ANY_PORT, FIRST_PORT, Seed};
 use crate::node::simulation::cluster::{Happening, SEEDS, Task};
 use crate::node::simulation::disk::MemoryDisk;
 use crate::node::simulation::process::{Process, Socket};
@@ -64,9 +64,23 @@ impl Cluster {
     /// Starts or restarts the process of a node.
     pub(super) fn start(&mut self, at: usize) {
         self.exit(at);
+        self.knock(at);
         let (number, wall) = (self.next_number(), self.wall_clock(at));
         self.nodes[at].start(number, self.now, wall, self.per_machine as u16);
         self.perform_actions(at);
+    }
+
+    /// Asks for the port of a node that is about to start, if a sibling has borrowed it.
+    fn knock(&mut self, at: usize) {
+        let Some(port) = self.nodes[at].port else { return };
+        let mut siblings = self.on_machine(self.nodes[at].machine);
+        let Some(borrower) = siblings.find(|it| self.nodes[*it].listens_on(port)) else { return };
+        let [local, remote] = [port, 1].map(|port| (Ipv4Addr::LOCALHOST, port).into());
+        let id = self.process(borrower).engine.new_id();
+        self.handle(borrower, Event::Accepted(id, Ends { local, remote }));
+        self.handle(borrower, Event::Closed(id));
+        self.perform_actions(borrower);
+        assert!(!self.nodes[borrower].listens_on(port), "node {borrower} keeps the port {port}");
     }
 
     /// Ends the process of a node. The operating system closes its connections.
@@ -140,7 +154,11 @@ impl Cluster {
             }
             Task::Unblocked(id) => self.handle(at, Event::Unblocked(id)),
             Task::LookedUp(seed) => {
-                let seeds = self.seed_addresses().into_iter().map(Seed::Address).collect();
+                let mut addresses = self.seed_addresses();
+                if matches!(seed, Seed::Name(_, ANY_PORT)) {
+                    addresses.iter_mut().for_each(|address| address.set_port(ANY_PORT));
+                }
+                let seeds = addresses.into_iter().map(Seed::Address).collect();
                 self.handle(
                     at,
                     Event::LookedUp(
@@ -297,6 +315,16 @@ impl Cluster {
                     self.handle(at, Event::AddressGone(ip));
                 }
             }
+            Action::Borrow(mut ports) => {
+                let siblings = &self.nodes[self.on_machine(self.nodes[at].machine)];
+                if let Some(port) =
+                    ports.find(|port| !siblings.iter().any(|it| it.listens_on(*port)))
+                {
+                    self.process(at).borrowed_port = Some(port);
+                    self.handle(at, Event::Borrowed(port));
+                }
+            }
+            Action::GiveBack => self.process(at).borrowed_port = None,
             Action::Store(job) => {
                 self.schedule_task(self.nodes[at].disk_time, at, Task::Store(job))
             }
@@ -343,7 +371,7 @@ impl Cluster {
         let page = page.expect("an open host");
         for change in page.iter().filter(|_| process.cursor.is_some()) {
             match change {
-                Change::Fail(origin) | Change::Suspect(origin) => {
+                Change::Fail(origin) => {
                     self.record.failed.insert(origin.participant.into());
                     self.record.accusations.push((self.now, at, origin.participant.into()));
                 }

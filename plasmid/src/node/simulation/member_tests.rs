@@ -237,8 +237,13 @@ fn members_in_a_file_that_do_not_return_are_noticed() {
     cluster.advance(60 * SECOND);
     (0..6).for_each(|at| cluster.exit(at));
     [1, 3].into_iter().for_each(|at| cluster.start(at));
-    assert_eq!(cluster.member_state(1, 4), Some(MemberState::Alive));
-    check_known(&mut cluster, &[0, 2, 4, 5], VANISHED);
+    assert_eq!(cluster.member_state(1, 3), Some(MemberState::Suspect));
+    for _ in 0..30 {
+        cluster.advance(SECOND / 10);
+        assert_ne!(cluster.member_state(1, 4), Some(MemberState::Alive), "nobody has heard it");
+    }
+    assert_eq!(cluster.member_state(1, 3), Some(MemberState::Alive));
+    check_known(&mut cluster, &[0, 2, 4, 5], VANISHED - 3 * SECOND);
 }
 
 /// The id that a running node has now.

@@ -57,6 +57,8 @@ pub(super) struct Network {
     pub(super) cuts: BTreeMap<(usize, usize), Cut>,
     /// Firewalls forget a connection that is idle for this long, and then drop its packets.
     pub(super) idle_limit: Duration,
+    /// The only port to which firewalls admit other machines, if they drop the calls of others.
+    pub(super) admitted_port: Option<u16>,
     /// The packet loss, in percent.
     pub(super) loss: u8,
     /// The one-way latency without faults.
@@ -100,6 +102,7 @@ impl Network {
             is_blocked: Default::default(),
             cuts: BTreeMap::new(),
             idle_limit: Duration::MAX,
+            admitted_port: None,
             loss: 0,
             delay: Duration::from_micros(200),
             zone_delay: Duration::ZERO,

@@ -37,6 +37,8 @@ pub(super) struct Node {
     pub(super) is_confined: bool,
     /// The port on which the node listens, if it does.
     pub(super) port: Option<u16>,
+    /// Whether the node has chosen that port itself.
+    pub(super) can_borrow: bool,
     pub(super) seeds: Vec<Seed>,
     /// The disk with the node's file, if it has one.
     pub(super) disk: Option<MemoryDisk>,
@@ -77,6 +79,7 @@ pub(super) struct Process {
     pub(super) engine: Engine,
     /// The open connections, and with `None` the attempts to open one.
     pub(super) sockets: BTreeMap<LinkId, Option<Socket>>,
+    pub(super) borrowed_port: Option<u16>,
     pub(super) ring: Option<SharedRing>,
     /// Whether the process has yet to notice the bell of its ring.
     pub(super) is_rung: bool,
@@ -120,6 +123,7 @@ impl Node {
             own_addresses: OwnAddresses::new(listens_on, None),
             place: self.place.clone(),
             port: self.port,
+            can_borrow: self.can_borrow,
             seeds: self.seeds.clone(),
             local_ports: others.map(|port| (Ipv4Addr::LOCALHOST, port).into()).collect(),
             former: self.former.clone(),
@@ -146,12 +150,18 @@ impl Node {
             mailbox,
             engine,
             sockets: BTreeMap::new(),
+            borrowed_port: None,
             ring: None,
             is_rung: false,
             counts: (0, 0),
             cursor: None,
             wait: None,
         });
+    }
+
+    /// Whether a process of this node listens on `port`.
+    pub(super) fn listens_on(&self, port: u16) -> bool {
+        self.process.as_ref().is_some_and(|it| [self.port, it.borrowed_port].contains(&Some(port)))
     }
 
     /// Lets the disk take no more bytes, or take them again.

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr};
+use std::ops::Range;
 use std::time::Duration;
 
 use crate::node::engine::io::{Ends, KEEP_ALIVE, LinkId};
@@ -63,6 +64,11 @@ impl Side {
 }
 
 impl Cluster {
+    /// The nodes that can run on a machine.
+    pub(super) fn on_machine(&self, machine: usize) -> Range<usize> {
+        machine * self.per_machine..self.nodes.len().min((machine + 1) * self.per_machine)
+    }
+
     /// Starts a handshake. If no machine answers, TCP tries again until the engine gives up.
     pub(super) fn connect(&mut self, at: usize, id: LinkId, remote: SocketAddr) {
         let from = self.nodes[at].machine;
@@ -74,8 +80,12 @@ impl Cluster {
             // TCP retransmits a lost handshake packet after one second.
             time += Duration::from_secs(1);
         }
-        let mut nodes = to * self.per_machine..self.nodes.len().min((to + 1) * self.per_machine);
-        let server = nodes.find(|server| self.nodes[*server].port == Some(remote.port()));
+        if from != to && self.network.admitted_port.is_some_and(|port| port != remote.port()) {
+            return;
+        }
+        let has_port = |at: &usize| self.nodes[*at].port == Some(remote.port());
+        let server = self.on_machine(to).find(|at| self.nodes[*at].listens_on(remote.port()));
+        let server = server.or_else(|| self.on_machine(to).find(has_port));
         if server.is_some_and(|server| self.nodes[server].is_powered_off) {
             return;
         }

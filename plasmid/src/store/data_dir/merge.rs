@@ -1,7 +1,7 @@
 //! Merges the files of other processes. A file that cannot be used is a problem, never an error.
 
-use std::fs;
-use std::io::{self, ErrorKind, Read as _};
+use std::fs::{self, File};
+use std::io::{self, ErrorKind, Read as _, Seek as _};
 use std::path::{Path, PathBuf};
 
 use plasmid_core::persist;
@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::lock::Lock;
 use crate::store::data_dir::place::{DAMAGED, KEYS, io_error};
 use crate::store::held_file::HeldFile;
-use crate::store::keys_file;
+use crate::store::keys_file::Frames;
 use crate::store::paths::with_suffix;
 use crate::sys::files;
 
@@ -66,25 +66,9 @@ impl Merge {
             self.findings.problems.push(format!("{error}. {advice}"));
             false
         });
-        let mut damaged_at = None;
         // An unfinished file has nothing that no other file has.
-        if path.to_string_lossy().ends_with(KEYS) && (is_orphan || is_starting) {
-            let mut bytes = Vec::new();
-            (&*file).read_to_end(&mut bytes).map_err(failed)?;
-            let contents =
-                keys_file::read(&bytes).map_err(|error| Error::file(Some(path), error))?;
-            damaged_at = contents.damaged_at;
-            for records in contents.records {
-                let adopted = host.write(|host| match (is_starting, damaged_at) {
-                    (true, None) => persist::adopt_shared(host, records),
-                    (true, Some(_)) => persist::salvage_shared(host, records),
-                    (false, _) => persist::merge_shared(host, records, damaged_at.is_none()),
-                });
-                if adopted?.is_err() {
-                    damaged_at.get_or_insert(records.as_ptr().addr() - bytes.as_ptr().addr());
-                }
-            }
-        }
+        let has_keys = path.to_string_lossy().ends_with(KEYS) && (is_orphan || is_starting);
+        let damaged_at = if has_keys { merge(&file, path, host)? } else { None };
         self.orphans.extend(is_orphan.then(|| Orphan { file, path: path.into(), damaged_at }));
         Ok(())
     }
@@ -123,6 +107,23 @@ impl Orphan {
             kept.display()
         )))
     }
+}
+
+/// Adds the keys of a file to `host`. Returns the offset of its first damage.
+fn merge(mut file: &File, path: &Path, host: &Lock) -> Result<Option<usize>, Error> {
+    let failed = |error| io_error(path, "read", &error);
+    let open = |part| Frames::new(part).map_err(failed)?.map_err(|it| Error::file(Some(path), it));
+    let (mut merge, mut frames) = (persist::Merge::default(), open(file.take(u64::MAX))?);
+    let len = frames.read(|records| merge.survey(records).is_ok()).map_err(failed)?;
+    // The file of a running process can grow meanwhile.
+    file.rewind().map_err(failed)?;
+    let (is_whole, mut result) = (frames.damaged_at.is_none(), Ok(()));
+    let read = open(file.take(len as u64))?.read(|records| {
+        // The survey has found any invalid record.
+        result = host.write(|host| _ = merge.apply(host, records, is_whole));
+        true
+    });
+    read.map_err(failed).and(result).and(Ok(frames.damaged_at))
 }
 
 /// Also returns whether no process has a claim on the file. If so, none can get one meanwhile.

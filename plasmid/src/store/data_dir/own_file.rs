@@ -16,7 +16,7 @@ use crate::store::keys_file;
 use crate::store::paths::with_suffix;
 use crate::sys::files;
 
-/// A file is replaced when it has doubled, and grown by this many bytes.
+/// A file is replaced when it exceeds twice the size of its keys by this many bytes.
 const SLACK: u64 = 64 << 10;
 
 #[derive(Debug)]
@@ -26,7 +26,10 @@ pub(super) struct OwnFile {
     /// The file has all changes up to here. `None` after an error: the file is then only replaced.
     position: Option<SharedPosition>,
     len: u64,
-    max_len: u64,
+    /// The size of a new file at the last append.
+    needed: u64,
+    /// The size up to which the file stays, after a failure to replace it.
+    postponed_to: u64,
     is_synced: bool,
 }
 
@@ -43,8 +46,17 @@ impl OwnFile {
             let path = with_suffix(&place.new_name()?, NEW);
             match fill(&place.path, &path, &view) {
                 Ok((file, len)) => {
-                    let (file, position, max_len) = (file.into(), Some(position), 2 * len + SLACK);
-                    return Ok(OwnFile { file, path, position, len, max_len, is_synced: true });
+                    let (file, position) = (file.into(), Some(position));
+                    let (needed, postponed_to, is_synced) = (len, 0, true);
+                    return Ok(OwnFile {
+                        file,
+                        path,
+                        position,
+                        len,
+                        needed,
+                        postponed_to,
+                        is_synced,
+                    });
                 }
                 Err(error) => {
                     let _ = fs::remove_file(path);
@@ -76,7 +88,11 @@ impl OwnFile {
     /// an earlier error has made the file unusable.
     pub(super) fn append(&mut self, place: &Place, host: &Lock) -> Result<bool, Error> {
         let Some(mut position) = self.position.take() else { return Ok(false) };
-        let written = match host.write(|host| persist::shared_since(host, &mut position))? {
+        let records = host.write(|host| {
+            self.needed = persist::all_shared_len(host.view());
+            persist::shared_since(host, &mut position)
+        });
+        let written = match records? {
             Some(records) if records.is_empty() => Ok(0),
             Some(records) => write_frames(&self.file, [records]),
             None => {
@@ -102,12 +118,12 @@ impl OwnFile {
     }
 
     pub(super) const fn is_oversized(&self) -> bool {
-        self.len > self.max_len
+        self.len > 2 * self.needed + SLACK && self.len > self.postponed_to
     }
 
     /// Lets the file grow further, because it could not be replaced.
     pub(super) const fn postpone_replacement(&mut self) {
-        self.max_len = self.len + self.len / 4;
+        self.postponed_to = self.len + self.len / 4;
     }
 }
 

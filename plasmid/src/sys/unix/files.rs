@@ -73,22 +73,21 @@ pub(crate) fn make_private(options: &mut OpenOptions) {
     options.mode(0o600);
 }
 
-/// Gives `file` the group and the user of `model`, as far as this process may do so.
+/// Gives `file` the group and the user of `model`, if this process is privileged.
 pub(crate) fn copy_owner(model: &Metadata, file: &File) -> io::Result<()> {
-    // Only root may change the user, but every member of a group may choose that group.
-    try_chown(file, None, Some(model.gid()))?;
-    try_chown(file, Some(model.uid()), None)
+    try_chown(file, None, Some(model.gid()), is_privileged)?;
+    try_chown(file, Some(model.uid()), None, is_privileged)
 }
 
 /// Gives the private `file` the owner and the permissions of `model`, which is at `path`. If the
 /// group or the access list cannot be copied, the group loses its own access.
 pub(crate) fn copy_access(path: &Path, model: &Metadata, file: &File) -> io::Result<()> {
-    try_chown(file, None, Some(model.gid()))?;
+    try_chown(file, None, Some(model.gid()), || is_privileged() || may_choose(model.gid()))?;
     let is_alike = file.metadata()?.gid() == model.gid() && copy_access_list(path, file).is_ok();
     let mode = if is_alike { model.mode() } else { without_group(model.mode()) };
     file.set_permissions(Permissions::from_mode(mode))?;
     // This comes last: a process may be able to give a file away, but not to change it afterwards.
-    try_chown(file, Some(model.uid()), None)
+    try_chown(file, Some(model.uid()), None, is_privileged)
 }
 
 /// Anybody can now be in the group or outside it, so both classes get only what both had.
@@ -97,10 +96,38 @@ const fn without_group(mode: u32) -> u32 {
     mode & !0o77 | common << 3 | common
 }
 
-fn try_chown(file: &File, user: Option<u32>, group: Option<u32>) -> io::Result<()> {
+/// Returns a field of the process's status on Linux.
+fn status(name: &str) -> Option<String> {
+    let text = fs::read_to_string("/proc/self/status").ok()?;
+    text.lines().find_map(|line| Some(line.strip_prefix(name)?.strip_prefix(':')?.trim().into()))
+}
+
+/// Whether the process may give files away. On Linux, that is its first capability.
+fn is_privileged() -> bool {
+    let capabilities = status("CapEff").and_then(|hex| u64::from_str_radix(&hex, 16).ok());
+    capabilities.map_or_else(|| nix::unistd::geteuid().is_root(), |bits| bits & 1 == 1)
+}
+
+/// Whether the process may give a file to this group, without a sandbox in the way.
+fn may_choose(group: u32) -> bool {
+    let is = |name, value: &str| status(name).as_deref() == Some(value);
+    let is_listed = |all: String| all.split(' ').any(|one| one.parse() == Ok(group));
+    let is_member =
+        nix::unistd::getegid().as_raw() == group || status("Groups").is_none_or(is_listed);
+    is_member && !(is("Seccomp", "2") && is("NoNewPrivs", "1"))
+}
+
+/// Tries only what `is_allowed`, because a filter of system calls can kill a process for the try.
+fn try_chown(
+    file: &File,
+    user: Option<u32>,
+    group: Option<u32>,
+    is_allowed: impl FnOnce() -> bool,
+) -> io::Result<()> {
     use std::io::ErrorKind::{InvalidInput, PermissionDenied, Unsupported};
     let own = file.metadata()?;
-    if user.is_none_or(|user| user == own.uid()) && group.is_none_or(|group| group == own.gid()) {
+    let is_done = user.is_none_or(|it| it == own.uid()) && group.is_none_or(|it| it == own.gid());
+    if is_done || !is_allowed() {
         return Ok(());
     }
     fchown(file, user, group).or_else(|error| match error.kind() {

@@ -1,4 +1,4 @@
-"""Gossip over your own asyncio streams. A `plasmid.Node` needs only `wait_ready` from here.
+"""Gossip over your own asyncio streams. A `plasmid.Node` needs only the waits from here.
 
     reader, writer = await asyncio.open_connection("10.0.0.7", 7946)
     await plasmid.aio.pull(host, reader, writer)  # the host now has everything that its peer had
@@ -23,6 +23,16 @@ from ._connection import Traffic, pull, serve, sync
 from ._deprecated import Changes as Changes
 from ._deprecated import DatagramGossip, Gossip
 from ._ready import wait_ready
+from ._seen import wait_seen
 
 # Without `Changes`, so that `import *` does not replace `plasmid.Changes`.
-__all__ = ["DatagramGossip", "Gossip", "Traffic", "pull", "serve", "sync", "wait_ready"]
+__all__ = [
+    "DatagramGossip",
+    "Gossip",
+    "Traffic",
+    "pull",
+    "serve",
+    "sync",
+    "wait_ready",
+    "wait_seen",
+]

@@ -9,11 +9,11 @@ pub(crate) const SMALL: Config = Config {
     files: false,
     keys: 2,
     remembered: 1,
-    counts: Counts { sets: 0, leases: 0, deletes: 0, jumps: 0, restarts: 0 },
+    counts: Counts { sets: 0, leases: 0, sessions: 0, frees: 0, deletes: 0, jumps: 0, restarts: 0 },
 };
 
 /// The configurations that every run explores.
-pub(crate) const QUICK: [Config; 7] = [
+pub(crate) const QUICK: [Config; 10] = [
     Config {
         name: "shared keys: sets and deletes",
         counts: Counts { sets: 3, deletes: 2, restarts: 1, ..SMALL.counts },
@@ -28,6 +28,24 @@ pub(crate) const QUICK: [Config; 7] = [
     Config {
         name: "shared keys: values with a TTL",
         counts: Counts { sets: 1, leases: 2, deletes: 2, ..SMALL.counts },
+        ..SMALL
+    },
+    Config {
+        name: "shared keys: long and short TTLs",
+        keys: 3,
+        counts: Counts { leases: 2, sessions: 1, deletes: 1, ..SMALL.counts },
+        ..SMALL
+    },
+    Config {
+        name: "shared keys: expired values are freed",
+        counts: Counts { sets: 1, leases: 2, frees: 1, deletes: 1, ..SMALL.counts },
+        ..SMALL
+    },
+    Config {
+        name: "shared keys: stubs and a clock that jumps",
+        clocks: &[Some(1), Some(3), Some(1)],
+        keys: 1,
+        counts: Counts { leases: 1, sessions: 1, frees: 1, jumps: 1, restarts: 1, ..SMALL.counts },
         ..SMALL
     },
     Config {

@@ -1,7 +1,7 @@
 //! Check 4: once the faults stop, hosts that keep gossiping get in sync. They then send no more
 //! writes, however much time passes.
 
-use super::host::{HOUR, YEAR};
+use super::host::{Clock, HOUR, YEAR};
 use super::rules::{Rule, Rules};
 use super::state::{Action, Config, State};
 use super::write::{Kind, Write, order};
@@ -34,8 +34,11 @@ pub(crate) fn converge(
         // Writes that are not on disk yet are lost.
         host.waiting = Default::default();
         host.correct_clock(rules);
-        host.pass_time(2 * HOUR, rules);
     }
+    if let Some((why, end)) = hidden_by_stub(state, config, rules) {
+        return divergence(&why, end);
+    }
+    state.hosts.iter_mut().for_each(|host| host.pass_time(2 * HOUR, rules));
     let started = state;
     let mut passes = 0;
     loop {
@@ -54,26 +57,43 @@ pub(crate) fn converge(
     }
     let hosts = &state.hosts[..config.clocks.len()];
     for key in 0..config.keys.into() {
-        let held = hosts[0].held[key];
-        if hosts.iter().any(|host| host.held[key] != held) {
+        let held = hosts[0].held[key].map(Write::origin);
+        if hosts.iter().any(|host| host.held[key].map(Write::origin) != held) {
             return divergence("the hosts hold different writes", state);
         }
-        let all = started.hosts.iter().filter_map(|host| host.held[key]);
+        let all = started.hosts.iter().filter_map(|host| host.held[key]).map(Write::origin);
         let newest = all.max_by_key(|write| order(Some(*write)));
         let newest = newest.filter(|newest| !state.may_be_forgotten(*newest, config));
         match (newest, held) {
             (Some(newest), Some(held)) if newest != held => {
                 return divergence(&format!("{held} is back after {newest}"), state);
             }
-            // Only losing a permanent value is an error. Losing a tombstone is harmless unless an
-            // older value returns, which the arm above detects.
-            (Some(newest), None) if newest.list(Rules::ALL).is_none() => {
+            // Only losing a live value is an error. Losing a tombstone is harmless unless an older
+            // value returns, which the arm above detects.
+            (Some(newest), None) if started.hosts[0].shows(Some(newest)) => {
                 return divergence(&format!("{newest} is lost"), state);
             }
             _ => {}
         }
     }
     Ok(passes)
+}
+
+/// Gossips while the clocks still disagree about an expiry. Describes a value that a host then
+/// lacks because of a stub, although it is live by its clock, and another host has it.
+fn hidden_by_stub(mut state: State, config: &Config, rules: Rules) -> Option<(String, State)> {
+    state.writes.iter().flatten().find(|write| write.kind == Kind::Stub)?;
+    for _ in config.clocks {
+        pass(&mut state, config, rules, Form::Digest, false).ok()?;
+    }
+    let hosts = &state.hosts[..config.clocks.len()];
+    let is_held = |value: &Write| hosts.iter().any(|host| host.held.contains(&Some(*value)));
+    let mut timed = hosts.iter().filter(|host| !matches!(host.clock, Clock::Unset(_)));
+    let hidden = timed.find_map(|host| {
+        let stubs = host.held.into_iter().flatten().filter(|held| held.kind == Kind::Stub);
+        stubs.map(Write::origin).filter(is_held).find(|value| host.shows(Some(*value)))
+    });
+    Some((format!("a stub keeps {} from a host at which it is live", hidden?), state))
 }
 
 /// Runs one round between each pair of hosts. Returns the number of writes sent.
@@ -94,7 +114,7 @@ fn pass(
     }
     let mut sent = 0;
     for (a, b) in pairs {
-        let (held, theirs) = (state.hosts[a as usize].held, state.hosts[b as usize].held);
+        let (held, theirs) = [a, b].map(|host| state.hosts[host as usize].gossiped(rules)).into();
         for key in &keys {
             let (mine, theirs) = (held[*key], theirs[*key]);
             let messages = [(mine, theirs, b), (theirs, mine, a)];

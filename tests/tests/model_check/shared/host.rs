@@ -74,14 +74,14 @@ impl Host {
     }
 
     /// Builds a write without applying it. Returns `None` if its timestamp would exceed `MAX_TIME`.
-    pub(crate) fn write(&self, key: u8, kind: Kind, has_ttl: bool, rules: Rules) -> Option<Write> {
+    pub(crate) fn write(&self, key: u8, kind: Kind, ttl: u8, rules: Rules) -> Option<Write> {
         let held = self.newest(key, rules);
         let after = held.map_or(0, |held| held.time + 1);
         let after = if rules.has(Rule::WritesExceed) { after } else { 0 };
         let expiry = match kind {
-            Kind::Set if has_ttl => self.now().saturating_add(HOUR),
+            Kind::Set if ttl > 0 => self.now().saturating_add(ttl),
             Kind::Set => 0,
-            Kind::Delete | Kind::Expire => held.map_or(0, |held| held.expiry),
+            Kind::Delete | Kind::Expire | Kind::Stub => held.map_or(0, |held| held.expiry),
         };
         let write = Write { key, time: self.now().max(after).max(1), hash: 1, kind, expiry };
         let time = write.time.max(self.earliest_time(write, rules));
@@ -93,9 +93,32 @@ impl Host {
         let Some(list) = write.list(rules).filter(|_| rules.has(Rule::WritesAreRemembered)) else {
             return 0;
         };
-        let held = self.writes_on(list, rules);
-        let oldest = held.clone().map(|held| held.time).min();
-        oldest.filter(|_| held.count() >= self.remembered).map_or(0, |oldest| oldest + 1)
+        let mut times = Vec::from_iter(self.writes_on(list, rules).map(|held| held.time));
+        times.sort_unstable();
+        times.iter().rev().nth(self.remembered - 1).map_or(0, |oldest| oldest + 1)
+    }
+
+    /// Returns the stub of a key, if the host may free its value.
+    pub(crate) fn stub(&self, key: u8, rules: Rules) -> Option<Write> {
+        let is_trusted = match self.clock {
+            Clock::Right(_) => true,
+            Clock::Jumped(_) => rules.lacks(Rule::JumpsAreDistrusted),
+            Clock::Unset(_) => false,
+        };
+        let held = self.held[key as usize].filter(|held| held.kind == Kind::Set && is_trusted);
+        held.filter(|_| !self.shows(held)).map(|held| Write { kind: Kind::Stub, ..held })
+    }
+
+    /// Returns whether this is the stub of a value that is live by this host's clock.
+    fn is_early_stub(&self, write: Write) -> bool {
+        let has_clock = !matches!(self.clock, Clock::Unset(_));
+        write.kind == Kind::Stub && has_clock && self.shows(Some(write.origin()))
+    }
+
+    /// Returns the writes that the host shows to its peers.
+    pub(crate) fn gossiped(&self, rules: Rules) -> [Option<Write>; KEYS] {
+        let is_withheld = |held| self.is_early_stub(held) && rules.has(Rule::EarlyStubsAreWithheld);
+        self.held.map(|held| held.filter(|held| !is_withheld(*held)))
     }
 
     /// Merges a write from a peer or from the local program.
@@ -105,7 +128,9 @@ impl Host {
         }
         let max = if rules.has(Rule::FutureIsMoreThanAYear) { YEAR } else { HOUR };
         let is_refused = rules.has(Rule::FutureIsRefused) && self.is_too_far_ahead(write, max);
-        if self.has_new_data(write, rules) && self.would_remember(write, rules) && !is_refused {
+        let is_wanted =
+            self.held[write.key as usize].is_some() || self.would_remember(write, rules);
+        if self.has_new_data(write, rules) && is_wanted && !is_refused {
             if let Clock::Unset(newest) = &mut self.clock {
                 *newest = write.time.max(*newest);
             }
@@ -119,6 +144,9 @@ impl Host {
         if rules.lacks(Rule::NewerWins) {
             return held != Some(write);
         }
+        if held.is_some_and(|held| self.is_early_stub(held) && held.origin() == write) {
+            return true;
+        }
         let (new, old) = (order(Some(write)), order(held));
         if rules.has(Rule::HashesDecide) { new > old } else { new.0 > old.0 }
     }
@@ -129,12 +157,17 @@ impl Host {
         let Some(list) = write.list(rules).filter(|_| rules.has(Rule::ForgottenIsSkipped)) else {
             return true;
         };
+        self.has_place(write, list, rules)
+    }
+
+    /// Returns whether `write` ranks high enough on its list.
+    fn has_place(&self, write: Write, list: List, rules: Rules) -> bool {
         let held = self.writes_on(list, rules);
-        let oldest = held.clone().map(|held| held.age()).min();
-        let is_after = |oldest| {
-            oldest < write.age() || oldest == write.age() && rules.has(Rule::TiesAreRemembered)
-        };
-        held.count() < self.remembered || oldest.is_some_and(is_after)
+        let newer = held.clone().filter(|held| held.age() > write.age()).count();
+        let later = held.filter(|held| held.end() > write.end()).count();
+        let can_last = list == List::Expiring && rules.has(Rule::LastingKeysStay);
+        let above = if can_last { newer.min(later) } else { newer };
+        above < self.remembered
     }
 
     /// Returns the host's writes that are on `list`.
@@ -143,13 +176,11 @@ impl Host {
         held.filter(move |held| held.list(rules) == Some(list))
     }
 
-    /// Drops the oldest keys of each list that is over capacity.
+    /// Drops the keys that have no place on their lists.
     fn forget(&mut self, rules: Rules) {
         for list in [List::Deleted, List::Expiring] {
-            while self.writes_on(list, rules).count() > self.remembered {
-                let oldest = self.writes_on(list, rules).min_by_key(Write::age);
-                self.drop_if(|held| Some(held) == oldest);
-            }
+            let host = *self;
+            self.drop_if(|it| it.list(rules) == Some(list) && !host.has_place(it, list, rules));
         }
         let now = self.now();
         let is_deleted = |held: Write| held.list(rules) == Some(List::Deleted);
@@ -184,6 +215,9 @@ impl Host {
         let is_ahead = |write| host.is_too_far_ahead(write, YEAR);
         if rules.has(Rule::FutureIsDropped) {
             self.drop_if(is_ahead);
+        }
+        if rules.lacks(Rule::EarlyStubsStay) {
+            self.drop_if(|held| host.is_early_stub(held));
         }
         self.received =
             self.received.map(|received| received.filter(|received| !is_ahead(*received)));

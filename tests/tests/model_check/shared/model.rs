@@ -32,7 +32,7 @@ impl Model for Shared<'_> {
     }
 
     fn actions(&self, state: &State, into: &mut Vec<Action>) {
-        let Counts { sets, leases, deletes, jumps, restarts } = state.counts;
+        let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = state.counts;
         let has_free_slot = state.writes.contains(&None);
         for (at, host) in (0..self.config.clocks.len() as u8).zip(&state.hosts) {
             for key in (0..self.config.keys).filter(|_| has_free_slot) {
@@ -42,6 +42,9 @@ impl Model for Shared<'_> {
                 let is_expired = has_ended && self.rules.lacks(Rule::ExpiredValuesAreHidden);
                 into.extend((sets > 0).then_some(Action::Set(at, key)));
                 into.extend((leases > 0).then_some(Action::Lease(at, key)));
+                into.extend((sessions > 0).then_some(Action::Session(at, key)));
+                let can_free = frees > 0 && host.stub(key, self.rules).is_some();
+                into.extend(can_free.then_some(Action::Free(at, key)));
                 into.extend((deletes > 0 && shows).then_some(Action::Delete(at, key)));
                 into.extend(is_expired.then_some(Action::Expire(at, key)));
             }
@@ -63,8 +66,8 @@ impl Model for Shared<'_> {
     }
 
     fn fingerprint(&self, state: &State) -> u64 {
-        let Counts { sets, leases, deletes, jumps, restarts } = state.counts;
-        let counts = [sets, leases, deletes, jumps, restarts, 0, 0, 0];
+        let Counts { sets, leases, sessions, frees, deletes, jumps, restarts } = state.counts;
+        let counts = [sets, leases, deletes, jumps, restarts, sessions, frees, 0];
         mix(fingerprint(state), u64::from_le_bytes(counts))
     }
 

@@ -44,6 +44,14 @@ const LEASES: Config =
 /// `FEW` with a clock that jumps ahead.
 const JUMPS: Config = Config { counts: Counts { jumps: 1, ..FEW.counts }, ..FEW };
 
+/// A value that expires between the clocks of three hosts, one of which can jump.
+const STUBS: Config = Config {
+    clocks: &[Some(1), Some(3), Some(1)],
+    keys: 1,
+    counts: Counts { leases: 1, frees: 1, jumps: 1, ..NONE },
+    ..SMALL
+};
+
 const NONE: Counts = SMALL.counts;
 
 #[test]
@@ -132,8 +140,26 @@ fn a_host_whose_clock_was_corrected_would_keep_writes_that_peers_refuse() {
 }
 
 #[test]
-fn a_host_with_many_deletes_would_ignore_one_forever() {
-    without(Rule::TiesAreRemembered, "ties_are_remembered", &DELETES, "check 4");
+fn short_lived_keys_would_push_out_a_live_one() {
+    let config = Config { counts: Counts { leases: 1, sessions: 1, ..NONE }, ..SMALL };
+    without(Rule::LastingKeysStay, "lasting_keys_stay", &config, "check 4");
+}
+
+#[test]
+fn a_host_whose_clock_is_ahead_would_keep_a_live_value_from_others() {
+    without(Rule::EarlyStubsAreWithheld, "early_stubs_are_withheld", &STUBS, "check 4");
+}
+
+#[test]
+fn a_host_whose_clock_was_corrected_would_forget_a_write() {
+    let config = Config { counts: Counts { sets: 1, ..STUBS.counts }, ..STUBS };
+    without(Rule::EarlyStubsStay, "early_stubs_stay", &config, "check 1");
+}
+
+#[test]
+fn one_clock_jump_would_destroy_the_last_copy_of_a_value() {
+    let config = Config { counts: Counts { leases: 0, sessions: 1, ..STUBS.counts }, ..STUBS };
+    without(Rule::JumpsAreDistrusted, "jumps_are_distrusted", &config, "check 3");
 }
 
 /// This rule is an optimization: accepting the write and then forgetting it is also correct.

@@ -21,7 +21,10 @@ pub(crate) enum Rule {
     FutureIsMoreThanAYear,
     FutureIsDropped,
     ForgottenIsSkipped,
-    TiesAreRemembered,
+    LastingKeysStay,
+    EarlyStubsAreWithheld,
+    EarlyStubsStay,
+    JumpsAreDistrusted,
 }
 
 impl Rule {
@@ -55,9 +58,12 @@ impl Rule {
             Rule::FutureIsDropped => {
                 "when its clock is corrected, a host drops the writes that are too far ahead"
             }
-            Rule::TiesAreRemembered => {
-                "a host that remembers a delete accepts one with the same key and timestamp"
+            Rule::LastingKeysStay => "hosts also remember the keys with a TTL that expire last",
+            Rule::EarlyStubsAreWithheld => {
+                "a host withholds a stub while the value is live by its own clock"
             }
+            Rule::EarlyStubsStay => "a host keeps its stubs when its clock is set back",
+            Rule::JumpsAreDistrusted => "a host frees no value because its clock has jumped",
             Rule::ForgottenIsSkipped => "a host skips a write that it would forget at once",
         }
     }

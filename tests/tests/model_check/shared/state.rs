@@ -1,8 +1,8 @@
 //! The state and actions of the model of the shared map, and the checks after each step.
 
-use super::host::{Clock, Host, KEYS};
+use super::host::{Clock, HOUR, Host, KEYS};
 use super::rules::Rules;
-use super::write::{Kind, Write, key_name, order};
+use super::write::{Kind, List, Write, key_name, order};
 
 /// The maximum number of hosts.
 pub(crate) const HOSTS: usize = 3;
@@ -16,6 +16,10 @@ pub(crate) struct Counts {
     pub(crate) sets: u8,
     /// A program sets a key with a TTL of one hour.
     pub(crate) leases: u8,
+    /// A program sets a key with a TTL that outlasts the search.
+    pub(crate) sessions: u8,
+    /// A host frees a value that has expired by its clock.
+    pub(crate) frees: u8,
     /// A program deletes a key.
     pub(crate) deletes: u8,
     /// The clock of a host jumps ahead. Use this only if all hosts have a clock, because a host
@@ -46,6 +50,10 @@ pub(crate) enum Action {
     Set(u8, u8),
     /// Like `Set`, with a TTL of one hour.
     Lease(u8, u8),
+    /// Like `Set`, with a TTL of six hours.
+    Session(u8, u8),
+    /// Host `.0` frees the expired value of the key `.1`.
+    Free(u8, u8),
     /// The program at host `.0` deletes the key `.1`.
     Delete(u8, u8),
     /// Host `.0` deletes the expired key `.1`. Possible only with a rule disabled.
@@ -75,26 +83,28 @@ impl State {
     /// then may an older value of its key reappear.
     pub(crate) fn may_be_forgotten(&self, write: Write, config: &Config) -> bool {
         let Some(list) = write.list(Rules::ALL) else { return false };
-        let is_newer = |other: &Write| {
-            let is_listed = other.list(Rules::ALL) == Some(list);
-            other.key != write.key && is_listed && other.age() > write.age()
+        let others = self.writes.iter().flatten();
+        let others = others.filter(|it| it.key != write.key && it.list(Rules::ALL) == Some(list));
+        let are_enough = |is_above: &dyn Fn(&&Write) -> bool| {
+            let keys = others.clone().filter(is_above).fold(0u8, |keys, it| keys | 1 << it.key);
+            keys.count_ones() as usize >= config.remembered
         };
-        let newer = self.writes.iter().flatten().filter(|other| is_newer(other));
-        let keys = newer.fold(0u8, |keys, write| keys | 1 << write.key);
-        keys.count_ones() as usize >= config.remembered
+        are_enough(&|other| other.age() > write.age())
+            && (list == List::Deleted || are_enough(&|other| other.end() > write.end()))
     }
 
     /// Returns the write that `action` produces. Returns `None` if the action is not a write, or if
     /// the timestamp would overflow.
     pub(crate) fn written(&self, action: Action, rules: Rules) -> Option<Write> {
-        let (host, key, kind, has_ttl) = match action {
-            Action::Set(host, key) => (host, key, Kind::Set, false),
-            Action::Lease(host, key) => (host, key, Kind::Set, true),
-            Action::Delete(host, key) => (host, key, Kind::Delete, false),
-            Action::Expire(host, key) => (host, key, Kind::Expire, false),
+        let (host, key, kind, ttl) = match action {
+            Action::Set(host, key) => (host, key, Kind::Set, 0),
+            Action::Lease(host, key) => (host, key, Kind::Set, HOUR),
+            Action::Session(host, key) => (host, key, Kind::Set, 6 * HOUR),
+            Action::Delete(host, key) => (host, key, Kind::Delete, 0),
+            Action::Expire(host, key) => (host, key, Kind::Expire, 0),
             _ => return None,
         };
-        let mut write = self.hosts[host as usize].write(key, kind, has_ttl, rules)?;
+        let mut write = self.hosts[host as usize].write(key, kind, ttl, rules)?;
         // Writes with equal timestamps get ascending hashes. This loses no cases, because the
         // search also tries concurrent writes in the opposite order.
         let is_same = |other: &&Write| (other.key, other.time) == (write.key, write.time);
@@ -114,6 +124,8 @@ impl State {
         let count = match action {
             Action::Set(..) => &mut self.counts.sets,
             Action::Lease(..) => &mut self.counts.leases,
+            Action::Session(..) => &mut self.counts.sessions,
+            Action::Free(..) => &mut self.counts.frees,
             Action::Delete(..) => &mut self.counts.deletes,
             Action::Jump(_) => &mut self.counts.jumps,
             Action::Restart(_) => &mut self.counts.restarts,
@@ -125,9 +137,11 @@ impl State {
         match action {
             Action::Set(host, key)
             | Action::Lease(host, key)
+            | Action::Session(host, key)
             | Action::Delete(host, key)
             | Action::Expire(host, key) => self.write(action, host, key, config, rules),
             Action::Arrive(write, host) => self.arrive(write, host, config, rules),
+            Action::Free(host, key) => self.free(host, key, config, rules),
             Action::Store(host, key) => {
                 let stored = self.hosts[host as usize].waiting[key as usize].take();
                 self.publish(stored.expect("a pending write"), host, config, rules)
@@ -184,6 +198,22 @@ impl State {
         }
         self.hosts[host as usize].waiting[key as usize] = Some(write);
         Ok(())
+    }
+
+    /// Replaces a value by its stub. Check 3: that is not the last copy of a value that is live by
+    /// all correct clocks.
+    fn free(&mut self, host: u8, key: u8, config: &Config, rules: Rules) -> Result<(), String> {
+        let stub = self.hosts[host as usize].stub(key, rules).expect("an expired value");
+        self.hosts[host as usize].held[key as usize] = Some(stub);
+        *self.writes.iter_mut().find(|free| free.is_none()).expect("a free write slot") =
+            Some(stub);
+        let (mut hosts, value) = (self.hosts, Some(stub.origin()));
+        let hosts = &mut hosts[..config.clocks.len()];
+        hosts.iter_mut().for_each(|host| host.correct_clock(rules));
+        match hosts.iter().all(|host| host.shows(value) && host.held[key as usize] != value) {
+            true => Err(format!("check 3: {} is lost before it expires", stub.origin())),
+            false => Ok(()),
+        }
     }
 
     /// Makes a write visible to readers and peers.

@@ -46,13 +46,17 @@ fn line(model: &Shared<'_>, state: &State, action: Action) -> String {
     let write =
         write.map_or_else(|| "nothing (timestamp overflow)".to_owned(), |it| it.to_string());
     match action {
-        Action::Set(host, _) | Action::Lease(host, _) | Action::Delete(host, _) => {
+        Action::Set(host, _)
+        | Action::Lease(host, _)
+        | Action::Session(host, _)
+        | Action::Delete(host, _) => {
             let is_late = if model.config.files { ", which waits for the disk" } else { "" };
             format!("{} writes {write}{is_late}\n", name(host))
         }
         Action::Expire(host, _) => {
             format!("{} writes {write} automatically, because the value has expired\n", name(host))
         }
+        Action::Free(host, _) => format!("{} frees an expired value\n", name(host)),
         Action::Arrive(write, host) => format!("{write} arrives at {}\n", name(host)),
         Action::Store(host, key) => {
             let stored = state.hosts[host as usize].waiting[key as usize];

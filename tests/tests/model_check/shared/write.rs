@@ -12,6 +12,8 @@ pub(crate) enum Kind {
     Delete,
     /// An automatic delete of an expired value. The rules forbid this.
     Expire,
+    /// A `Set` whose value has expired at some host, which has freed it.
+    Stub,
 }
 
 /// One write of a shared key.
@@ -41,7 +43,7 @@ pub(crate) enum List {
 impl Write {
     /// Returns the list that the key is on after this write, or `None` for a permanent value.
     pub(crate) fn list(&self, rules: Rules) -> Option<List> {
-        let has_value = self.kind == Kind::Set;
+        let has_value = self.origin().kind == Kind::Set;
         if has_value && self.expiry == 0 {
             return None;
         }
@@ -51,9 +53,19 @@ impl Write {
         Some(if is_expiring { List::Expiring } else { List::Deleted })
     }
 
+    /// Returns the write as its program has made it.
+    pub(crate) fn origin(self) -> Write {
+        Write { kind: if self.kind == Kind::Stub { Kind::Set } else { self.kind }, ..self }
+    }
+
     /// Returns the sort key within a list. The lowest is forgotten first.
     pub(crate) fn age(&self) -> (u8, u8) {
         (self.time, self.key)
+    }
+
+    /// Returns the sort key by which a key with a TTL can stay although it is old.
+    pub(crate) fn end(&self) -> (u8, (u8, u8)) {
+        (self.expiry, self.age())
     }
 }
 
@@ -69,7 +81,11 @@ pub(crate) fn key_name(key: u8) -> char {
 
 impl fmt::Display for Write {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let sign = if self.kind == Kind::Set { "" } else { "-" };
+        let sign = match self.kind {
+            Kind::Set => "",
+            Kind::Stub => "stub of ",
+            Kind::Delete | Kind::Expire => "-",
+        };
         write!(f, "{sign}{}@{}.{}", key_name(self.key), self.time, self.hash)?;
         if self.expiry > 0 { write!(f, "<{}", self.expiry) } else { Ok(()) }
     }

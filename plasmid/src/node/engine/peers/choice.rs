@@ -122,7 +122,7 @@ impl Peers {
         }
         if self.try_seed_at <= now {
             self.try_seed_at = now + SEED_INTERVAL.mul_f64(0.75 + self.rng.f64() / 2.0);
-            return book.next_seed(|at| is_free(at) && !book.known.contains(at));
+            return book.next_seed(|at| is_free(at) && !book.is_known(*at));
         }
         None
     }

@@ -25,7 +25,7 @@ impl Peers {
         self.set_contacts(roster, failed_at);
         // Without this, all nodes of a machine that start together would connect to each other.
         let ports = self.book.local_ports.iter().filter(|_| !self.phase.is_settled());
-        let searched: BTreeSet<_> = self.book.seeds.iter().chain(ports.clone()).collect();
+        let searched: BTreeSet<_> = ports.clone().collect();
         let up = roster.members().iter().filter(|member| member.is_up());
         // A node that does not own the loopback address of its port must try that for the others.
         let is_plain = roster
@@ -37,11 +37,10 @@ impl Peers {
             |member: &&Member| is_plain && member.position.is_beside(roster.position());
         let siblings = up.clone().filter(|_| !self.phase.is_settled()).filter(is_sibling);
         self.scan.siblings = siblings.clone().map(|member| member.id.clone()).collect();
-        let local = siblings.flat_map(on_loopback).filter(|at| !self.book.seeds.contains(at));
-        let addresses = up.flat_map(|member| &member.card.addresses).copied().chain(local);
-        let known = addresses.filter(|at| searched.contains(at)).collect();
-        if known != self.book.known {
-            self.book.known = known;
+        let local = siblings.flat_map(on_loopback).filter(|at| !self.book.is_of_seed(*at));
+        let addresses = up.flat_map(|member| &member.addresses).copied().chain(local);
+        let known = addresses.filter(|at| searched.contains(at) || self.book.is_of_seed(*at));
+        if self.book.set_known(known.collect()) {
             self.reconsider();
         }
     }
@@ -83,7 +82,7 @@ impl Peers {
         let needs = &mut self.needs;
         (needs.relays, needs.group) = (ids(&wishes.relays), ids(&wishes.group));
         (needs.unproven, needs.routed) = (ids(&wishes.unproven), BTreeSet::from_iter(ids(routed)));
-        if wishes.is_adrift && !self.book.seeds.is_empty() {
+        if wishes.is_adrift && !self.book.seeds().is_empty() {
             // After a large failure, the seeds are where the survivors find each other.
             let seeds =
                 roster.members().iter().filter(|it| it.is_up() && self.book.is_seed(&it.id));
@@ -103,12 +102,12 @@ impl Peers {
 
 /// The ports that a member publishes, on 127.0.0.1.
 fn on_loopback(member: &Member) -> impl Iterator<Item = SocketAddr> {
-    member.card.addresses.iter().map(|at| (Ipv4Addr::LOCALHOST, at.port()).into())
+    member.addresses.iter().map(|at| (Ipv4Addr::LOCALHOST, at.port()).into())
 }
 
 /// A starting member connects by itself. Connections to it would all send it the whole state,
 /// perhaps over a slow link.
 fn addresses(member: &Member, is_settled: bool) -> &[SocketAddr] {
     let is_starting = member.card.phase == Phase::Starting && member.is_up();
-    if is_starting && is_settled { &[] } else { &member.card.addresses }
+    if is_starting && is_settled { &[] } else { &member.addresses }
 }

@@ -45,6 +45,7 @@ impl Bed {
         listener.set_nonblocking(true).expect("a socket");
         let address = listener.local_addr().expect("a socket");
         let setup = Setup {
+            can_borrow: false,
             port: None,
             own_addresses: OwnAddresses::new(Some(address), None),
             place: crate::Place::default(),

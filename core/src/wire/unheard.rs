@@ -1,0 +1,32 @@
+//! `unheard := <ShortId>+`: the participants in a message that its sender knows only from a file.
+
+use alloc::vec::Vec;
+
+use super::message::{Message, Writer, tag};
+use super::short::ShortId;
+
+/// The maximum number of short ids. They fill a quarter of a message on a stream.
+pub(crate) const MAX_UNHEARD: usize = 8192;
+
+/// The maximum size of the section with these short ids, in bytes.
+pub(crate) const fn len(shorts: &[ShortId]) -> usize {
+    if shorts.is_empty() { 0 } else { 4 + 8 * shorts.len() }
+}
+
+pub(crate) fn put(out: &mut Writer, shorts: &[ShortId]) {
+    if !shorts.is_empty() {
+        out.section(tag::UNHEARD, usize::MAX, 8 * shorts.len(), |out, _| {
+            out.extend(shorts.iter().flat_map(|short| short.to_be_bytes()));
+        });
+    }
+}
+
+/// Returns the short ids in ascending order, if the message has the section. Ignores a rest of
+/// fewer than 8 bytes.
+pub(crate) fn read(message: &Message<'_>) -> Option<Vec<ShortId>> {
+    let (_, body) = message.skipped.iter().find(|(tag, _)| *tag == tag::UNHEARD)?;
+    let lines = body.as_chunks().0.iter().take(MAX_UNHEARD);
+    let mut shorts = Vec::from_iter(lines.map(|line| ShortId::from_be_bytes(*line)));
+    shorts.sort_unstable();
+    Some(shorts)
+}

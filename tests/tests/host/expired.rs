@@ -1,0 +1,151 @@
+//! Hosts free the values of expired shared keys, and a wrong clock destroys nothing.
+
+use std::time::Duration;
+
+use plasmid_core::{Config, Filter, Host, Limits, Process, persist};
+
+use crate::host::gossip;
+
+const NOW: u64 = 1_766_000_000;
+const HOUR: u64 = 3600;
+
+/// Returns a host whose clock shows `seconds` after `NOW`.
+fn host(id: u8, seconds: u64) -> Host {
+    let process = Process { generation: 1, nonce: id.into(), seed: 1 };
+    let limits = Limits { state_bytes: 25_000, ..Limits::default() };
+    let config = Config { remembered: 8, limits, ..Config::default() };
+    let mut host = Host::new(&[id], process, config).expect("a valid id");
+    tick(&mut host, seconds);
+    host
+}
+
+fn tick(host: &mut Host, seconds: u64) {
+    host.tick(Duration::from_secs(NOW + seconds));
+}
+
+fn cache(host: &mut Host, key: &str, ttl: u64) {
+    let ttl = Some(Duration::from_secs(ttl));
+    host.set_shared(key.as_bytes(), &[7; 10_000], ttl).expect("room for the value");
+}
+
+fn shows(host: &Host, key: &str) -> bool {
+    host.view().get_shared(key.as_bytes()).is_some()
+}
+
+fn stores(host: &Host, key: &str) -> bool {
+    host.view().shared_write(key.as_bytes()).is_some_and(|write| write.value.is_some())
+}
+
+fn sync(a: &mut Host, b: &mut Host) {
+    (0..3).for_each(|_| gossip(a, b, 60_000));
+}
+
+#[test]
+fn an_expired_value_is_freed_in_memory_in_snapshots_and_in_joins() {
+    let mut a = host(b'a', 0);
+    cache(&mut a, "page", 5);
+    tick(&mut a, 4);
+    assert!(a.snapshot().len() > 10_000);
+    tick(&mut a, 7);
+    assert!(!stores(&a, "page") && a.snapshot().len() < 200);
+    let mut new = host(b'n', 7);
+    sync(&mut new, &mut a);
+    assert_eq!(new.view().shared_write(b"page"), a.view().shared_write(b"page"));
+}
+
+#[test]
+fn expired_values_never_fill_the_state() {
+    let (mut a, mut b) = (host(b'a', 0), host(b'b', 0));
+    for second in 0..20 {
+        [&mut a, &mut b].into_iter().for_each(|host| tick(host, second));
+        cache(&mut a, &format!("page/{second}"), 1);
+        sync(&mut a, &mut b);
+        assert!(shows(&b, &format!("page/{second}")));
+    }
+}
+
+#[test]
+fn a_new_host_gets_a_live_key_however_many_have_expired_since() {
+    let mut a = host(b'a', 0);
+    cache(&mut a, "session", HOUR);
+    for second in 1..40 {
+        tick(&mut a, second);
+        cache(&mut a, &format!("event/{second}"), 1);
+    }
+    let mut new = host(b'n', 40);
+    sync(&mut new, &mut a);
+    assert!(shows(&new, "session"));
+    assert_eq!(a.take_warnings(), [""; 0]);
+}
+
+#[test]
+fn a_jump_of_the_clock_frees_no_value() {
+    let mut a = host(b'a', 0);
+    cache(&mut a, "session", HOUR);
+    (0..10).for_each(|second| tick(&mut a, 24 * HOUR + second));
+    assert!(!shows(&a, "session"));
+    tick(&mut a, 10);
+    assert!(shows(&a, "session"));
+}
+
+#[test]
+fn a_value_is_freed_after_a_jump_when_its_ttl_has_passed_again() {
+    let mut a = host(b'a', 0);
+    cache(&mut a, "page", 30);
+    tick(&mut a, HOUR);
+    tick(&mut a, HOUR + 29);
+    assert!(stores(&a, "page"));
+    tick(&mut a, HOUR + 33);
+    assert!(!stores(&a, "page"));
+}
+
+#[test]
+fn a_host_whose_clock_is_ahead_keeps_a_value_from_nobody() {
+    let (mut a, mut ahead, mut new) = (host(b'a', 0), host(b'b', 20), host(b'n', 0));
+    cache(&mut a, "session", 30);
+    sync(&mut a, &mut ahead);
+    tick(&mut ahead, 40);
+    assert!(!stores(&ahead, "session"));
+    sync(&mut new, &mut ahead);
+    sync(&mut a, &mut ahead);
+    sync(&mut new, &mut a);
+    assert!(shows(&a, "session") && shows(&new, "session"));
+    tick(&mut ahead, 1);
+    sync(&mut ahead, &mut a);
+    assert!(shows(&ahead, "session"), "its clock is corrected");
+}
+
+#[test]
+fn a_freed_value_keeps_an_older_one_away_while_the_clock_is_set_back() {
+    let (mut a, mut away) = (host(b'a', 10), host(b'b', 0));
+    away.set_shared(b"page", b"old", None).expect("a small value");
+    cache(&mut a, "page", 5);
+    tick(&mut a, 20);
+    tick(&mut a, 0);
+    sync(&mut a, &mut away);
+    assert!(!shows(&a, "page"));
+    tick(&mut a, 20);
+    sync(&mut a, &mut away);
+    assert!(!shows(&a, "page") && !shows(&away, "page"));
+}
+
+#[test]
+fn a_merge_that_brings_nothing_new_changes_nothing() {
+    let mut a = host(b'a', 0);
+    let (mut position, mut file) = (persist::SharedPosition::now(&mut a), Vec::new());
+    cache(&mut a, "session", HOUR);
+    for second in 1..40 {
+        tick(&mut a, second);
+        let key = format!("key/{second}");
+        a.set_shared(key.as_bytes(), b"", (second % 2 == 0).then_some(Duration::from_secs(1)))
+            .expect("a small value");
+        file.extend(persist::shared_since(&mut a, &mut position).expect("few changes"));
+        a.delete_shared(key.as_bytes()).expect("a valid key");
+        file.extend(persist::shared_since(&mut a, &mut position).expect("few changes"));
+    }
+    let cursor = a.changes(None, usize::MAX, Filter::default()).cursor;
+    let mut merge = persist::Merge::default();
+    merge.survey(&file).and_then(|()| merge.apply(&mut a, &file, true)).expect("valid records");
+    assert_eq!(a.changes(Some(&cursor), usize::MAX, Filter::default()).list, []);
+    assert_eq!(persist::shared_since(&mut a, &mut position), Some(Vec::new()));
+}
