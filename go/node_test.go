@@ -33,6 +33,9 @@ func TestNodesFormACluster(t *testing.T) {
 	})
 	equal(t, must(a.WaitReady(ctx)), false)
 	must(a.Shared().Set("sale", []byte("on")))
+	succeeds(t, a.WaitSeenBy(ctx, 0, plasmid.Quorum{All: true}))
+	err := a.WaitSeenBy(soon(t), 0, plasmid.Quorum{All: true, Machines: 1})
+	equal(t, err != nil && strings.Contains(err.Error(), "other machine"), true)
 	b := newNode(t, plasmid.Options{
 		Cluster: cluster, ID: "b", Secrets: secrets, Listen: "none", Seeds: []string{a.Address()},
 	})

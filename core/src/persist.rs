@@ -53,7 +53,6 @@ pub use saving::{
     Unsaved, end, fail, made, put_back, saved, stored, stored_view, unsaved, unsaved_len,
 };
 pub use shared_keys::{
-    Merge, SharedPosition, adopt_shared, all_shared, all_shared_len, note_restart, salvage_shared,
-    shared_since,
+    Merge, SharedPosition, adopt_shared, all_shared, all_shared_len, salvage_shared, shared_since,
 };
 pub use snapshot::{is_snapshot, restore_any_cluster, snapshot};

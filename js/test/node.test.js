@@ -157,6 +157,14 @@ test('getFromAlive, stats and metrics tell a stopped member from one that is ali
   assert.equal(Object.keys(a.stats()).length, a.metrics().match(/^plasmid_/gm).length)
 })
 
+test('waitSeen can wait for all members, or for another machine', async (t) => {
+  const node = start(t, 'alone')
+  node.shared.set('flag', 'on')
+  await node.waitSeen({ peers: 'all', timeout: TIMEOUT })
+  const waiting = node.waitSeen({ peers: 'all', machines: 1, timeout: 10 })
+  await assert.rejects(waiting, /other machine/)
+})
+
 test('a write that the only peer refuses fails waitSeen', async (t) => {
   const member = start(t, 'refuses', { id: 'member', valueBytes: 1000 })
   await member.waitReady()

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use plasmid::{Quorum, WaitSeen};
-use pyo3::exceptions::PyValueError;
+use pyo3::exceptions::PyTypeError;
 use pyo3::prelude::*;
 use pyo3::types::PyString;
 
@@ -21,7 +21,7 @@ impl FromPyObject<'_, '_> for Peers {
     fn extract(object: Borrowed<'_, '_, PyAny>) -> PyResult<Self> {
         match object.cast::<PyString>() {
             Ok(text) if text == "all" => Ok(Peers(Quorum::default().all_peers())),
-            Ok(_) => Err(PyValueError::new_err("expected an int or \"all\"")),
+            Ok(_) => Err(PyTypeError::new_err("expected an int or \"all\"")),
             Err(_) => Ok(Peers(Quorum::default().peers(object.extract::<Unsigned>()?.0))),
         }
     }

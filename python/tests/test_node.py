@@ -12,6 +12,7 @@ import pytest
 from common import TIMEOUT, open_files, run_concurrently, wait_until
 
 import plasmid
+import plasmid.aio
 
 
 def test_nodes_with_the_same_cluster_name_share_their_keys(cluster: str) -> None:
@@ -127,6 +128,19 @@ def test_a_node_waits_until_others_have_its_writes(cluster: str) -> None:
         assert b.get("k", participant="a") == "w"
         with pytest.raises(TimeoutError, match="everything that this host held"):
             a.wait_seen(peers=2, timeout=0.1)
+
+
+async def test_a_node_waits_for_all_members_or_for_another_machine(cluster: str) -> None:
+    with plasmid.Node(cluster, "a") as a:
+        a.wait_seen(a.shared.set("k", "alone"), "all", TIMEOUT)
+        with plasmid.Node(cluster, "b") as b:
+            await plasmid.aio.wait_ready(b, TIMEOUT)
+            await plasmid.aio.wait_seen(b, b.shared.set("k", "v"), "all", TIMEOUT)
+            assert a.shared["k"] == "v"
+            with pytest.raises(TimeoutError, match="other machine"):
+                b.wait_seen(timeout=0.1, machines=1)
+            with pytest.raises(TimeoutError, match="other machine"):
+                await plasmid.aio.wait_seen(b, timeout=0.1, machines=1)
 
 
 def test_a_closed_node_has_handed_over_its_writes(cluster: str) -> None:

@@ -146,6 +146,24 @@ print(os.waitstatus_to_exitcode(os.wait()[1]))
         wait_until(lambda: node.host.status("worker") == "left")
 
 
+@pytest.mark.parametrize("task", ["list(node.changes())", "while True: node['k'] = 'v'"])
+def test_a_worker_does_not_run_on_after_sigterm(cluster: str, tmp_path: Path, task: str) -> None:
+    code = f"""
+import os, signal, threading, plasmid
+for _ in range(10):
+    if os.fork() == 0:
+        node = plasmid.Node(CLUSTER)
+        threading.Timer(0.05, os.kill, [os.getpid(), signal.SIGTERM]).start()
+        try:
+            {task}
+        finally:
+            os.write(1, b"the task has ended ")
+    print(os.waitstatus_to_exitcode(os.wait()[1]), flush=True)
+"""
+    with plasmid.Node(cluster):
+        assert run(code, cluster, tmp_path).stdout == f"{-signal.SIGTERM}\n" * 10
+
+
 def test_the_program_keeps_its_own_ways_to_end(cluster: str, tmp_path: Path) -> None:
     code = """
 import os, signal, plasmid

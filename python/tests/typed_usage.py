@@ -27,6 +27,7 @@ def a_node() -> None:
         node.join("10.0.0.7", "10.0.0.8:7527")
         node.wait_joined(1)
         node.wait_seen(7, peers=2, timeout=1.5)
+        node.wait_seen(peers="all", machines=1)
         node.leave()  # type: ignore[call-arg]
     plasmid.Node("shop", seeds=[7527])  # type: ignore[list-item]
     plasmid.Node("shop", seed=1)  # type: ignore[call-overload]

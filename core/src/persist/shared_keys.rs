@@ -91,12 +91,6 @@ pub fn salvage_shared(host: &mut Host, records: &[u8]) -> Result<(), Error> {
     adopt(host, records, false, |_| true)
 }
 
-/// Tells a host that has ticked that its shared keys come from processes that have ended. Its clock
-/// may be wrong, so it does not count the time since their last write when it frees expired values.
-pub fn note_restart(host: &mut Host) {
-    host.state.note_restart();
-}
-
 /// Adds a store to a host that has readers. They see no write that the store has replaced since.
 ///
 /// Pass all records to [`survey`](Merge::survey), and then again to [`apply`](Merge::apply).

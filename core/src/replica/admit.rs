@@ -98,9 +98,7 @@ impl State {
             self.shared_changes += 1;
         }
         self.put_shared(short, new, &write);
-        if withheld.is_none() {
-            self.stubs.note(&write);
-        }
+        self.stubs.note(new.version, &write, withheld.is_none());
         if !is_stored && write.end_ms > 0 {
             self.note_arrival(Expiring { end_ms: write.expiry_ms(), version: new.version, short });
         }

@@ -5,15 +5,15 @@
 //! each host decides alone, and sends nothing.
 //!
 //! A wrong clock destroys nothing. A host withholds a stub while the value would be live by its own
-//! clock, so peers that still have the value send it. And it distrusts a jump of its clock, because
-//! it may have the last copy.
+//! clock, so peers that still have the value send it. And it distrusts time that it has not seen
+//! pass, because it may have the last copy.
 
 use alloc::vec::Vec;
 
 use crate::replica::remembered::Expiring;
 use crate::replica::shared::{SharedKey, Withheld};
 use crate::replica::state::State;
-use crate::wire::shared::{SharedValue, Stamp, time_of};
+use crate::wire::shared::{SharedValue, Stamp};
 use crate::wire::short::ShortId;
 
 /// A tick frees a value this long after it has expired, so that clocks can differ a little.
@@ -24,7 +24,7 @@ impl State {
     /// `before_ms` is the time of the previous tick.
     pub(crate) fn review_expired(&mut self, before_ms: Option<u64>) {
         let now_ms = self.clock.map_or(0, |clock| clock.wall_ms);
-        self.stubs.note_step(before_ms.unwrap_or(time_of(self.newest_shared)), now_ms);
+        self.stubs.note_tick(before_ms.unwrap_or(now_ms), now_ms);
         if self.stubs.latest_end_ms > self.shared_now() {
             self.withhold_early_stubs();
         }
@@ -38,12 +38,7 @@ impl State {
         self.free_expired(MARGIN_MS);
     }
 
-    /// Distrusts the time since the newest write.
-    pub(crate) fn note_restart(&mut self) {
-        self.stubs.note_step(time_of(self.newest_shared).min(self.shared_now()), self.shared_now());
-    }
-
-    /// Whether a value has expired, even if the last jump of the clock was wrong.
+    /// Whether a value has expired, even if the clock is ahead.
     pub(super) fn has_surely_expired(&self, end_ms: u64, version: u64) -> bool {
         self.clock.is_some() && self.stubs.sure_end_ms(end_ms, version) <= self.shared_now()
     }

@@ -2,38 +2,63 @@
 
 use crate::wire::shared::{SharedValue, time_of};
 
-/// A longer time between two ticks may be a jump of the clock.
-const MAX_STEP_MS: u64 = 60_000;
+/// A longer time that the host has not seen pass may be an error of its clock.
+const MAX_UNSEEN_MS: u64 = 60_000;
+
+/// A time that may not have passed.
+#[derive(Clone, Copy, Debug, Default)]
+struct Unseen {
+    until_ms: u64,
+    len_ms: u64,
+}
+
+impl Unseen {
+    /// The time by which it may have brought the expiry of a value forward.
+    fn gain_ms(self, written_ms: u64, end_ms: u64) -> u64 {
+        let start_ms = self.until_ms.saturating_sub(self.len_ms).max(written_ms);
+        let is_possible = self.len_ms > MAX_UNSEEN_MS && start_ms < end_ms;
+        if is_possible { self.until_ms.saturating_sub(start_ms) } else { 0 }
+    }
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Stubs {
-    /// An upper bound on the expiry times of those that it gossips.
+    /// An upper bound on the expiry times of those that the host gossips.
     pub(super) latest_end_ms: u64,
-    /// The start and the end of the last time that the host has not seen pass.
-    jump: (u64, u64),
+    /// The time of the newest write of another process.
+    newest_ms: u64,
+    /// The time before the first tick, as far as the clock is ahead of all these writes.
+    start: Option<Unseen>,
+    /// The last jump of the clock.
+    jump: Unseen,
 }
 
 impl Stubs {
-    /// Records a write that the host stores.
-    pub(super) fn note(&mut self, write: &SharedValue<'_>) {
-        if write.is_stub() {
+    /// Records a write of another process.
+    pub(super) fn note(&mut self, version: u64, write: &SharedValue<'_>, is_gossiped: bool) {
+        self.newest_ms = self.newest_ms.max(time_of(version));
+        if is_gossiped && write.is_stub() {
             self.latest_end_ms = self.latest_end_ms.max(write.expiry_ms());
         }
     }
 
-    /// Records that the clock has moved.
-    pub(super) fn note_step(&mut self, from_ms: u64, to_ms: u64) {
-        if to_ms.saturating_sub(from_ms) > MAX_STEP_MS {
-            self.jump = (from_ms, to_ms);
+    /// Records a tick. `before_ms` is the time of the previous one.
+    pub(super) fn note_tick(&mut self, before_ms: u64, now_ms: u64) {
+        let start = self.start.get_or_insert(Unseen { until_ms: now_ms, len_ms: now_ms });
+        start.len_ms = start.len_ms.min(now_ms.saturating_sub(self.newest_ms));
+        if now_ms.saturating_sub(before_ms) > MAX_UNSEEN_MS {
+            self.jump = Unseen { until_ms: now_ms, len_ms: now_ms - before_ms };
         }
         // A step back undoes that much of the jump.
-        self.jump.1 = self.jump.1.saturating_sub(from_ms.saturating_sub(to_ms));
+        let undone_ms = before_ms.saturating_sub(now_ms).min(self.jump.len_ms);
+        self.jump.until_ms -= undone_ms;
+        self.jump.len_ms -= undone_ms;
     }
 
-    /// The time at which a value has surely expired. The part of its TTL that the last jump has
-    /// covered must pass again.
+    /// The time at which a value has surely expired. The part of its TTL that the host has not seen
+    /// must pass again.
     pub(super) fn sure_end_ms(&self, end_ms: u64, version: u64) -> u64 {
-        let start_ms = self.jump.0.max(time_of(version));
-        if end_ms <= start_ms { end_ms } else { end_ms + self.jump.1.saturating_sub(start_ms) }
+        let unseen = self.start.into_iter().chain([self.jump]);
+        unseen.map(|it| it.gain_ms(time_of(version), end_ms)).fold(end_ms, u64::saturating_add)
     }
 }

@@ -16,7 +16,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use plasmid_core::persist;
 use plasmid_core::wire::cluster_hash;
 
 use crate::error::Error;
@@ -59,7 +58,6 @@ impl DataDir {
                 }
             }
         }
-        host.write(persist::note_restart)?;
         let dir = DataDir { place, own: None.into(), turn: Turn { is_closed: false }.into() };
         let created = dir.replace(&*dir.turn()?, host);
         match created {

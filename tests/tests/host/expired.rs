@@ -89,6 +89,22 @@ fn a_jump_of_the_clock_frees_no_value() {
 }
 
 #[test]
+fn a_new_host_trusts_its_clock_as_far_as_the_writes_of_others_confirm_it() {
+    let mut a = host(b'a', 0);
+    cache(&mut a, "session", 2 * HOUR);
+    (1..=120).for_each(|step| tick(&mut a, 30 * step));
+    a.set_shared(b"flag", b"on", None).expect("a small value");
+    for (ahead, is_freed) in [(0, true), (HOUR / 2, false), (24 * HOUR, false)] {
+        let mut new = host(b'n' + ahead as u8 / 16, HOUR + ahead);
+        sync(&mut new, &mut a);
+        // This is just after the expiry if the clock is right, and otherwise before it.
+        let seconds = if ahead == 0 { HOUR + 30 } else { HOUR - 60 };
+        (1..=seconds / 30).for_each(|step| tick(&mut new, HOUR + ahead + 30 * step));
+        assert_eq!((shows(&new, "session"), stores(&new, "session")), (false, !is_freed));
+    }
+}
+
+#[test]
 fn a_value_is_freed_after_a_jump_when_its_ttl_has_passed_again() {
     let mut a = host(b'a', 0);
     cache(&mut a, "page", 30);

@@ -113,6 +113,13 @@ fn all_names_the_member_that_has_not_confirmed() {
 }
 
 #[test]
+fn members_on_this_machine_do_not_confirm_for_another_one() {
+    let cluster = Cluster::of(1);
+    let arguments = ["set", "k", "v", "--machines=1", "--timeout=1s", "--cluster", &cluster.name];
+    finish(&mut plasmid(&arguments), b"").fails(4, "other machine");
+}
+
+#[test]
 fn a_write_that_a_member_refuses_is_not_confirmed() {
     let cluster = Cluster::of(0);
     let mut config = cluster.config();

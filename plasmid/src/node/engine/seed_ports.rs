@@ -4,14 +4,17 @@
 //! caller starts at the first port, and goes on only past those that are taken by others.
 //!
 //! That misses a cluster of an earlier release, and one that has just lost its lowest node. Its
-//! workers have consecutive ports after a reload, which include one at a power of two from the
-//! first. So a caller also tries these eight ports, once.
+//! workers have consecutive ports after a reload. So a caller also tries a few further ports, once.
 
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
 
 use crate::node::engine::attempts::Outcome;
 use crate::node::seeds::{FIRST_PORT, ports};
+
+/// The distances of these ports from the first. After a reload, n workers have the distances from n
+/// to 2n - 1. One of these is in the list, even without the lowest.
+const GUESSES: [u16; 11] = [1, 2, 3, 5, 8, 13, 21, 34, 55, 89, 144];
 
 /// All default ports of a machine.
 pub(super) fn all(machine: SocketAddr) -> RangeInclusive<SocketAddr> {
@@ -34,7 +37,7 @@ pub(super) fn guesses(
     }
     let is_taken = |port| outcome(port) == Some(Outcome::Rejected);
     let is_guess = |port: &u16| {
-        let is_untried = (port - FIRST_PORT).is_power_of_two() && outcome(*port).is_none();
+        let is_untried = GUESSES.contains(&(port - FIRST_PORT)) && outcome(*port).is_none();
         is_untried || is_taken(*port) || is_taken(port - 1)
     };
     ports().skip(1).filter(is_guess).map(|port| at(machine, port)).collect()

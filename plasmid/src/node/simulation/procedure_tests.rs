@@ -62,7 +62,7 @@ fn restore_backup(site: &mut Site, order: Order) {
 fn outlive_short_ttls(site: &mut Site, order: Order) {
     site.set("session", 8, Some(DAY));
     for machine in order {
-        (0..=REMEMBERED).for_each(|_| site.set(&new_key(site), 8, Some(SECOND)));
+        (0..=REMEMBERED).for_each(|_| site.set(&new_key(site), 8, Some(SECOND / 5)));
         site.reload(machine);
     }
 }
