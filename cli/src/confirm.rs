@@ -63,13 +63,15 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
     if confirmed > 0 && missing_machines == 0 && !is_refused && (has_all || !quorum.all) {
         return Ok(confirmed);
     }
+    // The members of this machine need not all be asked.
     let silent = unanswered
         .iter()
+        .filter(|_| confirmed == 0 || quorum.all || missing_machines == 0)
         .map(|id| format!("{} has not confirmed: check it with `plasmid doctor`", quoted(id)));
     let message = match confirmed {
         0 => "no member has confirmed the change, so it may be lost".to_owned(),
         _ if missing_machines > 0 => format!(
-            "the change has reached {} of {}, so it may end with this one",
+            "the change has reached {} of {}, so it may end with this one: run `plasmid doctor`",
             quorum.machines - missing_machines as u64,
             count(quorum.machines as usize, "other machine")
         ),

@@ -22,9 +22,9 @@ class Ballast:
         for number in numbers:
             self.shared.set(f"{BALLAST}{number}", "x" * size)
 
-    def set_expiring(self, numbers: Iterable[int], ttl_ms: int) -> None:
+    def set_expiring(self, numbers: Iterable[int], ttl_ms: int, size: int = 0) -> None:
         for number in numbers:
-            self.shared.set(f"{EXPIRING}{number}", "", ttl_ms)
+            self.shared.set(f"{EXPIRING}{number}", "x" * size, ttl_ms)
 
     def delete(self, numbers: Iterable[int]) -> None:
         """A node writes a delete even if it lacks the key."""

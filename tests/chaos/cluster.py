@@ -58,14 +58,21 @@ class Cluster:
 
     def start(self, slots: Iterable[Slot], die_after: float = 0, **options: object) -> None:
         """Start a process in each of the slots that has none."""
-        taken, new = {process.slot for process in self.running()}, []
+        taken = {process.slot for process in self.running()}
+        self.spawn([slot for slot in slots if slot not in taken], die_after, None, **options)
+
+    def spawn(
+        self, slots: list[Slot], die_after: float = 0, is_old: bool | None = None, **options: object
+    ) -> None:
+        """Start a process in each of the slots. By default, the plan chooses its release."""
+        new = []
         for slot in slots:
             # A durable node may refuse to start on a full disk.
-            if slot not in taken and not (slot.is_durable and slot.machine in self.full_disks):
+            if not (slot.is_durable and slot.machine in self.full_disks):
                 self.started += 1
-                is_old = self.builds.random() < self.plan.old
+                runs_old = self.builds.random() < self.plan.old if is_old is None else is_old
                 process = Process(
-                    self.plan, self.started, slot, is_old, self.directory, self.record
+                    self.plan, self.started, slot, runs_old, self.directory, self.record
                 )
                 self.latest[slot] = process
                 new.append(process)

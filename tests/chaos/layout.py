@@ -10,7 +10,6 @@ from testbed import Machine, shell
 from values import VALUE_BYTES
 
 SECRET = "0123456789abcdef" * 4
-SEED_PORT = 7527
 
 
 @dataclass(frozen=True, eq=False)
@@ -47,17 +46,13 @@ class Layout:
             shell(f"mount -t tmpfs -o size=256m tmpfs '{self.disk(machine)}'")
             if is_nat and machine.number > 1:
                 machine.filter("iif eth0 ct state new drop", "nat")
-        self.seeds = [self.address(one.number) for one in self.machines[: 1 if is_nat else 2]]
+        self.seeds = [self.ip(one.number) for one in self.machines[: 1 if is_nat else 2]]
         self.seeds_file = directory / "seeds"
-        self.seeds_file.write_text(self.address(99))
+        self.seeds_file.write_text(self.ip(99))
         self.slots = self.choose_slots(options)
 
     def ip(self, number: int) -> str:
         return f"fd00:9::{number}" if self.plan.network == "ipv6" else f"10.9.0.{number}"
-
-    def address(self, number: int) -> str:
-        ip = self.ip(number)
-        return f"[{ip}]:{SEED_PORT}" if ":" in ip else f"{ip}:{SEED_PORT}"
 
     def disk(self, machine: Machine) -> Path:
         return self.directory / machine.name

@@ -57,6 +57,9 @@ BYTES_BALLAST = range(STATE_BYTES * 3 // 4 // VALUE_BYTES)
 
 
 def fill_bytes(cluster: Cluster) -> None:
+    if not cluster.plan.old:
+        # Expired values must leave all of the room.
+        bulk(cluster, "set_expiring", BYTES_BALLAST, 1, VALUE_BYTES)
     bulk(cluster, "set", BYTES_BALLAST, VALUE_BYTES)
 
 
@@ -88,8 +91,10 @@ def fill_ttl_keys(cluster: Cluster, count: int = REMEMBERED, live: int = 1) -> N
     with paused(cluster):
         # These keys keep a lease and its delete apart, so that a replay would show the lease.
         bulk(cluster, "set_expiring", range(-8192, 0), 1)
-        # No lease may stay, because a new node does not get one that the limit has displaced.
         cluster.running()[0].call("work.delete_leases")
+        if live == 1 and not cluster.plan.old:
+            # Expired keys must not keep these from a new node.
+            cluster.running()[0].call("work.add_keys", 5, 0, LONG_TTL_MS)
         bulk(cluster, "set_expiring", range(live), LONG_TTL_MS)
         bulk(cluster, "set_expiring", range(live, count - MARGIN), 1)
 

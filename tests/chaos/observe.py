@@ -87,7 +87,7 @@ def dump(cluster: Cluster, process: Process) -> Dump:
         **fields,
         process=process.number,
         has_current_address=ip in (None, "127.0.0.1", "::1", process.slot.machine.ip),
-        is_seed=address in cluster.layout.seeds,
+        is_seed=ip in cluster.layout.seeds and address.endswith(":7527"),
     )
 
 

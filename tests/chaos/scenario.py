@@ -9,6 +9,7 @@ from pathlib import Path
 from random import Random
 
 import observe
+import procedures  # noqa: F401 (it adds faults)
 from cluster import Cluster
 from events import Crashed, Hung
 from faults import FAULTS, Fault

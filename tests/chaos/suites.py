@@ -13,11 +13,14 @@ CI = [
         "4 plain network=ipv6 workers=1 durable=3 relaxed=1 limit=shared_keys faults="
         "one_way+crash_loop,move,restart_without_seeds",
         "5 plain machines=1 data_dirs=1 limit=ttl_keys secret=0 faults=close",
+        "8 plain machines=2 ids=fresh secret=0 faults=add_and_remove_secret,raise_limit",
     ],
     [
         "6 plain network=nat old=0.4 seeds_file=1 ids=default no_ring=0.3 faults="
         "throttle,freeze_machine,firewall+pause",
         "7 plain workers=1 data_dirs=2 limit=state_bytes secret=0 faults=restart,loss,close_all",
+        "9 plain machines=2 workers=1 ids=default data_dirs=1 old=0.4 faults="
+        "rotate_secret,roll_back_and_upgrade,restore_backup",
     ],
 ]
 

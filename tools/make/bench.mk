@@ -1,7 +1,7 @@
 # Builds and runs the benchmarks. benches/README.md describes them.
 
 benchmarks := delivery keys places confirm node command chitchat original bindings wasm follow go \
-	page paper
+	page paper churn
 bench-unknown = $(filter-out $(benchmarks),$(ONLY))
 bench-program = $(CARGO) run -q --release -p plasmid-benches --
 bench-prefix := $(CURDIR)/target/bench/prefix
@@ -34,6 +34,11 @@ bench/keys: bench/library
 	$(CXX) -std=c++17 -O2 -Wall -Wextra -Werror -pthread -o target/bench/keys \
 		benches/peers/c/keys.cpp $(bench-link)
 	$(bench-isolated) $(PYTHON) benches/keys.py target/bench/keys
+
+CHURN_SECONDS ?= 3600
+
+bench/churn: bench/extension
+	$(bench-isolated) $(BIN)/python benches/churn.py $(CHURN_SECONDS)
 
 bench/places:
 	$(CARGO) build -q --release -p plasmid-benches

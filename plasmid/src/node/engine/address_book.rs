@@ -165,6 +165,11 @@ impl AddressBook {
         self.guesses.iter().copied().filter(is_untried)
     }
 
+    /// Whether this is the first address of a seed, and no other one leads to the cluster.
+    pub(crate) fn is_first_hope(&self, address: SocketAddr) -> bool {
+        self.seeds.contains(&address) && self.given.iter().any(|it| first_address(*it) == address)
+    }
+
     /// If the call of `address` was the last hope of a seed, returns that seed's first address.
     pub(crate) fn exhausted_seed(&self, address: SocketAddr) -> Option<SocketAddr> {
         let seed = self.machine_of(address).map_or(address, first_address);

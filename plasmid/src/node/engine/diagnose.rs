@@ -133,7 +133,7 @@ impl Engine {
     fn note_failed_call(&mut self, address: SocketAddr, text: String) {
         let (book, problems) = (&self.peers.book, &mut self.status.problems.seeds);
         // Nodes often share one list of seeds, so a node can be its own seed.
-        if book.seeds().contains(&address) && !self.own_addresses.addresses().contains(&address) {
+        if book.is_first_hope(address) && !self.own_addresses.addresses().contains(&address) {
             problems.insert(address.to_string(), text);
         }
         let text = book.exhausted_seed(address).and_then(|seed| problems.get(&seed.to_string()));

@@ -136,6 +136,20 @@ fn procedures_in_any_sequence_keep_all_keys() {
 }
 
 #[test]
+fn a_reload_leaves_no_problem_with_a_seed() {
+    with_seeds(8, |seed| {
+        let mut site = Site::new(seed);
+        for machine in SEEDS {
+            let old = site.workers(machine);
+            site.start(machine, WORKERS);
+            old.into_iter().for_each(|at| site.stop(&[at]));
+        }
+        site.cluster.advance(10 * SECOND);
+        assert_eq!(site.seed_problems(), [""; 0]);
+    });
+}
+
+#[test]
 fn a_firewall_that_admits_only_the_first_port_lets_a_newcomer_in_after_reloads() {
     let mut site = Site::new(1);
     site.cluster.network.admitted_port = Some(7527);

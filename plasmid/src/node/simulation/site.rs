@@ -127,6 +127,12 @@ impl Site {
         self.cluster.running().into_iter().for_each(|at| self.check_keys(at, step));
     }
 
+    /// The problems that the workers report about their seeds.
+    pub(super) fn seed_problems(&self) -> Vec<String> {
+        let of = |at| self.cluster.mailbox(at).status(|it| it.problems.seeds.clone());
+        self.cluster.running().into_iter().flat_map(|at| of(at).into_values()).collect()
+    }
+
     fn check_keys(&self, at: usize, step: &str) {
         let has = |key: &&String| self.cluster.has_flag(at, key);
         assert_eq!(self.live.iter().find(|key| !has(key)), None, "{at} lacks it after {step}");
