@@ -13,7 +13,7 @@ CI = [
         "4 plain network=ipv6 workers=1 durable=3 relaxed=1 limit=shared_keys faults="
         "one_way+crash_loop,move,restart_without_seeds",
         "5 plain machines=1 data_dirs=1 limit=ttl_keys secret=0 faults=close",
-        "8 plain machines=2 ids=fresh secret=0 faults=add_and_remove_secret,raise_limit",
+        "8 plain machines=2 workers=4 ids=fresh secret=0 faults=add_and_remove_secret,raise_limit",
     ],
     [
         "6 plain network=nat old=0.4 seeds_file=1 ids=default no_ring=0.3 faults="
