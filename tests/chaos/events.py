@@ -196,7 +196,7 @@ class Dump(Event):
     # The node publishes no address that its machine has lost. It can have only the loopback
     # address, because it learns the others from its connections with other machines.
     has_current_address: bool
-    # Whether the node listens at the address of a seed.
+    # Whether the node listens at an address to which a seed leads.
     is_seed: bool
     # The shared keys, the own keys of each member, and the state of each member.
     shared: Keys

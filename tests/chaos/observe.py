@@ -83,11 +83,13 @@ def dump(cluster: Cluster, process: Process) -> Dump:
     fields = process.call("dump")
     address = fields.pop("address")
     ip = address and address.rpartition(":")[0].strip("[]")
+    # The ports that a new process always tries. The last release tries only the first.
+    called = (":7527",) if cluster.plan.old else (":7527", ":7528", ":7529", ":7530")
     return Dump(
         **fields,
         process=process.number,
         has_current_address=ip in (None, "127.0.0.1", "::1", process.slot.machine.ip),
-        is_seed=ip in cluster.layout.seeds and address.endswith(":7527"),
+        is_seed=ip in cluster.layout.seeds and address.endswith(called),
     )
 
 

@@ -44,6 +44,17 @@ def raise_limit(cluster: Cluster, rng: Random) -> Iterator[None]:
     yield
 
 
+@fault(3, is_alone=True, seconds=(0,), suits=lambda plan: can_reload(plan) and not plan.old)
+def join_after_reload(cluster: Cluster, rng: Random) -> Iterator[None]:
+    """The seeds must lead the last machine to the cluster, although the workers have new ports."""
+    *others, last = cluster.layout.machines
+    cluster.end([cluster.latest[slot] for slot in cluster.layout.on(last)], Process.close)
+    for machine in rng.sample(others, len(others)):
+        reload(cluster, machine)
+    checkpoint(cluster)
+    yield
+
+
 @fault(2, is_alone=True, seconds=(0,), suits=lambda plan: can_reload(plan) and plan.secret)
 def rotate_secret(cluster: Cluster, rng: Random) -> Iterator[None]:
     old = cluster.layout.slots[0].options["secrets"][0]

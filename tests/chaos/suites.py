@@ -8,6 +8,7 @@ CI = [
         "broken_route,partition+confirm_and_die+burst,freeze+kill,full_disk+restart,kill_all",
         "2 plain machines=2 workers=1 limit=ledger secret=0 faults=close_machine",
         "3 plain machines=2 workers=1 data_dirs=1 limit=deletes secret=0 faults=kill_machine",
+        "10 plain ids=default faults=join_after_reload",
     ],
     [
         "4 plain network=ipv6 workers=1 durable=3 relaxed=1 limit=shared_keys faults="

@@ -1,6 +1,6 @@
 //! A few machines with workers as Gunicorn runs them: on default ports, with seeds that have none.
 //!
-//! A reload starts all new workers, and then ends the old ones without asking whether that is safe.
+//! A reload starts all new workers, and ends the old ones a moment later.
 
 use std::time::Duration;
 
@@ -77,7 +77,9 @@ impl Site {
 
     pub(super) fn reload(&mut self, machine: usize) {
         let old = self.workers(machine);
-        self.start(machine, WORKERS);
+        let new = self.start(machine, WORKERS);
+        self.cluster.advance(SECOND / 20);
+        new.into_iter().for_each(|at| self.check_keys(at, "its start"));
         self.stop(&old);
     }
 
