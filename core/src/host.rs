@@ -287,9 +287,11 @@ impl Host {
         self.state.excess.take().map(|excess| (excess.limit, excess.to_string()))
     }
 
-    /// The approximate memory of all maps and shared keys, in bytes.
+    /// The approximate memory of all maps and shared keys, in bytes. It includes the deleted and
+    /// the expired keys, which do not count towards any limit.
     pub fn memory(&self) -> u64 {
-        (self.state.others_cost.memory + self.state.own().log.memory()) as u64
+        let valueless = self.state.remembered.valueless_memory();
+        (self.state.others_cost.memory + self.state.own().log.memory() + valueless) as u64
     }
 
     /// The number of messages that revealed another process with this host's id.

@@ -14,6 +14,10 @@ use crate::replica::shared::Withheld;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 
+/// The typical memory of a key without a value, if it has no TTL, and if it has one.
+const DELETED_BYTES: usize = 130;
+const EXPIRED_BYTES: usize = 230;
+
 /// The properties of a shared key that determine when hosts forget it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Retention {
@@ -272,6 +276,13 @@ impl Remembered {
             self.gap_ms = self.last_arrival_ms;
         }
         is_gap
+    }
+
+    /// The approximate memory of the keys without a value, in bytes.
+    pub(crate) fn valueless_memory(&self) -> usize {
+        let with_ttl = self.by_end.top.len() + self.by_end.rest.len() + self.displaced.len();
+        DELETED_BYTES * self.deleted.len()
+            + EXPIRED_BYTES * with_ttl.saturating_sub(self.values.len())
     }
 
     /// Whether any value has a TTL.

@@ -88,7 +88,7 @@ const METRICS: &[Metric] = &[
     },
     Metric {
         name: "memory_bytes",
-        help: "The approximate memory of all maps and shared keys.",
+        help: "The approximate memory of all maps and shared keys, also deleted and expired ones.",
         label: "",
         series: &[("memory_bytes", "", |s| s.memory)],
     },

@@ -83,6 +83,19 @@ fn a_deleted_shared_key_uses_130_bytes() {
         host.receive(&messages(step), 0).expect("a valid message");
     }
     check("deleted keys", live() - before, 65_536 * 130);
+    check("the host's estimate", live() - before, host.memory());
+}
+
+#[test]
+fn a_host_estimates_the_memory_of_its_expired_keys() {
+    let before = live();
+    let mut host = host(b"me", Config::default());
+    for number in 0..70_000 {
+        host.tick(Duration::from_millis(1_000_000 + number));
+        let (key, ttl) = (format!("cache/{number:010}"), Duration::from_millis(1));
+        host.set_shared(key.as_bytes(), &[7; 1000], Some(ttl)).expect("a small value");
+    }
+    check("expired keys", live() - before, host.memory());
 }
 
 /// Calls `set` until the host's own map is full, and checks the heap usage against the limit.
