@@ -49,7 +49,8 @@ def work(directory: str) -> None:
     """Answers each line of the input with the figures of this worker."""
     with plasmid.Node("churn", data_dir=directory) as node:
         node.wait_ready()
-        idle, resets = resident_bytes(), []
+        idle = resident_bytes()
+        resets: list[plasmid.Change[str]] = []
         changes = node.changes(prefix="session")
 
         def follow() -> None:

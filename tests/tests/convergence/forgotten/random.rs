@@ -137,7 +137,7 @@ impl Run {
         }
         // A late host is sent the stubs of expired values until its own clock agrees.
         self.time.pass(100_000 + self.behind_ms.iter().max().expect("four hosts"));
-        self.hosts.iter_mut().for_each(|host| _ = host.tick(host.view().now().expect("a clock")));
+        self.hosts.iter_mut().for_each(|host| host.tick(host.view().now().expect("a clock")));
         assert!((0..20).any(|_| self.all_rounds() == 0), "the hosts never stop sending");
         let end = values(&self.hosts[0]);
         assert!(self.hosts.iter().all(|host| values(host) == end), "the hosts differ");
