@@ -163,9 +163,17 @@ impl Limit {
     }
 }
 
+/// The rule that a truncated message breaks.
+pub(crate) const BAD_CHECKSUM: &str = "the checksum does not match";
+
 impl fmt::Display for Error {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Error::Malformed(BAD_CHECKSUM) => write!(
+                f,
+                "malformed message: {BAD_CHECKSUM}, so it is truncated or damaged: the sender's \
+                 budget must fit into the receiver's buffer"
+            ),
             Error::Malformed(rule) => write!(f, "malformed message: {rule}"),
             Error::Foreign => f.write_str(
                 "the data comes from another cluster: use the same cluster name on both hosts",
@@ -176,7 +184,8 @@ impl fmt::Display for Error {
             ),
             Error::UnknownSecret => f.write_str(
                 "the message is sealed with a secret that is not in the keyring: if its sender \
-                 belongs to this cluster, compare the secrets of both hosts",
+                 belongs to this cluster, compare the secrets of both hosts. Or it is truncated: \
+                 the sender's budget must fit into the receiver's buffer",
             ),
             Error::InvalidSecret => f.write_str(
                 "a secret has 32 random bytes, or 64 hexadecimal digits, or 44 characters of \

@@ -1,5 +1,5 @@
 // A host without a node: it gossips with one peer over UDP, and prints all writes until SIGTERM.
-// Usage: udp PORT PEER_PORT. Both ports are on 127.0.0.1.
+// Usage: udp PORT PEER_PORT [FILE]. Both ports are on 127.0.0.1. FILE becomes the key "file".
 
 #define _POSIX_C_SOURCE 200809L
 
@@ -31,8 +31,19 @@ static struct sockaddr_in loopback(const char *port) {
   return address;
 }
 
+static void print(plasmid_slice bytes, const char *end) {
+  fwrite(bytes.data, 1, bytes.len, stdout);
+  fputs(end, stdout);
+}
+
 int main(int argc, char **argv) {
-  if (argc != 3) return fprintf(stderr, "usage: udp PORT PEER_PORT\n"), 2;
+  if (argc != 3 && argc != 4) return fprintf(stderr, "usage: udp PORT PEER_PORT [FILE]\n"), 2;
+  static char value[(1 << 20) + 1];  // the host refuses more than 1 MiB
+  FILE *file = argc == 4 ? fopen(argv[3], "rb") : NULL;
+  if (argc == 4 && !file) return perror(argv[3]), 1;
+  size_t value_len = file ? fread(value, 1, sizeof value, file) : 0;
+  if (file) fclose(file);
+
   struct sockaddr_in own = loopback(argv[1]), peer = loopback(argv[2]);
   struct pollfd udp = {socket(AF_INET, SOCK_DGRAM, 0), POLLIN, 0};
   if (bind(udp.fd, (struct sockaddr *)&own, sizeof own) ||
@@ -45,9 +56,12 @@ int main(int argc, char **argv) {
   plasmid_host_new(PLASMID_TEXT(argv[1]), NULL, &host);
   plasmid_host_changes(host, NULL, &changes);
   plasmid_status status = plasmid_host_set(host, PLASMID_TEXT("load"), PLASMID_TEXT("17"), NULL);
+  if (!status && argc == 4)
+    status = plasmid_host_set(host, PLASMID_TEXT("file"), value, value_len, NULL);
 
   for (uint64_t next_round = 0; !status && !must_stop;) {
-    char message[PLASMID_DATAGRAM_BYTES];
+    char message[PLASMID_DATAGRAM_BYTES];  // its size is the budget of this host
+    static char received[1 << 16];         // it holds any datagram, whatever the peer's budget is
     size_t len = 0;
     uint32_t again = 0;
     uint64_t now = now_ms(CLOCK_MONOTONIC);
@@ -56,19 +70,23 @@ int main(int argc, char **argv) {
       status = plasmid_host_tick(host, now_ms(CLOCK_REALTIME));
       if (!status) status = plasmid_host_initiate(host, message, sizeof message, &len);
     } else if (poll(&udp, 1, (int)(next_round - now)) > 0) {
-      ssize_t got = recv(udp.fd, message, sizeof message, 0);
+      ssize_t got = recv(udp.fd, received, sizeof received, 0);
+      if (got <= 0) continue;  // the peer does not run yet
       // A datagram that the host refuses changes nothing, and has no answer.
-      if (got > 0)
-        plasmid_host_receive(host, message, (size_t)got, message, sizeof message, &len, &again);
+      plasmid_status refusal =
+          plasmid_host_receive(host, received, (size_t)got, message, sizeof message, &len, &again);
+      plasmid_perror("udp", host, refusal);
       if (again) next_round = now;  // the peer has more to send
     }
     if (len > 0) send(udp.fd, message, len, 0);  // a later round repairs any loss
 
     plasmid_change change;
     while (plasmid_changes_next(changes, &change) == PLASMID_OK)
-      if (change.kind == PLASMID_CHANGE_SET)
-        printf("%.*s: %.*s is %.*s\n", (int)change.participant.len, change.participant.data,
-               (int)change.key.len, change.key.data, (int)change.value.len, change.value.data);
+      if (change.kind == PLASMID_CHANGE_SET) {
+        print(change.participant, ": ");
+        print(change.key, " is ");
+        print(change.value, "\n");
+      }
     fflush(stdout);
   }
   plasmid_perror("udp", host, status);

@@ -3,6 +3,5 @@ from openfeature import api
 import plasmid.openfeature
 
 with plasmid.Node.from_env("shop", encoding="json") as node:
-    node.wait_ready(timeout=20)
     api.set_provider_and_wait(plasmid.openfeature.Provider(node))
     print(api.get_client().get_boolean_value("sale", False))

@@ -49,6 +49,7 @@ impl<'a> Input<'a> {
 }
 
 /// An output parameter for one value. It may be NULL.
+#[derive(Clone, Copy)]
 pub(crate) struct Out<T> {
     name: &'static str,
     place: *mut T,

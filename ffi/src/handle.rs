@@ -1,9 +1,9 @@
 //! Handles, the opaque objects of the C API: their allocation, locking and error texts.
 
 use std::alloc::{self, Layout};
-use std::any::type_name;
 use std::borrow::Cow;
 use std::ffi::c_void;
+use std::io::Write as _;
 use std::mem;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
@@ -16,11 +16,15 @@ use crate::status::{
     Failure, Outcome, PLASMID_BUSY, PLASMID_INTERNAL, PLASMID_INVALID_ARGUMENT, PLASMID_OK,
     plasmid_status,
 };
+use crate::sys;
 
 /// An opaque C type, such as `plasmid_host`. Each one is a wrapper around [`Inner`] that gives it a
 /// distinct name in the header.
 pub(crate) trait Handle: Sized + Send + Sync {
     type Object: Object;
+
+    /// The name of the type. Its address tells the types apart.
+    fn kind() -> &'static &'static str;
 
     fn new(inner: Inner<Self::Object>) -> Self;
 
@@ -30,11 +34,16 @@ pub(crate) trait Handle: Sized + Send + Sync {
 /// Implements [`Handle`] for `$handle`, whose object has the type `$object`.
 macro_rules! impl_handle {
     ($handle:ident, $object:ty) => {
-        // `error_text` relies on this.
+        // `Header::of` relies on this.
         const _: () = assert!(std::mem::offset_of!($handle, inner) == 0);
 
         impl $crate::handle::Handle for $handle {
             type Object = $object;
+
+            fn kind() -> &'static &'static str {
+                static NAME: &str = stringify!($handle);
+                &NAME
+            }
 
             fn new(inner: $crate::handle::Inner<$object>) -> Self {
                 $handle { inner }
@@ -52,11 +61,34 @@ pub(crate) use impl_handle;
 /// handle returns it.
 #[repr(C)]
 pub(crate) struct Inner<T> {
-    /// This field is the first, so that [`error_text`] finds it in a handle of any type.
-    errors: ErrorTexts,
+    header: Header,
     object: Outcome<T>,
     /// The node that this handle keeps running. Handles that are created from this one inherit it.
     owned_node: Option<Arc<Node>>,
+}
+
+/// The start of a handle of any type.
+pub(crate) struct Header {
+    kind: &'static &'static str,
+    errors: ErrorTexts,
+}
+
+impl Header {
+    /// # Safety
+    ///
+    /// `handle` must meet the requirements of [`Ref::new`].
+    unsafe fn of<'a>(handle: *const c_void) -> Option<&'a Header> {
+        // SAFETY: every handle starts with its `Inner`, which starts with the `Header`.
+        unsafe { handle.cast::<Header>().as_ref() }
+    }
+
+    fn is<H: Handle>(&self) -> bool {
+        ptr::eq(self.kind, H::kind())
+    }
+
+    fn mismatch<H: Handle>(&self) -> String {
+        format!("the call needs a {}, but the handle is a {}", H::kind(), self.kind)
+    }
 }
 
 /// The object behind a handle.
@@ -118,26 +150,40 @@ impl ErrorTexts {
     }
 }
 
-/// A handle argument from C. It may be NULL.
-pub(crate) struct Ref<'a, H>(Option<&'a H>);
+/// A handle argument from C. It is an error if it is NULL, or has another type.
+pub(crate) struct Ref<'a, H>(Result<&'a H, Option<&'a Header>>);
+
+impl<H> Clone for Ref<'_, H> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<H> Copy for Ref<'_, H> {}
 
 impl<'a, H: Handle> Ref<'a, H> {
     /// # Safety
     ///
-    /// `handle` must be NULL, or a handle from this library that is not freed during the call.
+    /// `handle` must be NULL, or a handle of any type from this library that is not freed during
+    /// the call.
     pub(crate) unsafe fn new(handle: *const H) -> Self {
-        // SAFETY: the caller guarantees that `handle` is NULL or valid. The library never creates a
-        // mutable reference to a handle.
-        Ref(unsafe { handle.as_ref() })
+        // SAFETY: the caller guarantees that `handle` is NULL or valid, and its header gives its
+        // type. The library never creates a mutable reference to a handle.
+        Ref(unsafe {
+            match Header::of(handle.cast()) {
+                Some(header) if header.is::<H>() => Ok(&*handle),
+                other => Err(other),
+            }
+        })
     }
 
     pub(crate) const fn is_null(&self) -> bool {
-        self.0.is_none()
+        matches!(self.0, Err(None))
     }
 
     /// Returns the handle's object, or the status of a failed handle. This takes no lock.
     pub(crate) fn peek(self) -> Result<&'a H::Object, plasmid_status> {
-        let handle = self.0.ok_or(PLASMID_INVALID_ARGUMENT)?;
+        let handle = self.0.map_err(|_| PLASMID_INVALID_ARGUMENT)?;
         handle.inner().object.as_ref().map_err(|failure| failure.status)
     }
 
@@ -147,12 +193,26 @@ impl<'a, H: Handle> Ref<'a, H> {
         self,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,
     ) -> Outcome<T> {
-        let Some(Inner { object, errors, .. }) = self.0.map(H::inner) else {
-            let name = type_name::<H>().rsplit("::").next().unwrap_or_default();
-            return Err(Failure::invalid(format!("the {name} is NULL")));
-        };
-        let result = catch(|| work(object.as_ref().map_err(Clone::clone)?.acquire()?));
-        result.map_err(|failure| errors.record(failure))
+        sys::uncancelled(|| self.try_compute(work))
+    }
+
+    /// Like [`try_call`](Self::try_call), but faster. `work` must do no I/O, during which the thread
+    /// could be cancelled.
+    pub(crate) fn try_compute<T>(
+        self,
+        work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,
+    ) -> Outcome<T> {
+        let Inner { object, header, .. } = self.0.map_err(Self::refuse)?.inner();
+        let result = catch_panic(|| work(object.as_ref().map_err(Clone::clone)?.acquire()?));
+        result.map_err(|failure| header.errors.record(failure))
+    }
+
+    #[cold]
+    fn refuse(other: Option<&Header>) -> Failure {
+        match other {
+            Some(header) => header.errors.record(Failure::invalid(header.mismatch::<H>())),
+            None => Failure::invalid(format!("the {} is NULL", H::kind())),
+        }
     }
 
     /// Like [`try_call`](Self::try_call), but returns only the status.
@@ -170,7 +230,7 @@ impl<'a, H: Handle> Ref<'a, H> {
         out: Out<*mut M>,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<M::Object>,
     ) -> plasmid_status {
-        let owned_node = self.0.and_then(|handle| handle.inner().owned_node.clone());
+        let owned_node = self.0.ok().and_then(|handle| handle.inner().owned_node.clone());
         self.create_owning(out, |object| Ok((work(object)?, owned_node)))
     }
 
@@ -189,10 +249,10 @@ impl<'a, H: Handle> Ref<'a, H> {
     /// Copies the latest error text for `status` to `out`. This function does not record its own
     /// errors, so it never overwrites a text.
     pub(crate) fn copy_error(self, status: plasmid_status, out: Buffer) -> plasmid_status {
-        let Some(handle) = self.0 else {
+        let Some(header) = self.0.map_or_else(|other| other, |it| Some(&it.inner().header)) else {
             return PLASMID_INVALID_ARGUMENT;
         };
-        status_of(&catch(|| out.check()?.put_start(handle.inner().errors.text(status).as_bytes())))
+        status_of(&catch(|| out.check()?.put_start(header.errors.text(status).as_bytes())))
     }
 }
 
@@ -211,11 +271,12 @@ pub(crate) fn create<M: Handle>(
 ///
 /// # Safety
 ///
-/// `handle` must meet the requirements of [`Ref::new`], for some type of handle.
+/// `handle` must meet the requirements of [`Ref::new`].
 pub(crate) unsafe fn error_text(handle: *const c_void, status: plasmid_status) -> Outcome<String> {
-    // SAFETY: every handle starts with its `Inner`, which starts with the `ErrorTexts`.
-    let errors = unsafe { handle.cast::<ErrorTexts>().as_ref() };
-    Ok(errors.ok_or_else(|| Failure::invalid("the handle is NULL"))?.text(status).into_owned())
+    // SAFETY: the caller guarantees that `handle` is NULL or valid.
+    let header = unsafe { Header::of(handle) };
+    let header = header.ok_or_else(|| Failure::invalid("the handle is NULL"))?;
+    Ok(header.errors.text(status).into_owned())
 }
 
 /// The object of a new handle, and the node that the handle owns.
@@ -232,7 +293,8 @@ fn put_new_handle<M: Handle>(
         Ok((object, owned_node)) => (Ok(object), owned_node),
         Err(failure) => (Err(errors.record(failure)), None),
     };
-    let handle = allocate(M::new(Inner { errors, object, owned_node }));
+    let header = Header { kind: M::kind(), errors };
+    let handle = allocate(M::new(Inner { header, object, owned_node }));
     place.put(handle);
     if handle.is_null() { PLASMID_INTERNAL } else { status }
 }
@@ -256,22 +318,32 @@ fn allocate<T>(value: T) -> *mut T {
 /// `handle` must be NULL, or a handle from this library that has not been freed and is not in use
 /// by another call.
 pub(crate) unsafe fn free<H: Handle>(handle: *mut H) {
-    if !handle.is_null() {
-        let _ = catch(|| {
+    // SAFETY: the caller guarantees that `handle` is NULL or valid.
+    let Some(header) = (unsafe { Header::of(handle.cast()) }) else { return };
+    let mismatch = (!header.is::<H>()).then(|| header.mismatch::<H>());
+    let _ = catch(|| {
+        match mismatch {
+            // Such a function has no status.
+            Some(text) => drop(writeln!(std::io::stderr(), "plasmid: nothing is freed: {text}")),
             // SAFETY: the caller gives up its handle, which `allocate` created with the same
             // allocator and layout as a `Box`.
-            drop(unsafe { Box::from_raw(handle) });
-            Ok(())
-        });
-    }
+            None => drop(unsafe { Box::from_raw(handle) }),
+        }
+        Ok(())
+    });
 }
 
 pub(crate) fn status_of<T>(result: &Outcome<T>) -> plasmid_status {
     result.as_ref().map_or_else(|failure| failure.status, |_| PLASMID_OK)
 }
 
-/// Runs `work`, and converts a panic into an error, because a panic must not unwind into C.
+/// Runs `work` to its end, although it may panic, or the thread may be cancelled.
 pub(crate) fn catch<T>(work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
+    sys::uncancelled(|| catch_panic(work))
+}
+
+/// Runs `work`, and converts a panic into an error, because a panic must not unwind into C.
+fn catch_panic<T>(work: impl FnOnce() -> Outcome<T>) -> Outcome<T> {
     // `AssertUnwindSafe` is justified: state is only modified under a lock. A panic poisons that
     // lock, so later calls cannot see a partial change.
     catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|payload| {

@@ -6,7 +6,7 @@ use plasmid::{Answer, Error, Host, core};
 
 use crate::boundary::{Buffer, CheckedBuffer, Input, Out};
 use crate::config::{create_from_config, plasmid_config, without_addresses};
-use crate::handle::{Inner, Object, Ref, free, impl_handle};
+use crate::handle::{Inner, Object, Ref, free, impl_handle, status_of};
 use crate::status::{Outcome, plasmid_status};
 
 /// The minimum budget (size limit) of a message, in bytes. A host with secrets needs 33 more.
@@ -45,7 +45,7 @@ impl Object for Host {
 impl Ref<'_, plasmid_host> {
     /// Runs `work` under the host's read lock. `work` must be quick, because it blocks writers.
     pub(crate) fn read(self, work: impl FnOnce(&core::Host) -> Outcome) -> plasmid_status {
-        self.call(|host| host.read(work)?)
+        status_of(&self.try_compute(|host| host.read(work)?))
     }
 }
 

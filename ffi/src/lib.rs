@@ -15,11 +15,13 @@
 mod allocating;
 mod batch;
 mod boundary;
+mod cancel;
 mod changes;
 mod config;
 mod deprecated;
 mod durable;
 mod exchange;
+mod exit;
 #[cfg(feature = "forced-panic")]
 mod forced_panic;
 mod handle;
@@ -54,6 +56,7 @@ pub use config::*;
 pub use deprecated::*;
 pub use durable::*;
 pub use exchange::*;
+pub use exit::*;
 #[cfg(feature = "forced-panic")]
 pub use forced_panic::*;
 pub use host::*;

@@ -5,6 +5,7 @@ use std::time::Duration;
 use plasmid::News;
 
 use crate::boundary::Out;
+use crate::cancel::in_slices;
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::status::{Failure, Outcome, PLASMID_OK, PLASMID_TIMED_OUT, plasmid_status};
@@ -52,7 +53,8 @@ pub unsafe extern "C" fn plasmid_news_free(news: *mut plasmid_news) {
 }
 
 /// Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
-/// Signals neither shorten nor extend the wait.
+/// Signals neither shorten nor extend the wait. On Linux, `pthread_cancel` ends the thread within a
+/// second.
 ///
 /// Errors:
 /// - `PLASMID_TIMED_OUT`: the timeout expired.
@@ -65,7 +67,7 @@ pub unsafe extern "C" fn plasmid_news_wait_uninterrupted(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
-    news.call(|news| or_timed_out(news.wait(timeout(timeout_ms))?))
+    in_slices(timeout_ms, |time| news.call(|news| or_timed_out(news.wait(Some(time))?)))
 }
 
 /// Like `plasmid_news_wait_uninterrupted`, but also return `PLASMID_TIMED_OUT` when a signal
@@ -77,7 +79,7 @@ pub unsafe extern "C" fn plasmid_news_wait(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let news = unsafe { Ref::new(news) };
-    news.call(|news| or_timed_out(news.wait_or_signal(timeout(timeout_ms))?))
+    in_slices(timeout_ms, |time| news.call(|news| or_timed_out(news.wait_or_signal(Some(time))?)))
 }
 
 /// Signal the notifier, as a change would. The current or next wait then returns `PLASMID_OK`. Use

@@ -7,6 +7,7 @@ use std::time::Duration;
 use plasmid::{Host, Node, NodeBuilder, OptionValue, Settings};
 
 use crate::boundary::{Buffer, Input, Out};
+use crate::cancel::in_slices;
 use crate::config::{create_from_config, plasmid_config};
 use crate::handle::{Inner, Object, Ref, free, impl_handle};
 use crate::host::plasmid_host;
@@ -162,7 +163,7 @@ pub unsafe extern "C" fn plasmid_node_wait_joined(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let node = unsafe { Ref::new(node) };
-    node.call(|node| Ok(node.wait_joined(Duration::from_millis(timeout_ms))?))
+    in_slices(timeout_ms, |time| node.call(|node| Ok(node.wait_joined(time)?)))
 }
 
 /// Block until the node has the state of its cluster, and set `*has_state` to 1. As soon as it is
@@ -183,9 +184,11 @@ pub unsafe extern "C" fn plasmid_node_wait_ready(
 ) -> plasmid_status {
     // SAFETY: the C program passes valid pointers, as the header requires.
     let (node, has_state) = unsafe { (Ref::new(node), Out::new("has_state", has_state)) };
-    node.call(|node| {
-        has_state.put_if_wanted(node.wait_ready(Duration::from_millis(timeout_ms))?.into());
-        Ok(())
+    in_slices(timeout_ms, |time| {
+        node.call(|node| {
+            has_state.put_if_wanted(node.wait_ready(time)?.into());
+            Ok(())
+        })
     })
 }
 
@@ -230,7 +233,7 @@ pub unsafe extern "C" fn plasmid_node_wait_closed(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let node = unsafe { Ref::new(node) };
-    node.call(|node| Ok(node.wait_closed(Duration::from_millis(timeout_ms))?))
+    in_slices(timeout_ms, |time| node.call(|node| Ok(node.wait_closed(time)?)))
 }
 
 /// Leave the cluster, and close the node. This blocks until three other nodes, or all if there are
@@ -269,7 +272,8 @@ pub unsafe extern "C" fn plasmid_node_join(
 /// Add a seed: an address at which the node looks for its cluster. Default: none.
 ///
 /// Nodes on the same machine find each other without seeds. To reach other machines, one seed is
-/// enough, and the node at that address need not be running yet. The default port is 7527.
+/// enough, and the node at that address need not be running yet. Without a port, a seed names a
+/// machine, on which the node tries the default ports from 7527.
 ///
 /// `address` is one of:
 /// - An IP address, such as `10.0.0.7:7527`.

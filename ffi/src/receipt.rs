@@ -1,11 +1,12 @@
 //! Waiting until peers have a host's state: in one call, or with a `plasmid_receipt`.
 
 use std::sync::Mutex;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use plasmid::{Host, Quorum, WaitSeen};
 
 use crate::boundary::Out;
+use crate::cancel::in_slices;
 use crate::handle::{Inner, Ref, free, impl_handle};
 use crate::host::plasmid_host;
 use crate::news::timeout;
@@ -129,15 +130,16 @@ pub unsafe extern "C" fn plasmid_receipt_wait(
 ) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let receipt = unsafe { Ref::new(receipt) };
-    receipt.call(|waiting| {
-        let start = Instant::now();
-        let rest = || timeout(timeout_ms).map(|all| all.saturating_sub(start.elapsed()));
-        while !waiting.wait_or_signal(rest())? {
-            if rest() == Some(Duration::ZERO) {
-                return Err(waiting.timed_out()?.into());
+    in_slices(timeout_ms, |time| {
+        receipt.call(|waiting| {
+            let start = Instant::now();
+            while !waiting.wait_or_signal(Some(time.saturating_sub(start.elapsed())))? {
+                if start.elapsed() >= time {
+                    return Err(waiting.timed_out()?.into());
+                }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     })
 }
 

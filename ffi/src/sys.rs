@@ -5,6 +5,50 @@ pub(crate) use unix::*;
 #[cfg(not(unix))]
 pub(crate) use without_unix::*;
 
+#[cfg(target_os = "linux")]
+pub(crate) use cancellation::*;
+#[cfg(not(target_os = "linux"))]
+pub(crate) use without_cancellation::*;
+
+#[cfg(target_os = "linux")]
+mod cancellation {
+    use std::ffi::c_int;
+
+    const PTHREAD_CANCEL_DISABLE: c_int = 1;
+
+    unsafe extern "C-unwind" {
+        fn pthread_setcancelstate(state: c_int, before: *mut c_int) -> c_int;
+        fn pthread_testcancel();
+    }
+
+    /// Runs `work`, which must not panic. A cancellation of the thread stays pending meanwhile.
+    #[inline]
+    pub(crate) fn uncancelled<T>(work: impl FnOnce() -> T) -> T {
+        let mut state = 0;
+        // SAFETY: the pointer is valid, and the call only changes a flag of this thread.
+        unsafe { pthread_setcancelstate(PTHREAD_CANCEL_DISABLE, &raw mut state) };
+        let result = work();
+        // SAFETY: the same. A deferred cancellation does not take effect here.
+        unsafe { pthread_setcancelstate(state, &raw mut state) };
+        result
+    }
+
+    /// Ends the thread if it is cancelled. No Rust frame of the caller may own anything.
+    pub(crate) fn end_if_cancelled() {
+        // SAFETY: the unwinding passes only frames without destructors, and no `catch_unwind`.
+        unsafe { pthread_testcancel() };
+    }
+}
+
+#[cfg(not(target_os = "linux"))]
+mod without_cancellation {
+    pub(crate) fn uncancelled<T>(work: impl FnOnce() -> T) -> T {
+        work()
+    }
+
+    pub(crate) const fn end_if_cancelled() {}
+}
+
 #[cfg(unix)]
 mod unix {
     use std::ffi::OsStr;
@@ -23,6 +67,12 @@ mod unix {
     pub(crate) fn descriptor(news: &News) -> Option<i32> {
         Some(news.as_raw_fd())
     }
+
+    /// Makes `exit` call a function. This fails only if memory is exhausted.
+    pub(crate) const RUN_AT_EXIT: Option<fn(extern "C" fn())> = Some(|hook| {
+        // SAFETY: the hook is a function of this library, which stays loaded.
+        unsafe { libc::atexit(hook) };
+    });
 
     /// Registers a fork handler, once per process.
     pub(crate) fn detect_forks() {
@@ -74,6 +124,9 @@ mod without_unix {
     pub(crate) const fn descriptor(_: &News) -> Option<i32> {
         None
     }
+
+    /// Such a hook would run when all other threads have ended.
+    pub(crate) const RUN_AT_EXIT: Option<fn(extern "C" fn())> = None;
 
     /// There are no forks.
     pub(crate) const fn detect_forks() {}

@@ -8,7 +8,7 @@ use plasmid::core;
 use crate::boundary::{Input, Out};
 use crate::handle::Ref;
 use crate::host::plasmid_host;
-use crate::status::{Outcome, plasmid_status};
+use crate::status::{Failure, Outcome, plasmid_status};
 
 /// For `plasmid_host_compact`: compact up to the latest version.
 pub const PLASMID_ALL: u64 = u64::MAX;
@@ -218,13 +218,23 @@ pub unsafe extern "C" fn plasmid_host_evict(
 /// from a separate thread.
 ///
 /// Errors:
+/// - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
 /// - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
 /// - `PLASMID_CLOSED`: the host is closed.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64) -> plasmid_status {
     // SAFETY: the C program passes a valid handle, as the header requires.
     let host = unsafe { Ref::new(host) };
-    host.call(|host| Ok(host.tick_at(Duration::from_millis(now_ms))?))
+    host.call(|host| {
+        let now = Duration::from_millis(now_ms);
+        if plasmid::Host::SECONDS_AS_MS.contains(&now_ms)
+            && host.read(|host| host.is_too_early(now))?
+        {
+            let text = format!("now_ms is {now_ms}, which looks like seconds: pass milliseconds");
+            return Err(Failure::invalid(text));
+        }
+        Ok(host.tick_at(now)?)
+    })
 }
 
 /// Runs `work` with write access to the host. Writes the resulting version or generation to `out`,

@@ -169,6 +169,16 @@ impl Host {
         self.host.close_unless_forked(py)
     }
 
+    /// The types that the host returns: `"utf8"`, `"bytes"` or `"json"`.
+    #[getter]
+    const fn encoding(&self) -> &'static str {
+        match self.host.output {
+            crate::text::OutputType::Text => "utf8",
+            crate::text::OutputType::Bytes => "bytes",
+            crate::text::OutputType::Json => "json",
+        }
+    }
+
     /// The id of the host's own participant.
     #[getter]
     pub(crate) fn id<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {

@@ -4,11 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use plasmid::Error;
+use pyo3::exceptions::PyValueError;
 use pyo3::prelude::*;
 use pyo3::sync::PyOnceLock;
 use pyo3::types::{IntoPyDict, PyDict, PyTuple, PyType};
 
-use crate::argument::{Key, Seconds, StringList, Unsigned};
+use crate::argument::{Bytes, Key, Seconds, StringList, Unsigned};
 use crate::error::{CallError, catch_panic};
 use crate::host::Host;
 use crate::options::Options;
@@ -16,6 +17,7 @@ use crate::receipt::Peers;
 use crate::shared_map::SharedMap;
 use crate::threads::HostHandle;
 use crate::wait::{Cause, SIGNAL_INTERVAL, interruptible, wait};
+use crate::watch::{NO_CURSOR, is_text};
 use crate::{exit, sys};
 
 /// A member of a cluster: it finds the other members, and shares its state with them.
@@ -85,7 +87,7 @@ impl Node {
         let cluster = cluster.as_deref().unwrap_or_default();
         options.settings.set("cluster", cluster).map_err(CallError::from)?;
         // Copy the variables with the GIL, because `os.environ` changes them under it.
-        let variables: Vec<_> = std::env::vars_os().collect();
+        let variables = plasmid::Settings::variables().unwrap_or_default();
         py.detach(|| options.settings.read_variables(variables)).map_err(CallError::from)?;
         Node::start(py, &options)
     }
@@ -128,6 +130,24 @@ impl Node {
         self.host.get().get(py, key, default, participant)
     }
 
+    /// Set a key of this node, and return the version of this change. With `ttl_ms`, the node
+    /// deletes the key after that many milliseconds. The errors are those of `plasmid.Host.set`.
+    #[pyo3(signature = (key, value, ttl_ms=None))]
+    fn set(
+        &self,
+        py: Python<'_>,
+        key: Key,
+        value: &Bound<'_, PyAny>,
+        ttl_ms: Option<Unsigned>,
+    ) -> PyResult<u64> {
+        self.host.get().set(py, key, value, ttl_ms)
+    }
+
+    /// Return a `dict` from id to the value of `key`, also for failed and stopped members.
+    fn get_from_all<'py>(&self, py: Python<'py>, key: Key) -> PyResult<Bound<'py, PyDict>> {
+        self.host.get().get_from_all(py, key)
+    }
+
     /// Return a `dict` from id to the value of `key`, for the members that are alive.
     fn get_from_alive<'py>(&self, py: Python<'py>, key: Key) -> PyResult<Bound<'py, PyDict>> {
         self.host.get().get_from_alive(py, key)
@@ -136,19 +156,27 @@ impl Node {
     /// Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts with
     /// the current state, and ends when the node is closed. It also reports members that join,
     /// leave, fail or recover, so check `change.kind`. `prefix` filters by key, and `participant`
-    /// by node. `help(plasmid.Changes)` explains how to resume from a `cursor`.
-    #[pyo3(signature = (cursor=None, prefix=None, participant=None))]
+    /// by node. `help(plasmid.Changes)` explains how to resume from a `cursor`, and `timeout`.
+    ///
+    /// Raises `ValueError` if `cursor` is text, such as a prefix.
+    #[pyo3(signature = (cursor=None, prefix=None, participant=None, *, timeout=None))]
     fn changes<'py>(
         &self,
         py: Python<'py>,
         cursor: Option<Bound<'py, PyAny>>,
         prefix: Option<Bound<'py, PyAny>>,
         participant: Option<Bound<'py, PyAny>>,
+        timeout: Option<Seconds>,
     ) -> PyResult<Bound<'py, PyAny>> {
         static CHANGES: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         sys::guard_this_thread();
+        if cursor.as_ref().and_then(|it| it.extract::<Bytes>().ok()).is_some_and(|it| is_text(&it))
+        {
+            return Err(PyValueError::new_err(NO_CURSOR));
+        }
+        let options = [("timeout", timeout.map(|it| it.0.as_secs_f64()))].into_py_dict(py)?;
         let class = CHANGES.import(py, "plasmid._changes", "Changes")?;
-        class.call1((&self.host, cursor, prefix, participant))
+        class.call((&self.host, cursor, prefix, participant), Some(&options))
     }
 
     /// Return all members that have not left or been evicted, including this node, as a list of
@@ -288,6 +316,23 @@ impl Node {
         _traceback: &Bound<'_, PyAny>,
     ) -> PyResult<()> {
         self.host.get().host.close_unless_forked(py)
+    }
+
+    fn __aenter__(slf: Bound<'_, Self>) -> PyResult<Bound<'_, PyAny>> {
+        sys::guard_this_thread();
+        slf.py().import("plasmid.aio._context")?.call_method1("enter", (&slf,))
+    }
+
+    /// Like `__exit__`, but let other tasks run meanwhile.
+    #[pyo3(signature = (_kind, _error, _traceback, /))]
+    fn __aexit__<'py>(
+        slf: Bound<'py, Self>,
+        _kind: &Bound<'_, PyAny>,
+        _error: &Bound<'_, PyAny>,
+        _traceback: &Bound<'_, PyAny>,
+    ) -> PyResult<Bound<'py, PyAny>> {
+        sys::guard_this_thread();
+        slf.py().import("plasmid.aio._context")?.call_method1("close", (&slf,))
     }
 
     fn __repr__(&self, py: Python<'_>) -> PyResult<String> {

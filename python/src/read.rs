@@ -16,6 +16,7 @@ use crate::error::CallError;
 use crate::host::Host;
 use crate::text::Text;
 use crate::value::Pair;
+use crate::watch::{NO_CURSOR, is_text};
 
 /// A key and its value.
 type Item<'py> = (Text, Bound<'py, PyAny>);
@@ -51,7 +52,11 @@ impl Host {
 
     /// Return a `dict` from participant id to the newest value of `key`, for all participants that
     /// have this key.
-    fn get_from_all<'py>(&self, py: Python<'py>, key: Key) -> PyResult<Bound<'py, PyDict>> {
+    pub(crate) fn get_from_all<'py>(
+        &self,
+        py: Python<'py>,
+        key: Key,
+    ) -> PyResult<Bound<'py, PyDict>> {
         self.by_id(py, &key, self.host.detached(py, |host| Ok(host.get_from_all(&*key)?))?)
     }
 
@@ -251,6 +256,9 @@ impl Host {
         prefix: Option<Key>,
         participant: Option<Key>,
     ) -> PyResult<(Vec<Bound<'py, PyAny>>, Vec<u8>)> {
+        if cursor.as_deref().is_some_and(is_text) {
+            self.host.warn(py, NO_CURSOR);
+        }
         let filter = Filter {
             prefix: prefix.as_deref().unwrap_or_default(),
             participant: participant.as_deref(),

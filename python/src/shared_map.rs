@@ -107,15 +107,25 @@ impl SharedMap {
 
     /// Return the values, sorted by key. Later changes do not affect the result.
     fn values<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.to_dict(py)?.call_method0("values")
+        self.to_dict(py, b"")?.call_method0("values")
     }
 
-    /// Return the `(key, value)` pairs, sorted by key. Later changes do not affect the result.
+    /// Return the `(key, value)` pairs whose keys start with `prefix`, sorted by key. Later changes
+    /// do not affect the result.
     ///
     /// `dict(host.shared.items())` copies the map atomically. `dict(host.shared)` reads one key at
     /// a time, and raises `KeyError` if a key disappears meanwhile.
-    fn items<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyAny>> {
-        self.to_dict(py)?.call_method0("items")
+    #[pyo3(signature = (prefix=None))]
+    fn items<'py>(&self, py: Python<'py>, prefix: Option<Key>) -> PyResult<Bound<'py, PyAny>> {
+        self.to_dict(py, prefix.as_deref().unwrap_or_default())?.call_method0("items")
+    }
+
+    /// Return the milliseconds until the value of a key expires, or None if it has no TTL. Raises
+    /// `KeyError` if the key has no value.
+    fn ttl_ms(&self, py: Python<'_>, key: Bound<'_, PyAny>) -> PyResult<Option<u64>> {
+        let bytes: Key = key.extract()?;
+        let ttl = self.host.read(py, |host| host.view().shared_ttl_ms(&bytes))?;
+        ttl.ok_or_else(|| PyKeyError::new_err(key.unbind()))
     }
 
     /// Delete a key, and return the value that it had. If it had none, return `default`, or raise
@@ -268,9 +278,9 @@ impl SharedMap {
 
     /// Whether the other object is a mapping with the same keys and values.
     fn __eq__(&self, other: &Bound<'_, PyAny>) -> PyResult<bool> {
-        let own = self.to_dict(other.py())?;
+        let own = self.to_dict(other.py(), b"")?;
         match other.cast::<SharedMap>() {
-            Ok(other) => own.eq(other.get().to_dict(other.py())?),
+            Ok(other) => own.eq(other.get().to_dict(other.py(), b"")?),
             Err(_) => own.eq(other),
         }
     }
@@ -281,10 +291,10 @@ impl SharedMap {
 }
 
 impl SharedMap {
-    /// Copies the map into a `dict`.
-    fn to_dict<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
+    /// Copies the keys with a prefix into a `dict`.
+    fn to_dict<'py>(&self, py: Python<'py>, prefix: &[u8]) -> PyResult<Bound<'py, PyDict>> {
         let copy = PyDict::new(py);
-        for (key, value) in self.pairs(py, <[u8]>::to_vec)? {
+        for (key, value) in self.pairs(py, prefix, <[u8]>::to_vec)? {
             if let Some(value) = self.host.decode_or_skip(py, &key, &value)? {
                 copy.set_item(self.host.output.wrap(key), value)?;
             }
@@ -294,16 +304,21 @@ impl SharedMap {
 
     /// Copies the keys into a `dict`, whose values are `None`.
     fn key_dict<'py>(&self, py: Python<'py>) -> PyResult<Bound<'py, PyDict>> {
-        let keys = self.pairs(py, |_| Vec::new())?.into_iter();
+        let keys = self.pairs(py, b"", |_| Vec::new())?.into_iter();
         keys.map(|(key, _)| (self.host.output.wrap(key), py.None())).into_py_dict(py)
     }
 
-    /// Returns all keys, and what `copy` returns for their values. This reads from a view, so other
-    /// threads can use the host meanwhile.
-    fn pairs(&self, py: Python<'_>, copy: fn(&[u8]) -> Vec<u8>) -> Result<Vec<Pair>, CallError> {
+    /// Returns the keys with a prefix, and what `copy` returns for their values. This reads from a
+    /// view, so other threads can use the host meanwhile.
+    fn pairs(
+        &self,
+        py: Python<'_>,
+        prefix: &[u8],
+        copy: fn(&[u8]) -> Vec<u8>,
+    ) -> Result<Vec<Pair>, CallError> {
         self.host.detached(py, |host| {
             let view = host.view()?;
-            let all = view.shared_entries().into_iter();
+            let all = view.shared_entries().into_iter().filter(|it| it.key.starts_with(prefix));
             Ok(all.filter_map(|entry| Some((entry.key.to_vec(), copy(entry.value?)))).collect())
         })
     }

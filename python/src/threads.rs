@@ -241,6 +241,11 @@ impl HostHandle {
         }
     }
 
+    /// Logs a warning, at most once a minute.
+    pub(crate) fn warn(&self, py: Python<'_>, text: &str) {
+        self.owner.warn(py, text);
+    }
+
     /// Closes the host, and its node if it has one.
     pub(crate) fn close(&self, py: Python<'_>) -> PyResult<()> {
         let result = match self.owner.node.clone() {

@@ -8,6 +8,14 @@ use crate::error::CallError;
 use crate::host::Host;
 use crate::threads::{HostHandle, Locked};
 
+pub(crate) const NO_CURSOR: &str =
+    "the first argument of changes is a cursor, but this is text: to filter keys, pass prefix=";
+
+/// Whether these bytes are printable, which no cursor is.
+pub(crate) fn is_text(cursor: &[u8]) -> bool {
+    str::from_utf8(cursor).is_ok_and(|text| !text.is_empty() && !text.contains(char::is_control))
+}
+
 /// Reads the changes of a host for a `plasmid.Changes`, without waiting.
 #[pyclass(frozen, generic, name = "_Watch", module = "plasmid._native")]
 pub(crate) struct Watch {
@@ -19,6 +27,7 @@ pub(crate) struct Watch {
 impl Watch {
     #[new]
     fn new(
+        py: Python<'_>,
         host: &Host,
         cursor: Option<Bytes>,
         prefix: Option<Key>,
@@ -26,6 +35,9 @@ impl Watch {
     ) -> Self {
         let mut watch = host.host.inner().watch().prefix(prefix.as_deref().unwrap_or_default());
         if let Some(cursor) = cursor {
+            if is_text(&cursor) {
+                host.host.warn(py, NO_CURSOR);
+            }
             watch = watch.resume(&*cursor);
         }
         if let Some(id) = participant {

@@ -157,6 +157,7 @@ static void check_bindings(void) {
   INVALID(plasmid_receipt_new(host, 0, 0, NULL));
   FAILS(receipt, plasmid_receipt_new_by(NULL, 0, 0, 0, &created));
   INVALID(plasmid_receipt_new_by(host, 0, 0, 0, NULL));
+  INVALID(plasmid_node_close_at_exit(NULL));
   INVALID(plasmid_receipt_wait(NULL, 0));
   plasmid_receipt_free(NULL);
 

@@ -3,6 +3,8 @@
 //! The host learns which participants are alive, which version of its map the peer holds, and
 //! whether another process uses its id.
 
+use core::time::Duration;
+
 use crate::exchange::answer::{Answer, Learned};
 use crate::host::Host;
 use crate::log::checksum::Checksum;
@@ -40,6 +42,10 @@ impl Host {
             self.note_alive(message);
             self.note_peer(message, own);
             self.learn_flow(message, answer);
+        } else if let Some(clock) = self.state.clock.filter(|_| !self.state.is_node())
+            && self.is_too_early(Duration::from_millis(clock.wall_ms))
+        {
+            self.state.losses.early.count += 1;
         }
         match self.look_for_conflict(message, own) {
             Finding::Nothing => {}

@@ -22,6 +22,13 @@ use crate::wire::short::{ShortId, short_id};
 const STOPPED_FACTOR: u64 = 24;
 
 impl Host {
+    /// Whether a host whose clock shows `now` would refuse all peers that are as new as itself.
+    #[doc(hidden)]
+    pub fn is_too_early(&self, now: Duration) -> bool {
+        let started = Duration::from_millis(self.generation() >> 16);
+        self.config().generation_ahead.is_some_and(|ahead| started > now.saturating_add(ahead))
+    }
+
     /// Sets the clock of the host to `now`, the time since 1970, and runs periodic maintenance.
     /// Call this about once a second. The host has no other clock. If the program's clock is set
     /// back, the host's clock continues from where it was. If it jumps ahead, values expire

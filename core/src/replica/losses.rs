@@ -81,6 +81,8 @@ pub(crate) struct Losses {
     /// The writes that were overruled, and the last of them.
     pub(crate) overruled: (Tally, Overruled),
     pub(crate) untimed: Untimed,
+    /// The messages that a host without a node has ignored, because its clock is far behind.
+    pub(crate) early: Tally,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,
     /// Whether some keys were set aside at the last check.
@@ -120,6 +122,11 @@ impl Losses {
 
     /// Returns the warning about the writes of this host that a wrong time may have cost.
     pub(crate) fn take_lost_writes(&mut self, elapsed_ms: u64) -> Option<String> {
+        if self.early.take(elapsed_ms).is_some() {
+            let text = "this host learns nothing from its peers, because its clock is far behind: \
+                        `tick` needs the time since 1970, and a number must be in milliseconds";
+            return Some(text.into());
+        }
         let (overruled, last) = (self.overruled.0.take(elapsed_ms), &self.overruled.1);
         if let Some(count) = self.untimed.due.take(elapsed_ms) {
             let what =

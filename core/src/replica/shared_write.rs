@@ -35,6 +35,14 @@ impl View {
         write_of(self.shared_key(key).filter(|copy| !copy.is_set_aside())?)
     }
 
+    /// Returns the milliseconds until the value of a shared key expires. The inner `None` is for a
+    /// value without a TTL.
+    #[doc(hidden)]
+    pub fn shared_ttl_ms(&self, key: &[u8]) -> Option<Option<u64>> {
+        let end_ms = self.get_shared(key).and(self.shared_write(key))?.end_ms;
+        Some(end_ms.map(|end_ms| end_ms.saturating_sub(self.shared_now())))
+    }
+
     /// Returns the newest write of each shared key, in no particular order.
     #[doc(hidden)]
     pub fn shared_writes(&self) -> impl Iterator<Item = SharedWrite<'_>> {

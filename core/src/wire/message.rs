@@ -171,7 +171,7 @@ impl<'a> Message<'a> {
         }
         let (body, crc) = bytes.split_last_chunk::<CRC_LEN>().ok_or(TRUNCATED)?;
         if crc32c(body) != u32::from_le_bytes(*crc) {
-            return Err(Error::Malformed("the checksum does not match"));
+            return Err(Error::Malformed(crate::error::BAD_CHECKSUM));
         }
         let mut reader = Reader::new(body);
         reader.byte()?;

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 
 use crate::error::InvalidOption;
+use crate::options::info::OptionInfo;
 use crate::options::settings::Settings;
 use crate::sys;
 
@@ -19,7 +20,14 @@ impl Settings {
     /// variables for secrets, or a near miss such as `PLASMID_SECRET`. The settings are unchanged.
     pub fn read_env(&mut self) -> Result<(), InvalidOption> {
         let text = "WebAssembly has no environment variables: pass them to read_variables";
-        self.read_variables(sys::variables().ok_or_else(|| InvalidOption(text.to_owned()))?)
+        self.read_variables(Settings::variables().ok_or_else(|| InvalidOption(text.to_owned()))?)
+    }
+
+    /// Copies the variables of this process.
+    #[doc(hidden)]
+    pub fn variables() -> Option<Vec<(OsString, OsString)>> {
+        let names = Settings::options().iter().filter_map(OptionInfo::variable);
+        sys::variables(names.flat_map(|name| [name.trim_end_matches('S').to_owned(), name]))
     }
 
     /// Like [`read_env`](Settings::read_env), but takes the names and values of the variables.

@@ -3,7 +3,7 @@
 use std::ffi::OsString;
 use std::fs::{self, File, OpenOptions};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 
 use crate::sys::files::{copy_access, make_private};
 
@@ -13,15 +13,23 @@ const MAX_LINKS: usize = 40;
 /// Returns an absolute path without symbolic links, even if the file does not exist yet. So it
 /// names the same file after the working directory or a link has changed.
 pub(crate) fn resolve(path: &Path) -> io::Result<PathBuf> {
-    let mut path = std::path::absolute(path)?;
-    for _ in 0..MAX_LINKS {
-        let Ok(target) = fs::read_link(&path) else { break };
-        path.pop();
-        path.push(target);
+    // `fs::canonicalize` crashes in PHP with jemalloc: it frees memory of another allocator.
+    let (mut real, mut rest, mut links) = (PathBuf::new(), std::path::absolute(path)?, 0);
+    loop {
+        let mut parts = rest.components();
+        match parts.next() {
+            None => return Ok(real),
+            Some(Component::ParentDir) if real.is_dir() => drop(real.pop()),
+            Some(Component::CurDir) => {}
+            Some(part) => real.push(part),
+        }
+        rest = parts.as_path().into();
+        // After too many links, the first use of the path gives the error.
+        if let Some(target) = fs::read_link(&real).ok().filter(|_| links < MAX_LINKS) {
+            real.pop();
+            (rest, links) = (target.join(rest), links + 1);
+        }
     }
-    let in_real_directory = || Some(fs::canonicalize(path.parent()?).ok()?.join(path.file_name()?));
-    // If neither exists, the first use of the path gives the error.
-    Ok(fs::canonicalize(&path).ok().or_else(in_real_directory).unwrap_or(path))
 }
 
 pub(crate) fn with_suffix(path: &Path, suffix: &str) -> PathBuf {

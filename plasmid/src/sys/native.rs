@@ -37,9 +37,13 @@ pub(crate) fn show_warning(text: &str) {
     let _ = writeln!(std::io::stderr(), "plasmid: {text}");
 }
 
-/// The names and values of the environment variables.
-pub(crate) fn variables() -> Option<Vec<(OsString, OsString)>> {
-    Some(std::env::vars_os().collect())
+/// The names and values of the environment variables. Under `RTLD_DEEPBIND`, a library can see an
+/// empty list, so this also asks for the `expected` ones by name.
+pub(crate) fn variables(
+    expected: impl Iterator<Item = String>,
+) -> Option<Vec<(OsString, OsString)>> {
+    let named = expected.filter_map(|name| std::env::var_os(&name).map(|it| (name.into(), it)));
+    Some(std::env::vars_os().chain(named).collect())
 }
 
 /// The CRC-32C of the concatenation of `parts`.

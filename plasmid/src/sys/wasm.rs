@@ -61,7 +61,7 @@ pub(crate) fn show_warning(text: &str) {
     platform().inspect(|platform| (platform.warn)(text));
 }
 
-pub(crate) const fn variables() -> Option<Vec<(OsString, OsString)>> {
+pub(crate) fn variables(_: impl Iterator<Item = String>) -> Option<Vec<(OsString, OsString)>> {
     None
 }
 

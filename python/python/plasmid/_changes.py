@@ -1,13 +1,43 @@
 """The iterator over the change feed of a host."""
 
+import contextlib
+import time
 from typing import Generic, Self
 
 from ._change import Change, T
 from ._native import Host, _News, _Watch
-from .errors import ClosedError
+from .errors import ClosedError, TimedOutError
 
 # An id or a key: a str (as UTF-8), bytes, or an int (as decimal text).
 Id = bytes | bytearray | memoryview | str | int
+
+
+class Deadline:
+    """The end of one wait for news, `timeout` seconds from now. None means never."""
+
+    def __init__(self, timeout: float | None) -> None:
+        self._end = None if timeout is None else time.monotonic() + timeout
+
+    def _rest(self) -> float | None:
+        if self._end is None:
+            return None
+        if (rest := self._end - time.monotonic()) <= 0:
+            raise TimedOutError("nothing has changed within the timeout")
+        return rest
+
+    def wait(self, news: _News) -> None:
+        """Wait for news. Raises `TimedOutError` if the time was over before the call."""
+        news.wait(self._rest())
+
+    async def wait_async(self, news: _News) -> None:
+        """Like `wait`, but let other tasks run meanwhile."""
+        import asyncio
+
+        rest = self._rest()
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(rest):
+                while not news.wait(0):
+                    await readable(news)
 
 
 class Changes(Generic[T]):
@@ -27,6 +57,9 @@ class Changes(Generic[T]):
     behind the last change that was yielded. So a resumed reader may get some changes again, but
     misses none.
 
+    With `timeout`, a step raises `TimedOutError` after that many seconds without a change. The
+    iterator stays usable.
+
     Raises the errors of `Host.changes`, and `OSError` if the process has too many open files.
     """
 
@@ -39,7 +72,10 @@ class Changes(Generic[T]):
         cursor: bytes | None = None,
         prefix: Id | None = None,
         participant: Id | None = None,
+        *,
+        timeout: float | None = None,
     ) -> None:
+        self._timeout = timeout
         self._watch: _Watch[T] = _Watch(host, cursor, prefix, participant)
         self._news = _News(host)
         self.cursor = cursor
@@ -48,9 +84,11 @@ class Changes(Generic[T]):
         return self
 
     def __next__(self) -> Change[T]:
+        deadline = None
         try:
             while (change := self._try_next()) is None:
-                self._news.wait()
+                deadline = deadline or Deadline(self._timeout)
+                deadline.wait(self._news)
         except ClosedError:
             raise StopIteration from None
         return change
@@ -65,10 +103,11 @@ class Changes(Generic[T]):
         if not self._watch.buffered:
             # Let other tasks run between two pages.
             await asyncio.sleep(0)
+        deadline = None
         try:
             while (change := self._try_next()) is None:
-                while not self._news.wait(0):
-                    await readable(self._news)
+                deadline = deadline or Deadline(self._timeout)
+                await deadline.wait_async(self._news)
         except ClosedError:
             raise StopAsyncIteration from None
         return change

@@ -4,7 +4,7 @@ from collections.abc import ItemsView, Iterator, KeysView, Mapping, ValuesView
 from typing import Any, Generic, NamedTuple, Self, TypeVar
 
 from ._change import T
-from ._changes import Id, readable
+from ._changes import Deadline, Id
 from ._native import _Live
 from .errors import ClosedError
 
@@ -25,16 +25,18 @@ class Diff(NamedTuple, Generic[K, T]):
 class Diffs(Generic[K, T]):
     """The iterator that `Live.diffs` returns, for one `for` or `async for` loop."""
 
-    def __init__(self, live: _Live) -> None:
+    def __init__(self, live: _Live, timeout: float | None = None) -> None:
         self._diffs, self._news = live.diffs()
+        self._timeout = timeout
 
     def __iter__(self) -> Self:
         return self
 
     def __next__(self) -> Diff[K, T]:
+        deadline = Deadline(self._timeout)
         try:
             while not any(parts := self._diffs.take()):
-                self._news.wait()
+                deadline.wait(self._news)
         except ClosedError:
             raise StopIteration from None
         return Diff(*parts)
@@ -46,14 +48,14 @@ class Diffs(Generic[K, T]):
         # Imported lazily, because importing asyncio is slow.
         import asyncio
 
+        deadline = Deadline(self._timeout)
         try:
             while True:
                 # A busy writer must not keep other tasks from running.
                 await asyncio.sleep(0)
                 if any(parts := self._diffs.take()):
                     return Diff(*parts)
-                while not self._news.wait(0):
-                    await readable(self._news)
+                await deadline.wait_async(self._news)
         except ClosedError:
             raise StopAsyncIteration from None
 
@@ -73,13 +75,16 @@ class Live(Mapping[K, T]):
         """Return the entries of this moment. `dict(view)` would read them one by one."""
         return self._live.copy()
 
-    def diffs(self) -> Diffs[K, T]:
+    def diffs(self, timeout: float | None = None) -> Diffs[K, T]:
         """Iterate over each `plasmid.Diff`, with `for` or `async for`, until the host is closed.
 
         The first one adds all entries. A slow reader gets one difference for all that it has
         missed. Writing the same value again causes none.
+
+        With `timeout`, a step raises `TimedOutError` after that many seconds without a difference.
+        The iterator stays usable.
         """
-        return Diffs(self._live)
+        return Diffs(self._live, timeout)
 
     def keys(self) -> KeysView[K]:
         """Return the keys of this moment."""

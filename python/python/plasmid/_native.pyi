@@ -2,7 +2,15 @@
 # and generates the types of the options from the crate's table.
 
 import sys
-from collections.abc import ItemsView, Iterable, Iterator, KeysView, MutableMapping, ValuesView
+from collections.abc import (
+    Coroutine,
+    ItemsView,
+    Iterable,
+    Iterator,
+    KeysView,
+    MutableMapping,
+    ValuesView,
+)
 from os import PathLike
 from types import GenericAlias, TracebackType
 from typing import Any, Generic, Literal, NoReturn, TypeAlias, TypedDict, final, overload
@@ -291,6 +299,8 @@ class Node(Generic[T]):
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
         """
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int: ...
+    def get_from_all(self, key: _Key) -> dict[T, T]: ...
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, for the members that are alive."""
     def changes(
@@ -298,6 +308,8 @@ class Node(Generic[T]):
         cursor: bytes | None = None,
         prefix: _Key | None = None,
         participant: _Key | None = None,
+        *,
+        timeout: float | None = None,
     ) -> Changes[T]:
         """Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts
         with the current state, and ends when the node is closed. It also reports members that
@@ -369,6 +381,14 @@ class Node(Generic[T]):
     def __setitem__(self, key: _Key, value: _Value | T, /) -> None: ...
     def __delitem__(self, key: _Key, /) -> None: ...
     def __contains__(self, key: _Key, /) -> bool: ...
+    def __aenter__(self) -> Coroutine[Any, Any, Node[T]]: ...
+    def __aexit__(
+        self,
+        kind: type[BaseException] | None,
+        error: BaseException | None,
+        traceback: TracebackType | None,
+        /,
+    ) -> Coroutine[Any, Any, None]: ...
     def __enter__(self) -> Node[T]: ...
     def __exit__(
         self,
@@ -765,6 +785,8 @@ class Host(Generic[T]):
         """The number of departed (left or evicted) participants that the host has forgotten to stay
         within the limit `departed`.
         """
+    @property
+    def encoding(self) -> Literal["utf8", "bytes", "json"]: ...
     def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
         """Set a key of the host's own map, and return the version of this change. Versions start at
         1 and increase by 1, even if the key already has this value.
@@ -1211,7 +1233,8 @@ class SharedMap(MutableMapping[T, T]):
         """Return the sorted keys. Later changes do not affect the result."""
     def values(self) -> ValuesView[T]:
         """Return the values, sorted by key. Later changes do not affect the result."""
-    def items(self) -> ItemsView[T, T]:
+    def ttl_ms(self, key: _Key) -> int | None: ...
+    def items(self, prefix: _Key | None = None) -> ItemsView[T, T]:
         """Return the `(key, value)` pairs, sorted by key. Later changes do not affect the result.
 
         `dict(host.shared.items())` copies the map atomically. `dict(host.shared)` reads one key at

@@ -3,12 +3,15 @@
 //! At exit, Python 3.11 and 3.12 end each daemon thread with `pthread_exit`, in the middle of its
 //! Python code. glibc then unwinds the thread's stack, which aborts the process if it has a frame
 //! of Rust. Almost any call into Python can run Python code: a logger, an import, an iterator or a
-//! finaliser. So a thread that has called this module sleeps for good instead, as in later Pythons.
+//! finaliser. So a thread that is inside this module sleeps for good instead, as in later Pythons.
 
 #![expect(unsafe_code, reason = "only glibc can run a function before it unwinds a thread")]
 
 use std::ffi::{c_int, c_void};
 use std::ptr;
+
+/// A deeper stack is not searched.
+const MAX_FRAMES: usize = 1024;
 
 /// Room for a `struct _pthread_cleanup_buffer`, which has four fields of at most a word.
 type Buffer = [usize; 4];
@@ -43,11 +46,29 @@ impl Drop for Guard {
 
 extern "C" fn sleep_if_python_ends(_: *mut c_void) {
     // SAFETY: this function needs no interpreter. The thread holds no lock of Python here.
-    if unsafe { pyo3::ffi::Py_IsInitialized() } == 0 {
+    if unsafe { pyo3::ffi::Py_IsInitialized() } == 0 && is_inside_call() {
         loop {
             std::thread::park();
         }
     }
+}
+
+/// Whether the stack has a frame of this module, besides those of the running handler.
+fn is_inside_call() -> bool {
+    let file_of = |address: *const c_void| {
+        // SAFETY: `dladdr` only compares the address, and fills a struct for which zeros are valid.
+        unsafe {
+            let mut info: libc::Dl_info = std::mem::zeroed();
+            libc::dladdr(address, &raw mut info);
+            info.dli_fbase
+        }
+    };
+    let mut frames = vec![ptr::null_mut(); MAX_FRAMES];
+    // SAFETY: the buffer has room for that many addresses.
+    let len = unsafe { libc::backtrace(frames.as_mut_ptr(), MAX_FRAMES as c_int) } as usize;
+    let own = file_of(is_inside_call as *const c_void);
+    let is_own = frames[..len].iter().map(|frame| file_of(*frame) == own);
+    len == MAX_FRAMES || is_own.skip_while(|is_own| *is_own).any(|is_own| is_own)
 }
 
 /// Protects this thread for the rest of its life. Call this before any Python code can run.

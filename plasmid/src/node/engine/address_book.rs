@@ -131,12 +131,20 @@ impl AddressBook {
         self.given.contains(&address) || self.machine_of(address).is_some()
     }
 
-    /// Returns the lowest default port of a machine that has this node, or one of its cluster.
+    /// Returns the lowest default port of a machine that has this node, or one of its cluster. If a
+    /// port is silent there, a firewall may admit only the first, so it takes an answer.
     fn lead(&self, machine: SocketAddr) -> Option<SocketAddr> {
         let tried = self.attempts.range(seed_ports::all(machine));
+        let is_filtered = tried.clone().any(|(_, one)| one.outcome == Some(Outcome::Silent));
         let mut leads = tried.filter(|(_, one)| !one.is_open()).map(|(at, _)| at);
-        let known = self.known.range(seed_ports::all(machine)).next();
+        let known = self.known.range(seed_ports::all(machine)).next().filter(|_| !is_filtered);
         leads.next().into_iter().chain(known).min().copied()
+    }
+
+    /// Whether live members run on the machine that has `address` as a default port.
+    fn has_members_at(&self, address: SocketAddr) -> bool {
+        let ports = self.machine_of(address).map(seed_ports::all);
+        ports.is_some_and(|ports| self.known.range(ports).next().is_some())
     }
 
     fn update_seeds(&mut self) {
@@ -320,14 +328,15 @@ impl AddressBook {
     }
 
     /// Returns the seeds that have not led to any node, each with the time of its next attempt.
-    /// Without `retries`, omits those that have failed, and the guesses.
+    /// Without `retries`, omits the guesses, and the failed seeds whose machines have no members.
     pub(crate) fn seeds_to_try(
         &self,
         retries: bool,
     ) -> impl Iterator<Item = (SocketAddr, Duration)> {
         let seeds = self.open_seeds().filter_map(move |(at, attempts)| match attempts {
             Some(one) if one.failures > 0 => {
-                retries.then(|| (at, one.due_at(self.first_backoff, MAX_SEED_BACKOFF)))
+                let is_retried = retries || self.has_members_at(at);
+                is_retried.then(|| (at, one.due_at(self.first_backoff, MAX_SEED_BACKOFF)))
             }
             _ => Some((at, Duration::ZERO)),
         });

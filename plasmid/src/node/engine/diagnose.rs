@@ -148,7 +148,8 @@ impl Engine {
         let text = match reason {
             CloseReason::Disconnected => format!(
                 "{address} has closed the connection: give both nodes the same cluster name and \
-                 the same secrets, but different ids"
+                 the same secrets, but different ids. If it belongs to another cluster, start \
+                 this one's first node without that seed"
             ),
             CloseReason::Abandoned => return,
             CloseReason::TimedOut => {

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use plasmid_core::Secret;
+use plasmid_core::{Host, Secret};
 
+use crate::node::engine::Purpose;
 use crate::node::simulation::checks::{SECOND, with_seeds};
 use crate::node::simulation::disk::MemoryDir;
 use crate::node::simulation::site::{REMEMBERED, SEEDS, SPARE, Site, WORKERS};
@@ -161,6 +162,45 @@ fn a_firewall_that_admits_only_the_first_port_lets_a_newcomer_in_after_reloads()
         }
         site.check_newcomer("a reload");
     }
+}
+
+#[test]
+fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
+    with_seeds(12, |seed| {
+        let mut site = Site::new(seed);
+        site.cluster.network.admitted_port = Some(7527);
+        for round in 0..3 {
+            let old = site.cluster.running();
+            SEEDS.into_iter().for_each(|machine| drop(site.start(machine, WORKERS)));
+            let pause = Duration::from_millis(site.cluster.rng.u64(..3_000));
+            site.cluster.advance(pause);
+            site.stop(&old);
+            site.set(&format!("flag-{round}"), 8, None);
+            site.check("two reloads");
+        }
+    });
+}
+
+#[test]
+fn all_members_behind_such_a_firewall_confirm_to_the_command() {
+    with_seeds(8, |seed| {
+        let mut site = Site::new(seed);
+        site.cluster.network.admitted_port = Some(7527);
+        // The oldest worker, which is the gateway, then has another port.
+        site.stop(&site.workers(1)[..1]);
+        site.start(1, 1);
+        site.cluster.advance(15 * SECOND);
+        let at = site.cluster.on_machine(0).end - 1;
+        let node = &mut site.cluster.nodes[at];
+        node.id = [Host::VISITOR_PREFIX, b"set"].concat();
+        (node.purpose, node.port, node.seeds) = (Purpose::Delivery, None, Vec::new());
+        site.cluster.start(at);
+        site.cluster.advance(SECOND / 10);
+        site.cluster.write_flag(at, "rules", 8);
+        let seen = site.cluster.host(at).expect("a visitor").begin_wait_stored(true);
+        let (result, _) = site.cluster.wait(at, ("rules", seen.expect("a host")), 5 * SECOND);
+        assert_eq!(result, Ok(2 * WORKERS));
+    });
 }
 
 #[test]

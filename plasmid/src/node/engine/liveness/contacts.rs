@@ -68,7 +68,9 @@ impl Contact {
     }
 
     pub(super) fn is_stalled(&self, now: Duration) -> bool {
-        self.stalled_at.is_some_and(|at| now < at + times::SILENCE)
+        // After the end of a process, its address says nothing about it.
+        let has_ended = self.loss.is_some_and(|loss| loss.cause == Cause::Refused);
+        !has_ended && self.stalled_at.is_some_and(|at| now < at + times::SILENCE)
     }
 
     /// The loss that concerns this life of the member, and a doubt that began at `since`.

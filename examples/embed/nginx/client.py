@@ -1,0 +1,22 @@
+"""Sets a shared key in nginx, by exchanging byte buffers over HTTP. Usage: client.py KEY < VALUE"""
+
+import os
+import sys
+from urllib.request import urlopen
+
+import plasmid
+
+BUDGET = 60_000
+
+secrets = os.environ["PLASMID_SECRETS"].split(",")
+host = plasmid.Host(f"client-{os.getpid()}", cluster="shop", secrets=secrets)
+host.tick()
+host.shared[sys.argv[1]] = sys.stdin.buffer.read()
+host.leave()
+
+again = True
+while again:
+    message, again = host.initiate(BUDGET), False
+    while message and (reply := urlopen("http://127.0.0.1:8080/gossip", message).read()):
+        message = host.receive(reply, BUDGET)
+        again = again or message.again

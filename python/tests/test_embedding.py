@@ -1,0 +1,188 @@
+"""Python beside the C library in other runtimes, and Python inside a C program."""
+
+import os
+import random
+import shutil
+import signal
+import socket
+import subprocess
+import sys
+import sysconfig
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+from urllib.request import urlopen
+
+import pytest
+from common import ROOT, TIMEOUT, wait_until
+
+import plasmid
+
+pytestmark = [pytest.mark.deep, pytest.mark.skipif(sys.platform != "linux", reason="needs Linux")]
+
+EXAMPLES = ROOT / "examples"
+VALUE = random.Random(1).randbytes(100_000)
+JNA = "/usr/share/java/jna.jar"
+
+
+def need(tool: str) -> str:
+    return shutil.which(tool) or pytest.skip(f"{tool} is not installed")
+
+
+@pytest.fixture
+def prefix(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A directory with the headers, and with the library under all its names."""
+    (tmp_path / "include").symlink_to(ROOT / "include")
+    (tmp_path / "lib").mkdir()
+    for name in "libplasmid.so", "libplasmid.so.0":
+        (tmp_path / "lib" / name).symlink_to(ROOT / "target/debug/libplasmid_ffi.so")
+    monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path / "lib"))
+    return tmp_path
+
+
+def build(prefix: Path, source: str, *flags: str) -> Path:
+    command = ["cc", "-xc", "-", f"-I{prefix}/include", f"-L{prefix}/lib", *flags, "-o", "program"]
+    subprocess.run(command, input=source, text=True, cwd=prefix, check=True)
+    return prefix / "program"
+
+
+@contextmanager
+def running(*command: object, **options: Any) -> Iterator["subprocess.Popen[bytes]"]:
+    with subprocess.Popen(list(map(str, command)), **options) as process:
+        try:
+            yield process
+        finally:
+            process.terminate()
+
+
+def free_ports() -> list[int]:
+    with socket.socket(type=socket.SOCK_DGRAM) as a, socket.socket(type=socket.SOCK_DGRAM) as b:
+        a.bind(("127.0.0.1", 0))
+        b.bind(("127.0.0.1", 0))
+        return [a.getsockname()[1], b.getsockname()[1]]
+
+
+@pytest.mark.parametrize("language", ["C", "Java"])
+def test_python_exchanges_a_binary_value_over_udp(prefix: Path, language: str) -> None:
+    (own, other), file = free_ports(), prefix / "value"
+    file.write_bytes(VALUE)
+    peer: list[object]
+    if language == "C":
+        peer = [build(prefix, (EXAMPLES / "c/udp.c").read_text(), "-lplasmid"), other, own, file]
+        expected = {"python": f"{other}: file is ", "peer": f"{own}: file is "}
+    else:
+        source = EXAMPLES / "embed/Udp.java"
+        flags = ["-Xlint:all", "-Werror", "-cp", JNA, "-d", str(prefix)]
+        subprocess.run([need("javac"), *flags, source], check=True)
+        peer = ["java", "-cp", f"{JNA}:{prefix}", "Udp", other, own]
+        expected = {"python": f"{other}: copy is "}
+    with (
+        (prefix / "python").open("wb") as ours,
+        (prefix / "peer").open("wb") as theirs,
+        running(sys.executable, EXAMPLES / "udp.py", own, other, file, stdout=ours),
+        running(*peer, stdout=theirs),
+    ):
+        lines = {prefix / name: start.encode() + VALUE for name, start in expected.items()}
+        wait_until(lambda: all(line in path.read_bytes() for path, line in lines.items()))
+
+
+def flag() -> bytes | None:
+    with suppress(OSError), urlopen("http://127.0.0.1:8080/flag?name=sale") as response:
+        return bytes(response.read())
+    return None
+
+
+def test_nginx_needs_its_secret_and_keeps_its_keys(prefix: Path) -> None:
+    root = subprocess.check_output([need("nginx-lua")], text=True).strip()
+    shutil.copy(EXAMPLES / "embed/nginx/plasmid.lua", prefix)
+    lint = ["--std", "ngx_lua", "--max-line-length", "100", str(prefix / "plasmid.lua")]
+    subprocess.run([need("luacheck"), *lint], check=True)
+    text = (EXAMPLES / "embed/nginx/nginx.conf").read_text().replace("/usr/local", str(prefix))
+    paths = "".join(f"{name}_temp_path tmp;" for name in ["client_body", "proxy", "fastcgi"])
+    text = text.replace(
+        "access_log", f"{paths} uwsgi_temp_path tmp; scgi_temp_path tmp; access_log"
+    )
+    text = text.replace("/usr/lib", f"{root}/usr/lib")
+    text = text.replace(";;", f";{root}/usr/share/lua/5.1/?.lua;;")
+    (prefix / "nginx.conf").write_text(f"daemon off; user root; {text}")
+    nginx = [f"{root}/usr/sbin/nginx", "-p", f"{prefix}/", "-c", "nginx.conf", "-e", "error.log"]
+    libraries = [*Path(root).glob("usr/lib/*-gnu"), *Path(root).glob("lib/*-gnu")]
+    env = os.environ | {"LD_LIBRARY_PATH": ":".join(map(str, libraries))}
+
+    refused = subprocess.run(nginx, env=env, capture_output=True, text=True, timeout=TIMEOUT)
+    assert (refused.returncode, "set PLASMID_SECRETS" in refused.stderr) == (1, True)
+
+    env["PLASMID_SECRETS"] = secret = plasmid.new_secret()
+    with running(*nginx, env=env) as master:
+        with plasmid.Node("shop", secrets=[secret]) as node:
+
+            def workers() -> set[str]:
+                return {member.id for member in node.members()} - {node.id}
+
+            wait_until(lambda: len(workers()) == 4)
+            client = [sys.executable, EXAMPLES / "embed/nginx/client.py", "sale"]
+            subprocess.run(client, input=VALUE, env=env, check=True)
+            wait_until(lambda: flag() == VALUE)
+            old = workers()
+            master.send_signal(signal.SIGHUP)
+            wait_until(lambda: len(workers() - old) == len(workers()) == 4)
+        master.send_signal(signal.SIGQUIT)
+        assert master.wait() == 0
+    with running(*nginx, env=env):
+        wait_until(lambda: flag() == VALUE)
+
+
+def test_a_node_in_php_leaves_at_exit(prefix: Path, cluster: str) -> None:
+    env = os.environ | {"PLASMID_PREFIX": str(prefix), "PLASMID_CLUSTER": cluster}
+    script = EXAMPLES / "embed/flag.php"
+    twice = [need("php"), "-d", "ffi.enable=true", "-r", f"require '{script}';" * 2]
+    with plasmid.Node(cluster) as node:
+        node.shared["sale"] = "on"
+        assert subprocess.check_output(twice, env=env | {"PLASMID_ID": "php"}) == b"onon"
+        wait_until(lambda: node.host.status("php") == "left")
+
+
+def test_the_library_reads_variables_under_deepbind(prefix: Path) -> None:
+    source = """
+        #define _GNU_SOURCE
+        #include <dlfcn.h>
+        #include <plasmid.h>
+        extern char **environ;
+        #define CALL(name) ((__typeof__(name) *)dlsym(library, #name))
+        int main(void) {
+          void *library = dlopen("libplasmid.so", RTLD_NOW | RTLD_DEEPBIND);
+          plasmid_config *config;
+          if (!environ || CALL(plasmid_config_new)(&config)) return 2;
+          CALL(plasmid_perror)("program", config, CALL(plasmid_config_read_env)(config));
+        }
+    """
+    program = build(prefix, source, "-ldl")
+    for name in "PLASMID_SECRETS", "PLASMID_SECRET":
+        env = os.environ | {name: "too short"}
+        done = subprocess.run([program], env=env, capture_output=True, text=True, check=True)
+        assert done.stderr.startswith(f"program: {name}")
+
+
+def test_a_thread_that_has_finalised_python_can_end(prefix: Path, cluster: str) -> None:
+    if not sysconfig.get_config_var("Py_ENABLE_SHARED"):
+        pytest.skip("this Python has no shared library")
+    source = """
+        #include <Python.h>
+        #include <pthread.h>
+        static void *run(void *script) {
+          Py_Initialize();
+          if (PyRun_SimpleString(script) || Py_FinalizeEx()) _exit(2);
+          pthread_exit(NULL);
+        }
+        int main(int argc, char **argv) {
+          pthread_t thread;
+          return pthread_create(&thread, NULL, run, argv[1]) || pthread_join(thread, NULL);
+        }
+    """
+    library, version = sysconfig.get_config_vars("LIBDIR", "LDVERSION")
+    flags = [f"-I{sysconfig.get_path('include')}", f"-L{library}", f"-Wl,-rpath,{library}"]
+    program = build(prefix, source, *flags, f"-lpython{version}", "-pthread")
+    env = {"PYTHONHOME": sys.base_prefix, "PYTHONPATH": str(Path(plasmid.__file__).parents[1])}
+    script = f"import plasmid; plasmid.Node({cluster!r}).close()"
+    subprocess.run([program, script], env=os.environ | env, timeout=TIMEOUT, check=True)

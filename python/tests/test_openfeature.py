@@ -1,0 +1,62 @@
+"""The provider's status, events and values, through the SDK of OpenFeature."""
+
+import queue
+import socket
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+from common import TIMEOUT, wait_until
+
+import plasmid
+
+pytest.importorskip("openfeature")
+
+from openfeature import api
+from openfeature.event import ProviderEvent
+from openfeature.exception import ErrorCode, ProviderNotReadyError
+from openfeature.provider import ProviderStatus
+
+from plasmid.openfeature import Provider
+
+
+@pytest.fixture(autouse=True)
+def without_providers() -> Iterator[None]:
+    yield
+    api.clear_providers()
+
+
+def test_the_provider_follows_the_life_of_its_node(cluster: str) -> None:
+    client, changed = api.get_client(), queue.Queue[Any]()
+    client.add_handler(ProviderEvent.PROVIDER_CONFIGURATION_CHANGED, changed.put)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        node = plasmid.Node(cluster, seeds=[f":{silent.getsockname()[1]}"], encoding="json")
+        with pytest.raises(ProviderNotReadyError):
+            api.set_provider_and_wait(Provider(node, timeout=0))
+        assert client.get_boolean_details("sale", False).error_code == ErrorCode.PROVIDER_NOT_READY
+    with node:
+        wait_until(lambda: client.get_provider_status() == ProviderStatus.READY)
+        assert client.get_boolean_details("sale", False).error_code == ErrorCode.FLAG_NOT_FOUND
+        node.shared["flags/sale"] = True
+        assert changed.get(timeout=TIMEOUT).flags_changed == ["sale"]
+        with plasmid.Node(cluster):
+            node.wait_seen(timeout=TIMEOUT)
+    wait_until(lambda: client.get_provider_status() == ProviderStatus.STALE)
+    details = client.get_boolean_details("sale", False)
+    assert (details.value, details.reason) == (True, "STALE")
+
+
+@pytest.mark.parametrize("encoding", ["utf8", "bytes"])
+def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None:
+    host = plasmid.Host("a", encoding=encoding)
+    host.shared.update({"json": '"dark"', "plain": "dark", "on": True, "number": 3})
+    provider = Provider(host, "")
+    texts = [
+        provider.resolve_string_details(name, "").value for name in ("json", "plain", "number")
+    ]
+    assert texts == ["dark", "dark", "3"]
+    assert provider.resolve_boolean_details("on", False).value is True
+    assert provider.resolve_integer_details("number", 0).value == 3
+    default: Any = None
+    details = provider.resolve_float_details("plain", default)
+    assert (details.value, details.error_code) == (None, ErrorCode.TYPE_MISMATCH)

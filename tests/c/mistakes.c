@@ -1,0 +1,75 @@
+// The first mistakes of a binding get clear errors, and cancelling a thread does no harm.
+
+#define _POSIX_C_SOURCE 200809L
+
+#include <pthread.h>
+
+#include "nodes.h"
+
+static char out[4096];
+static size_t len;
+
+static void says(const plasmid_host *host, plasmid_status status, const char *part) {
+  OK(plasmid_host_error(host, status, out, sizeof out - 1, &len));
+  out[len] = 0;
+  CHECK(strstr(out, part));
+}
+
+static void check_seconds_and_truncation(void) {
+  plasmid_host *a = NULL, *b = NULL;
+  OK(plasmid_host_new(BYTES("a"), NULL, &a));
+  OK(plasmid_host_new(BYTES("b"), NULL, &b));
+  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_tick(a, 1800000000));
+  says(a, PLASMID_INVALID_ARGUMENT, "looks like seconds");
+  OK(plasmid_host_initiate(a, out, sizeof out, &len));
+  CHECK_STATUS(PLASMID_MALFORMED, plasmid_host_receive(b, out, len - 1, out, 1200, &len, NULL));
+  says(b, PLASMID_MALFORMED, "truncated or damaged: the sender's budget");
+  plasmid_host_free(a);
+  plasmid_host_free(b);
+}
+
+static void check_wrong_handles(plasmid_node *node, plasmid_host *host) {
+  plasmid_host *no_host = (void *)node;
+  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_set(no_host, BYTES("k"), BYTES(""), NULL));
+  says(no_host, PLASMID_INVALID_ARGUMENT, "needs a plasmid_host, but the handle is a plasmid_node");
+  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_node_close((void *)host));
+  plasmid_host_free(no_host);
+  OK(plasmid_node_wait_ready(node, UINT64_MAX, NULL));
+}
+
+static void *wait_forever(void *news) {
+  while (plasmid_news_wait_uninterrupted(news, UINT64_MAX) == PLASMID_OK) continue;
+  return NULL;
+}
+
+// A write is no place for a cancellation, although it makes system calls.
+static void *write_while_cancelled(void *host) {
+  pthread_cancel(pthread_self());
+  return plasmid_host_set(host, BYTES("k"), BYTES("v"), NULL) == PLASMID_OK ? host : NULL;
+}
+
+static void check_cancellation(plasmid_host *host) {
+  plasmid_news *news = NULL;
+  OK(plasmid_news_new(host, &news));
+  pthread_t thread;
+  void *result = NULL;
+  CHECK(pthread_create(&thread, NULL, write_while_cancelled, host) == 0);
+  CHECK(pthread_join(thread, &result) == 0 && result == host);
+  CHECK(pthread_create(&thread, NULL, wait_forever, news) == 0 && pthread_cancel(thread) == 0);
+  CHECK(pthread_join(thread, &result) == 0 && result == PTHREAD_CANCELED);
+  plasmid_news_free(news);
+}
+
+int main(void) {
+  check_seconds_and_truncation();
+  plasmid_config *config = cluster_config();
+  plasmid_node *node = start("a", config);
+  plasmid_host *host = host_of(node);
+  check_wrong_handles(node, host);
+#ifdef __linux__
+  check_cancellation(host);
+#endif
+  plasmid_host_free(host);
+  plasmid_node_free(node);
+  return 0;
+}
