@@ -15,6 +15,7 @@ mod document;
 mod entries;
 mod failure;
 mod flags;
+mod hyphens;
 mod input;
 mod limits;
 mod output;
@@ -41,7 +42,7 @@ use crate::visit::Visit;
 
 /// Runs the command with the arguments of this process.
 pub fn main() -> ExitCode {
-    let matches = flags::add(Program::command()).get_matches();
+    let matches = hyphens::matches(flags::add(Program::command()));
     let program = Program::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
     let mut out = Output::new(program.json);
     let result = run(&mut out, program, matches.subcommand().map_or(&matches, |(_, own)| own));

@@ -38,6 +38,22 @@ fn own_keys_are_read_with_member() {
     cluster.run("list --member m9").fails(1, "there is no member 'm9'");
 }
 
+#[test]
+fn a_value_can_start_with_a_hyphen_but_a_wrong_flag_is_no_value() {
+    let cluster = Cluster::of(1);
+    for (rest, value) in
+        [("-5px", "-5px"), ("--ttl 1h -high --all", "-high"), ("-x", "-x"), ("-- --a=b", "--a=b")]
+    {
+        cluster.run(&format!("set k {rest}")).ok();
+        assert_eq!(shared(cluster.host(), "k"), Some(value.into()));
+    }
+    for line in ["set k --x=y", "set -5px v", "get -5px"] {
+        cluster.run(line).fails(2, "write '--' before it");
+    }
+    cluster.run("set -5 --al").fails(2, "'--all'");
+    assert!(cluster.run("set k -h").ok().contains("Usage:"));
+}
+
 #[cfg(windows)]
 #[test]
 fn any_bytes_pass_through_pipes_unchanged() {

@@ -1,0 +1,27 @@
+//! Tells flags from the keys and values that start with a hyphen.
+
+use clap::error::{ContextKind, ContextValue};
+use clap::{ArgMatches, Command};
+
+const TIP: &str = "if this is a key or a value, write '--' before it, and all flags before that";
+
+/// Parses the arguments of this process, or exits.
+pub(crate) fn matches(program: Command) -> ArgMatches {
+    // `set` takes -5px for a value. Always allowing that would also store a mistyped --flag.
+    // A negative number does not count, because it can be the key.
+    let has_single_hyphen = std::env::args_os().any(|argument| match argument.as_encoded_bytes() {
+        [b'-', b'-', ..] => false,
+        [b'-', rest @ ..] => !rest.iter().all(|it| it.is_ascii_digit() || *it == b'.'),
+        _ => false,
+    });
+    let program = program.mut_subcommand("set", |set| {
+        set.mut_arg("value", |value| value.allow_hyphen_values(has_single_hyphen))
+    });
+    program.try_get_matches().unwrap_or_else(|mut error| {
+        // The tip of clap quotes only a part of the argument: `-- -5` for -5px.
+        if error.get(ContextKind::Suggested).is_some_and(|it| it.to_string().contains("'-- ")) {
+            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![TIP.into()]));
+        }
+        error.exit()
+    })
+}
