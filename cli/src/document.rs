@@ -8,9 +8,11 @@
 //! }
 //! ```
 
+mod comments;
 mod decode;
 mod env;
 mod json;
+mod list;
 pub(crate) mod parse;
 mod source;
 

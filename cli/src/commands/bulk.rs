@@ -81,8 +81,12 @@ pub(crate) fn import(out: &mut Output, join: impl Fn() -> Result<Visit>, args: &
     let (file, max) = (&args.file, MAX_BYTES >> 20);
     let too_large =
         || Failure::usage(format!("{} is larger than {max} MiB: split it", input::name(file)));
-    let document = parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?, &args.reading);
-    let (document, visit) = (document.map_err(|error| invalid(file, error))?, start(join)?);
+    let document = parse(&input::read(file, MAX_BYTES)?.ok_or_else(too_large)?, args);
+    let document = document.map_err(|error| invalid(file, error))?;
+    for (line, warning) in &document.warnings {
+        tell(&format!("warning: {}, line {line}: {warning}", input::name(file)));
+    }
+    let visit = start(join)?;
     let (new, bounds) = (&document.entries, Bounds::of(&visit)?);
     let excess = visit.host().read(|host| {
         bounds.first_excess(host.view(), new).or_else(|| first_displacing(host.view(), new))

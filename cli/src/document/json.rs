@@ -1,11 +1,12 @@
-//! Parses the JSON formats: an export, nested settings, and the lists of `list --json` and Consul.
+//! Parses a JSON object, which is an export or nested settings.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
-use serde::de::{self, Deserializer, MapAccess, SeqAccess, Visitor};
+use serde::de::{self, DeserializeOwned, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
 use crate::args::Reading;
@@ -19,57 +20,77 @@ const DETAILS: [&str; 4] = ["value", "value_base64", "key_base64", "ttl_ms"];
 const ADVICE: &str =
     r#"add --nested for nested settings, or write a value that is an object as {"value": {...}}"#;
 
-/// The long form of an entry.
-#[derive(Default, Deserialize)]
-#[serde(deny_unknown_fields)]
-struct Details<'a> {
-    #[serde(borrow)]
-    value: Option<&'a RawValue>,
-    value_base64: Option<String>,
-    key_base64: Option<String>,
-    ttl_ms: Option<u64>,
-}
+/// The long form of an entry: its fields by their names.
+pub(super) struct Details<'a>(BTreeMap<Vec<u8>, &'a RawValue>);
 
-/// An item of `list --json`. With `flags`, it is one of Consul, whose values are in base64.
-#[derive(Deserialize)]
-#[serde(deny_unknown_fields, expecting = r#"an object such as {"key": "sale", "value": "on"}"#)]
-struct Item<'a> {
-    key: Option<String>,
-    key_base64: Option<String>,
-    #[serde(borrow)]
-    value: Option<&'a RawValue>,
-    value_base64: Option<String>,
-    ttl_ms: Option<u64>,
-    #[serde(default, deserialize_with = "not_null")]
-    flags: Option<u64>,
-}
-
-fn not_null<'a, D: Deserializer<'a>>(number: D) -> Result<Option<u64>, D::Error> {
-    u64::deserialize(number).map(Some)
-}
-
-pub(super) fn parse_list<'a>(text: &'a str, sink: &mut Sink<'a>) -> Result<(), Fault<'a>> {
-    let items = fields(text)?;
-    // Tools print an empty list for a wrong prefix, and --prune would then delete everything.
-    if items.is_empty() {
-        let cause = "invalid type: sequence, expected an object or a list that is not empty";
-        return Err((text, cause.to_owned()));
+impl<'a> Details<'a> {
+    pub(super) fn of(object: &'a RawValue) -> Result<Self, String> {
+        let mut all = BTreeMap::new();
+        for (name, value) in fields(object.get()).map_err(|(_, cause)| cause)? {
+            if all.insert(bytes_of(name)?, value).is_some() {
+                return Err(format!("duplicate field {:.200}", name.get()));
+            }
+        }
+        Ok(Details(all))
     }
-    for (place, _) in items {
-        sink.add(place.get(), item(place).map_err(|cause| (place.get(), cause))?)?;
-    }
-    Ok(())
-}
 
-fn item(text: &RawValue) -> Result<Entry, String> {
-    let Item { key, key_base64, value, value_base64, ttl_ms, flags } =
-        serde_json::from_str(text.get()).map_err(|error| cause(&error))?;
-    if let Some(flags @ 1..) = flags {
-        return Err(format!("a key cannot keep the flags {flags} of Consul: set them to 0"));
+    pub(super) fn has(&self, name: &str) -> bool {
+        self.0.contains_key(name.as_bytes())
     }
-    let details = Details { value, value_base64, key_base64, ttl_ms };
-    let entry = entry(key.unwrap_or_default().into(), details, false)?;
-    Ok(if flags.is_some() { Entry { value: from_base64(&entry.value)?, ..entry } } else { entry })
+
+    /// Returns a field. `kind` describes its type, for the error.
+    pub(super) fn typed<T: DeserializeOwned>(
+        &self,
+        name: &str,
+        kind: &str,
+    ) -> Result<Option<T>, String> {
+        let Some(value) = self.0.get(name.as_bytes()).map(|it| it.get()) else { return Ok(None) };
+        let wrong = |_| format!("the field `{name}` must be {kind}, not {value:.40}");
+        serde_json::from_str(value).map(Some).map_err(wrong)
+    }
+
+    pub(super) fn text(&self, name: &str) -> Result<Option<String>, String> {
+        self.typed(name, "a string").map(Option::flatten)
+    }
+
+    /// The names of the fields that are neither details nor among `known`.
+    fn unknown(&self, known: &[&str]) -> impl Iterator<Item = String> {
+        let is_known =
+            move |name: &[u8]| DETAILS.iter().chain(known).any(|it| it.as_bytes() == name);
+        let names = self.0.keys().filter(move |name| !is_known(name));
+        names.map(|name| format!("{:.200}", String::from_utf8_lossy(name)))
+    }
+
+    /// An unknown field can be a typing error, such as `ttl` for `ttl_ms`.
+    pub(super) fn warn_of_unknown(
+        &self,
+        known: &[&str],
+        advice: &str,
+        place: &'a str,
+        sink: &mut Sink<'a>,
+    ) {
+        for name in self.unknown(known) {
+            sink.warn_once(place, format!("the unknown field `{name}` is ignored{advice}"));
+        }
+    }
+
+    pub(super) fn entry(&self, name: Vec<u8>, keeps_types: bool) -> Result<Entry, String> {
+        let key = self.text("key_base64")?.map_or(Ok(name), from_base64)?;
+        let value = self.0.get(&b"value"[..]).filter(|value| value.get() != "null");
+        let entry = match (value, self.text("value_base64")?) {
+            (Some(value), None) => plain(key, value, keeps_types)?,
+            (None, Some(text)) => Entry { key, value: from_base64(text)?, ttl_ms: None },
+            (None, None) => return Err(no_value(&key)),
+            (Some(_), Some(_)) => return Err("give either value or value_base64".to_owned()),
+        };
+        check_key(&entry.key)?;
+        match self.typed("ttl_ms", "a whole number of milliseconds")?.flatten() {
+            Some(0) => {
+                Err("ttl_ms is 0: remove it, or give the time until the key expires".to_owned())
+            }
+            ttl_ms => Ok(Entry { ttl_ms, ..entry }),
+        }
+    }
 }
 
 pub(super) fn parse_object<'a>(
@@ -86,8 +107,20 @@ pub(super) fn parse_object<'a>(
         return flatten(&[], &all, how.keep_types, sink);
     }
     for (name, value) in all {
-        let entry = details(value).and_then(|it| entry(bytes_of(name)?, it, how.keep_types));
-        sink.add(name.get(), entry.map_err(|cause| (name.get(), cause))?)?;
+        let here = |cause| (name.get(), cause);
+        let key = bytes_of(name).map_err(here)?;
+        let entry = if is_object(value) {
+            let details = Details::of(value).map_err(here)?;
+            let has_value = details.has("value") || details.has("value_base64");
+            if let Some(unknown) = details.unknown(&[]).next().filter(|_| !has_value) {
+                return Err(here(format!("unknown field `{unknown}`: {ADVICE}")));
+            }
+            details.warn_of_unknown(&[], ": add --nested for nested settings", name.get(), sink);
+            details.entry(key, how.keep_types)
+        } else {
+            check_key(&key).and_then(|()| plain(key, value, how.keep_types))
+        };
+        sink.add(name.get(), entry.map_err(here)?)?;
     }
     Ok(())
 }
@@ -105,8 +138,7 @@ fn flatten<'a>(
         check_key(&key).map_err(here)?;
         let inner = if is_object(value) { fields(value.get())? } else { Vec::new() };
         if inner.is_empty() {
-            let details = Details { value: Some(value), ..Details::default() };
-            sink.add(name.get(), entry(key, details, keeps_types).map_err(here)?)?;
+            sink.add(name.get(), plain(key, value, keeps_types).map_err(here)?)?;
         } else {
             flatten(&[&key[..], b"/"].concat(), &inner, keeps_types, sink)?;
         }
@@ -114,35 +146,22 @@ fn flatten<'a>(
     Ok(())
 }
 
-fn is_object(value: &RawValue) -> bool {
+pub(super) fn is_object(value: &RawValue) -> bool {
     value.get().starts_with('{')
 }
 
-fn details(value: &RawValue) -> Result<Details<'_>, String> {
-    if !is_object(value) {
-        return Ok(Details { value: Some(value), ..Details::default() });
-    }
-    serde_json::from_str(value.get()).map_err(|error| match cause(&error) {
-        cause if cause.starts_with("unknown field") => format!("{cause}: {ADVICE}"),
-        cause => cause,
-    })
+/// Returns the entry for a value without details.
+fn plain(key: Vec<u8>, value: &RawValue, keeps_types: bool) -> Result<Entry, String> {
+    let value = match value.get() {
+        text if keeps_types => text.into(),
+        "null" => return Err(no_value(&key)),
+        _ => bytes_of(value)?,
+    };
+    Ok(Entry { key, value, ttl_ms: None })
 }
 
-fn entry(name: Vec<u8>, details: Details<'_>, keeps_types: bool) -> Result<Entry, String> {
-    let key = details.key_base64.map_or(Ok(name), from_base64)?;
-    check_key(&key)?;
-    let value = details.value.filter(|value| keeps_types || value.get() != "null");
-    let value = match (value, details.value_base64) {
-        (Some(value), None) if keeps_types => value.get().into(),
-        (Some(value), None) => bytes_of(value)?,
-        (None, Some(text)) => from_base64(text)?,
-        (None, None) => return Err(format!("the key {} has no value", quoted(&key))),
-        (Some(_), Some(_)) => return Err("give either value or value_base64".to_owned()),
-    };
-    if details.ttl_ms == Some(0) {
-        return Err("ttl_ms is 0: remove it, or give the time until the key expires".to_owned());
-    }
-    Ok(Entry { key, value, ttl_ms: details.ttl_ms })
+fn no_value(key: &[u8]) -> String {
+    format!("the key {} has no value", quoted(key))
 }
 
 /// Returns the contents of a string, or the JSON text of any other value.
@@ -167,7 +186,7 @@ fn cause(error: &serde_json::Error) -> String {
 type Field<'a> = (&'a RawValue, &'a RawValue);
 
 /// Returns the fields of an object or a list, in order and with any duplicates.
-fn fields(text: &str) -> Result<Vec<Field<'_>>, Fault<'_>> {
+pub(super) fn fields(text: &str) -> Result<Vec<Field<'_>>, Fault<'_>> {
     serde_json::from_str(text).map(|Fields(all)| all).map_err(|error| {
         let line = text.split('\n').nth(error.line().saturating_sub(1)).unwrap_or(text);
         let found = line.get(error.column().saturating_sub(1)..).filter(|_| error.is_syntax());

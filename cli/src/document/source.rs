@@ -1,6 +1,7 @@
 //! Collects the entries of a file in any format, each with its line.
 
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::entries::Entry;
 use crate::limits::check_key;
@@ -14,6 +15,8 @@ pub(super) const MAX_KEYS: usize = 1 << 20;
 pub(crate) struct Document {
     pub(crate) entries: Vec<Entry>,
     pub(crate) lines: Vec<usize>,
+    /// The lines that may not mean what their author thinks, and the reasons.
+    pub(crate) warnings: Vec<(usize, Cow<'static, str>)>,
 }
 
 /// The slice of the file at which an error starts, and its cause.
@@ -24,12 +27,14 @@ pub(super) struct Sink<'a> {
     /// The text from the last entry on, and the line of that entry.
     rest: (&'a str, usize),
     seen: BTreeMap<Vec<u8>, usize>,
+    warned: BTreeSet<String>,
     pub(super) document: Document,
 }
 
 impl<'a> Sink<'a> {
     pub(super) fn new(text: &'a str, prefix: &'a [u8]) -> Self {
-        Sink { prefix, rest: (text, 1), seen: BTreeMap::new(), document: Document::default() }
+        let (seen, warned, document) = Default::default();
+        Sink { prefix, rest: (text, 1), seen, warned, document }
     }
 
     /// Returns the line of a slice of the file. No earlier call has had a later slice.
@@ -38,6 +43,17 @@ impl<'a> Sink<'a> {
         let (before, rest) = text.split_at(place.as_ptr().addr() - text.as_ptr().addr());
         self.rest = (rest, line + before.matches('\n').count());
         self.rest.1
+    }
+
+    pub(super) fn warn(&mut self, place: &'a str, warning: impl Into<Cow<'static, str>>) {
+        let line = self.line(place);
+        self.document.warnings.push((line, warning.into()));
+    }
+
+    pub(super) fn warn_once(&mut self, place: &'a str, warning: String) {
+        if self.warned.len() < MAX_KEYS && self.warned.insert(warning.clone()) {
+            self.warn(place, warning);
+        }
     }
 
     pub(super) fn add(&mut self, place: &'a str, entry: Entry) -> Result<(), Fault<'a>> {

@@ -65,7 +65,7 @@ fn an_invalid_file_changes_nothing_and_the_error_names_the_line() {
         (long_key.as_bytes(), "the key has 129 bytes"),
         (b"\"b\": null", "the key 'b' has no value"),
         (b"\"b\": \"caf\xe9\"", "this is not text in UTF-8"),
-        (b"\"b\": {\"value\": 1, \"ttl\": 5}", "unknown field `ttl`"),
+        (b"\"b\": {\"value\": 1, \"ttl_ms\": 5.0}", "the field `ttl_ms` must be a whole number"),
         (b"\"b\": {\"value\": 1, \"ttl_ms\": 0}", "ttl_ms is 0"),
         (b"\"b\": {\"value_base64\": \"?\"}", "the base64 is invalid"),
         (b"\"b\": \"123456\"", "the value has 6 bytes, but the limit value_bytes is 5 at 'm0'"),
@@ -74,7 +74,7 @@ fn an_invalid_file_changes_nothing_and_the_error_names_the_line() {
         let file = [b"{\r\n\"a\": 1,\r\n", third_line, b"\r\n}"].concat();
         cluster.feed("import -", &file).fails(2, &format!("standard input, line 3: {cause}"));
     }
-    cluster.feed("import -", b"[]").fails(2, "line 1: invalid type: sequence, expected an object");
+    cluster.feed("import -", b"[]").ok();
     assert_eq!(shared(cluster.host(), "a"), None);
 }
 

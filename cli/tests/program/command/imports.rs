@@ -15,20 +15,52 @@ fn the_files_that_people_have_are_read() {
         (" --keep-types --prefix s/", r#"{"v": "1.10", "n": null}"#, "s/v \"1.10\";s/n null"),
         ("", r#"[{"key": "sale", "flags": 0, "value": "b24="}]"#, "sale on"),
         ("", r#"[{"key": "sale", "value": "b24=", "ttl_ms": 9000}]"#, "sale b24="),
-        ("", "# c\r\nexport A = $B#1 # c\r\n\r\nB=\nC='\\n #' # c", r"A $B#1;B ;C \\n #"),
-        ("", "A=\"a\\\"\r\nb\\n\"", r#"A a"\nb\n"#),
-        ("", "export\tA=\"\\t\\r\"", r"A \t\r"),
+        ("", "# c\r\nexport A = $b # c\r\n\r\nB=\nC='\\n #' # c", r"A $b;B ;C \\n #"),
+        ("", "export\tA=\"a\r\nb\\n\\r\"", r"A a\nb\n\r"),
+        ("", "A='$B `c`'#d\nE=f\\\\g`", r"A $B `c`;E f\\\\g`"),
+        ("", "//a=1", "//a 1"),
+        ("", "// \"\n{\"a\": \"\\\"//\", /* \n */ \"b\": \"/**/\"} // c", "a \"//;b /**/"),
+        ("", r#"[{"key": "a", "value": "b2\n4=", "namespace": "n", "partition": "p"}]"#, "a on"),
+        (
+            "",
+            r#"[{"key": "a", "value": "b24="}, {"key": "b", "flags": 0, "value": "b24="}]"#,
+            "a on;b on",
+        ),
+        ("", r#"[{"key": "a", "value": "b24="}, {"key": "b", "value": "on"}]"#, "a b24=;b on"),
+        ("", r#"[{"key":"a","value":"true"}]"#, "a true"),
     ] {
         let lines = expected.split(';').map(|it| format!("add\t{}\n", it.replacen(' ', "\t", 1)));
         let ran = cluster.feed(&format!("import - --dry-run{flags}"), file.as_bytes());
+        assert_eq!(ran.error, "", "{file}");
         assert_eq!(ran.ok(), String::from_iter(lines));
     }
     assert_eq!(cluster.host().shared().len(), Ok(0));
 }
 
 #[test]
+fn a_doubtful_reading_gets_a_warning() {
+    let cluster = Cluster::of(1);
+    for (file, value, warning) in [
+        (r#"a="\t\"\\\$""#, "\t\"\\$", "are read as escapes"),
+        ("a='${b}'", "${b}", "a variable is stored as it is written"),
+        ("a=x$B", "x$B", "a variable is stored as it is written"),
+        ("a=\"$1\"", "$1", "a variable is stored as it is written"),
+        (r#"{"a": {"value": 1, "ttl": 5}}"#, "1", "the unknown field `ttl` is ignored"),
+        (r#"[{"key": "a", "value": 2, "by": 5}]"#, "2", "the unknown field `by` is ignored"),
+        (r#"[{"key":"a","value":"b24="}]"#, "b24=", "if they are base64 from Consul"),
+        (r#"[{"key": "a", "value": "true"}]"#, "true", "if they are base64 from Consul"),
+    ] {
+        let ran = cluster.feed("import -", file.as_bytes());
+        assert!(ran.error.contains("line 1: ") && ran.error.contains(warning), "{}", ran.error);
+        assert_eq!(shared(cluster.host(), "a"), Some(value.into()));
+    }
+}
+
+#[test]
 fn other_input_gets_its_line_and_its_cause() {
     let deep = format!("\n{}1{}", r#"{"a":"#.repeat(10_000), "}".repeat(10_000));
+    let mixed = r#"[{"key": "a", "flags": 0, "value": ""}, {"key": "b", "value": "on"},
+        {"key": "c", "value": "true"}]"#;
     for (file, cause) in [
         ("A=1\nsale: on", "this is neither JSON nor"),
         ("A=1\nB=\"open\nC=2", "the quote is never closed"),
@@ -37,12 +69,27 @@ fn other_input_gets_its_line_and_its_cause() {
         ("{\"a\": {\"value\": 1},\n\"db\": {\"port\": 2}}", "unknown field `port`"),
         ("{\n\"a\": NaN}", "expected value: JSON cannot continue with 'NaN}'"),
         ("[\n{\"key\": \"a\", \"flags\": 4, \"value\": \"\"}]", "a key cannot keep the flags 4"),
-        ("[\n{\"key\": \"a\", \"flags\": null, \"value\": \"\"}]", "invalid type: null"),
+        ("[\n{\"key\": \"a\", \"flags\": null, \"value\": \"\"}]", "the field `flags` must"),
+        ("[\n{\"key\": 1, \"value\": \"\"}]", "the field `key` must be a string, not 1"),
+        ("[\n{\"Key\": \"a\"}]", "the item has no field `key`"),
+        ("[\n{\"key\": \"a\", \"key\": \"b\"}]", "duplicate field \"key\""),
+        ("[\n{\"key\": \"a\", \"value\": \"b24=\"}]", "this value can be text, or base64"),
+        (mixed, "this value can be text, or base64"),
+        ("/*\n*/ {\"a\": null}", "the key 'a' has no value"),
+        ("{\"a\": 1}\n/* open", "trailing characters"),
+        ("A=1\nB=`a=1\nb=2`", "only some .env parsers take backticks"),
+        ("A=1\nB=a#b", "only some .env parsers start a comment"),
+        ("A=1\nB=\\$a", "only some .env parsers remove the backslash"),
+        ("A=1\nB=a\u{3000}", "only some .env parsers remove the invisible"),
+        ("A=1\nB='C:\\\\shop'", r"only some .env parsers take \\ and \'"),
+        ("A=1\nB='it\\'s'", r"only some .env parsers take \\ and \'"),
+        ("A=1\nB=\"C:\\data\"", ".env parsers disagree about this backslash"),
         (&deep, "the key has 129 bytes"),
     ] {
         Cluster::of(0).feed("import -", file.as_bytes()).fails(2, &format!("line 2: {cause}"));
     }
     Cluster::of(0).feed("import - --prune", b"\n").fails(2, "the file is empty");
+    Cluster::of(0).feed("import - --prune", b"[]").fails(2, "the list is empty");
     Cluster::of(0).feed("import - --prune", b"# A=1\n").fails(2, "the file has only comments");
 }
 
