@@ -1,4 +1,4 @@
-// The requests to the agent. docs/agent.md describes its routes.
+// The requests to the agent. docs/reference/agent.md describes its routes.
 
 import { escapedByte } from './text.js'
 

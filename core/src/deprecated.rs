@@ -1,6 +1,6 @@
 //! The names of the first release, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/first-release.md` lists them, and the changes that no alias can save a program.
+//! `docs/reference/first-release.md` lists them, and the changes that no alias can save a program.
 
 #![allow(deprecated)]
 

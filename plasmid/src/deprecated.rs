@@ -1,7 +1,7 @@
 //! The names of the first release, as aliases and thin wrappers over the current interface.
 //!
-//! `docs/first-release.md` lists them, and the changes that no alias can save a program. The crates
-//! `plasmid-store` and `plasmid-shared` only re-export [`store`] and [`shared`].
+//! `docs/reference/first-release.md` lists them, and the changes that no alias can save a program.
+//! The crates `plasmid-store` and `plasmid-shared` only re-export [`store`] and [`shared`].
 
 #![allow(deprecated)]
 

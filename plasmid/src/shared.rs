@@ -106,7 +106,7 @@ impl Shared<'_> {
     ///
     /// Same as [`Host::get`].
     pub fn len(&self) -> Result<usize, Error> {
-        // Count on a view, outside the lock: with very many keys, this takes milliseconds.
+        // This counts inside the lock. With very many keys, it holds up writers for milliseconds.
         self.host.read(|host| host.view().shared_len())
     }
 

@@ -363,7 +363,7 @@ fuzz/corpus: $(fuzz_targets:%=tests/corpus/%)
 $(CURDIR)/target/tools/bin/cargo-fuzz:
 	$(CARGO) install -q --locked --root $(CURDIR)/target/tools cargo-fuzz
 
-# docs/install.md has the results for other platforms.
+# docs/reference/platforms.md has the results for other platforms.
 .PHONY: check-platforms test-windows
 
 # macOS also stands for ARM64.

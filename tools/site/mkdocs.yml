@@ -21,44 +21,50 @@ markdown_extensions:
 
 nav:
   - Overview: README.md
-  - Start:
+  - Guide:
       - docs/install.md
-      - docs/cluster.md
-      - docs/lifecycle.md
-      - docs/keys.md
-      - docs/live.md
-  - Languages:
+      - docs/own-transport.md
       - docs/c.md
+      - docs/cluster.md
+      - docs/keys.md
+      - docs/lifecycle.md
+      - docs/recipes.md
+      - docs/deploy.md
+      - docs/operating.md
+      - docs/browsers.md
+      - docs/performance.md
+  - Languages:
+      - docs/reference/c.md
+      - plasmid.h: include/plasmid.h.md
+      - plasmid.hpp: include/plasmid.hpp.md
       - Python: python/README.md
       - JavaScript: js/README.md
       - Go: go/README.md
-  - Use:
-      - docs/storage.md
-      - docs/own-transport.md
-      - docs/flow-control.md
-      - docs/browsers.md
-      - docs/recipes.md
-  - Run:
-      - docs/deploy.md
-      - docs/operating.md
-      - docs/command.md
-      - docs/agent.md
-      - docs/upgrading.md
-      - Security: SECURITY.md
   - Reference:
-      - docs/options.md
-      - docs/performance.md
-      - plasmid.h: include/plasmid.h.md
-      - plasmid.hpp: include/plasmid.hpp.md
+      - docs/reference/options.md
+      - docs/reference/network.md
+      - docs/reference/keys.md
+      - docs/reference/lifecycle.md
+      - docs/reference/storage.md
+      - docs/reference/transports.md
+      - docs/reference/browsers.md
+      - docs/reference/command.md
+      - docs/reference/agent.md
+      - docs/reference/monitoring.md
+      - docs/reference/platforms.md
+      - docs/reference/glossary.md
+      - Security: SECURITY.md
       - Protocol: core/PROTOCOL.md
+  - Migration:
+      - docs/reference/upgrading.md
+      - Changelog: CHANGELOG.md
+      - docs/reference/first-release.md
+      - docs/reference/other-systems.md
   - The project:
       - Architecture: ARCHITECTURE.md
+      - docs/reference/decisions.md
       - Contributing: CONTRIBUTING.md
       - Tests: tests/README.md
       - Compatibility tests: tests/compat/README.md
       - The chaos test: tests/chaos/README.md
-      - Changelog: CHANGELOG.md
-  - Appendices:
-      - docs/first-release.md
-      - docs/decisions.md
       - Benchmarks: benches/README.md

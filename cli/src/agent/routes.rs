@@ -1,4 +1,4 @@
-//! Maps each request to its handler. docs/agent.md lists the routes.
+//! Maps each request to its handler. docs/reference/agent.md lists the routes.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -6,6 +6,8 @@ use plasmid::{Node, OptionInfo, OptionType, Settings};
 
 use crate::tidy::files::root;
 
+const OPTIONS: &str = "docs/reference/options.md";
+
 /// Checks that the table which starts with the line `head` in the document `name` has these rows.
 fn check_table(name: &str, head: &str, rows: impl Iterator<Item = String>) {
     let text = fs::read_to_string(root().join(name)).expect(name);
@@ -49,9 +51,9 @@ fn row(option: &OptionInfo) -> String {
 fn the_guide_lists_every_option() {
     let others = || Settings::options().iter().filter(|option| !option.is_limit());
     let normal = others().filter(|option| !option.is_for_tests()).map(row);
-    check_table("docs/options.md", "| Option | Type | Default | Effect |", normal);
+    check_table(OPTIONS, "| Option | Type | Default | Effect |", normal);
     let for_tests = others().filter(|option| option.is_for_tests()).map(row);
-    check_table("docs/options.md", "| Option for tests | Type | Default | Effect |", for_tests);
+    check_table(OPTIONS, "| Option for tests | Type | Default | Effect |", for_tests);
 }
 
 #[test]
@@ -60,7 +62,7 @@ fn the_guide_lists_every_limit_with_its_default() {
     let row = |limit: &OptionInfo| {
         format!("| `{}` | {} | {} |", limit.name(), default_of(limit), limit.description())
     };
-    check_table("docs/options.md", "| Limit | Default | What it bounds |", limits.map(row));
+    check_table(OPTIONS, "| Limit | Default | What it bounds |", limits.map(row));
 }
 
 #[test]
@@ -77,5 +79,5 @@ fn the_guide_lists_every_metric() {
         format!("| `{name}{}` | `{}` | {help} |", label.unwrap_or_default(), names.join("`, `"))
     };
     let head = "| Metric | Names in `stats()` | Meaning |";
-    check_table("docs/operating.md", head, metrics.split("# HELP ").skip(1).map(row));
+    check_table("docs/reference/monitoring.md", head, metrics.split("# HELP ").skip(1).map(row));
 }
