@@ -253,6 +253,7 @@ plasmid_status plasmid_node_join(plasmid_node *node,
                                  const char *address,
                                  size_t address_len);
 plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
+plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
 plasmid_status plasmid_node_begin_close(plasmid_node *node);
 plasmid_status plasmid_node_wait_closed(plasmid_node *node,
                                         uint64_t timeout_ms);

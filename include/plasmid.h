@@ -190,7 +190,8 @@ plasmid_status plasmid_config_set_cluster(plasmid_config *config,
  * Add a seed: an address at which the node looks for its cluster. Default: none.
  *
  * Nodes on the same machine find each other without seeds. To reach other machines, one seed is
- * enough, and the node at that address need not be running yet. The default port is 7527.
+ * enough, and the node at that address need not be running yet. Without a port, a seed names a
+ * machine, on which the node tries the default ports from 7527.
  *
  * `address` is one of:
  * - An IP address, such as `10.0.0.7:7527`.
@@ -792,7 +793,8 @@ PLASMID_API plasmid_status plasmid_news_new(const plasmid_host *host, plasmid_ne
 
 /**
  * Block until the host may have changed, for at most `timeout_ms`. `UINT64_MAX` means no timeout.
- * Signals neither shorten nor extend the wait.
+ * Signals neither shorten nor extend the wait. On Linux, `pthread_cancel` ends the thread within a
+ * second.
  *
  * Errors:
  * - `PLASMID_TIMED_OUT`: the timeout expired.
@@ -1247,6 +1249,14 @@ plasmid_status plasmid_node_join(plasmid_node *node,
  * even then.
  */
 PLASMID_API plasmid_status plasmid_node_leave(plasmid_node *node, uint64_t timeout_ms);
+
+/**
+ * Make `exit` close the node, unless it is closed or freed before. Use this where the program has
+ * no hook for the end of its process, as in PHP-FPM. It does not cover `_exit` or fatal signals.
+ *
+ * Returns `PLASMID_NOT_FOUND` on Windows, which stops the node's thread before such a hook.
+ */
+PLASMID_API plasmid_status plasmid_node_close_at_exit(plasmid_node *node);
 
 /** Start `plasmid_node_close`, without blocking. Later writes return `PLASMID_CLOSED`. */
 PLASMID_API plasmid_status plasmid_node_begin_close(plasmid_node *node);
@@ -2054,6 +2064,7 @@ plasmid_status plasmid_host_receive(plasmid_host *host,
  * from a separate thread.
  *
  * Errors:
+ * - `PLASMID_INVALID_ARGUMENT`: `now_ms` looks like seconds.
  * - `PLASMID_STORE`: this or an earlier write to the file failed. The clock is still set.
  * - `PLASMID_CLOSED`: the host is closed.
  */

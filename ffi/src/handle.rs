@@ -196,8 +196,8 @@ impl<'a, H: Handle> Ref<'a, H> {
         sys::uncancelled(|| self.try_compute(work))
     }
 
-    /// Like [`try_call`](Self::try_call), but faster. `work` must do no I/O, during which the thread
-    /// could be cancelled.
+    /// Like [`try_call`](Self::try_call), but faster. `work` must do no I/O, during which the
+    /// thread could be cancelled.
     pub(crate) fn try_compute<T>(
         self,
         work: impl FnOnce(<H::Object as Object>::Guard<'a>) -> Outcome<T>,

@@ -10,6 +10,7 @@ pub(crate) use cancellation::*;
 #[cfg(not(target_os = "linux"))]
 pub(crate) use without_cancellation::*;
 
+/// cbindgen:ignore
 #[cfg(target_os = "linux")]
 mod cancellation {
     use std::ffi::c_int;

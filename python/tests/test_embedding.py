@@ -2,6 +2,7 @@
 
 import os
 import random
+import re
 import shutil
 import signal
 import socket
@@ -35,8 +36,10 @@ def prefix(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """A directory with the headers, and with the library under all its names."""
     (tmp_path / "include").symlink_to(ROOT / "include")
     (tmp_path / "lib").mkdir()
-    for name in "libplasmid.so", "libplasmid.so.0":
-        (tmp_path / "lib" / name).symlink_to(ROOT / "target/debug/libplasmid_ffi.so")
+    library = ROOT / "target/debug/libplasmid_ffi.so"
+    headers = subprocess.check_output(["objdump", "-p", library], text=True)
+    for name in "libplasmid.so", *re.findall(r"SONAME +(\S+)", headers):
+        (tmp_path / "lib" / name).symlink_to(library)
     monkeypatch.setenv("LD_LIBRARY_PATH", str(tmp_path / "lib"))
     return tmp_path
 

@@ -134,7 +134,7 @@ void waiting() {
   a.wait_seen(0ms, version);
   fails_with(PLASMID_TIMED_OUT, "but 2 must have version 1", [&] { a.wait_seen(1ms, version, 2); });
   a.wait_seen_by(0ms, version, UINT64_MAX, 0);
-  fails_with(PLASMID_INVALID, "machine", [&] { a.wait_seen_by(0ms, version, 1, 1); });
+  fails_with(PLASMID_INVALID_ARGUMENT, "machine", [&] { a.wait_seen_by(0ms, version, 1, 1); });
   a.close();
   CHECK(news.wait());
   fails_with(PLASMID_CLOSED, "PLASMID_CLOSED", [&] { (void)news.wait(); });

@@ -17,6 +17,7 @@ host.leave()
 again = True
 while again:
     message, again = host.initiate(BUDGET), False
-    while message and (reply := urlopen("http://127.0.0.1:8080/gossip", message).read()):
-        message = host.receive(reply, BUDGET)
-        again = again or message.again
+    while message:
+        with urlopen("http://127.0.0.1:8080/gossip", message) as response:
+            message = host.receive(response.read(), BUDGET)
+            again = again or message.again or response.headers["Plasmid-Again"] == "1"

@@ -69,8 +69,10 @@ function M.serve_gossip()
   ngx.req.read_body()
   local message = ngx.req.get_body_data() or ""
   local out, len = ffi.new("char[?]", BUDGET), ffi.new("size_t[1]")
-  local status = C.plasmid_host_receive(host, message, #message, out, BUDGET, len, nil)
+  local again = ffi.new("uint32_t[1]")
+  local status = C.plasmid_host_receive(host, message, #message, out, BUDGET, len, again)
   if status ~= C.PLASMID_OK then return ngx.exit(ngx.HTTP_BAD_REQUEST) end
+  ngx.header["Plasmid-Again"] = again[0] -- only the client can start the next round
   ngx.print(ffi.string(out, len[0]))
 end
 

@@ -299,8 +299,12 @@ class Node(Generic[T]):
         """Return a `plasmid.LiveMembers`: the own keys with a prefix, of all members that are
         alive.
         """
-    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int: ...
-    def get_from_all(self, key: _Key) -> dict[T, T]: ...
+    def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
+        """Set a key of this node, and return the version of this change. With `ttl_ms`, the node
+        deletes the key after that many milliseconds. The errors are those of `plasmid.Host.set`.
+        """
+    def get_from_all(self, key: _Key) -> dict[T, T]:
+        """Return a `dict` from id to the value of `key`, also for failed and stopped members."""
     def get_from_alive(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, for the members that are alive."""
     def changes(
@@ -314,7 +318,10 @@ class Node(Generic[T]):
         """Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts
         with the current state, and ends when the node is closed. It also reports members that
         join, leave, fail or recover, so check `change.kind`. `prefix` filters by key, and
-        `participant` by node. `help(plasmid.Changes)` explains how to resume from a `cursor`.
+        `participant` by node. `help(plasmid.Changes)` explains how to resume from a `cursor`,
+        and `timeout`.
+
+        Raises `ValueError` if `cursor` is text, such as a prefix.
         """
     def members(self) -> list[Member[T]]:
         """Return all members that have not left or been evicted, including this node, as a list of
@@ -786,7 +793,8 @@ class Host(Generic[T]):
         within the limit `departed`.
         """
     @property
-    def encoding(self) -> Literal["utf8", "bytes", "json"]: ...
+    def encoding(self) -> Literal["utf8", "bytes", "json"]:
+        """The types that the host returns: `"utf8"`, `"bytes"` or `"json"`."""
     def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
         """Set a key of the host's own map, and return the version of this change. Versions start at
         1 and increase by 1, even if the key already has this value.
@@ -1233,9 +1241,13 @@ class SharedMap(MutableMapping[T, T]):
         """Return the sorted keys. Later changes do not affect the result."""
     def values(self) -> ValuesView[T]:
         """Return the values, sorted by key. Later changes do not affect the result."""
-    def ttl_ms(self, key: _Key) -> int | None: ...
+    def ttl_ms(self, key: _Key) -> int | None:
+        """Return the milliseconds until the value of a key expires, or None if it has no TTL.
+        Raises `KeyError` if the key has no value.
+        """
     def items(self, prefix: _Key | None = None) -> ItemsView[T, T]:
-        """Return the `(key, value)` pairs, sorted by key. Later changes do not affect the result.
+        """Return the `(key, value)` pairs whose keys start with `prefix`, sorted by key. Later
+        changes do not affect the result.
 
         `dict(host.shared.items())` copies the map atomically. `dict(host.shared)` reads one key at
         a time, and raises `KeyError` if a key disappears meanwhile.
