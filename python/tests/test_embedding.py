@@ -124,7 +124,7 @@ def test_nginx_needs_its_secret_and_keeps_its_keys(prefix: Path) -> None:
                 return {member.id for member in node.members()} - {node.id}
 
             wait_until(lambda: len(workers()) == 4)
-            client = [sys.executable, EXAMPLES / "embed/nginx/client.py", "sale"]
+            client = [sys.executable, str(EXAMPLES / "embed/nginx/client.py"), "sale"]
             subprocess.run(client, input=VALUE, env=env, check=True)
             wait_until(lambda: flag() == VALUE)
             old = workers()

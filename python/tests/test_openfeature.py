@@ -59,4 +59,4 @@ def test_a_host_without_the_json_encoding_has_typed_flags(encoding: Any) -> None
     assert provider.resolve_integer_details("number", 0).value == 3
     default: Any = None
     details = provider.resolve_float_details("plain", default)
-    assert (details.value, details.error_code) == (None, ErrorCode.TYPE_MISMATCH)
+    assert (details.value, details.error_code) == (default, ErrorCode.TYPE_MISMATCH)

@@ -123,7 +123,13 @@ impl Engine {
         };
         let open: Vec<_> = links.iter().filter(|(_, _, peer)| is_open(peer)).take(width).collect();
         open.iter().for_each(|(id, ..)| plan.wishes.entry(*id).or_default().add(wish(Vec::new())));
-        if open.len() == width || matches!(goal.quorum.peers, Peers::Members(_)) {
+        if matches!(goal.quorum.peers, Peers::Members(_)) {
+            // A firewall may admit the asker only to this node of the machine.
+            let unanswered = goal.unanswered(host, receipts).into_iter();
+            let siblings = unanswered.filter(|id| age >= HEAD_START && self.roster.is_sibling(id));
+            return plan.wanted.extend(siblings.map(Vec::from));
+        }
+        if open.len() == width {
             return;
         }
         let linked: BTreeSet<&[u8]> = links.iter().map(|(_, _, peer)| *peer).collect();

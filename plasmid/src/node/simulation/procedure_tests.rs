@@ -183,13 +183,15 @@ fn machines_behind_such_a_firewall_stay_one_cluster_if_they_reload_at_once() {
 
 #[test]
 fn all_members_behind_such_a_firewall_confirm_to_the_command() {
-    with_seeds(8, |seed| {
+    with_seeds(24, |seed| {
         let mut site = Site::new(seed);
         site.cluster.network.admitted_port = Some(7527);
-        // The oldest worker, which is the gateway, then has another port.
-        site.stop(&site.workers(1)[..1]);
-        site.start(1, 1);
-        site.cluster.advance(15 * SECOND);
+        // The gateways, which are the oldest workers, then have other ports.
+        for machine in SEEDS {
+            site.stop(&site.workers(machine)[..1]);
+            site.start(machine, 1);
+        }
+        site.cluster.advance(60 * SECOND);
         let at = site.cluster.on_machine(0).end - 1;
         let node = &mut site.cluster.nodes[at];
         node.id = [Host::VISITOR_PREFIX, b"set"].concat();
