@@ -119,7 +119,7 @@ impl AddressBook {
     }
 
     /// Returns the machine among the seeds that has `address` as a default port.
-    fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
+    pub(crate) fn machine_of(&self, address: SocketAddr) -> Option<SocketAddr> {
         let has = |seed: &SocketAddr| {
             seed.port() == ANY_PORT && seed_ports::all(*seed).contains(&address)
         };

@@ -146,10 +146,14 @@ impl Engine {
             return self.report_neighbours();
         }
         let text = match reason {
+            CloseReason::Disconnected if self.peers.book.machine_of(address).is_some() => format!(
+                "{address} has closed the connection, and no other port there leads to this \
+                 cluster. If that node should be a member, give both the same cluster name and the \
+                 same secrets, but different ids. Otherwise start a node of this cluster there"
+            ),
             CloseReason::Disconnected => format!(
                 "{address} has closed the connection: give both nodes the same cluster name and \
-                 the same secrets, but different ids. If it belongs to another cluster, start \
-                 this one's first node without that seed"
+                 the same secrets, but different ids"
             ),
             CloseReason::Abandoned => return,
             CloseReason::TimedOut => {
