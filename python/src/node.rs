@@ -117,8 +117,7 @@ impl Node {
         self.host.get().shared()
     }
 
-    /// Return the value of a key of `participant` (by default, this node), or `default` if there is
-    /// no such key.
+    /// Return the value of a key of `participant` (by default, this node), or else `default`.
     #[pyo3(signature = (key, default=None, *, participant=None))]
     fn get<'py>(
         &self,
@@ -130,8 +129,7 @@ impl Node {
         self.host.get().get(py, key, default, participant)
     }
 
-    /// Set a key of this node, and return the version of this change. With `ttl_ms`, the node
-    /// deletes the key after that many milliseconds. The errors are those of `plasmid.Host.set`.
+    /// Set a key of this node, and return the version of this change, as `plasmid.Host.set` does.
     #[pyo3(signature = (key, value, ttl_ms=None))]
     fn set(
         &self,
@@ -156,9 +154,7 @@ impl Node {
     /// Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts with
     /// the current state, and ends when the node is closed. It also reports members that join,
     /// leave, fail or recover, so check `change.kind`. `prefix` filters by key, and `participant`
-    /// by node. `help(plasmid.Changes)` explains how to resume from a `cursor`, and `timeout`.
-    ///
-    /// Raises `ValueError` if `cursor` is text, such as a prefix.
+    /// by node. `help(plasmid.Changes)` explains `timeout` and `cursor`, which must not be text.
     #[pyo3(signature = (cursor=None, prefix=None, participant=None, *, timeout=None))]
     fn changes<'py>(
         &self,
@@ -179,9 +175,8 @@ impl Node {
         class.call((&self.host, cursor, prefix, participant), Some(&options))
     }
 
-    /// Return all members that have not left or been evicted, including this node, as a list of
-    /// `plasmid.Member`. The state of a member is `"alive"`, `"suspect"`, `"failed"` or
-    /// `"stopped"`.
+    /// Return a `plasmid.Member` for each member that has not left or been evicted, including this
+    /// node. Its state is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
     fn members<'py>(&self, py: Python<'py>) -> PyResult<Vec<Bound<'py, PyAny>>> {
         static MEMBER: PyOnceLock<Py<PyType>> = PyOnceLock::new();
         let host = &self.host.get().host;
@@ -199,9 +194,8 @@ impl Node {
         members.into_iter().map(member).collect()
     }
 
-    /// Add seeds, in the format of the argument `seeds`. Returns without waiting for a connection.
-    ///
-    /// Raises `AddressError` if any address is invalid. In that case, none is added.
+    /// Add seeds, in the format of the argument `seeds`, without waiting for a connection. Raises
+    /// `AddressError`, and adds none, if any address is invalid.
     #[pyo3(signature = (*addresses))]
     fn join(&self, py: Python<'_>, addresses: &Bound<'_, PyTuple>) -> PyResult<()> {
         let StringList(addresses) = addresses.extract()?;
@@ -209,19 +203,16 @@ impl Node {
     }
 
     /// Wait until this node has the state of its cluster, and return True. Return False as soon as
-    /// it is clear that nobody has any, as for the first node. `timeout` is in seconds, and None
-    /// waits forever. In asyncio, use `plasmid.aio.wait_ready`.
-    ///
-    /// Raises `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+    /// it is clear that nobody has any, as for the first node. In asyncio, use
+    /// `plasmid.aio.wait_ready`. After `timeout` seconds (None: never), this raises
+    /// `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
     #[pyo3(signature = (timeout=None))]
     fn wait_ready(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<bool> {
         wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_ready(timeout))
     }
 
-    /// Wait until this node has received the full state of one other node. `timeout` is in seconds,
-    /// and None waits forever. Most programs need `wait_ready` instead.
-    ///
-    /// Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
+    /// Wait until this node has received the full state of one other node. Most programs need
+    /// `wait_ready` instead, which has the same `timeout` and the same error.
     #[pyo3(signature = (timeout=None))]
     fn wait_joined(&self, py: Python<'_>, timeout: Option<Seconds>) -> PyResult<()> {
         wait_for(py, self.node.host(), timeout, |timeout| self.node.wait_joined(timeout))
@@ -242,12 +233,9 @@ impl Node {
         self.host.get().wait_seen(py, version, peers, timeout, machines)
     }
 
-    /// Leave the cluster, and close the node. `timeout` is in seconds.
-    ///
-    /// A node that is later started with the same file rejoins with an empty map.
-    ///
-    /// Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
-    /// departure in time. The node is closed in either case.
+    /// Leave the cluster, and close the node. A node that later opens the same file rejoins with an
+    /// empty map. Raises `TimedOutError` unless three other nodes (or all, if there are fewer)
+    /// confirm the departure within `timeout` seconds. The node is closed in either case.
     fn leave(&self, py: Python<'_>, timeout: Seconds) -> PyResult<()> {
         let node = self.node.clone();
         Ok(interruptible(py, move || Ok(node.leave(timeout.0)?))??)
@@ -255,9 +243,7 @@ impl Node {
 
     /// Close the node, as the end of its `with` block does. The node first sends its state to three
     /// other nodes, or to all if there are fewer. This takes at most two seconds, or ten if a large
-    /// state delays shared writes.
-    ///
-    /// A closed node is read-only. A second call does nothing.
+    /// state delays shared writes. A closed node is read-only. A second call does nothing.
     fn close(&self, py: Python<'_>) -> PyResult<()> {
         self.host.get().host.close(py)
     }
@@ -305,8 +291,7 @@ impl Node {
         Ok(slf)
     }
 
-    /// Close the node, as `close` does. In a child that was forked within the block, this does
-    /// nothing, because the node belongs to the parent.
+    /// Close the node, unless this is a forked child: the node belongs to the parent.
     #[pyo3(signature = (_kind, _error, _traceback, /))]
     fn __exit__(
         &self,
@@ -323,7 +308,6 @@ impl Node {
         slf.py().import("plasmid.aio._context")?.call_method1("enter", (&slf,))
     }
 
-    /// Like `__exit__`, but let other tasks run meanwhile.
     #[pyo3(signature = (_kind, _error, _traceback, /))]
     fn __aexit__<'py>(
         slf: Bound<'py, Self>,

@@ -71,6 +71,12 @@ RUST = {
     "watch::the_time_limit_ends_a_stubborn_child_and_the_run_is_repeated": (
         "leaves its command running for ever, so only today's version of it runs"
     ),
+    "documents::an_invalid_file_changes_nothing_and_the_error_names_the_line": (
+        "pins a wrong result: that `[]` and an export with further fields are refused"
+    ),
+    "imports::other_input_gets_its_line_and_its_cause": (
+        "pins the wording of an error that does not name its field"
+    ),
     "keys::all_names_the_member_that_has_not_confirmed": (
         "pins a wrong result: that a member which does not listen never confirms a write"
     ),

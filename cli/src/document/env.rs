@@ -2,7 +2,7 @@
 //!
 //! The format has no standard, and a file does not name its dialect. This parser refuses a form
 //! that python-dotenv, dotenv for Node.js and godotenv read differently. The exceptions are the
-//! variables and the escapes whose meaning the manual promises. They get a warning.
+//! forms on which programs can rely: variables, some escapes, and `a#b`. They get a warning.
 
 use crate::document::source::{Fault, Sink};
 use crate::entries::Entry;
@@ -11,8 +11,6 @@ const BLANKS: [char; 2] = [' ', '\t'];
 
 const FORMATS: &str = "this is neither JSON nor a line of a .env file, such as SALE=on";
 const BACKTICK: &str = "only some .env parsers take backticks for quotes: use single quotes";
-const HASH: &str = "only some .env parsers start a comment at a # without a space before it: \
-                    put the value in single quotes, or a space before the comment";
 const DOLLAR: &str =
     r"only some .env parsers remove the backslash of \$: put the value in single quotes";
 const SPACE: &str = "only some .env parsers remove the invisible character at the start or the \
@@ -25,6 +23,8 @@ const DOUBLE_ESCAPE: &str = ".env parsers disagree about this backslash in doubl
 const ESCAPE_WARNING: &str = "\\t, \\\", \\$ and \\\\ are read as escapes, but not by all .env \
                               parsers: write the characters themselves in single quotes, or use \
                               JSON";
+const HASH_WARNING: &str = "a # without a space before it stays in the value, but starts a comment \
+                            for some .env parsers: use single quotes, or a space before a comment";
 const VARIABLE_WARNING: &str = "a variable is stored as it is written, but some .env parsers \
                                 expand it: write its value, or use JSON";
 
@@ -43,6 +43,9 @@ pub(super) fn parse<'a>(mut rest: &'a str, sink: &mut Sink<'a>) -> Result<(), Fa
                 if value.has_disputed_escape {
                     sink.warn(start, ESCAPE_WARNING);
                 }
+                if value.has_hash {
+                    sink.warn(start, HASH_WARNING);
+                }
                 if value.has_variable {
                     sink.warn(start, VARIABLE_WARNING);
                 }
@@ -58,6 +61,8 @@ struct Value {
     text: String,
     has_disputed_escape: bool,
     has_variable: bool,
+    /// Whether it has a `#` outside quotes.
+    has_hash: bool,
 }
 
 fn split_line(text: &str) -> (&str, &str) {
@@ -86,11 +91,8 @@ fn assignment(text: &str) -> Result<(&str, Value, &str), &'static str> {
 /// Returns a value without quotes, and the text after its line.
 fn bare(text: &str) -> Result<(Value, &str), &'static str> {
     let (line, rest) = split_line(text);
-    let text = match line.split_once('#') {
-        Some((before, _)) if !before.ends_with(BLANKS) => return Err(HASH),
-        Some((before, _)) => before.trim_matches(BLANKS),
-        None => line.trim_matches(BLANKS),
-    };
+    let comment = [" #", "\t#"].iter().filter_map(|start| line.find(start)).min();
+    let text = line[..comment.unwrap_or(line.len())].trim_matches(BLANKS);
     let is_invisible = |it: char| it.is_whitespace() || it.is_control() || it == '\u{feff}';
     if text.starts_with(is_invisible) || text.ends_with(is_invisible) {
         return Err(SPACE);
@@ -98,8 +100,8 @@ fn bare(text: &str) -> Result<(Value, &str), &'static str> {
     if text.contains(r"\$") {
         return Err(DOLLAR);
     }
-    let has_variable = has_variable(text, true);
-    Ok((Value { text: text.to_owned(), has_variable, ..Value::default() }, rest))
+    let (has_variable, has_hash) = (has_variable(text, true), text.contains('#'));
+    Ok((Value { text: text.to_owned(), has_variable, has_hash, ..Value::default() }, rest))
 }
 
 /// Returns the value up to the closing quote, and the text after that.

@@ -8,6 +8,7 @@ use core::time::Duration;
 use crate::exchange::answer::{Answer, Learned};
 use crate::host::Host;
 use crate::log::checksum::Checksum;
+use crate::replica::losses::FIRST_REAL_MS;
 use crate::replica::refusal::Refusal;
 use crate::replica::status::Status;
 use crate::wire::bounds::EVICTED;
@@ -43,6 +44,7 @@ impl Host {
             self.note_peer(message, own);
             self.learn_flow(message, answer);
         } else if let Some(clock) = self.state.clock.filter(|_| !self.state.is_node())
+            && clock.wall_ms < FIRST_REAL_MS
             && self.is_too_early(Duration::from_millis(clock.wall_ms))
         {
             self.state.losses.early.count += 1;

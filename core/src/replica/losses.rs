@@ -10,7 +10,7 @@ use crate::replica::refusal::Refusals;
 const REPEAT_MS: u64 = 60_000;
 
 /// A time in the year 1970 comes from no real clock.
-const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
+pub(crate) const FIRST_REAL_MS: u64 = 365 * 24 * 3600 * 1000;
 
 /// The occurrences of one kind of problem.
 #[derive(Debug, Default)]
@@ -81,7 +81,7 @@ pub(crate) struct Losses {
     /// The writes that were overruled, and the last of them.
     pub(crate) overruled: (Tally, Overruled),
     pub(crate) untimed: Untimed,
-    /// The messages that a host without a node has ignored, because its clock is far behind.
+    /// The messages that a host without a node has ignored, because its clock is in 1970.
     pub(crate) early: Tally,
     /// The highest version of a live key with a TTL that arrived too late to be stored.
     pub(crate) newest_missed: u64,

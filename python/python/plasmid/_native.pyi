@@ -288,9 +288,7 @@ class Node(Generic[T]):
         """
     @overload
     def get(self, key: _Key, default: None = None, *, participant: _Key | None = None) -> T | None:
-        """Return the value of a key of `participant` (by default, this node), or `default` if there
-        is no such key.
-        """
+        """Return the value of a key of `participant` (by default, this node), or else `default`."""
     @overload
     def get(self, key: _Key, default: T, *, participant: _Key | None = None) -> T: ...
     @overload
@@ -300,8 +298,8 @@ class Node(Generic[T]):
         alive.
         """
     def set(self, key: _Key, value: _Value | T, ttl_ms: int | None = None) -> int:
-        """Set a key of this node, and return the version of this change. With `ttl_ms`, the node
-        deletes the key after that many milliseconds. The errors are those of `plasmid.Host.set`.
+        """Set a key of this node, and return the version of this change, as `plasmid.Host.set`
+        does.
         """
     def get_from_all(self, key: _Key) -> dict[T, T]:
         """Return a `dict` from id to the value of `key`, also for failed and stopped members."""
@@ -318,34 +316,26 @@ class Node(Generic[T]):
         """Iterate over the changes of all nodes, with `for` or `async for`. The iterator starts
         with the current state, and ends when the node is closed. It also reports members that
         join, leave, fail or recover, so check `change.kind`. `prefix` filters by key, and
-        `participant` by node. `help(plasmid.Changes)` explains how to resume from a `cursor`,
-        and `timeout`.
-
-        Raises `ValueError` if `cursor` is text, such as a prefix.
+        `participant` by node. `help(plasmid.Changes)` explains `timeout` and `cursor`, which
+        must not be text.
         """
     def members(self) -> list[Member[T]]:
-        """Return all members that have not left or been evicted, including this node, as a list of
-        `plasmid.Member`. The state of a member is `"alive"`, `"suspect"`, `"failed"` or
-        `"stopped"`.
+        """Return a `plasmid.Member` for each member that has not left or been evicted, including
+        this node. Its state is `"alive"`, `"suspect"`, `"failed"` or `"stopped"`.
         """
     def join(self, *addresses: str) -> None:
-        """Add seeds, in the format of the argument `seeds`. Returns without waiting for a
-        connection.
-
-        Raises `AddressError` if any address is invalid. In that case, none is added.
+        """Add seeds, in the format of the argument `seeds`, without waiting for a connection.
+        Raises `AddressError`, and adds none, if any address is invalid.
         """
     def wait_ready(self, timeout: float | None = None) -> bool:
         """Wait until this node has the state of its cluster, and return True. Return False as soon
-        as it is clear that nobody has any, as for the first node. `timeout` is in seconds, and
-        None waits forever. In asyncio, use `plasmid.aio.wait_ready`.
-
-        Raises `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
+        as it is clear that nobody has any, as for the first node. In asyncio, use
+        `plasmid.aio.wait_ready`. After `timeout` seconds (None: never), this raises
+        `TimedOutError`, a `TimeoutError` that names what is missing, such as a silent seed.
         """
     def wait_joined(self, timeout: float | None = None) -> None:
-        """Wait until this node has received the full state of one other node. `timeout` is in
-        seconds, and None waits forever. Most programs need `wait_ready` instead.
-
-        Raises `TimedOutError`, a `TimeoutError` that explains why no other node was found.
+        """Wait until this node has received the full state of one other node. Most programs need
+        `wait_ready` instead, which has the same `timeout` and the same error.
         """
     def wait_seen(
         self,
@@ -359,19 +349,15 @@ class Node(Generic[T]):
         The arguments are those of `plasmid.Host.wait_seen`.
         """
     def leave(self, timeout: float) -> None:
-        """Leave the cluster, and close the node. `timeout` is in seconds.
-
-        A node that is later started with the same file rejoins with an empty map.
-
-        Raises `TimedOutError` unless three other nodes (or all, if there are fewer) confirm the
-        departure in time. The node is closed in either case.
+        """Leave the cluster, and close the node. A node that later opens the same file rejoins with
+        an empty map. Raises `TimedOutError` unless three other nodes (or all, if there are
+        fewer) confirm the departure within `timeout` seconds. The node is closed in either case.
         """
     def close(self) -> None:
         """Close the node, as the end of its `with` block does. The node first sends its state to
         three other nodes, or to all if there are fewer. This takes at most two seconds, or ten
-        if a large state delays shared writes.
-
-        A closed node is read-only. A second call does nothing.
+        if a large state delays shared writes. A closed node is read-only. A second call does
+        nothing.
         """
     def stats(self) -> dict[str, int]:
         """Return the numbers for monitoring by name, such as `members_alive`, `shared_keys` and

@@ -43,6 +43,7 @@ fn a_doubtful_reading_gets_a_warning() {
     for (file, value, warning) in [
         (r#"a="\t\"\\\$""#, "\t\"\\$", "are read as escapes"),
         ("a='${b}'", "${b}", "a variable is stored as it is written"),
+        ("a=x#y #z", "x#y", "a # without a space before it stays"),
         ("a=x$B", "x$B", "a variable is stored as it is written"),
         ("a=\"$1\"", "$1", "a variable is stored as it is written"),
         (r#"{"a": {"value": 1, "ttl": 5}}"#, "1", "the unknown field `ttl` is ignored"),
@@ -78,7 +79,6 @@ fn other_input_gets_its_line_and_its_cause() {
         ("/*\n*/ {\"a\": null}", "the key 'a' has no value"),
         ("{\"a\": 1}\n/* open", "trailing characters"),
         ("A=1\nB=`a=1\nb=2`", "only some .env parsers take backticks"),
-        ("A=1\nB=a#b", "only some .env parsers start a comment"),
         ("A=1\nB=\\$a", "only some .env parsers remove the backslash"),
         ("A=1\nB=a\u{3000}", "only some .env parsers remove the invisible"),
         ("A=1\nB='C:\\\\shop'", r"only some .env parsers take \\ and \'"),
