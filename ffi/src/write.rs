@@ -1,7 +1,7 @@
 //! Functions that change a host: writes, compaction, leaving, eviction and clock ticks.
 
 use std::ffi::c_void;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use plasmid::core;
 
@@ -227,9 +227,9 @@ pub unsafe extern "C" fn plasmid_host_tick(host: *mut plasmid_host, now_ms: u64)
     let host = unsafe { Ref::new(host) };
     host.call(|host| {
         let now = Duration::from_millis(now_ms);
-        if plasmid::Host::SECONDS_AS_MS.contains(&now_ms)
-            && host.read(|host| host.is_too_early(now))?
-        {
+        let seconds = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        // A program may have another time base, so this refuses only today's time in seconds.
+        if seconds.abs_diff(now_ms) < 24 * 3600 && host.read(|host| host.is_too_early(now))? {
             let text = format!("now_ms is {now_ms}, which looks like seconds: pass milliseconds");
             return Err(Failure::invalid(text));
         }

@@ -1,5 +1,6 @@
 //! The methods of `Host` that write under its id. None of them works in a forked child.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use plasmid::Error;
@@ -11,6 +12,10 @@ use crate::argument::{Key, Unsigned};
 use crate::batch::Batch;
 use crate::error::{CallError, UnknownParticipantError};
 use crate::host::Host;
+
+/// The Unix times of the years 2001 to 2286, in seconds. Read as milliseconds, they would fall in
+/// early 1970, so `tick` treats them as a mix-up of units.
+const PLAUSIBLE_UNIX_SECONDS: Range<u64> = 1_000_000_000..10_000_000_000;
 
 #[pymethods]
 impl Host {
@@ -86,7 +91,7 @@ impl Host {
     #[pyo3(signature = (now_ms=None))]
     fn tick(&self, py: Python<'_>, now_ms: Option<Unsigned>) -> PyResult<()> {
         if let Some(Unsigned(now)) = now_ms
-            && plasmid::Host::SECONDS_AS_MS.contains(&now)
+            && PLAUSIBLE_UNIX_SECONDS.contains(&now)
         {
             return Err(PyValueError::new_err(format!(
                 "now_ms is {now}, which looks like seconds: call tick() for the time of the \

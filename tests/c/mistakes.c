@@ -3,6 +3,7 @@
 #define _POSIX_C_SOURCE 200809L
 
 #include <pthread.h>
+#include <time.h>
 
 #include "nodes.h"
 
@@ -19,7 +20,7 @@ static void check_seconds_and_truncation(void) {
   plasmid_host *a = NULL, *b = NULL;
   OK(plasmid_host_new(BYTES("a"), NULL, &a));
   OK(plasmid_host_new(BYTES("b"), NULL, &b));
-  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_tick(a, 1800000000));
+  CHECK_STATUS(PLASMID_INVALID_ARGUMENT, plasmid_host_tick(a, (uint64_t)time(NULL)));
   says(a, PLASMID_INVALID_ARGUMENT, "looks like seconds");
   OK(plasmid_host_initiate(a, out, sizeof out, &len));
   CHECK_STATUS(PLASMID_MALFORMED, plasmid_host_receive(b, out, len - 1, out, 1200, &len, NULL));

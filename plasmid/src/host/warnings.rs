@@ -1,16 +1,11 @@
 //! The warnings of a host about shared writes that it may have lost.
 
-use std::ops::Range;
 use std::sync::atomic::Ordering;
 
 use crate::host::{Host, Inner};
 use crate::sys;
 
 impl Host {
-    /// The Unix times of the years 2001 to 2286, in seconds. As milliseconds, they are in 1970.
-    #[doc(hidden)]
-    pub const SECONDS_AS_MS: Range<u64> = 1_000_000_000..10_000_000_000;
-
     /// Stops the host from reporting its warnings itself, because the caller will take them.
     #[doc(hidden)]
     pub fn keep_warnings(&self) {

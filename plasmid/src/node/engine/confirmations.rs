@@ -153,6 +153,9 @@ impl Engine {
             let is_soon = machines.is_some() || self.roster.is_sibling(id);
             !has_witness || age >= if is_soon { PATIENCE } else { HEAD_START }
         };
+        if age >= 2 * HEAD_START {
+            plan.wanted.extend(unlinked.iter().filter_map(|id| self.roster.entrance_of(id)));
+        }
         let peers = open.iter().filter(|(_, link, _)| link.is_outbound()).map(|(.., peer)| *peer);
         plan.wanted.extend(peers.chain(unlinked).filter(is_due).map(Vec::from));
     }

@@ -11,6 +11,7 @@ use crate::node::card::Card;
 use crate::node::card::place::Place;
 use crate::node::card::tag::Tag;
 use crate::node::engine::position::Position;
+use crate::node::seeds::FIRST_PORT;
 
 /// The maximum interval between two scans.
 const SCAN_INTERVAL: Duration = Duration::from_secs(5);
@@ -143,6 +144,16 @@ impl Roster {
     /// Whether this member runs on the node's machine.
     pub(super) fn is_sibling(&self, id: &[u8]) -> bool {
         self.index_of_id(id).is_some_and(|at| self.members[at].position.is_beside(self.position))
+    }
+
+    /// The live member that listens on the first port of the machine of `id`. A firewall may admit
+    /// no other.
+    pub(super) fn entrance_of(&self, id: &[u8]) -> Option<Vec<u8>> {
+        let position = self.members[self.index_of_id(id)?].position;
+        let mut siblings =
+            self.members.iter().filter(|it| it.is_up() && it.position.is_beside(position));
+        let entrance = siblings.find(|it| it.addresses.iter().any(|at| at.port() == FIRST_PORT));
+        entrance.map(|member| member.id.clone())
     }
 
     pub(super) fn get(&self, tag: Tag) -> Option<&Member> {
