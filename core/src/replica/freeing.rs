@@ -19,6 +19,9 @@ use crate::wire::short::ShortId;
 /// A tick frees a value this long after it has expired, so that clocks can differ a little.
 const MARGIN_MS: u64 = 2000;
 
+/// No clock that hosts accept has made a stub that is this early. It counts as a delete.
+const MAX_LEAD_MS: u64 = 365 * 24 * 3600 * 1000;
+
 impl State {
     /// Frees the values that have expired, and gossips only the stubs that the clock supports.
     /// `before_ms` is the time of the previous tick.
@@ -45,7 +48,8 @@ impl State {
 
     /// Whether this is a stub whose value would be live by the host's clock.
     pub(super) fn is_early_stub(&self, write: &SharedValue<'_>) -> bool {
-        write.is_stub() && self.clock.is_some() && write.expiry_ms() > self.shared_now()
+        let lead_ms = || write.expiry_ms().saturating_sub(self.shared_now());
+        write.is_stub() && self.clock.is_some() && (1..MAX_LEAD_MS).contains(&lead_ms())
     }
 
     fn holds_stub(&self, short: ShortId) -> bool {
@@ -55,7 +59,8 @@ impl State {
     fn withhold_early_stubs(&mut self) {
         let now_ms = self.shared_now();
         for key in Vec::from_iter(self.remembered.expiring_after(now_ms)) {
-            if self.holds_stub(key.short) {
+            let write = self.shared.get(key.short).and_then(|held| held.write());
+            if write.is_some_and(|write| self.is_early_stub(&write)) {
                 self.mark_key(key.short, Some(Withheld::Displaced), false);
             }
         }
