@@ -46,6 +46,7 @@ __all__ = [
     "_Diffs",
     "_Live",
     "_News",
+    "_Receipt",
     "_Watch",
     "__version__",
     "_option_types",
