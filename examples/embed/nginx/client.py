@@ -2,7 +2,7 @@
 
 import os
 import sys
-from urllib.request import urlopen
+from http.client import HTTPConnection
 
 import plasmid
 
@@ -14,10 +14,12 @@ host.tick()
 host.shared[sys.argv[1]] = sys.stdin.buffer.read()
 host.leave()
 
-again = True
+# One connection stays with one worker, which must get all fragments of a large value.
+nginx, again = HTTPConnection("127.0.0.1", 8080), True
 while again:
     message, again = host.initiate(BUDGET), False
     while message:
-        with urlopen("http://127.0.0.1:8080/gossip", message) as response:
+        nginx.request("POST", "/gossip", message)
+        with nginx.getresponse() as response:
             message = host.receive(response.read(), BUDGET)
             again = again or message.again or response.headers["Plasmid-Again"] == "1"
