@@ -44,7 +44,7 @@ func (h *Host) WaitSeen(ctx context.Context, version uint64, peers int) error {
 	return h.WaitSeenBy(ctx, version, Quorum{Peers: peers})
 }
 
-// Quorum says who must confirm in [Host.WaitSeenBy].
+// Quorum names the hosts that must confirm in [Host.WaitSeenBy].
 type Quorum struct {
 	// Peers is the number of peers, as in [Host.WaitSeen]. They can all run on this machine.
 	Peers int

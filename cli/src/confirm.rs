@@ -63,7 +63,7 @@ fn conclude(answers: Answers, quorum: Quorum) -> Result<usize> {
     if confirmed > 0 && missing_machines == 0 && !is_refused && (has_all || !quorum.all) {
         return Ok(confirmed);
     }
-    // The members of this machine need not all be asked.
+    // The wait does not ask every member of this machine, so their silence is no fault.
     let silent = unanswered
         .iter()
         .filter(|_| confirmed == 0 || quorum.all || missing_machines == 0)

@@ -1,4 +1,4 @@
-//! What a host knows about its [stubs](super::freeing), and about the clock by which it makes them.
+//! The times that decide when a host may replace an expired value by a [stub](super::freeing).
 
 use crate::wire::shared::{SharedValue, time_of};
 
@@ -23,7 +23,7 @@ impl Unseen {
 
 #[derive(Debug, Default)]
 pub(crate) struct Stubs {
-    /// An upper bound on the expiry times of those that the host gossips.
+    /// An upper bound on the expiry times of the stubs that the host gossips.
     pub(super) latest_end_ms: u64,
     /// The time of the newest write of another process.
     newest_ms: u64,

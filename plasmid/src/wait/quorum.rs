@@ -1,4 +1,4 @@
-//! Who must confirm a write.
+//! The hosts that must confirm a write.
 
 use plasmid_core::wire::ShortId;
 
