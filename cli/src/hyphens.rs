@@ -10,8 +10,8 @@ pub(crate) fn matches(program: Command) -> ArgMatches {
     // `set` takes -5px for a value. Always allowing that would also store a mistyped --flag.
     // A negative number does not count, because it can be the key.
     let has_single_hyphen = std::env::args_os().any(|argument| match argument.as_encoded_bytes() {
-        [b'-', b'-', ..] => false,
-        [b'-', rest @ ..] => !rest.iter().all(|it| it.is_ascii_digit() || *it == b'.'),
+        [b'-'] | [b'-', b'-', ..] => false,
+        [b'-', rest @ ..] => !is_number(rest),
         _ => false,
     });
     let program = program.mut_subcommand("set", |set| {
@@ -24,4 +24,10 @@ pub(crate) fn matches(program: Command) -> ArgMatches {
         }
         error.exit()
     })
+}
+
+/// Whether clap takes these bytes after a hyphen for a number. It refuses -.5 and -1.2.3.
+fn is_number(text: &[u8]) -> bool {
+    text.first().is_some_and(u8::is_ascii_digit)
+        && text.splitn(2, |it| *it == b'.').flatten().all(u8::is_ascii_digit)
 }

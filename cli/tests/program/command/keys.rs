@@ -47,6 +47,10 @@ fn a_value_can_start_with_a_hyphen_but_a_wrong_flag_is_no_value() {
         cluster.run(&format!("set k {rest}")).ok();
         assert_eq!(shared(cluster.host(), "k"), Some(value.into()));
     }
+    for value in ["-1.5", "-.5", "-1.2.3"] {
+        cluster.run(&format!("set k {value}")).ok();
+        assert_eq!(shared(cluster.host(), "k"), Some(value.into()));
+    }
     for line in ["set k --x=y", "set -5px v", "get -5px"] {
         cluster.run(line).fails(2, "write '--' before it");
     }
