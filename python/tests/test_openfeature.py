@@ -2,6 +2,7 @@
 
 import queue
 import socket
+import threading
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,6 +14,7 @@ import plasmid
 pytest.importorskip("openfeature")
 
 from openfeature import api
+from openfeature.evaluation_context import EvaluationContext
 from openfeature.event import ProviderEvent
 from openfeature.exception import ErrorCode, ProviderNotReadyError
 from openfeature.provider import ProviderStatus
@@ -44,6 +46,28 @@ def test_the_provider_follows_the_life_of_its_node(cluster: str) -> None:
     wait_until(lambda: client.get_provider_status() == ProviderStatus.STALE)
     details = client.get_boolean_details("sale", False)
     assert (details.value, details.reason) == (True, "STALE")
+
+
+@pytest.mark.parametrize("closes", [False, True])
+def test_a_provider_emits_nothing_after_its_shutdown(
+    closes: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise a provider that is registered again would report a change twice."""
+    monkeypatch.setattr("plasmid.openfeature._PATIENCE", TIMEOUT)
+    host, events = plasmid.Host("a"), queue.Queue[Any]()
+    provider, others = Provider(host, ""), set(threading.enumerate())
+    provider.attach(lambda _provider, event, _details: events.put(event))
+    provider.initialize(EvaluationContext())
+    (thread,) = set(threading.enumerate()) - others
+    host.shared["sale"] = "on"
+    assert events.get(timeout=TIMEOUT) == ProviderEvent.PROVIDER_CONFIGURATION_CHANGED
+    provider.shutdown()
+    if closes:
+        host.close()
+    else:
+        host.shared["sale"] = "off"
+    thread.join()
+    assert events.empty()
 
 
 @pytest.mark.parametrize("encoding", ["utf8", "bytes"])

@@ -67,6 +67,8 @@ class Provider(AbstractProvider):
             while not is_over.is_set():
                 with contextlib.suppress(TimedOutError):
                     next(diffs)
+                if is_over.is_set():
+                    break
                 if not is_ready and (is_ready := self._wait_ready(0)):
                     self.emit_provider_ready(ProviderEventDetails())
                 before, known = known, self._flags.copy()
@@ -74,9 +76,9 @@ class Provider(AbstractProvider):
                 if names := sorted(_text(key).removeprefix(self._prefix) for key in keys):
                     details = ProviderEventDetails(flags_changed=names)
                     self.emit_provider_configuration_changed(details)
-            return
-        self._is_stale = True
-        self.emit_provider_stale(ProviderEventDetails(message="the node is closed"))
+        if not is_over.is_set():
+            self._is_stale = True
+            self.emit_provider_stale(ProviderEventDetails(message="the node is closed"))
 
     def get_metadata(self) -> Metadata:
         return Metadata(name="plasmid")
