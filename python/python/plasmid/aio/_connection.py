@@ -158,8 +158,13 @@ async def serve(
 async def _race(*works: Coroutine[Any, Any, None]) -> None:
     """Run coroutines until one of them ends, and cancel the others. Raise the first error."""
     tasks = [asyncio.create_task(work) for work in works]
+    # In Python 3.14, a cancelled `asyncio.wait` leaves a reference cycle. That would keep the
+    # descriptors of the tasks open until the garbage collector runs.
+    has_ended = asyncio.Event()
+    for task in tasks:
+        task.add_done_callback(lambda _: has_ended.set())
     try:
-        await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
+        await has_ended.wait()
     finally:
         for task in tasks:
             task.cancel()
