@@ -10,7 +10,8 @@ run-suites = tools/make/report $@ $(MAKE) $(overlap) --keep-going $(1)
 rust-suites := test-library test-engine test-behaviour test-c test-units
 suites := test-python $(rust-suites) test-js test-go test-demo
 long-suites := test-chaos test-simulations test-random test-python-deep test-power test-wasm \
-	test-go-deep test-page test-toolchains test-js-memory test-loom check-platforms docs
+	test-free-threaded test-go-deep test-page test-toolchains test-js-memory test-loom \
+	check-platforms docs
 deep-suites := test-dist-native test-c-deep test-wasm-deep test-js-deep $(long-suites)
 compat-parts := python js c rust cluster stored browser go demo fleet directories command agent
 linters := lint-rust lint-python lint-js lint-go
@@ -281,6 +282,30 @@ test-c-deep: test-programs
 
 test-python-deep: extension $(VENV)/served recordings
 	$(isolated) $(BIN)/python -m pytest -q -m deep
+
+# Free-threaded Python has its own ABI. In the common target directory, the two builds of the
+# extension would replace each other.
+FREE_PYTHON ?= $(shell command -v python3.14t)
+free := $(CURDIR)/target/free-threaded
+free-tests := aio changes live node_processes processes push shared_map threads waiting workers
+
+$(free)/installed: python/requirements-dev.txt examples/demo/requirements.txt
+	$(FREE_PYTHON) -m venv $(free)/venv
+	$(free)/venv/bin/python $(PIP) -c $< maturin hypothesis openfeature-sdk \
+		pytest pytest-asyncio pytest-timeout
+	touch $@
+
+test-free-threaded: $(if $(FREE_PYTHON),$(free)/installed)
+ifneq ($(FREE_PYTHON),)
+	rm -rf $(free)/wheels
+	$(free)/venv/bin/maturin build -q $(unoptimised) --interpreter $(free)/venv/bin/python \
+		--target-dir $(free) --out $(free)/wheels --compatibility linux
+	$(free)/venv/bin/python $(PIP) --force-reinstall $(free)/wheels/*.whl
+	$(free)/venv/bin/python -c 'import sys, plasmid; assert not sys._is_gil_enabled()'
+	$(isolated) $(free)/venv/bin/python -m pytest -q $(free-tests:%=python/tests/test_%.py)
+else
+	@echo "SKIPPED: the tests of free-threaded Python, because python3.14t is not installed"
+endif
 
 test-js-memory: $(if $(NODE),examples-js)
 ifdef NODE
