@@ -90,12 +90,12 @@ pub use push::pusher::Pusher;
 pub use push::receipt::{Objection, Question, Receipt, Slip};
 #[doc(hidden)]
 pub use push::{broadcast::Broadcast, notice::Invitation, notice::Notice, outbox::Source};
-pub use replica::member_state::MemberState;
-pub use replica::participant::Participant;
-pub use replica::refusal::Refusal;
+pub use replica::copies::member_state::MemberState;
+pub use replica::copies::participant::Participant;
+pub use replica::copies::status::Status;
+pub use replica::shared::refusal::Refusal;
 #[doc(hidden)]
-pub use replica::shared_write::SharedWrite;
-pub use replica::status::Status;
+pub use replica::shared::write::SharedWrite;
 pub use replica::view::View;
 pub use seal::Secret;
 pub use seal::text::SecretError;

@@ -25,12 +25,12 @@
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::replica::change::OwnChange;
 use crate::replica::clock::Clock;
-use crate::replica::expiry::Expiry;
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::expiry::Expiry;
+use crate::replica::copies::status::Status;
 use crate::replica::held::Held;
-use crate::replica::status::Status;
-use crate::replica::stored_ledger::LedgerMark;
+use crate::replica::shared::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::Entry;

@@ -6,7 +6,7 @@ use crate::config::millis;
 use crate::host::Host;
 use crate::log::subject::Update;
 use crate::persist;
-use crate::replica::status::Status;
+use crate::replica::copies::status::Status;
 use crate::replica::view::View;
 
 /// Defines the methods that [`Host`] and [`View`] have in common.

@@ -2,9 +2,9 @@
 //! host verifies neither the writer nor the sender.
 
 use crate::exchange::fragment::{Outcome, add_fragment};
-use crate::replica::admit::{Origin, Refused};
 use crate::replica::fragments;
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::admit::{Origin, Refused};
+use crate::replica::shared::key::SharedKey;
 use crate::replica::state::State;
 use crate::wire::delta::{Fragment, ParticipantDelta};
 use crate::wire::entry::Entry;
@@ -85,7 +85,7 @@ mod tests {
 
     use super::*;
     use crate::config::{Config, Limits};
-    use crate::replica::copy::Replica;
+    use crate::replica::copies::copy::Replica;
     use crate::wire::bounds::MAX_VERSION;
     use crate::wire::short::shared_short_id;
 

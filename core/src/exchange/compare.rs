@@ -8,10 +8,10 @@ use core::iter::Peekable;
 
 use crate::exchange::decide::{Payload, PeerCopy, can_help, decide, is_in_sync};
 use crate::exchange::sample::Sample;
-use crate::replica::catch_up::Sendable;
-use crate::replica::copy::Replica;
+use crate::replica::copies::catch_up::Sendable;
+use crate::replica::copies::copy::Replica;
 use crate::replica::held::Held;
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::key::SharedKey;
 use crate::replica::view::View;
 use crate::sketch::difference;
 use crate::sketch::peel::{Difference, peel};

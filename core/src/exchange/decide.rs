@@ -1,7 +1,7 @@
 //! Decides, for one participant, what to send to the peer and whether to request updates from it.
 
-use crate::replica::copy::Replica;
-use crate::replica::status::Status;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::status::Status;
 use crate::wire::bounds::EVICTED;
 use crate::wire::keep::CatchUp;
 

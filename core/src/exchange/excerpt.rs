@@ -5,8 +5,8 @@ use alloc::vec::Vec;
 
 use crate::exchange::compare::Missing;
 use crate::log::subject::Subject;
+use crate::replica::copies::status::Status;
 use crate::replica::held::Held;
-use crate::replica::status::Status;
 use crate::replica::view::View;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::scope::Scope;

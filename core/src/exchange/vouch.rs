@@ -1,4 +1,4 @@
-//! Decides what a message says about the [ledger](crate::replica::ledger).
+//! Decides what a message says about the [ledger](crate::replica::shared::ledger).
 //!
 //! A host may take spans only if it lacks none of the sender's permanent values. The responder's
 //! comparison shows that for both directions, and so does a question that finds equal states.

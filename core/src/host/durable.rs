@@ -14,9 +14,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::mem;
 
-use crate::replica::change::OwnChange;
-use crate::replica::copy::Replica;
-use crate::replica::expiry::Expiry;
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::expiry::Expiry;
 use crate::replica::state::State;
 
 /// The queue of changes that are not stored yet, and the status of the store.

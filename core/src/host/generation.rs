@@ -11,9 +11,9 @@
 use crate::error::{Error, Limit};
 use crate::host::sent::SentVersions;
 use crate::host::{Host, Identity, RenewalReason};
-use crate::replica::change::OwnChange;
-use crate::replica::former::SILENCE_MS;
-use crate::replica::status::Status;
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::former::SILENCE_MS;
+use crate::replica::copies::status::Status;
 use crate::wire::bounds::{MAX_GENERATION, MAX_ID_BYTES};
 use crate::wire::short::short_id;
 

@@ -7,10 +7,10 @@ use crate::error::{Error, Limit};
 use crate::host::Host;
 use crate::host::durable::Durable;
 use crate::record::Record;
-use crate::replica::change::OwnChange;
-use crate::replica::copy::Replica;
-use crate::replica::expiry::Expiry;
-use crate::replica::status::Status;
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::expiry::Expiry;
+use crate::replica::copies::status::Status;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::entry::{self, Entry, Op};
 

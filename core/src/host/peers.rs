@@ -186,7 +186,7 @@ mod tests {
     use alloc::sync::Arc;
 
     use super::*;
-    use crate::replica::copy::Replica;
+    use crate::replica::copies::copy::Replica;
     use crate::replica::state::State;
 
     fn open(peers: &mut PeerRecords) -> Request {

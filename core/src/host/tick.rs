@@ -9,12 +9,11 @@ use core::time::Duration;
 use crate::config::millis;
 use crate::host::Host;
 use crate::record::put_copy;
-use crate::replica::change::OwnChange;
-use crate::replica::clock::Clock;
-use crate::replica::evidence::Evidence;
-use crate::replica::member_state::MemberState;
-use crate::replica::status::Status;
-use crate::replica::time_source::TimeSource;
+use crate::replica::clock::{Clock, TimeSource};
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::evidence::Evidence;
+use crate::replica::copies::member_state::MemberState;
+use crate::replica::copies::status::Status;
 use crate::wire::short::{ShortId, short_id};
 
 /// The factor by which `evict_after` is extended for a participant that was stopped on purpose,

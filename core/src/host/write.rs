@@ -7,8 +7,8 @@ use crate::batch::Batch;
 use crate::config::millis;
 use crate::error::{Error, Limit};
 use crate::host::Host;
-use crate::replica::change::OwnChange;
-use crate::replica::status::Status;
+use crate::replica::copies::change::OwnChange;
+use crate::replica::copies::status::Status;
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::entry::{self, Entry, MAX_CARD_BYTES, Op};
 

@@ -7,9 +7,9 @@ use crate::host::Host;
 use crate::persist::saving::stored_view;
 use crate::record::{Growth, ProcessInfo, Record, put_copy, put_deadlines, put_ledger};
 use crate::replica::clock::Clock;
-use crate::replica::copy::Replica;
+use crate::replica::copies::copy::Replica;
 use crate::replica::held::Held;
-use crate::replica::stored_ledger::LedgerMark;
+use crate::replica::shared::stored_ledger::LedgerMark;
 use crate::replica::view::View;
 use crate::wire::short::ShortId;
 

@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::host::Host;
 use crate::persist::saving::stored_view;
 use crate::replica::clock::Clock;
-use crate::replica::expiry::Expiry;
+use crate::replica::copies::expiry::Expiry;
 use crate::replica::stored::Stored;
 use crate::replica::view::View;
 use crate::wire::bounds::MAX_GENERATION;

@@ -21,7 +21,7 @@ use crate::push::outbox::{Item, Outbox, Source};
 use crate::push::receipt::{Question, Receipt, Slip};
 use crate::push::section::{Features, MAX_DIRECT, Push, Relay};
 use crate::replica::held::Held;
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::key::SharedKey;
 use crate::replica::view::View;
 use crate::wire::delta::{Trailer, put_header};
 use crate::wire::message::{Kind, Writer, tag};

@@ -1,8 +1,8 @@
 //! A participant's map or a shared key. Digests, sketches, deltas and files list both kinds.
 
-use crate::replica::catch_up::Sendable;
-use crate::replica::copy::Replica;
-use crate::replica::shared::SharedKey;
+use crate::replica::copies::catch_up::Sendable;
+use crate::replica::copies::copy::Replica;
+use crate::replica::shared::key::SharedKey;
 use crate::sketch::Numbers;
 use crate::wire::shared::SharedValue;
 

@@ -9,9 +9,9 @@ use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use crate::replica::copy::Replica;
-use crate::replica::member_state::MemberState;
-use crate::replica::status::Status;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::member_state::MemberState;
+use crate::replica::copies::status::Status;
 use crate::wire::bounds::MAX_VERSION;
 use crate::wire::short::ShortId;
 

@@ -8,13 +8,13 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::replica::copy::{Replica, Settings};
-use crate::replica::extras::MissedCompaction;
+use crate::replica::copies::copy::{Replica, Settings};
+use crate::replica::copies::extras::MissedCompaction;
+use crate::replica::copies::status::Status;
+use crate::replica::copies::suspects::Suspects;
 use crate::replica::held::Held;
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::key::{SharedKey, Withheld};
 use crate::replica::state::State;
-use crate::replica::status::Status;
-use crate::replica::suspects::Suspects;
 use crate::wire::entry::{Body, Entry};
 use crate::wire::keep::CatchUp;
 use crate::wire::reader::Reader;
@@ -28,7 +28,7 @@ const SHARED: u8 = 3;
 /// The stored generation of a shared key that is set aside. Earlier releases ignore it.
 const SET_ASIDE: u64 = 1;
 
-/// The stored generation of a record of [the ledger](super::stored_ledger).
+/// The stored generation of a record of [the ledger](super::shared::stored_ledger).
 pub(super) const LEDGER: u64 = 2;
 
 const MALFORMED: Error = Error::Malformed("the stored copy of a participant is invalid");

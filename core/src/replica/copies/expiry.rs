@@ -4,8 +4,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::error::Error;
-use crate::replica::clock::Clock;
-use crate::replica::time_source::TimeSource;
+use crate::replica::clock::{Clock, TimeSource};
 use crate::wire::bounds::MAX_GENERATION;
 use crate::wire::reader::Reader;
 use crate::wire::varint;

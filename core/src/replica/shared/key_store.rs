@@ -7,9 +7,9 @@
 
 use alloc::sync::Arc;
 
-use crate::replica::blocks::Blocks;
-use crate::replica::key_table::{KeyTable, Row};
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::blocks::Blocks;
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::key_table::{KeyTable, Row};
 use crate::wire::short::{ShortId, shared_short_id};
 
 /// The length of the first two fields of a record, which can change without a write.
@@ -54,12 +54,12 @@ impl KeyStore {
     }
 
     /// Returns the short id of the key at position `nth`.
-    pub(super) fn nth(&self, nth: usize) -> Option<ShortId> {
+    pub(in crate::replica) fn nth(&self, nth: usize) -> Option<ShortId> {
         self.parts.rows.nth(nth)
     }
 
     /// Returns the keys from `first` to `last`, both included.
-    pub(super) fn range(
+    pub(in crate::replica) fn range(
         &self,
         first: ShortId,
         last: ShortId,

@@ -10,8 +10,8 @@
 
 use alloc::vec::Vec;
 
-use crate::replica::remembered::Expiring;
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::remembered::Expiring;
 use crate::replica::state::State;
 use crate::wire::shared::{SharedValue, Stamp};
 use crate::wire::short::ShortId;

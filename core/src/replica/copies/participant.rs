@@ -6,22 +6,22 @@ use core::time::Duration;
 
 use crate::log::index::KeyHasher;
 use crate::log::subject::Update;
-use crate::replica::copy::Replica;
-use crate::replica::expiry::Deadlines;
-use crate::replica::member_state::MemberState;
-use crate::replica::status::Status;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::expiry::Deadlines;
+use crate::replica::copies::member_state::MemberState;
+use crate::replica::copies::status::Status;
 
 /// A read-only handle to a host's copy of one participant, returned by
 /// [`View::participant`](crate::View::participant).
 #[derive(Clone, Copy)]
 pub struct Participant<'a> {
-    pub(super) copy: &'a Replica,
-    pub(super) hasher: &'a KeyHasher,
+    pub(in crate::replica) copy: &'a Replica,
+    pub(in crate::replica) hasher: &'a KeyHasher,
     /// The host's clock, if it has one.
-    pub(super) now_ms: Option<u64>,
-    pub(super) is_own: bool,
+    pub(in crate::replica) now_ms: Option<u64>,
+    pub(in crate::replica) is_own: bool,
     /// Set if this is the own participant of a node, and has values with a TTL.
-    pub(super) deadlines: Option<Deadlines<'a>>,
+    pub(in crate::replica) deadlines: Option<Deadlines<'a>>,
 }
 
 impl<'a> Participant<'a> {

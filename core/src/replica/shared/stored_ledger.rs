@@ -6,7 +6,7 @@
 
 use alloc::vec::Vec;
 
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::key::SharedKey;
 use crate::replica::state::State;
 use crate::replica::stored::{LEDGER, put_key};
 use crate::replica::view::View;

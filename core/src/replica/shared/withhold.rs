@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use crate::replica::journal::ForgottenKind;
-use crate::replica::shared::Withheld;
+use crate::replica::shared::key::Withheld;
 use crate::replica::state::State;
 use crate::wire::short::ShortId;
 

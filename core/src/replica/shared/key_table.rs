@@ -10,8 +10,8 @@ use core::iter::repeat_with;
 use core::ops::Range;
 
 use crate::read_count;
-use crate::replica::blocks::Address;
-use crate::replica::tie_cache::TieCache;
+use crate::replica::shared::blocks::Address;
+use crate::replica::shared::tie_cache::TieCache;
 use crate::wire::short::ShortId;
 
 /// The maximum number of rows in a new chunk. With smaller chunks, cloning the table takes longer.

@@ -5,10 +5,10 @@ use alloc::boxed::Box;
 use alloc::sync::Arc;
 use core::ops::Deref;
 
-use crate::replica::evidence::Evidence;
+use crate::replica::copies::evidence::Evidence;
+use crate::replica::copies::member_state::MemberState;
+use crate::replica::copies::suspects::Suspects;
 use crate::replica::fragments::PartialUpdate;
-use crate::replica::member_state::MemberState;
-use crate::replica::suspects::Suspects;
 use crate::wire::keep::CatchUp;
 
 /// [`Extras`] that are allocated only while a field differs from its default. Dereferences to the

@@ -6,8 +6,8 @@
 use alloc::format;
 use alloc::string::String;
 
-use crate::replica::ledger::OwnWrites;
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::ledger::OwnWrites;
 use crate::replica::state::State;
 use crate::replica::view::View;
 use crate::wire::ledger::{Objection, Span};

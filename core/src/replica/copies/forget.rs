@@ -10,11 +10,11 @@ use alloc::vec::Vec;
 use fastrand::Rng;
 
 use crate::random;
-use crate::replica::copy::Replica;
-use crate::replica::former::SILENCE_MS;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::former::SILENCE_MS;
+use crate::replica::copies::status::Status;
 use crate::replica::journal::ForgottenKind;
 use crate::replica::state::State;
-use crate::replica::status::Status;
 use crate::wire::short::ShortId;
 
 /// The number of random participants among which the longest silent one is chosen. A full scan
@@ -52,7 +52,7 @@ impl State {
 
     /// Prepares for renaming the host to `id`: removes the copy of the id's previous owner, and
     /// invalidates all cursors.
-    pub(super) fn prepare_rename(&mut self, id: &[u8]) {
+    pub(in crate::replica) fn prepare_rename(&mut self, id: &[u8]) {
         let short = self.short(id);
         self.remove(short);
         self.view_mut().own_short = short;

@@ -2,10 +2,10 @@
 
 use alloc::sync::Arc;
 
-use crate::replica::copy::Replica;
-use crate::replica::evidence::Evidence;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::evidence::Evidence;
+use crate::replica::copies::status::Status;
 use crate::replica::state::State;
-use crate::replica::status::Status;
 use crate::wire::short::ShortId;
 
 impl State {

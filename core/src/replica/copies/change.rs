@@ -4,9 +4,9 @@
 use alloc::sync::Arc;
 
 use crate::log::index::KeyHasher;
-use crate::replica::copy::{Replica, Settings};
-use crate::replica::expiry::Expiry;
-use crate::replica::status::Status;
+use crate::replica::copies::copy::{Replica, Settings};
+use crate::replica::copies::expiry::Expiry;
+use crate::replica::copies::status::Status;
 use crate::wire::entry::{Body, Entry};
 
 /// One change of the host's own participant.

@@ -1,6 +1,6 @@
 //! Read access to the writes of shared keys, for tools that need more than the values.
 
-use crate::replica::shared::SharedKey;
+use crate::replica::shared::key::SharedKey;
 use crate::replica::view::View;
 use crate::wire::shared::{SharedValue, time_of};
 

@@ -15,8 +15,8 @@
 use core::cmp::Ordering;
 
 use crate::error::{Error, Limit};
-use crate::replica::remembered::{Expiring, Retention};
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::remembered::{Expiring, Retention};
 use crate::replica::state::State;
 use crate::wire::entry::Op;
 use crate::wire::shared::SharedValue;

@@ -4,7 +4,7 @@ use alloc::format;
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use crate::replica::refusal::Refusals;
+use crate::replica::shared::refusal::Refusals;
 
 /// The minimum time between two warnings of one kind.
 const REPEAT_MS: u64 = 60_000;

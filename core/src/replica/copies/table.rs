@@ -224,7 +224,7 @@ mod tests {
     use fastrand::Rng;
 
     use super::*;
-    use crate::replica::copy::Replica;
+    use crate::replica::copies::copy::Replica;
 
     type Table = super::Table<Replica>;
 

@@ -9,8 +9,8 @@
 use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
-use crate::replica::ranking::Ranking;
-use crate::replica::shared::Withheld;
+use crate::replica::shared::key::Withheld;
+use crate::replica::shared::ranking::Ranking;
 use crate::wire::shared::{SharedValue, time_of};
 use crate::wire::short::ShortId;
 

@@ -8,7 +8,7 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::replica::spans::Spans;
+use crate::replica::shared::spans::Spans;
 use crate::wire::ledger::{Objection, Outline, Span};
 use crate::wire::shared::HASH_BITS;
 use crate::wire::short::ShortId;

@@ -8,9 +8,9 @@ use crate::log::Log;
 use crate::log::index::KeyHasher;
 use crate::log::memory::Size;
 use crate::log::subject::Subject;
-use crate::replica::extras::LazyExtras;
-use crate::replica::id::Id;
-use crate::replica::status::Status;
+use crate::replica::copies::extras::LazyExtras;
+use crate::replica::copies::id::Id;
+use crate::replica::copies::status::Status;
 use crate::sketch::Numbers;
 use crate::wire::bounds::EVICTED;
 use crate::wire::entry::{Body, Entry};
@@ -22,7 +22,7 @@ use crate::wire::keep::CatchUp;
 pub(crate) const COPY_COST: usize = 220;
 
 /// The approximate size of a stored copy in bytes, without its id and its entries.
-pub(super) const COPY_LEN: usize = 24;
+pub(in crate::replica) const COPY_LEN: usize = 24;
 
 /// The size of one or more copies, in memory and on disk.
 #[derive(Clone, Copy, Debug, Default)]

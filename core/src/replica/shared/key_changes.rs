@@ -3,11 +3,11 @@
 use alloc::sync::Arc;
 
 use crate::config::Config;
-use crate::replica::copy::Cost;
+use crate::replica::copies::copy::Cost;
 use crate::replica::fragments::PartialUpdate;
 use crate::replica::journal::CopyState;
-use crate::replica::remembered::Retention;
-use crate::replica::shared::{SharedKey, Withheld};
+use crate::replica::shared::key::{SharedKey, Withheld};
+use crate::replica::shared::remembered::Retention;
 use crate::replica::state::{OtherUsage, State};
 use crate::wire::shared::SharedValue;
 use crate::wire::short::ShortId;

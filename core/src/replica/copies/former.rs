@@ -11,10 +11,10 @@ use alloc::vec::Vec;
 use crate::config::millis;
 use crate::log::index::KeyHasher;
 use crate::log::subject::Update;
-use crate::replica::copy::Replica;
-use crate::replica::member_state::MemberState;
+use crate::replica::copies::copy::Replica;
+use crate::replica::copies::member_state::MemberState;
+use crate::replica::copies::status::Status;
 use crate::replica::state::State;
-use crate::replica::status::Status;
 use crate::wire::short::ShortId;
 
 /// The time without a sign of life after which a process is presumed dead.
@@ -73,7 +73,7 @@ impl State {
     }
 
     /// Removes the former copy of a participant, if there is one.
-    pub(super) fn forget_former(&mut self, short: ShortId) -> Option<Replica> {
+    pub(in crate::replica) fn forget_former(&mut self, short: ShortId) -> Option<Replica> {
         self.former.get(&short)?;
         let (_, former) = Arc::make_mut(&mut self.view_mut().former).remove(&short)?;
         self.others_cost -= former.cost();
@@ -82,7 +82,7 @@ impl State {
 
     /// Ends the grace period if the evicted participant has returned and its new copy is complete.
     /// Readers then see the new copy.
-    pub(super) fn handle_return(&mut self, short: ShortId) {
+    pub(in crate::replica) fn handle_return(&mut self, short: ShortId) {
         let is_back =
             |copy: &Replica| copy.status != Status::Evicted && copy.max_version >= copy.horizon;
         if !self.at(short).is_some_and(is_back) {
